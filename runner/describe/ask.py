@@ -1,7 +1,11 @@
-"""Answers a question of describe_questions.py, in a job that has the tool's packages and no network.
+"""Runs one of a project's own tools (tox, uv or the build backend) on behalf of describe.py.
 
-Each tool has a module ask_<tool>.py with a function `answer(arguments) -> dict`. It starts in the project's folder,
-which it may change, and runs the tool with run(): the project's code must stay out of this process.
+describe.py never runs project code, so it lists the facts that it needs from a tool as questions. The harness calls
+answer_question() for each, in a sandboxed job that has the tool's packages and no network.
+
+Each tool has a module ask_<tool>.py with a function `answer(arguments) -> dict`. That function starts in the project's
+folder and may change its files. It must start the tool with run_tool(), so that the project's code stays out of this
+process.
 """
 import importlib
 import json
@@ -39,14 +43,19 @@ def run_tool(command: Sequence[str], env: Optional[Dict[str, str]] = None) -> st
 
 
 def find_reason(output: str) -> str:
-    """The last line that starts like an error, with its continuation; or else the last line."""
+    """Returns a one-line reason for a failure: the output from the last line that starts like an error message, or else
+    the last line."""
     lines = output.strip().replace(os.getcwd() + "/", "").splitlines()
     starts = [at for at, line in enumerate(lines) if re.match(r"(?i)[\w.]*(error|exception)\b", line)]
     return " ".join(" ".join(lines[starts[-1] if starts else -1:]).split())[:REASON_MAX]
 
 
 def answer_question(root: str, text: str, uv: str = "uv") -> Dict[str, Any]:
-    """`text` is the question as JSON, `uv` the program. The node does not cache an answer that has "is_transient"."""
+    """Answers the question in the JSON `text` for the upload in `root`. `uv` is the path of the uv program.
+
+    A failure is returned as {"error": str}. If a retry may succeed, the answer also has "is_transient", and the node
+    does not cache it.
+    """
     question = json.loads(text)
     tool = importlib.import_module("ask_" + question["tool"])
     os.environ["UV"] = uv

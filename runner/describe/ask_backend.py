@@ -1,4 +1,7 @@
-"""Asks the build backend for the project's metadata: a tool of ask.py. The answer is one of:
+"""Gets a project's metadata from its build backend (PEP 517).
+
+ask.py calls answer() in a sandbox when the project computes its version, requirements or entry points. The answer has
+one of these forms:
 
     {"requires": [str]}                                 the backend needs these packages, too
     {"files": {"METADATA": str, "entry_points.txt": str},
@@ -15,6 +18,7 @@ from ask import ToolError, ToolKilled, run_tool
 
 
 def call_hooks(arguments: Dict[str, Any]) -> Dict[str, Any]:
+    """Runs ask_backend_hooks.py in a child process, and returns the JSON that it prints. Raises ToolError."""
     source = inspect.getsource(ask_backend_hooks)
     output = run_tool([sys.executable, "-Iu", "-c", source, arguments["backend"], *arguments["path"]])
     try:
@@ -24,7 +28,11 @@ def call_hooks(arguments: Dict[str, Any]) -> Dict[str, Any]:
 
 
 def answer(arguments: Dict[str, Any]) -> Dict[str, Any]:
-    """Without a tag, the first attempt names no version, because the project may have a fallback of its own."""
+    """Queries the backend. `arguments` has its name and path, and the "tag" and "version" of a tagged commit.
+
+    Without a tag, the first attempt supplies no version, because the project may have a fallback of its own. If that
+    attempt fails, a second one supplies a placeholder version.
+    """
     if "tag" in arguments:
         ask_backend_hooks.name_version(os.getcwd(), arguments["version"], arguments["tag"])
         return call_hooks(arguments)

@@ -1,5 +1,7 @@
-"""Calls the hooks of a build backend (PEP 517), which run the project's code. installer.py loads this module, and
-ask_backend.py runs it in a process of its own:
+"""Calls the hooks of a build backend (PEP 517), which run the project's code.
+
+The harness (installer.py) loads this module to build a project. To read only the metadata, ask_backend.py runs it in a
+process of its own:
 
     python -c SOURCE BACKEND [PATH…]      prints the answer that ask_backend.py describes
 """
@@ -24,10 +26,11 @@ MISSING_MAX = 100
 
 
 def name_version(root: str, version: str = "", tag: str = "") -> None:
-    """Gives the version to the tools that would ask git. Changes the variables and the job's copy of the project."""
+    """Supplies a version to build tools that would take it from git. Changes the environment variables and the job's
+    copy of the project."""
     version = version or VERSION
     if not tag and os.path.exists(os.path.join(root, "PKG-INFO")):
-        return  # an sdist knows it
+        return  # An sdist has its version in PKG-INFO.
     for name in VERSION_VARIABLES:
         os.environ.setdefault(name, version)
     path = Path(root, "pyproject.toml")
@@ -40,7 +43,8 @@ def name_version(root: str, version: str = "", tag: str = "") -> None:
 
 
 def commit_with_tag(root: str, tag: str) -> None:
-    """For tools without a variable, such as Versioneer. No layer takes this repository to the tests."""
+    """Creates a git repository with one tagged commit, for tools such as Versioneer that read no variable. The tests do
+    not get this repository."""
     git = ["git", "-c", "user.name=testmesh", "-c", "user.email=testmesh@localhost", "-c", "gc.auto=0"]
     try:
         for arguments in (["init"], ["add", "--all"], ["commit", "-m", tag], ["tag", "-m", tag, tag]):
@@ -50,6 +54,7 @@ def commit_with_tag(root: str, tag: str) -> None:
 
 
 def load_hooks(root: str, backend: str, paths: Sequence[str]) -> Any:
+    """Imports and returns the backend, which is named as "module" or "module:object". `paths` is its backend-path."""
     sys.argv[:] = ["setup.py"]
     sys.path[:0] = [os.path.join(root, path) for path in paths]
     module, _, attributes = backend.partition(":")
@@ -60,13 +65,14 @@ def load_hooks(root: str, backend: str, paths: Sequence[str]) -> Any:
 
 
 def find_missing(hooks: Any, kind: str) -> List[str]:
-    """The further packages that the backend needs to build a "wheel" or an "editable"."""
+    """Returns the packages that the backend needs and that are not installed. `kind` is "wheel" or "editable"."""
     wanted: List[str] = getattr(hooks, "get_requires_for_build_" + kind, lambda settings: [])(None)
     return [text for text in wanted if not is_installed(text)][:MISSING_MAX]
 
 
 def is_installed(text: str) -> bool:
-    from packaging.requirements import Requirement  # pytest's, which every environment has
+    """Whether the requirement `text` is installed in any version, or is excluded by its marker."""
+    from packaging.requirements import Requirement  # Every environment has it, as a dependency of pytest.
 
     requirement = Requirement(text)
     if requirement.marker and not requirement.marker.evaluate({"extra": ""}):
@@ -79,7 +85,8 @@ def is_installed(text: str) -> bool:
 
 
 def read_metadata(hooks: Any, folder: str) -> Dict[str, str]:
-    """The hook that prepares only the metadata is optional."""
+    """Returns the headers of METADATA and the text of entry_points.txt, using the scratch `folder`. A backend without
+    the optional metadata hook has to build a whole wheel."""
     if hasattr(hooks, "prepare_metadata_for_build_wheel"):
         info: Any = Path(folder, hooks.prepare_metadata_for_build_wheel(folder, None))
     else:

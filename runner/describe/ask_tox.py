@@ -1,4 +1,8 @@
-"""Asks tox for the settings of a project's environments (see ask.py). ask_tox_script.py has the form of the answer."""
+"""Gets the resolved settings of a project's tox environments.
+
+ask.py calls answer() in a sandbox that has tox installed. The work is done in a child process by ask_tox_script.py,
+which also documents the result.
+"""
 import json
 import pkgutil
 import sys
@@ -8,7 +12,8 @@ from ask import ToolError, run_tool
 
 
 def answer(arguments: Dict[str, Any]) -> Dict[str, Any]:
-    """`arguments` has the "file" with the settings, and the "name" of an environment or ""."""
+    """Runs the script. In `arguments`, "file" is tox's configuration file, and "name" is an environment, or "" for the
+    default ones. Raises ToolError."""
     script = pkgutil.get_data(__name__, "ask_tox_script.py")
     assert script is not None
     output = run_tool([sys.executable, "-I", "-c", script.decode(), arguments["file"], arguments["name"]])

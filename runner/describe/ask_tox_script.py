@@ -1,4 +1,6 @@
-"""Prints the values of `tox config` as JSON. It runs in a process of its own, because tox imports a toxfile.py.
+"""Prints the values of `tox config` as JSON, from which describe_tox.py chooses an environment.
+
+ask_tox.py runs this script in a process of its own, because tox imports the project's toxfile.py.
 
     python ask_tox_script.py FILE NAME      NAME is an environment, or "" for those that `tox` alone would run
 
@@ -46,6 +48,7 @@ def load_state(file: str, name: str) -> Any:
 
 
 def fits_this_python(conf: Any) -> bool:
+    """Whether the environment with the configuration `conf` is meant for this interpreter and platform."""
     if re.search(r"\bpy[\d.]+t\b", conf.name):  # tox 4.25 takes a free-threaded Python for an ordinary factor.
         return False
     specs = (PYTHON.fullmatch(os.path.basename(spec).lower()) for spec in conf["base_python"])
@@ -54,6 +57,7 @@ def fits_this_python(conf: Any) -> bool:
 
 
 def read_commands(commands: Any) -> List[List[str]]:
+    """Returns each command as a list of words, after "-" if tox ignores its exit code and "!" if tox inverts it."""
     return [(["-"] if one.ignore_exit_code else []) + (["!"] if one.invert_exit_code else []) + list(one.args)
             for one in commands]
 
@@ -77,6 +81,7 @@ def read_values(conf: Any) -> Dict[str, Any]:
 
 
 def replace_paths(value: Any, env: Any) -> Any:
+    """Replaces the absolute paths in a nested value by placeholders such as {tox:root}."""
     if isinstance(value, dict):
         return {key: replace_paths(item, env) for key, item in value.items()}
     if isinstance(value, list):
@@ -91,7 +96,8 @@ def replace_paths(value: Any, env: Any) -> Any:
 
 
 def read_environment(env: Any, is_wanted: bool) -> Dict[str, Any]:
-    """An environment that does not fit has values only if it `is_wanted`."""
+    """Returns the entry for one environment. If it does not fit this Python, its settings are read only with
+    `is_wanted`."""
     found = {"name": env.name, "fits": False}
     try:
         found["fits"] = fits_this_python(env.conf)
@@ -105,7 +111,8 @@ def read_environment(env: Any, is_wanted: bool) -> Dict[str, Any]:
 
 
 def read_environments(file: str, name: str) -> Iterator[Dict[str, Any]]:
-    """Yields the environments that fit, and the first other one, whose commands a note may name."""
+    """Yields the environments that fit this Python. Also yields the first that does not, so that a note to the user can
+    name its commands."""
     state = load_state(file, name)
     names = list(state.envs.iter())
     if not name and not list(state.conf.core["env_list"]):

@@ -1,4 +1,8 @@
-"""Lets uv export a uv.lock: a tool of ask.py. The answer is {"text": requirement lines}. No project code runs."""
+"""Exports a project's uv.lock with `uv export`, which runs no project code.
+
+ask.py calls answer() in a sandbox, with the options that describe_uv.py has chosen. The answer is {"text": requirement
+lines}.
+"""
 import os
 from typing import Any, Dict
 

@@ -1,4 +1,7 @@
-"""Advice that the sender of a project can follow: a part of describe.py. run["advice"] is for runner/harness/advice.py:
+"""Prepares advice for the user who sent a project.
+
+When a test fails to import a module, the harness suggests the option that would install it. describe.py stores the
+table for that as run["advice"]:
 
     {"options": {module: "--group NAME" or "--extra NAME"},     modules in lower case
      "is_url": bool}                                            the sender cannot change a file
@@ -25,7 +28,10 @@ URL_REWORDINGS = (
 
 
 def find_advice(project: Project, request: Request, text: str, python: str) -> Dict[str, Any]:
-    """`text` has the requirements that are installed in any case. Of several groups, the smallest is named."""
+    """Maps modules to the --group or --extra option that would install them under the Python version `python`.
+
+    `text` has the requirements that are installed in any case. If several groups have a package, the smallest wins.
+    """
     release = ".".join(((python or "3").split(".") + ["0", "0"])[:3])
 
     def names(lines: List[str]) -> Set[str]:
@@ -48,7 +54,8 @@ def find_advice(project: Project, request: Request, text: str, python: str) -> D
 
 
 def reword_for_url(found: Dict[str, Any]) -> None:
-    """Changes the notes and refusals of a description, if its advice is for the sender of a URL."""
+    """Rewords the notes and refusals of the description `found` in place, if the project was sent as a repository URL.
+    Such a user cannot follow advice to edit a file."""
     def reword(text: str) -> str:
         for pattern, replacement in URL_REWORDINGS:
             text = re.sub(pattern, replacement, text)

@@ -1,6 +1,7 @@
-"""Gets the metadata that a project computes, from an sdist's PKG-INFO or from the build backend: a part of describe.py.
+"""Gets the metadata that a project computes at build time, from an sdist's PKG-INFO or from the build backend.
 
-The result is `project.metadata`. It has only the parts that replace the reading of the settings:
+describe.py calls find_metadata() before it reads the requirements. The result is `project.metadata`. Besides the name,
+it has only the parts that cannot be read from the project's settings:
 
     {"name": str, "version": str,
      "requires": {extra: [str]},                the extra "" has the dependencies
@@ -22,9 +23,10 @@ EXTRA = re.compile(r"""\bextra\s*==\s*["']([^"']+)""")
 
 
 def find_metadata(project: Project, may_ask: bool) -> None:
-    """Sets `project.metadata`. Call it before the project's dependencies are read."""
+    """Sets `project.metadata`. Call it before the project's dependencies are read. Without `may_ask`, the build backend
+    is not consulted."""
     computed = find_computed(project)
-    if find_metadata_folder(project):  # the tests read these two parts there
+    if find_metadata_folder(project):  # The tests read these two parts from the existing .egg-info or .dist-info.
         computed -= {VERSION, ENTRY_POINTS}
     if computed and project.exists("PKG-INFO"):
         computed -= read_sdist(project, computed)
@@ -36,8 +38,10 @@ def find_metadata(project: Project, may_ask: bool) -> None:
 
 
 def read_sdist(project: Project, computed: Set[str]) -> Set[str]:
-    """Takes the parts that the sdist states, and returns them. Before version 2.2 of the format, a PKG-INFO without
-    requirements says nothing about them; setuptools then has them in its folder."""
+    """Stores the `computed` parts that PKG-INFO states, and returns their names.
+
+    Before metadata version 2.2, a PKG-INFO may omit the requirements; setuptools then has them in the .egg-info folder.
+    """
     text, folder = project.read("PKG-INFO") or "", find_metadata_folder(project)
     may_omit_requires = re.search(r"(?im)^(Metadata-Version: (1\.|2\.[01]$)|Dynamic: requires-dist)", text)
     has_requirements = folder or "\nRequires-Dist:" in text or not may_omit_requires
@@ -47,10 +51,13 @@ def read_sdist(project: Project, computed: Set[str]) -> Set[str]:
 
 
 def read_backend(project: Project, computed: Set[str]) -> None:
+    """Stores the `computed` parts from the backend's answer, or adds a note if the backend has failed."""
     names = [part for part in PARTS if part in computed]
     purpose = "the project's " + " and ".join(filter(None, (", ".join(names[:-1]), names[-1])))
     answer = ask_backend(project, purpose)
-    if answer is None:  # `inspect` names the question, and gives no advice for the lists
+    # The backend has not run yet. Empty requirements suppress the advice to list them in a file, since `testmesh
+    # inspect` shows the open question instead.
+    if answer is None:
         if REQUIREMENTS in computed:
             project.metadata["requires"] = {}
     elif not store_metadata(project, table(answer, "files"), computed):
@@ -63,7 +70,8 @@ def read_backend(project: Project, computed: Set[str]) -> None:
 
 
 def ask_backend(project: Project, purpose: str) -> Optional[Answer]:
-    """A backend may ask for more packages once, when it has seen the project."""
+    """Returns the backend's answer, or None while it is pending. If the backend demands more packages, the question is
+    repeated once with them."""
     packages, backend, path = read_build_system(project)
     arguments = {"backend": backend, "path": path, **project.tag}
     answer = ask_tool(project, "backend", purpose, packages, arguments)
@@ -72,8 +80,9 @@ def ask_backend(project: Project, purpose: str) -> Optional[Answer]:
 
 
 def store_metadata(project: Project, files: Dict[str, Any], parts: Set[str]) -> bool:
-    """`files` has the texts of a folder of metadata, by name. Returns False if they are invalid."""
-    from importlib.metadata import Distribution  # takes longer to import than most projects to describe
+    """Parses metadata and stores its `parts` in `project.metadata`. `files` maps names such as "METADATA" to their
+    texts. Returns False if they are invalid."""
+    from importlib.metadata import Distribution  # Importing it takes longer than describing most projects.
 
     class InMemoryDistribution(Distribution):
         def read_text(self, filename: str) -> Optional[str]:
@@ -101,7 +110,8 @@ def store_metadata(project: Project, files: Dict[str, Any], parts: Set[str]) -> 
 
 
 def split_by_extra(lines: List[str], extras: List[str]) -> Dict[str, List[str]]:
-    """Metadata names the extra of a requirement in its marker."""
+    """Groups Requires-Dist lines by the extra in their markers, and removes that condition. The key "" has the lines
+    that need no extra."""
     found: Dict[str, List[str]] = {normalise(extra): [] for extra in ["", *extras]}
     for line in lines[:LINES_MAX]:
         text, _, marker = " ".join(line.split()).partition(";")

@@ -1,4 +1,8 @@
-"""How a project is built, and whether its tests can do without that: a part of describe.py."""
+"""Finds out how a project is built, and whether its tests need the build. The result is the description's "build".
+
+A build is needed if the project has a custom build step, or if its code imports one of its own modules that has no
+file, such as a compiled extension or a generated _version.py. Both are detected from the source alone.
+"""
 import ast
 import contextlib
 import os
@@ -20,7 +24,8 @@ MODULE_SUFFIXES = (".py", ".pyc", ".so", ".pyd")
 
 
 def read_build_system(project: Project) -> Tuple[List[str], str, List[str]]:
-    """The requirements, the backend and its path, with PEP 517's defaults for missing and invalid values."""
+    """Returns the build requirements, the backend and the backend path, with defaults for missing and invalid
+    values."""
     system = table(project.pyproject, "build-system")
     backend = system.get("build-backend")
     if not isinstance(backend, str) or not re.fullmatch(r"[\w.]+(:[\w.]+)?", backend):
@@ -32,7 +37,7 @@ def read_build_system(project: Project) -> Tuple[List[str], str, List[str]]:
 
 
 def choose_tag(tags: List[str]) -> Dict[str, str]:
-    """The "tag" that is the highest valid version, and that "version" in normal form; {} if there is none."""
+    """Returns {"tag", "version"} for the git tag that is the highest valid version, or {} if no tag is a version."""
     valid = {}
     for tag in tags:
         with contextlib.suppress(InvalidVersion):
@@ -41,13 +46,17 @@ def choose_tag(tags: List[str]) -> Dict[str, str]:
 
 
 def name_versions(project: Project) -> Dict[str, str]:
-    """run["build"]: the arguments of name_version() in ask_backend_hooks.py."""
+    """Returns the version, and the git tag if there is one, that the build is given in place of a git history."""
     return project.tag or {"version": str(project.metadata.get("version") or stated_version(project) or "")}
 
 
 def find_build(project: Project, may_require: bool, is_as_author: bool = False) -> Dict[str, Any]:
-    """The [build-system] table. With `may_ask` also why the tests need the build, which makes its failure fatal in
-    strict mode. Poetry refuses to build a project that is not in package mode."""
+    """Returns the description's "build", from the [build-system] table.
+
+    With `may_require`, "makes" says why the tests need the build, which makes its failure fatal in strict mode. With
+    `is_as_author`, "is_declared" has every package built. Poetry refuses to build a project that is not in package
+    mode.
+    """
     has_build = bool(table(project.pyproject, "build-system")) or project.exists("setup.py")
     is_package = table(project.pyproject, "tool", "poetry").get("package-mode") is not False
     requires, backend, path = read_build_system(project)
@@ -59,8 +68,8 @@ def find_build(project: Project, may_require: bool, is_as_author: bool = False) 
 
 
 def made_by_build(project: Project) -> Optional[str]:
-    """What the tests need and only a build makes: a module that the code imports and that is none of its files, or
-    whatever the build's own steps leave."""
+    """Names, for a message, something that only the build produces: a missing module, or the output of a custom step.
+    Returns None if there is nothing."""
     try:
         return next(missing_modules(project), None) or find_custom_step(project)
     except INPUT_ERRORS:
@@ -68,6 +77,8 @@ def made_by_build(project: Project) -> Optional[str]:
 
 
 def find_custom_step(project: Project) -> Optional[str]:
+    """Describes the output of a custom build step of Hatch, Poetry, PDM or setuptools; None if there is no such
+    step."""
     tool = table(project.pyproject, "tool")
     hatch = table(tool, "hatch", "build")
     if "custom" in {**table(hatch, "hooks"), **table(hatch, "targets", "wheel", "hooks")}:
@@ -82,7 +93,7 @@ def find_custom_step(project: Project) -> Optional[str]:
 
 
 class ModuleIndex:
-    """Where the project's own modules are, by their names."""
+    """Looks up the project's own modules. `folders` are its import roots, and `names` its top-level packages."""
 
     def __init__(self, project: Project) -> None:
         self.project = project
@@ -101,14 +112,14 @@ class ModuleIndex:
         return os.path.isdir(os.path.join(self.project.root, path))
 
     def has_module(self, path: str) -> bool:
-        """Whether a module or a package of this path is there; a module's file has an end."""
+        """Whether a module or package exists at `path`, which has no file extension."""
         folder, _, name = path.rpartition("/")
         return self.is_folder(path) or any(found.endswith(MODULE_SUFFIXES) and found.split(".")[0] == name
                                            for found in self.files_in(folder))
 
     def can_import(self, package: str, name: str, file: str) -> bool:
-        """Whether `file` can import the name from a package: as a module of it, or where the package defines it
-        for others. One that computes its names has all."""
+        """Whether `file` can import `name` from the folder `package`, as a submodule or as a name in its __init__.py. A
+        package that computes its names is assumed to have every name."""
         if name == "*" or self.has_module(package + "/" + name):
             return True
         init_file = package + "/__init__.py"
@@ -126,6 +137,7 @@ def parse_file(project: Project, path: str) -> ast.AST:
 
 
 def list_names(tree: ast.AST) -> Optional[Set[str]]:
+    """Returns all names that occur in a module, or None if it may define more of them dynamically."""
     found: Set[str] = set()
     for node in ast.walk(tree):
         if isinstance(node, ast.Name):
@@ -138,7 +150,8 @@ def list_names(tree: ast.AST) -> Optional[Set[str]]:
 
 
 def imports_of(tree: ast.AST) -> Iterator[Tuple[int, str, List[str]]]:
-    """(dots, module, names wanted of it), but for what is there for type checkers."""
+    """Yields (number of leading dots, module, imported names) for each import outside of `if TYPE_CHECKING`. Empties
+    those blocks in `tree`."""
     for node in ast.walk(tree):
         if isinstance(node, ast.If) and any("TYPE_CHECKING" in (getattr(part, "id", ""), getattr(part, "attr", ""))
                                             for part in ast.walk(node.test)):
@@ -151,6 +164,7 @@ def imports_of(tree: ast.AST) -> Iterator[Tuple[int, str, List[str]]]:
 
 
 def missing_modules(project: Project) -> Iterator[str]:
+    """Yields a phrase for each import of a project module that has no file."""
     index = ModuleIndex(project)
     for file in list_sources(project):
         folders = file.split("/")[:-1]
@@ -164,7 +178,7 @@ def missing_modules(project: Project) -> Iterator[str]:
             elif not dots and parts[0] in index.names:
                 paths = [os.path.join(place, *parts) for place in [*index.folders, "/".join(folders)]]
             else:
-                continue  # of others, or out of the project
+                continue  # a third-party module, or a relative import that leaves the project
             path = next(filter(index.has_module, paths), None)
             lacking = [part for part in wanted
                        if path and index.is_folder(path) and not index.can_import(path, part, file)]

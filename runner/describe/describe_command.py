@@ -1,4 +1,7 @@
-"""Reads a command line that runs pytest or Django's test runner: a part of describe.py. It opens no file."""
+"""Parses a command line that runs pytest or Django's test runner, and translates it into arguments for pytest.
+
+The modules for tox use it on the commands of an environment. It opens no file: callers pass a function `exists`.
+"""
 import os
 import re
 import shlex
@@ -26,10 +29,10 @@ DJANGO_REPORTING = re.compile(r"-[vbt]|--(verbosity|no-?input|failfast|parallel|
 
 
 class Invocation(NamedTuple):
-    """A command without `python`, `python -m` and `coverage run`."""
+    """A command after launchers such as `python`, `python -m` and `coverage run` have been stripped."""
     program: str  # a path or a module
     words: List[str]
-    flags: List[str]  # of the interpreter, each with its value
+    flags: List[str]  # the interpreter's flags, each joined with its value
 
     @property
     def name(self) -> str:
@@ -46,13 +49,14 @@ class Invocation(NamedTuple):
 
 
 class Argument(NamedTuple):
-    name: str  # of the option; "" for a positional argument
+    """An option with its value, or a positional argument."""
+    name: str  # the option, such as "-k"; "" for a positional argument
     value: str
-    words: List[str]  # as pytest gets them
+    words: List[str]  # the words to pass to pytest
 
 
 class TestCommand(NamedTuple):
-    """A test command in the terms of pytest."""
+    """A test command, translated for pytest. `left_out` names the options that have no translation."""
     arguments: List[Argument]
     env: Dict[str, str]
     import_paths: List[str]
@@ -64,7 +68,7 @@ def is_installer(command: List[str]) -> bool:
 
 
 def parse_invocation(command: List[str]) -> Invocation:
-    """The command may start with the "-" by which tox ignores its exit code."""
+    """Strips the launchers from a command, and the leading "-" by which tox ignores its exit code."""
     words = command[1:] if command[:1] == ["-"] else list(command)
     flags: List[str] = []
     while words:
@@ -86,7 +90,7 @@ def parse_invocation(command: List[str]) -> Invocation:
 
 
 def split_arguments(words: List[str], takes_value: Callable[[str, str], object]) -> Iterator[Argument]:
-    """`takes` says whether an option takes the word after it as its value."""
+    """Groups words into arguments. `takes_value(option, word)` says whether the next word is the option's value."""
     pending = [word for word in words if word != "--"]
     while pending:
         word = pending.pop(0)
@@ -102,7 +106,7 @@ def split_arguments(words: List[str], takes_value: Callable[[str, str], object])
 
 
 def read_flags(flags: List[str]) -> Tuple[Dict[str, str], List[str]]:
-    """Returns the variables that have the effect of an interpreter's flags, and the flags that have none."""
+    """Returns the environment variables that replace the interpreter's flags, and the flags that cannot be replaced."""
     env = {"PYTHONWARNINGS": ",".join(flag[2:] for flag in flags if flag.startswith("-W")),
            "PYTHONDEVMODE": "1" if "-Xdev" in flags else ""}
     return ({name: value for name, value in env.items() if value},
@@ -110,7 +114,8 @@ def read_flags(flags: List[str]) -> Tuple[Dict[str, str], List[str]]:
 
 
 def read_pytest(invocation: Invocation, exists: Callable[[str], bool]) -> TestCommand:
-    """The word after an unknown option counts as its value unless it is a path that `exists`."""
+    """Parses a pytest command, and drops its reporting options. The word after an unknown option counts as its value
+    unless it is a path that `exists`."""
     def takes_value(name: str, word: str) -> object:
         return VALUED_PYTEST.fullmatch(name) or not (
             REPORTING.fullmatch(name) or name in ("-s", "--pyargs") or exists(word.partition("::")[0]))

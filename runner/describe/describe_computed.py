@@ -1,4 +1,7 @@
-"""Finds the parts of a project's metadata that its settings do not state as constants: a part of describe.py."""
+"""Finds the parts of a project's metadata that are computed at build time, and so cannot be read from its settings.
+
+describe_backend.py consults the build backend only if there are such parts.
+"""
 import ast
 import re
 from collections import Counter
@@ -15,7 +18,7 @@ PART_BY_DYNAMIC_KEY = {"version": VERSION, "dependencies": REQUIREMENTS, "option
 
 
 def find_computed(project: Project) -> Set[str]:
-    """Returns a subset of PARTS, which is empty for a project that is not a package."""
+    """Returns the computed parts, a subset of PARTS. It is empty for a project that is not a package."""
     meta, poetry = table(project.pyproject, "project"), table(project.pyproject, "tool", "poetry")
     if meta:
         return {PART_BY_DYNAMIC_KEY[key] for key in strings(meta.get("dynamic"))
@@ -31,6 +34,7 @@ def find_computed(project: Project) -> Set[str]:
 
 
 def computed_in_setup_cfg(project: Project) -> Set[str]:
+    """Returns the parts that setup.cfg loads with `file:`."""
     values = [*table(project.setup_cfg, "options").items(),
               *(("extras_require", value) for value in table(project.setup_cfg, "options.extras_require").values())]
     return {PART_BY_KEYWORD[key] for key, value in values
@@ -38,6 +42,7 @@ def computed_in_setup_cfg(project: Project) -> Set[str]:
 
 
 def computed_in_setup_py(project: Project) -> Set[str]:
+    """Returns the parts whose arguments to setup() are not constants; all parts if the call cannot be analysed."""
     found: Set[str] = set()
     try:
         tree = ast.parse(project.read("setup.py") or "")
@@ -55,7 +60,8 @@ def computed_in_setup_py(project: Project) -> Set[str]:
 
 
 def find_constants(tree: ast.Module) -> Dict[str, ast.expr]:
-    """The names that are assigned once, at the top level, and whose items and methods are never used."""
+    """Returns the expressions of the names that are assigned once, at the top level. A name whose items or methods are
+    used may be modified, and is left out."""
     changes: "Counter[Any]" = Counter()
     for node in ast.walk(tree):
         if isinstance(node, ast.Name) and not isinstance(node.ctx, ast.Load):
@@ -67,7 +73,8 @@ def find_constants(tree: ast.Module) -> Dict[str, ast.expr]:
 
 
 def is_static(keyword: ast.keyword, names: Dict[str, ast.expr]) -> bool:
-    """Only setuptools reads entry points in one text, and markers in the names of extras."""
+    """Whether an argument of setup() can be read without setuptools. That excludes entry points given as one string,
+    and extras with markers in their names."""
     try:
         value = evaluate_literal(keyword.value, names)
         if keyword.arg in ("entry_points", "extras_require"):

@@ -1,17 +1,21 @@
-"""Conda's lists as requirements for the package index: a part of describe.py."""
+"""Translates Conda's package lists into requirements for the Python package index, since nodes do not run Conda.
+
+It serves environment.yml, and lines of `conda list` in a requirements file.
+"""
 import re
 from typing import List, Optional, Set, Tuple
 
 from describe_project import Project, strings, table
 from describe_workflow import load_yaml
 
-# No Python packages, or packages that an environment has in any case.
+# Conda packages that are not Python packages, or that every environment has anyway.
 NOT_ON_INDEX = re.compile(
     r"python|python_abi|pip|setuptools|wheel|certifi|anaconda|conda|mamba|openssl|ca-certificates|sqlite|zlib|bzip2|xz"
     r"|tk|readline|ncurses|lib(gcc|gomp|stdcxx|gfortran|ffi|blas|cblas|lapack|openblas|pq|sqlite|uuid|zlib|xml2)(-ng)?"
     r"|gcc|gxx|gfortran|(c|cxx|fortran)-compiler|compilers|make|cmake|pkg-config|git|nodejs|openjdk|postgresql|ffmpeg"
     r"|pandoc|graphviz|hdf5|mkl|blas|openblas|nomkl|cpuonly|cuda|cudatoolkit|cudnn|pytorch-cuda|pytorch-mutex|vc"
     r"|vs2015_runtime|nb_conda(_kernels)?|r-.*|_.*")
+# Conda packages that have another name on the index.
 INDEX_NAMES = {
     "pytorch": "torch", "pytorch-cpu": "torch", "pytorch-gpu": "torch", "tensorflow-gpu": "tensorflow",
     "opencv": "opencv-python-headless", "py-opencv": "opencv-python-headless", "pyqt": "pyqt5", "pytables": "tables",
@@ -21,15 +25,17 @@ INDEX_NAMES = {
     "python-tzdata": "tzdata", "python-xxhash": "xxhash", "python-fastjsonschema": "fastjsonschema",
     "py-xgboost": "xgboost", "brotli-python": "brotli", "ruamel_yaml": "ruamel.yaml", "faiss": "faiss-cpu",
 }
-VARIANTS = ("opencv-", "psycopg2", "faiss-")  # packages that begin like this have the same modules
+VARIANTS = ("opencv-", "psycopg2", "faiss-")  # Packages that share one of these prefixes provide the same modules.
 SPEC = re.compile(r"(?:\S+::)?([\w.-]+)"  # channel, name; operator, versions; build, and the channel in `conda list`
                   r"\s*(?:([<>=!~]*)\s*(\*|\d[^\s=]*(?:(?<=[<>!])=[^\s=]*)*))?"
                   r"(?:[\s=]+(\S+))?(\s+\S+)?")
 
 
 def conda_line(text: str) -> Tuple[str, Optional[str]]:
-    """Conda's "numpy=1.21=py39_0" is the index's "numpy==1.21.*": (line, what was changed or None). The line is "#"
-    for a package that is not on the index."""
+    """Translates one specification: "numpy=1.21=py39_0" becomes "numpy==1.21.*".
+
+    Returns the line, and a note on the change or None. The line is "#" for a package that is not installed.
+    """
     found = SPEC.fullmatch(re.sub(r"\s*([,|])\s*", r"\1", text.strip()))
     if not found:
         return text, None
@@ -42,7 +48,7 @@ def conda_line(text: str) -> Tuple[str, Optional[str]]:
     change = None
     if name in INDEX_NAMES and not is_from_pip:
         name, change = INDEX_NAMES[name], "Conda's %s is installed as %s" % (name, INDEX_NAMES[name])
-    version = version.rpartition("|")[2]  # of alternatives, the last is the newest as a rule
+    version = version.rpartition("|")[2]  # The last alternative is usually the newest.
     if not version[:1].isdigit():
         return name + version.strip("*"), change
     if operator in ("", "="):
@@ -51,7 +57,7 @@ def conda_line(text: str) -> Tuple[str, Optional[str]]:
 
 
 def read_conda_environment(project: Project) -> Tuple[str, List[str], List[str]]:
-    """(file, Conda's packages, lines for pip) of an environment.yml."""
+    """Returns the file name, the Conda packages and the pip lines of environment.yml; all empty without that file."""
     name = project.find("environment.yml") or project.find("environment.yaml")
     if not name:
         return "", [], []
@@ -63,8 +69,8 @@ def read_conda_environment(project: Project) -> Tuple[str, List[str], List[str]]
 
 
 def conda_lines(project: Project, file: str, packages: List[str], listed: Set[str]) -> List[str]:
-    """The lines for the packages that are not `listed` in another variant. One note tells all changes: an exported
-    environment has dozens."""
+    """Translates `packages`, except those of which a variant is already `listed`. The changes are combined into at most
+    two notes, because an exported environment has dozens."""
     present = tuple(family for family in VARIANTS if any(name.startswith(family) for name in listed))
     found = [(line, change) for line, change in map(conda_line, packages) if not line.startswith(present)]
     changes = [change for line, change in found if change and line != "#"]

@@ -1,23 +1,29 @@
-"""The date of a project's packages, and the Python that suits it: a part of describe.py."""
+"""Determines the cutoff date for a project's packages (`as_of`), and the Python versions that suit that date.
+
+With a date, the node installs the packages as they were on that day, so that an old project still works. describe.py
+calls find_date() before it chooses the Python.
+"""
 from typing import Any, Dict, List, NamedTuple, Optional, Tuple
 
 from describe_request import Request
 from describe_project import Project
 
 LOCK_FILES = ("uv.lock", "pylock.toml", "poetry.lock", "pdm.lock", "Pipfile.lock")
-RELEASE_DAYS = {8: 14, 9: 5, 10: 4, 11: 24, 12: 2}  # Python 3.N appears in October of the year 2011 + N.
+# By minor version N, the day in October of the year 2011 + N on which Python 3.N was released.
+RELEASE_DAYS = {8: 14, 9: 5, 10: 4, 11: 24, 12: 2}
 USUAL_RELEASE_DAY = 7
-OLDEST_PYTEST_DAY = "2021-08-30"  # the release of 6.2.5
+OLDEST_PYTEST_DAY = "2021-08-30"  # the release date of 6.2.5, the oldest supported pytest
 
 
 class Date(NamedTuple):
-    day: Optional[str]  # None for today's packages
+    day: Optional[str]  # "2020-08-07", or None for today's packages
     is_open: bool       # No setting has decided, so the node may consider the date of the commit.
-    pythons: List[str]  # `asked.versions` in the order of preference
+    pythons: List[str]  # the available Python versions, in the order of preference
 
 
 def find_date(project: Project, ini_value: Optional[str], request: Request) -> Date:
-    """`own` is the value in testmesh.ini."""
+    """Returns the date of the request, or else `ini_value`, the date in the project's testmesh.ini. The latter is
+    ignored if there are instructor's tests."""
     if request.given and ini_value and not request.as_of:
         project.note("as_of in the project's testmesh.ini is ignored, because there are instructor's tests")
     day = request.as_of or (None if request.given else ini_value)
@@ -30,12 +36,13 @@ def find_date(project: Project, ini_value: Optional[str], request: Request) -> D
 
 
 def is_locked(lists: List[Dict[str, Any]]) -> bool:
-    """Whether a lock file decides the versions. One that lies unused beside a requirements file does not."""
+    """Whether a lock file is a source of one of the requirement lists. An unused lock file does not count."""
     return any(name in found["source"] for found in lists for name in LOCK_FILES)
 
 
 def order_pythons(request: Request, day: str) -> List[str]:
-    """The newest version that existed on that day comes first, or else the oldest."""
+    """Sorts the available versions: those that existed on `day`, newest first, and then the later ones, oldest first.
+    Versions outside of `request.dated_pythons` come last."""
     def rank(version: str) -> Tuple[bool, bool, int]:
         minor = minor_of(version)
         is_later = "%d-10-%02d" % (2011 + minor, RELEASE_DAYS.get(minor, USUAL_RELEASE_DAY)) > day

@@ -1,4 +1,5 @@
-"""Which packages of the groups for developers the tests need besides their own list: a part of describe.py.
+"""Selects the packages of a project's development groups that its tests may need. describe_full.py and
+describe_groups.py use it for a project that also has a list for tests.
 
 Such groups often hold large tools for documentation, and sometimes a package without which tests fail. A failed test
 costs more than a large environment, so in doubt a package is installed."""
@@ -34,7 +35,7 @@ NOT_RUN = re.compile(r"(docs?|documentation)/|(setup|noxfile)\.py$")
 
 
 def modules_of(name: str) -> Set[str]:
-    """The modules that a package of this name probably has: python-dateutil has dateutil, PyJWT has jwt."""
+    """Guesses the module names of a package: python-dateutil has dateutil, and PyJWT has jwt."""
     short = re.sub(r"^(python-|django-|py)|-(py|python|binary|boy|sdk)$", "", name)
     return {name.replace("-", "_"), name.replace("-", ""), short.replace("-", "_"), short.replace("-", "")}
 
@@ -53,15 +54,19 @@ def list_imports(text: str) -> Set[str]:
 
 
 def select_needed(project: Project, lines: List[str], listed: Set[str], settings: str) -> List[str]:
-    """Those of `lines` that the tests may need besides the packages `listed`: the packages that the code or pytest's
-    `settings` name, and all of them if a test imports a module of unknown origin."""
+    """Returns the requirement `lines` that the tests may need besides the packages already `listed`.
+
+    A package is kept if it works implicitly, or if an import, a string or pytest's `settings` name one of its modules.
+    All lines are kept if a test imports a module of unknown origin, or if there are too many files to check.
+    """
     paths = list(list_sources(project))
     texts = {path: project.read(path) or "" for path in paths if path.endswith(".py") and not NOT_RUN.match(path)}
     words = set(re.findall(r"\w+", settings))
     imported: Set[str] = set()
     for path, text in texts.items():
         modules = list_imports(text)
-        words |= modules | set(re.findall(r"[\"'](\w+)[\"'. ]", text))  # also commands, and Django's applications
+        # Strings may name commands and Django applications.
+        words |= modules | set(re.findall(r"[\"'](\w+)[\"'. ]", text))
         imported |= modules if IS_TEST.search(path) else set()
     words = {word.lower() for word in words}
 

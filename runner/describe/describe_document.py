@@ -1,4 +1,7 @@
-"""The text of a list that was saved by a word processor: a part of describe.py."""
+"""Extracts the text of a Word, OpenDocument or RTF file.
+
+A requirements.txt is sometimes saved from a word processor, so Project.read() passes each file through document_text().
+"""
 import html
 import io
 import re
@@ -6,10 +9,11 @@ import zipfile
 from typing import Optional
 
 TEXT_MAX = 1 << 20
-# Word's, and LibreOffice's
+# The zip member that holds the text, and the name of the format, for Word and LibreOffice.
 TEXT_MEMBERS = (("word/document.xml", "a Word document"), ("content.xml", "an OpenDocument text"))
 RTF_TOKEN = re.compile(r"\\'([0-9a-fA-F]{2})|\\u(-?\d+) ?\??|\\([a-z]+)(-?\d+)? ?|\\(.)|([{}])|[\r\n]+"
                        r"|([^\\{}\r\n]+)", re.S)
+# RTF groups whose content is not part of the document's text.
 RTF_HIDDEN = ("fonttbl", "colortbl", "stylesheet", "info", "pict", "header", "footer", "generator", "listtable")
 
 
@@ -25,7 +29,7 @@ def extract_rtf_text(text: str) -> str:
             groups.append(hidden)
         elif brace:
             hidden = groups.pop() if groups else False
-            if not groups:  # what is behind the end is no text
+            if not groups:  # The outermost group has closed, which ends the document.
                 break
         elif mark == "*" or word in RTF_HIDDEN:
             hidden = True
@@ -37,7 +41,7 @@ def extract_rtf_text(text: str) -> str:
 
 
 def document_text(data: bytes) -> Optional[str]:
-    """None for what is no document; else its name and its text, a line apart."""
+    """Returns the name of the format, a newline and the document's text; None if `data` is not such a document."""
     if data.startswith(b"{\\rtf"):
         return "an RTF document\n" + extract_rtf_text(data.decode("latin-1"))
     if not data.startswith(b"PK\x03\x04"):

@@ -1,24 +1,31 @@
-"""How a project's code reads environment variables, from its syntax alone: a part of describe.py."""
+"""Finds out from syntax trees how a project's code reads environment variables.
+
+describe_variables.py uses the result to decide which variables need a value. Each read is first classified by its
+behaviour when the variable is not set. This covers os.environ, common settings libraries and the fields of pydantic's
+BaseSettings. find_uses() then combines all reads of a variable.
+"""
 import ast
 import re
 from typing import Dict, Iterable, Iterator, List, NamedTuple, Optional, Set, Tuple
 
 from describe_project import INPUT_ERRORS
 
-# The result of reading a variable that is not set. ASKS is the condition of an `if` that goes on either way.
-# SETS is no read: the code gives the variable a value.
+# The kinds of reads. If the variable is not set, a read RAISES, gives NONE, or gives a DEFAULT. A TESTED read is the
+# condition of an `if` that continues either way. SETS is not a read: the code gives the variable a value.
 RAISES, NONE, TESTED, DEFAULT, SETS = "raises", "none", "asks", "default", "sets"
-# A SWITCH is read by a skip condition.
+# Further results of find_uses(): the code cannot do without a NEEDED variable, and a SWITCH decides whether a test is
+# skipped.
 NEEDED, SWITCH = "needed", "switch"
 
 GETENV_CALL = re.compile(r"(^|\.)(getenv|environ\.get)$")
-# python-decouple, Starlette, django-environ and environs
+# Calls of python-decouple, Starlette, django-environ and environs, which raise unless they are given a default.
 RAISING_CALL = re.compile(r"(^|\.)(config|env|env\.\w+)$")
 HELPER_CALL = re.compile(r"(?i)(^|\.)_?(get|read|required?|must)_?\w*env\w*$|(^|\.)_?env_\w+$")  # require_env("KEY")
+# Calls that read a fixed variable if they have no positional argument.
 IMPLIED = {"env.db": "DATABASE_URL", "env.db_url": "DATABASE_URL", "dj_database_url.config": "DATABASE_URL",
            "env.dj_db_url": "DATABASE_URL", "env.cache": "CACHE_URL", "env.email": "EMAIL_URL"}
 SKIP_CALL = re.compile(r"(^|\.)(skip|skipif|skipIf|skipUnless|skipTest|SkipTest|xfail)$")
-SETTINGS_DEPTH = 5  # of classes that inherit from pydantic's BaseSettings
+SETTINGS_DEPTH = 5  # levels of inheritance below pydantic's BaseSettings that are followed
 
 
 class Read(NamedTuple):
@@ -27,15 +34,15 @@ class Read(NamedTuple):
 
 
 class Code:
-    """The sources of a project. Only files that contain a word in question are parsed."""
+    """The source texts of a project. A file is parsed only when a search finds one of its words in it."""
 
     def __init__(self, texts: List[str], conftests: str) -> None:
         self.texts = texts
-        self.conftests = conftests  # their text
+        self.conftests = conftests  # the joined text of all conftest.py files
         self.parsed: Dict[str, List[ast.AST]] = {}
 
     def nodes(self, words: Iterable[str], also: str = "") -> Iterator[ast.AST]:
-        """The nodes of the files that contain `also` and one of the words, parents first."""
+        """Yields the syntax nodes, parents first, of the files that contain the text `also` and one of the `words`."""
         words = list(words)
         for text in self.texts:
             if also in text and any(word in text for word in words):
@@ -48,15 +55,19 @@ class Code:
 
 
 def find_uses(code: Code, names: Set[str]) -> Dict[str, str]:
-    """NEEDED, SWITCH, ASKS or DEFAULT for each name that the code reads and does not set. A read that cannot raise
-    needs a value only if no other read does without. No skip condition outweighs a read that raises on import."""
+    """Returns NEEDED, SWITCH, TESTED or DEFAULT for each of the `names` that the code reads and does not set.
+
+    A variable is NEEDED if any read raises, or if all reads give None. Its use in a skip condition makes it a SWITCH,
+    unless a read raises at import time.
+    """
     kinds: Dict[str, Set[str]] = {name: set() for name in names}
     words = [*names, *(call for call, name in IMPLIED.items() if name in names)]
     for read in find_reads(code.nodes(words)):
         kinds.get(read.name, set()).add(read.kind)
     needed_on_import = set()
     for field in read_fields(code):
-        for name in (name for name in names if (name.upper() + "__").startswith(field.name + "__")):  # or a part of it
+        # FIELD__PART sets a part of a nested field.
+        for name in (name for name in names if (name.upper() + "__").startswith(field.name + "__")):
             kinds[name].add(field.kind)
             if field.kind == RAISES:
                 needed_on_import.add(name)
@@ -69,7 +80,7 @@ def find_uses(code: Code, names: Set[str]) -> Dict[str, str]:
 
 
 def dotted_name(node: Optional[ast.AST]) -> str:
-    """`os.getenv` for that expression; of others, the names at their end."""
+    """Returns the name of an expression such as `os.getenv`. For `f().a.b` it is ".a.b"."""
     names = []
     while isinstance(node, ast.Attribute):
         names.append(node.attr)
@@ -78,13 +89,15 @@ def dotted_name(node: Optional[ast.AST]) -> str:
 
 
 def text_of(node: Optional[ast.AST]) -> str:
+    """Returns the value of a string constant, or "" for any other node."""
     if type(node).__name__ == "Index":  # Python 3.8
         node = getattr(node, "value")  # noqa: B009
     return node.value if isinstance(node, ast.Constant) and isinstance(node.value, str) else ""
 
 
 def find_reads(nodes: Iterable[ast.AST]) -> Iterator[Read]:
-    kinds: Dict[ast.AST, str] = {}  # of reads that would give None, by their context
+    """Yields the reads of variables among `nodes`, in which parents must precede their children."""
+    kinds: Dict[ast.AST, str] = {}  # the kind that an enclosing `or` or `if` gives to a read that returns None
     for node in nodes:
         if isinstance(node, ast.BoolOp) and isinstance(node.op, ast.Or):
             kinds.update((value, DEFAULT) for value in node.values[:-1] if value not in kinds)
@@ -122,7 +135,8 @@ def read_of_call(call: ast.Call) -> Optional[Read]:
 # ---------------------------------------------------------------- skip conditions
 
 def skip_switches(code: Code, names: Set[str]) -> Set[str]:
-    """The names whose absence a skip condition may ask for: itself, or through a variable or a function."""
+    """Returns the `names` whose absence a skip condition may test, directly or through a Python variable or
+    function."""
     def optional_reads(node: ast.AST) -> Set[str]:
         return {read.name for read in find_reads(ast.walk(node)) if read.kind in (NONE, TESTED, DEFAULT)} & names
 
@@ -148,6 +162,7 @@ def last_name(node: ast.AST) -> str:
 
 
 def bindings(node: ast.AST) -> List[Tuple[str, ast.AST]]:
+    """Returns (name, value) for each name that an assignment binds. A function is bound to its return statements."""
     if isinstance(node, ast.Assign):
         return [(last_name(target), node.value) for target in node.targets if last_name(target)]
     if isinstance(node, (ast.AnnAssign, ast.NamedExpr)) and node.value:
@@ -180,10 +195,12 @@ class Field(NamedTuple):
 
 
 def read_fields(code: Code) -> Iterator[Read]:
-    """The variables, in capitals, of the fields of settings that have no default. The default None counts as none if a
-    conftest.py uses the field; other tests may expect that None."""
-    prefixes = {"BaseSettings": ""}  # by class
-    inherited: Dict[str, Dict[str, Field]] = {}  # by class
+    """Yields the variables, in upper case, of the BaseSettings fields that have no default.
+
+    A field with the default None is included only if a conftest.py uses it, because other tests may expect that None.
+    """
+    prefixes = {"BaseSettings": ""}  # the env_prefix of each class
+    inherited: Dict[str, Dict[str, Field]] = {}  # the fields of each class, with the inherited ones
     bases = ["BaseSettings"]
     for _ in range(SETTINGS_DEPTH):
         classes = [(node, last_name(base)) for node in code.nodes([word for base in bases for word in (
@@ -199,7 +216,8 @@ def read_fields(code: Code) -> Iterator[Read]:
 
 
 def env_prefix(settings: ast.ClassDef, default: str) -> str:
-    """It may be a keyword, a key of `model_config`, or an attribute of the class `Config`."""
+    """Returns the env_prefix of a settings class, which may be a keyword, a key of `model_config`, or an attribute of
+    the class `Config`."""
     for node in ast.walk(settings):
         pairs = [(node.arg or "", node.value)] if isinstance(node, ast.keyword) else \
             list(zip(map(text_of, node.keys), node.values)) if isinstance(node, ast.Dict) else bindings(node)
@@ -210,6 +228,7 @@ def env_prefix(settings: ast.ClassDef, default: str) -> str:
 
 
 def merge_fields(inherited: Dict[str, Field], settings: ast.ClassDef) -> Dict[str, Field]:
+    """Returns the own and inherited fields of a settings class that have no default, or the default None."""
     fields = dict(inherited)
     for line in settings.body:
         if isinstance(line, ast.AnnAssign):

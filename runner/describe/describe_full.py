@@ -1,6 +1,9 @@
-"""Fuller lists of what a project needs than the one that counts in any case: a part of describe.py.
+"""Builds the "full" requirement list: the basic list plus the packages that the project names elsewhere.
 
-Each is tried before that one; what cannot be installed costs a note and nothing else."""
+The basic list (describe_requirements.py) comes from the first source that matches. Projects often spread their needs
+over more: misnamed requirements files, the tables of Poetry, Pipenv, PDM and Hatch, a Conda environment, or local
+packages. The node tries the full list first. A failure to install the additions only causes a note.
+"""
 import os
 import re
 from typing import Any, Dict, List, Set
@@ -25,7 +28,7 @@ FOLDERS_MAX = 200
 
 
 def find_misnamed_files(project: Project) -> List[str]:
-    """Files that are meant as requirements and called otherwise, at the top or one folder below it."""
+    """Returns the requirements files with unusual names at the top, or else each requirements.txt one folder below."""
     found: List[str] = []
     below = []
     for entry in sorted(os.scandir(project.root), key=lambda entry: entry.name)[:FOLDERS_MAX]:
@@ -41,7 +44,8 @@ def package_names(text: str) -> Set[str]:
 
 
 class FullList:
-    """Lines on top of what was found, and in words where they are from."""
+    """Collects the lines that are added to the basic list `found`. `names` has all packages listed so far, and `used`
+    the sources of the additions, for display."""
 
     def __init__(self, project: Project, found: Dict[str, Any]) -> None:
         self.project = project
@@ -59,7 +63,8 @@ class FullList:
             self.used.append(name)
 
     def put_project(self, project: Project, prefix: str = "") -> None:
-        """What the tests of the project, or of a part of it, need by its own tables."""
+        """Adds the requirements from the tool settings of the project or of a local package, whose path is then
+        `prefix`. Groups that are not named for tests are deferred to put_for_developers()."""
         own = own_dependencies(project)
         standard = [Group(name, lines, name.split()[-1]) for name, _, lines in test_groups(project, own)]
         groups = standard[:1] + [group for group in standard if group.name != "dev"][:1]
@@ -83,7 +88,8 @@ class FullList:
                 self.put([line], file)
 
     def put_for_developers(self) -> None:
-        """After all other lists. If those include one for tests, only the packages that the tests may need."""
+        """Adds the deferred development groups; call it after put_project(). If the project has a list for tests, only
+        the packages that the tests may need are added."""
         lines = [line for group in self.for_developers for line in self.unlisted(group.lines)]
         kept = lines
         if lines and (self.has_test_list or "pytest" in self.names):
@@ -93,7 +99,7 @@ class FullList:
         self.project.unneeded |= set(map(name_of, lines)) - self.names
 
     def unlisted(self, items: List[str]) -> List[str]:
-        """What the lines before have not named already: theirs may be pinned."""
+        """Returns the items whose packages are not listed yet. An earlier line wins, because it may pin a version."""
         return [item for item in items if (name_of(item) or item) not in self.names]
 
     def put(self, items: List[str], source: str) -> None:
@@ -112,7 +118,7 @@ def note_unneeded(project: Project) -> None:
 
 
 def find_full(project: Project, found: Dict[str, Any]) -> List[Dict[str, str]]:
-    """What to try first, the fullest list in front: requirements as in `found`."""
+    """Returns the full list as the only item of a list, or [] if it would add nothing to the basic list `found`."""
     if found["source"] == "testmesh.ini":
         return []
     full = FullList(project, found)

@@ -1,6 +1,8 @@
-"""The list with all groups and extras that the project's own tool installs for tests: a part of describe.py.
+"""Builds the "grouped" requirement list, with all groups and extras that the project's own tool installs for tests.
 
-A node installs this list completely, or else uses the shorter ones (node/prepare/recipe.c)."""
+It is the longest of the three lists of describe.py. A node installs it completely, or else falls back to the shorter
+ones (node/prepare/recipe.c).
+"""
 import re
 from typing import Any, Dict, Iterator, List
 
@@ -25,7 +27,7 @@ def uses_uv(project: Project) -> bool:
 
 
 def read_group(project: Project, name: str) -> Group:
-    """uv adds its older key to the group `dev`."""
+    """Returns a dependency group. As in uv, the group `dev` includes the legacy key dev-dependencies."""
     legacy = strings(table(project.pyproject, "tool", "uv").get("dev-dependencies")) if name == "dev" else []
     lines = expand_group(project, dependency_groups(project), name) + with_sources(project, legacy)
     return Group("[dependency-groups] " + name, own_dependencies(project).resolve(lines), name)
@@ -38,7 +40,7 @@ def read_extra(project: Project, name: str) -> Group:
 
 
 def read_hatch(project: Project) -> Iterator[Group]:
-    """Hatch's environments for tests, and their extras. hatch.toml takes precedence over pyproject.toml."""
+    """Yields Hatch's test environments and their extras. hatch.toml takes precedence over pyproject.toml."""
     environments = table(project.toml("hatch.toml") or {}, "envs") or table(project.pyproject, "tool", "hatch", "envs")
     for name in ("hatch-test", *TEST_NAMES):
         found = table(environments, name)
@@ -48,7 +50,8 @@ def read_hatch(project: Project) -> Iterator[Group]:
 
 
 def choose_groups(project: Project, found: Dict[str, Any], text: str) -> Iterator[Group]:
-    """Yields the groups that are installed whole, and then the needed part of each other `dev`."""
+    """Yields the groups that are installed whole, and then the needed packages of the extra and the group `dev`.
+    `found` is the basic requirement list, and `text` has the lines listed so far."""
     names = dict.fromkeys([*TEST_NAMES, *(uv_default_groups(project) if uses_uv(project) else ())])
     whole = [read_group(project, name) for name in names] + [read_extra(project, name) for name in TEST_NAMES]
     whole += read_hatch(project)
@@ -77,7 +80,8 @@ def implies(line: str, other: str) -> bool:
 
 
 def find_grouped(project: Project, lists: List[Dict[str, Any]]) -> List[Dict[str, Any]]:
-    """`lists` are the shorter lists, the fullest first. Returns one list, or none if it would add nothing."""
+    """Returns the grouped list as the only item of a list, or [] if it would add nothing. `lists` are the shorter
+    requirement lists, the longest first."""
     fullest, lines = lists[0], ListBuilder(project)
     present: Dict[str, List[str]] = {}
     for line in fullest["text"].splitlines():

@@ -1,4 +1,7 @@
-"""Finds the folder that holds the project of an upload, such as backend/: a part of describe.py.
+"""Finds the folder of an upload that holds the project, such as backend/. That folder is called its home.
+
+describe.py starts here. Unless the top of the upload is a project itself, the home is the folder with settings that
+holds most of the test files, or else most of the other Python files.
 
 Settings and packages are read in that folder, and its tests run there, as after `cd backend`. The rest of the upload
 stays in place, and all paths of the description are relative to the top. run["home"] tells payload.py:
@@ -22,15 +25,18 @@ NAMES_SHOWN = 5
 PACKAGE_LISTS = re.compile(
     r"(?i)requirements.*\.txt|requirements|pyproject\.toml|setup\.(py|cfg)|Pipfile|(uv|poetry)\.lock"
     r"|pylock\.toml|environment\.ya?ml")
-# With LISTS, at least the names of layout_is_settings() in runner/intake/layout_words.c.
+# Together with PACKAGE_LISTS, this must cover the names by which runner/intake/ recognises settings files.
 SETTINGS = re.compile(r"(?i)\.?pytest\.ini|tox\.ini|testmesh\.ini|noxfile\.py|manage\.py")
 TESTS = re.compile(r"(?:.*/)?(test_[^/]*|[^/]*_test|tests)\.py")
-INNER_FOLDERS = ("src", "test", "tests")  # of a project, whatever they contain
+INNER_FOLDERS = ("src", "test", "tests")  # These are parts of a project, and never a project themselves.
 
 
 def describe_upload(top: str, describe: Callable[[Project], Description], has_given_tests: bool) -> Description:
-    """Describes the upload in the folder `top`. `describe` describes one of its folders. An instructor's tests always
-    run from the top, and no note names them."""
+    """Returns the description of the upload in `top`. The callback `describe` describes one of its folders.
+
+    `has_given_tests` means that an instructor has supplied tests. Those always run from the top, and no note names
+    them.
+    """
     upload = Project(top)
     sources = [path for path in list_sources(upload) if path.endswith(".py")]
     homes = {path: find_project_folder(upload, path) for path in {os.path.dirname(source) for source in sources}}
@@ -55,7 +61,7 @@ def has_file(upload: Project, folder: str, names: "re.Pattern[str]") -> bool:
 
 
 def find_project_folder(upload: Project, folder: str) -> str:
-    """The outermost folder with settings or a list of packages on the way to `folder`; "" if there is none."""
+    """Returns the outermost folder with settings or a package list on the path to `folder`; "" if there is none."""
     home = ""
     for name in folder.split("/"):
         if not name or name.lower() in INNER_FOLDERS:
@@ -67,6 +73,7 @@ def find_project_folder(upload: Project, folder: str) -> str:
 
 
 def majority(counts: "Counter[str]") -> Optional[str]:
+    """Returns the folder that has more than half of the total count, or None."""
     return next((folder for folder, count in counts.items() if 2 * count > sum(counts.values())), None)
 
 
@@ -86,7 +93,8 @@ def has_own_packages(upload: Project, found: Description) -> bool:
 
 
 def merge_descriptions(project: Project, inner: Description, outer: Description, has_given_tests: bool) -> Description:
-    """The description of the project's folder, as seen from the top, with the tests that only the top has."""
+    """Combines `inner`, the description of the project's folder, with `outer`, that of the whole upload. The result has
+    paths relative to the top, and includes the tests outside of the folder."""
     def from_top(paths: List[str]) -> List[str]:
         return [os.path.normpath(os.path.join(project.folder, path)) for path in paths]
 

@@ -1,17 +1,20 @@
-"""In mirror mode the caller lists the modules, so pytest need not be asked for them: a part of describe.py.
+"""Reads the list of tests that `pytest --mesh` has collected on the caller's machine and sent with the upload.
 
-python/testmesh/plugin/mirror/identity.py describes the list.
+describe_mirror.py uses it, so that the node need not run pytest to find the test modules.
+python/testmesh/plugin/mirror/identity.py defines the file.
 """
 import json
 import os
 from typing import Any, Dict
 
 LIST_PATH = ".testmesh-mirror/tests.json"
+# The required keys of the file, and the column types of a test's row in "modules".
 FIELDS = {"modules": dict, "read": list, "seeds": dict}
 ROW_TYPES = [int, str, str, str, int, int]
 
 
 def is_module(root: str, path: Any) -> bool:
+    """Whether `path` is a normalised relative path of a file below `root`."""
     return isinstance(path, str) and not {"", ".", ".."}.intersection(path.split("/")) and \
         os.path.isfile(os.path.join(root, path))
 
@@ -25,7 +28,8 @@ def is_well_formed(listed: Any) -> bool:
 
 
 def describe_listed(root: str) -> Dict[str, Any]:
-    """The fields of the description that the list replaces. Without a list, pytest collects the tests on the mesh."""
+    """Returns the fields of the project's description that follow from the list. "simple" means that "candidates" are
+    exactly the test modules. Without a list, pytest collects the tests on the mesh."""
     try:
         with open(os.path.join(root, LIST_PATH), encoding="utf-8") as file:
             listed = json.load(file)

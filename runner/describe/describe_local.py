@@ -1,7 +1,8 @@
-"""What an upload holds itself: a part of describe.py.
+"""Finds the packages whose source is in the upload: workspace members, path dependencies and the project itself.
 
-A member of a workspace, a dependency by its path and the project itself are taken from their folders. The
-index may have a stranger's package of the same name."""
+describe.py puts their folders on the import path and removes them from the requirements, because the index may have an
+unrelated package of the same name.
+"""
 import glob
 import os
 import re
@@ -17,20 +18,22 @@ OUTSIDE = ".testmesh-outside"
 
 
 class LocalPackage:
-    """A folder of the upload that is a package: its name, where its code is, what it needs."""
+    """A package in a folder of the upload. `path` is its import root, `needs` has its requirement lines, and `inner`
+    reads its files."""
 
     def __init__(self, project: Project, folder: str) -> None:
         self.inner = inner = Project(os.path.join(project.root, folder))
         own = own_dependencies(inner)
         poetry = table(inner.pyproject, "tool", "poetry").get("name")
         self.name = own.name or (normalise(poetry) if isinstance(poetry, str) else None)
-        self.needs = with_sources(project, own.base)  # the sources of a workspace hold for its members
+        self.needs = with_sources(project, own.base)  # The workspace's [tool.uv.sources] also apply to its members.
         src = os.path.join(folder, "src")
         self.path = os.path.normpath(src if os.path.isdir(os.path.join(project.root, src)) else folder)
 
 
 def resolve_folder(project: Project, folder: object) -> Optional[str]:
-    """A folder below the root as it is called there, None for any other."""
+    """Returns the real path of `folder` relative to the project's root. Returns None if it is the root itself, is
+    missing, or lies outside of the upload."""
     if not isinstance(folder, str):
         return None
     folder = os.path.normpath(folder)
@@ -43,13 +46,13 @@ def resolve_folder(project: Project, folder: object) -> Optional[str]:
 
 
 def as_written(place: str) -> str:
-    """The reverse of what inside() does with a folder outside of the project."""
+    """Turns a path below OUTSIDE back into its original form, such as ../../lib. Other paths are unchanged."""
     found = re.match(re.escape(OUTSIDE) + "/((?:_/)+)(.*)", place)
     return found.group(1).replace("_", "..") + found.group(2) if found else place
 
 
 def find_sole_project(project: Project) -> List[str]:
-    """A tree that is sent whole may have its only project in a folder."""
+    """Returns the only subfolder with a pyproject.toml or setup.py, if the root is not a project itself; else []."""
     if project.pyproject or project.setup_py is not None or project.setup_cfg is not None:
         return []
     entries = [entry for entry in os.scandir(project.root) if entry.name[0] != "."]
@@ -61,6 +64,7 @@ def find_sole_project(project: Project) -> List[str]:
 
 
 def member_folders(project: Project) -> List[str]:
+    """Returns the unchecked paths of uv's workspace members, and of the path dependencies of uv, Poetry and Pipenv."""
     uv = table(project.pyproject, "tool", "uv")
     workspace = table(uv, "workspace")
     left_out = {path for pattern in strings(workspace.get("exclude")) if not os.path.isabs(pattern)
@@ -80,7 +84,7 @@ def member_folders(project: Project) -> List[str]:
 
 
 def parse_folder_line(line: str) -> Optional[str]:
-    """The folder of a line such as `-e ./lib`, `./lib[extra]` or `lib @ ./lib`."""
+    """Returns the folder in a requirement line such as `-e ./lib`, `./lib[extra]` or `lib @ ./lib`; else None."""
     named = re.match(r"[^@;#]+@ (\.{1,2}/.*?)(?: ;.*)?$", line)
     if named:
         return named.group(1)
@@ -90,10 +94,11 @@ def parse_folder_line(line: str) -> Optional[str]:
 
 
 def find_local_packages(project: Project, text: str) -> List[LocalPackage]:
-    """The packages that the upload holds beside the project itself; `text` are requirement lines."""
+    """Returns the upload's packages other than the project itself, from its settings and the requirement lines
+    `text`."""
     parts: Dict[str, LocalPackage] = {}
     folders = [*member_folders(project), *find_sole_project(project), *map(parse_folder_line, text.splitlines())]
-    for folder in folders:  # which grows by the dependencies of each
+    for folder in folders:  # The loop appends the path dependencies of each package.
         place = resolve_folder(project, folder)
         if place is None or place == "." or place in parts or len(parts) >= MEMBERS_MAX:
             continue
@@ -106,8 +111,7 @@ def find_local_packages(project: Project, text: str) -> List[LocalPackage]:
 
 
 def source_roots(project: Project) -> List[str]:
-    """Folders that an installation of the project puts on the path, where it is not built: those that its
-    settings name besides the root and src."""
+    """Returns the folders, other than the root and src, that installing the project would put on the import path."""
     tool = table(project.pyproject, "tool")
     setuptools = table(tool, "setuptools")
     rows = table(tool, "poetry").get("packages")
@@ -123,19 +127,19 @@ def source_roots(project: Project) -> List[str]:
 
 
 def has_module(project: Project, name: str) -> bool:
-    """Whether the project's own name is that of code that it has."""
+    """Whether the project has a module or package for the distribution `name`, in its root or in src."""
     module = name.replace("-", "_")
     return any(os.path.exists(os.path.join(project.root, place, module + end))
                for place in ("", "src") for end in ("", ".py"))
 
 
 def drop_local_lines(text: str, names: List[str], project: Project) -> str:
-    """Requirement lines but for those of packages that the upload has, and of its folders."""
+    """Returns the requirement lines `text` without those for the packages `names` or for folders of the upload."""
     kept = []
     for line in text.splitlines():
         found = re.match(r"\s*([A-Za-z0-9][\w.-]*)\s*(?:[\[<>=!~;@(#]|$)", line)
         folder = parse_folder_line(line)
         if found and normalise(found.group(1)) in names or folder and resolve_folder(project, folder):
-            line = "#"  # the lines behind keep their numbers
+            line = "#"  # The following lines keep their numbers.
         kept.append(line)
     return "\n".join(kept) + "\n" if kept else ""

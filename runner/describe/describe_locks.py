@@ -1,4 +1,7 @@
-"""The versions in lock files: a part of describe.py."""
+"""Reads the pinned versions from uv.lock, pylock.toml, poetry.lock, pdm.lock and Pipfile.lock.
+
+The modules that build requirement lists use the resulting `name==version` lines, mostly as constraints.
+"""
 import ast
 import json
 import re
@@ -22,6 +25,7 @@ def valid_packages(packages: object) -> List[Dict[str, Any]]:
 
 
 def uv_pins(project: Project, lock: Dict[str, Any]) -> List[str]:
+    """Returns a pin for each package of a parsed uv.lock that comes from an index."""
     packages = valid_packages(lock.get("package"))
     from_index = [package for package in packages if "registry" in table(package, "source")]
     needed = {str(other.get("name")) for package in from_index for other in tables(package.get("dependencies"))}
@@ -35,8 +39,12 @@ def uv_pins(project: Project, lock: Dict[str, Any]) -> List[str]:
 
 
 def reduce_marker(marker: str, chosen: Dict[str, Set[str]]) -> Union[bool, str]:
-    """Evaluates the conditions `"x" in extras`, `"x" in dependency_groups` and `extra == "x"` in a marker, and returns
-    the rest of it. Installers do not take these conditions, and `packaging` cannot evaluate a part of a marker."""
+    """Evaluates the conditions `"x" in extras`, `"x" in dependency_groups` and `extra == "x"` in a marker.
+
+    `chosen` has the selected names for each of these variables. Returns True or False if that decides the marker, and
+    otherwise the remaining marker. Installers do not accept these conditions, and `packaging` cannot evaluate a part of
+    a marker. So each comparison is replaced by a placeholder, and Python's parser supplies the tree of `and` and `or`.
+    """
     values: List[Union[bool, str]] = []
 
     def evaluate_comparison(found: "re.Match[str]") -> str:
@@ -61,11 +69,12 @@ def reduce_marker(marker: str, chosen: Dict[str, Set[str]]) -> Union[bool, str]:
         return reduce(ast.parse(COMPARISON.sub(evaluate_comparison, marker).strip(), mode="eval").body) \
             if marker else True
     except INPUT_ERRORS:
-        return marker  # the reader of requirements reports it
+        return marker  # describe_reader.py reports the invalid marker later.
 
 
 def pylock_lines(lock: Dict[str, Any], for_tests: Tuple[str, ...]) -> List[str]:
-    """The packages of the default groups, and of the groups and extras with one of the names `for_tests`."""
+    """Returns the requirement lines of a parsed pylock.toml: those of the default groups, and of the groups and extras
+    named in `for_tests`."""
     chosen = {"extras": set(for_tests),
               "dependency_groups": {*for_tests, *map(normalise, strings(lock.get("default-groups")))}}
     lines = []
@@ -83,14 +92,14 @@ def pylock_lines(lock: Dict[str, Any], for_tests: Tuple[str, ...]) -> List[str]:
 
 
 def read_lock_pins(project: Project) -> Tuple[str, List[str]]:
-    """(file, pins) of poetry.lock, pdm.lock or Pipfile.lock. Of several versions of a package, only those with a
-    marker are pins."""
+    """Returns the file name and the pins of poetry.lock, pdm.lock or Pipfile.lock. If a package has several versions,
+    only those with a marker are pinned."""
     for name in ("poetry.lock", "pdm.lock"):
         lock = project.toml(name) if project.exists(name) else None
         versions: Dict[str, Dict[str, object]] = {}
         for package in valid_packages(table(lock).get("package")):
             if "git" not in package and table(package, "source").get("type", "legacy") == "legacy":
-                marker = package.get("markers") or package.get("marker")  # Poetry may have one for each group
+                marker = package.get("markers") or package.get("marker")  # Poetry may have a marker for each group.
                 if isinstance(marker, dict):
                     marker = " or ".join("(%s)" % part for part in marker.values())
                 versions.setdefault(package["name"], {})[package["version"]] = marker

@@ -1,4 +1,5 @@
-"""The description of an upload that brings its caller's environment: a part of describe.py.
+"""Describes an upload in mirror mode, where the node reproduces the Python environment of the caller. describe.py calls
+describe_mirror() in place of its usual detection.
 
 It guesses nothing and asks no tool. The packages are those of ENVIRONMENT, which `pytest --mesh` writes:
 
@@ -33,6 +34,7 @@ from describe_tests import find_candidates, find_error_filter, pytest_settings
 from describe_variables import list_folder
 
 ENVIRONMENT = ".testmesh-mirror/environment.json"
+# The folder of the packages that are sent as files, and not installed from wheels.
 SITE = ".testmesh-mirror/site"
 IGNORED_KEYS = ("requirements", "dependencies", "constraints", "python", "install", "tox", "as_of")
 NAME = r"[A-Za-z0-9]([\w.-]{0,200}[A-Za-z0-9])?"
@@ -40,7 +42,7 @@ NAME = r"[A-Za-z0-9]([\w.-]{0,200}[A-Za-z0-9])?"
 
 def describe_mirror(top: str, request: Request, ini_files: List[Dict[str, Any]]) -> Dict[str, Any]:
     upload, project = Project(top), Project(top, request.directory)
-    project.notes.clear()  # They are about the files that detection reads.
+    project.notes.clear()  # The notes so far are about pyproject.toml and the like, which do not apply here.
     project.ini_files, project.has_recipes = ini_files, True
     try:
         environment = json.loads(upload.read(ENVIRONMENT) or "")
@@ -79,6 +81,7 @@ def require_match(pattern: str, text: str) -> str:
 
 
 def normalise_added(line: str) -> str:
+    """Returns a requirement of "added" in normal form. Raises ValueError if it has a URL or a marker."""
     found = Requirement(line)
     if found.url or found.marker:
         raise ValueError(found.name)
@@ -87,7 +90,11 @@ def normalise_added(line: str) -> str:
 
 
 def read_packages(environment: Dict[str, Any], sent_files: List[str]) -> Dict[str, Any]:
-    """Equal sets give equal results, and so share an environment. Raises one of JUNK for invalid input."""
+    """Returns the requirement list for the parsed ENVIRONMENT. `sent_files` are the names in SITE.
+
+    The list is sorted and normalised, so that equal sets of packages share a cached environment. Raises one of
+    INPUT_ERRORS for invalid input.
+    """
     wheels: Dict[str, Tuple[List[str], Optional[str]]] = {}
     lines = set(map(normalise_added, environment.get("added", [])))
     sent = [normalise(name.partition("-")[0]) for name in sent_files if name.endswith("-info")] if lines else []
@@ -106,7 +113,8 @@ def read_packages(environment: Dict[str, Any], sent_files: List[str]) -> Dict[st
 
 
 def check_native(needs: Optional[Dict[str, str]], machine: str, glibc: str) -> Optional[str]:
-    """Why a node cannot load the compiled code that was sent; None if it can. `glibc` is "" for another C library."""
+    """Returns why this node cannot load the compiled code that was sent, or None. `glibc` is "" for another C
+    library."""
     if needs and needs["machine"] != machine:
         return "the compiled code that was sent is for %.40s, and the node is %s" % (needs["machine"], machine)
     if needs and Version(needs.get("glibc") or "0") > Version(glibc or "0"):
@@ -125,7 +133,8 @@ def note_ignored_keys(project: Project, testmesh: Settings) -> None:
 
 
 def note_other_settings(project: Project, modules: List[str]) -> None:
-    """Detection may choose the testmesh.ini of a folder such as backend/, also for a run from the top."""
+    """Adds a note for each testmesh.ini in a subfolder such as backend/ that does not apply. Outside of mirror mode,
+    such a file may be used even for a run from the top."""
     if nearest_files(project):
         return
     for file in project.ini_files:
@@ -135,8 +144,8 @@ def note_other_settings(project: Project, modules: List[str]) -> None:
 
 
 def list_index_rows(project: Project) -> List[Dict[str, str]]:
-    """The rows for the indexes that the project names. Only those have a version such as 2.9.0+cpu, and the node uses
-    them if its operator allows that."""
+    """Returns an "offer" row for each extra package index that the project names. Only such an index has a version like
+    2.9.0+cpu, and the node uses it if its operator allows that."""
     urls = set()
     for up in project.ancestors:
         owner = Project(project.top, os.path.normpath("/%s/%s" % (project.folder, up)).strip("/"))

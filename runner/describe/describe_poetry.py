@@ -1,4 +1,5 @@
-"""Poetry's version constraints in the terms of PEP 440 and PEP 508: a part of describe.py.
+"""Translates Poetry's constraints into standard specifiers (PEP 440) and markers (PEP 508), for the requirement lists
+and the choice of the Python.
 
 poetry-core reads them. Its releases differ in how they print a constraint and in wildcards, and all nodes of a mesh
 must get the same lines, so the text is written here, from the bounds."""
@@ -15,7 +16,7 @@ Release = Tuple[int, ...]
 
 
 def parse_ranges(constraint: str) -> List[Any]:
-    """The disjoint ranges of a constraint, in ascending order. Raises ValueError if there is none."""
+    """Returns the disjoint version ranges of a constraint, in ascending order. Raises ValueError if there is none."""
     from poetry.core.constraints.version import parse_constraint  # slow, and most projects do not need it
 
     text = re.sub(r"([<>]=?\s*[\d.]+)\.\*", r"\1", re.sub(r"\^\s+", "^", constraint))
@@ -31,7 +32,7 @@ def normalise_wildcards(constraint: str) -> str:
 
 
 def release_numbers(version: Any) -> Optional[Release]:
-    """The numbers without final zeros; None for a pre-release, a post-release or a local version."""
+    """Returns a version's numbers without trailing zeros; None for a pre-release, a post-release or a local version."""
     found = re.fullmatch(r"(\d+(?:\.\d+)*?)(?:\.0)*(?:\.dev0)?", version.text)
     return tuple(map(int, found.group(1).split("."))) if found else None
 
@@ -41,7 +42,8 @@ def format_release(numbers: Release) -> str:
 
 
 def exclude_gap(below: Any, above: Any) -> Tuple[List[str], bool]:
-    """Clauses that exclude the versions between two ranges, and whether they exclude all of them."""
+    """Returns `!=` clauses for the versions between two ranges, and whether they exclude the whole gap. For example,
+    the gap between <1.2 and >=1.4 gives !=1.2.* and !=1.3.*."""
     if below.max == above.min:
         return ["!=" + above.min.text], True
     low, high = release_numbers(below.max), release_numbers(above.min)
@@ -59,8 +61,11 @@ def exclude_gap(below: Any, above: Any) -> Tuple[List[str], bool]:
 
 
 def to_specifier(constraint: str) -> Tuple[str, bool]:
-    """"^1.2" is ">=1.2,<2". The second value is false if the result allows more, because PEP 440 has no "or". An
-    invalid constraint is returned as it is, for the reader of requirements to report."""
+    """Translates a constraint: "^1.2" becomes ">=1.2,<2".
+
+    The second value is false if the specifier allows more versions, because PEP 440 has no "or". An invalid constraint
+    is passed on, for describe_reader.py to report.
+    """
     text = normalise_wildcards(constraint)
     plain = re.sub(r"\s*,\s*", ",", re.sub(r"^=?\s*(?=\d)", "==", text))
     try:
@@ -86,7 +91,7 @@ def to_specifier(constraint: str) -> Tuple[str, bool]:
 
 
 def python_marker(constraint: str) -> str:
-    """The key `python` of a dependency as a marker; "" for any version. Raises ValueError."""
+    """Translates the key `python` of a dependency into a marker; "" for any version. Raises ValueError."""
     def compare(operator: str, version: Any) -> str:
         numbers = release_numbers(version) or ()
         is_minor = len(numbers) in (1, 2) and operator in (">=", "<") or operator == "==" and version.precision == 2
@@ -103,7 +108,7 @@ def python_marker(constraint: str) -> str:
 
 
 def platform_marker(constraint: str) -> str:
-    """The key `platform`, such as "linux || darwin" or "!=win32", as a marker; "" for any system."""
+    """Translates the key `platform`, such as "linux || darwin" or "!=win32", into a marker; "" for any system."""
     return " or ".join(" and ".join('sys_platform %s "%s"' % ("!=" if "!" in operator else "==", name)
                                     for operator, name in re.findall(r"([!=]*)\s*([\w.-]+)", part))
                        for part in re.split(r"\|\|?", constraint))

@@ -1,4 +1,8 @@
-"""A project's files, read within bounds: a part of describe.py."""
+"""Safe access to the files of an uploaded project, on which the other describe_* modules build.
+
+The files are untrusted. Reads are limited in size and never leave the upload. A file that cannot be parsed causes a
+note for the user, and not an exception. setup.py is parsed, but never run.
+"""
 import ast
 import configparser
 import os
@@ -17,47 +21,53 @@ except ImportError:
         tomllib = None  # type: ignore[assignment]
 
 FILE_MAX = 1 << 20
-LIST_MAX = 8 << 20  # requirements with the hashes of all their files
+LIST_MAX = 8 << 20  # bytes of a .txt or .lock file, which may list the hash of every wheel
 LINES_MAX = 10000
 NOTES_MAX = 40
 TEXT_MAX = 500
 COMPUTED_NOTE = "setup.py computes %s, and testmesh does not run it; list the packages in a requirements-test.txt"
-# Blanks that are none for an installer, and characters that nobody sees.
+# A table for str.translate(): Unicode spaces, which installers reject, and zero-width characters.
 INVISIBLE_CHARACTERS = {0xa0: " ", 0x2007: " ", 0x202f: " ", 0x3000: " ", 0x200b: None, 0x200c: None, 0x200d: None,
                         0x2060: None, 0xfeff: None}
+# The exceptions that malformed project files can cause.
 INPUT_ERRORS = (OSError, ValueError, TypeError, KeyError, AttributeError, IndexError, RecursionError,
                 MemoryError, SyntaxError, configparser.Error)
 
 
 class Project:
-    """A tree that is read within bounds, and the notes made on the way."""
+    """A project's folder, with a cache of its files and the state that is gathered while it is described."""
 
     def __init__(self, top: str, folder: str = "") -> None:
-        """`folder` is the project's place in the upload `top`. Files above it are read as "../NAME"."""
+        """`top` is the upload, and `folder` the project's path in it. Files above the project are read as "../NAME"."""
         self.top = os.path.realpath(top)
         self.folder = folder
         self.root = os.path.join(self.top, folder) if folder else self.top
-        self.ancestors = ["../" * count for count in range(folder.count("/") + 2 if folder else 1)]  # up to the top
+        # The prefixes "", "../", "../../" and so on, from the project's folder up to the top.
+        self.ancestors = ["../" * count for count in range(folder.count("/") + 2 if folder else 1)]
         self.notes: List[str] = []
         self.ini_files: List[Dict[str, Any]] = []  # every testmesh.ini of the upload, parsed (describe_settings.py)
-        self.has_recipes = False  # as in describe_request.py; set only for the folder that is described
-        self.answers: Dict[str, Dict[str, Any]] = {}  # these two by key, see describe_questions.py
+        # Whether the newer rules of detection apply, which came with recipes (stored setups). It is set only for the
+        # folder that is described.
+        self.has_recipes = False
+        # The answers of tox, uv and the build backend, and the questions to them that are still open, by key.
+        self.answers: Dict[str, Dict[str, Any]] = {}
         self.questions: Dict[str, Dict[str, Any]] = {}
-        self.metadata: Dict[str, Any] = {}  # see describe_backend.py
-        self.tag: Dict[str, str] = {}  # see choose_tag() in describe_build.py
-        self.unneeded: Set[str] = set()  # packages for developers that no list takes
+        self.metadata: Dict[str, Any] = {}  # computed metadata, from PKG-INFO or the build backend
+        self.tag: Dict[str, str] = {}  # the "tag" and "version" of the commit, if it is tagged with a version
+        self.unneeded: Set[str] = set()  # development packages that are left out of all requirement lists
         self.texts: Dict[str, Optional[str]] = {}
         self.pyproject = self.toml("pyproject.toml") or {}
         self.setup_cfg = self.ini("setup.cfg")
         self.setup_py = read_setup_py(self)
 
     def note(self, text: str) -> None:
+        """Adds a remark for the user. Duplicates and notes beyond NOTES_MAX are dropped."""
         text = text[:TEXT_MAX]
         if text not in self.notes and len(self.notes) < NOTES_MAX:
             self.notes.append(text)
 
     def resolve(self, name: object) -> Optional[str]:
-        """The real path of a file of the project, or None for one outside of it."""
+        """Returns the real path for a name that is relative to the project, or None if it leads out of the upload."""
         if not isinstance(name, str) or not name or "\0" in name or os.path.isabs(name):
             return None
         try:
@@ -67,7 +77,7 @@ class Project:
         return path if path.startswith(self.top + os.sep) else None
 
     def read(self, name: str) -> Optional[str]:
-        """The text of a file, or None where there is none that can be read."""
+        """Returns the text of a file, or None if it is missing or cannot be read. The result is cached."""
         if name in self.texts:
             return self.texts[name]
         text = self.texts[name] = self.read_uncached(name)
@@ -100,6 +110,7 @@ class Project:
         return decode(data).replace("\r\n", "\n").replace("\r", "\n")
 
     def toml(self, name: str) -> Optional[Dict[str, Any]]:
+        """Returns a parsed TOML file, or None if it is missing or invalid."""
         text = self.read(name)
         if text is None:
             return None
@@ -113,6 +124,7 @@ class Project:
             return None
 
     def ini(self, name: str) -> Optional[Dict[str, Dict[str, Any]]]:
+        """Returns the sections of an INI file, or None if it is missing or invalid."""
         parser = configparser.RawConfigParser(strict=False, allow_no_value=True, delimiters=("=", ":"),
                                               comment_prefixes=("#", ";"))
         parser.optionxform = str  # type: ignore[assignment,method-assign]
@@ -131,11 +143,11 @@ class Project:
         return path is not None and os.path.isfile(path)
 
     def nearest(self, name: str) -> Optional[str]:
-        """The file of that name in the project's folder, or else in the nearest folder above it."""
+        """Returns the path of the file `name` in the project's folder, or else in the nearest folder above it."""
         return next((up + name for up in self.ancestors if self.exists(up + name)), None)
 
     def find(self, name: str) -> Optional[str]:
-        """A file as it is really called, where only the letter case differs; None for none."""
+        """Looks up a file without regard to case. Returns its actual name, or None."""
         if self.exists(name):
             return name
         place = ""
@@ -152,7 +164,8 @@ class Project:
 
 
 def decode(data: bytes) -> str:
-    """PowerShell's `pip freeze > requirements.txt` writes UTF-16, and its `>>` adds that to other text."""
+    """Decodes a file of unknown encoding. PowerShell's `pip freeze > requirements.txt` writes UTF-16, and its `>>`
+    appends UTF-16 to text in another encoding."""
     plain = data.replace(b"\xff\xfe", b"").replace(b"\0", b"")
     if len(plain) < len(data) and plain.isascii():
         return plain.decode("ascii")
@@ -167,14 +180,14 @@ def decode(data: bytes) -> str:
 
 
 def table(value: object, *keys: str) -> Dict[str, Any]:
-    """A nested table of parsed TOML, {} where anything on the way is something else."""
+    """Returns the nested dictionary value[key][key]..., or {} if any level is missing or is not a dictionary."""
     for key in keys:
         value = value.get(key) if isinstance(value, dict) else None
     return value if isinstance(value, dict) else {}
 
 
 def strings(value: object) -> List[str]:
-    """The strings of a list, or the lines of a text."""
+    """Returns the non-empty strings of a list, or lines of a text, stripped; [] for any other value."""
     if isinstance(value, str):
         value = value.splitlines()
     if not isinstance(value, (list, tuple)):
@@ -187,14 +200,15 @@ def text_or_none(value: object) -> Optional[str]:
 
 
 def normalise(name: str) -> str:
+    """Returns the normal form of a package name (PEP 503)."""
     return re.sub(r"[-_.]+", "-", name).lower()
 
 
 # ---------------------------------------------------------------- setup.py, never run
 
 def evaluate_literal(node: ast.expr, names: Dict[str, ast.expr], depth: int = 0) -> Any:
-    """The value of an expression made of constants, of names bound to such, of + and of calls
-    that change nothing here; raises ValueError for any other."""
+    """Evaluates an expression that consists of constants, the variables in `names`, `+`, and conversions such as
+    list(). Raises ValueError for any other expression."""
     if depth > 20:
         raise ValueError("too deep")
     if isinstance(node, ast.Name):
@@ -219,7 +233,7 @@ def evaluate_literal(node: ast.expr, names: Dict[str, ast.expr], depth: int = 0)
 
 
 def read_setup_py(project: Project) -> Optional[Dict[str, Any]]:
-    """The keywords of setup(…) that can be known without running it."""
+    """Returns the SETUP_KEYWORDS arguments of setup() that are constants; None if there is no setup.py."""
     text = project.read("setup.py")
     if text is None:
         return None

@@ -1,7 +1,9 @@
-"""Chooses the Python of a project: a part of describe.py.
+"""Chooses the Python version for a project, on behalf of describe.py.
 
-The request, a named environment of tox and the instructor come first. Then the project's ranges filter the versions of
-the nodes, and a pin, the date or the default selects one of them."""
+A version from the request, from the name of a selected tox environment or from the instructor comes first. Otherwise
+the project's version ranges filter the available versions. Among these, a pin such as .python-version decides, or else
+the cutoff date of the packages, or else the node's default.
+"""
 import os
 import re
 import symtable
@@ -23,15 +25,15 @@ SOURCES_MAX = 4 << 20   # bytes of all such files
 
 
 class PythonChoice(NamedTuple):
-    version: str             # "" if no node has a suitable one
-    requires: Optional[str]  # the specifier that selected it; None if nothing did, or the request
-    is_wish: bool            # The default may replace it.
+    version: str             # "" if no node has a suitable version
+    requires: Optional[str]  # the specifier that selected it; None if there is none, or if the request chose
+    is_wish: bool            # The version is only a preference, so the node's default may replace it.
     is_unnamed: bool         # Neither the request, the instructor nor the project says anything about the version.
 
 
 def find_python(project: Project, request: Request, settings: Settings, declared: Optional[str],
                 versions: List[str]) -> PythonChoice:
-    """`declared` is requires-python. `versions` are in the order of the date, or else begin with the default."""
+    """Chooses among `versions`, which are in the order of preference. `declared` is the project's requires-python."""
     project_range = settings.python or declared
     is_class = request.class_python is not None
     required = read_python(request.class_python or "") or None if is_class else project_range
@@ -53,7 +55,8 @@ def find_python(project: Project, request: Request, settings: Settings, declared
 
 
 def python_of_tox(request: Request, settings: Settings, required: Optional[str]) -> str:
-    """The version in the name of a selected environment, such as py312-django, if it can be used; else ""."""
+    """Returns the version in the name of the selected tox environment, such as py312-django, if it is usable; else
+    ""."""
     factor = re.search(r"(?:^|-)(?:py3\.?|3\.)(\d+)(?:$|-)", request.tox or settings.tox or "")
     if not factor or request.python or request.given or not request.has_recipes or settings.names_requirements:
         return ""
@@ -61,6 +64,8 @@ def python_of_tox(request: Request, settings: Settings, required: Optional[str])
 
 
 def choose_by_project(project: Project, request: Request, required: Optional[str], versions: List[str]) -> PythonChoice:
+    """Chooses a version that `required` and Poetry's range allow: the nearest to the project's pin, or else the
+    first."""
     poetry = table(project.pyproject, "tool", "poetry", "dependencies").get("python")
     ranges = ",".join(filter(None, (required, to_specifier(poetry)[0].strip() if isinstance(poetry, str) else "")))
     allowed = [version for version in versions if choose_python(ranges, [version])]
@@ -82,7 +87,7 @@ def choose_by_project(project: Project, request: Request, required: Optional[str
 
 
 def read_pin(project: Project) -> Optional[int]:
-    """The minor version in the files of Pipenv, pyenv, uv, Heroku or Conda."""
+    """Returns the minor version that a file of Pipenv, pyenv, uv, Heroku or Conda pins; else None."""
     requires = table(read_pipfile(project), "requires")
     texts = [str(requires.get("python_version") or requires.get("python_full_version") or "")] + [
         project.read(name) or "" for name in map(project.nearest, (".python-version", "runtime.txt")) if name]
@@ -92,14 +97,14 @@ def read_pin(project: Project) -> Optional[int]:
 
 
 def may_need_newer(project: Project, request: Request, python: PythonChoice) -> bool:
-    """Whether the node should import the test modules to decide on a newer Python (node/prepare/aged.h). That is too
-    slow to do for every project."""
+    """Whether the project names no Python, and has a syntax error that a newer installed version might accept. The node
+    then imports the test modules to find out, which is too slow to do for every project."""
     return python.is_unnamed and request.has_recipes and \
         any(minor_of(release) > minor_of(python.version) for release in request.here) and has_syntax_error(project)
 
 
 def has_syntax_error(project: Project) -> bool:
-    """For this interpreter, which is the node's default."""
+    """Whether a source file is invalid for the running interpreter, which is the node's default."""
     budget = SOURCES_MAX
     for folder, folders, files in os.walk(project.root):
         folders[:] = sorted(filter(is_searched, folders))

@@ -1,4 +1,4 @@
-"""Questions to the tools of a project, such as tox or its build backend: a part of describe.py.
+"""Lets the describe_* modules put questions to a project's own tools, such as tox or its build backend.
 
 A tool may run the project's code, so describe.py only lists its questions. The node answers the first one in a sandbox
 (node/prepare/stage_ask.c, ask.py) and runs describe.py again, until no question is open. Answers hold for one Python,
@@ -26,7 +26,8 @@ ARGUMENTS_MAX = 16 << 10  # bytes; a question is an argument of a job
 
 
 def load_answers(root: str, path: str) -> Dict[str, Answer]:
-    """Reads the file of node/prepare/answers.h. `path` is absolute or relative to `root`; "" if there is none."""
+    """Returns the answers so far, by key, from a file with lines "KEY JSON" that the node writes. `path` is absolute or
+    relative to `root`; "" if there is no file."""
     if not path:
         return {}
     with open(os.path.join(root, path), encoding="utf-8") as file:

@@ -1,18 +1,18 @@
-"""Reads requirement lines as pip does and writes them in one plain form: a part of describe.py.
+"""Parses requirement lines as pip does, and rewrites them in a safe, normalised form (the plain form).
 
-An installer reads far more from such a file than names: `-r /etc/passwd` prints a file's lines, `--index-url` sends
-the node elsewhere, `-e .` runs a stranger's setup.py. So no installer ever sees a project's own text. `read_lines()`
-gives it back as `name[extra]>=1 ; marker --hash=sha256:…`, sorted, a line each, behind "--pre" where that was said;
-and what is no such line as rows for the node to decide on:
+An installer takes far more from a requirements file than names: `-r /etc/passwd` prints a file's lines, `--index-url`
+sends the node elsewhere, and `-e .` runs an untrusted setup.py. So no installer ever sees a project's own text.
+read_lines() returns sorted lines of the form `name[extra]>=1 ; marker --hash=sha256:…`, preceded by "--pre" if the
+project has that option. Lines that cannot take this form become rows, which the node allows or refuses:
 
     {"kind": "index",  "value": URL}        -i, --index-url, --extra-index-url
     {"kind": "offer",  "value": URL [line]} "#index URL", alone or behind a line: see describe_sources.py
     {"kind": "url",    "value": line}       name @ https://…
-    {"kind": "source"}                      git+…, file:, ./x, ../x, /x, x.whl, C:\\x: not to be had here
-    {"kind": "syntax"}                      what is no requirement
+    {"kind": "source"}                      git+…, file:, ./x, ../x, /x, x.whl, C:\\x: an unsupported source
+    {"kind": "syntax"}                      an invalid requirement
     {"kind": "wrong"}                       any other option
 
-each with its `place`, the user's own file and line, and the `reason` and `words` of a refusal.
+Each row also has "place" (the user's file and line), and the "reason" code and message ("words") for a refusal.
 """
 import contextlib
 import re
@@ -23,11 +23,13 @@ from packaging.specifiers import InvalidSpecifier, SpecifierSet
 from packaging.utils import canonicalize_name
 from packaging.version import Version
 
-PYTEST_LEAST = "6.2.5"  # older ones do not rewrite assertions of today's Python
-LEAST = {"pytest": PYTEST_LEAST, "py": "1.11"}  # on Python 3.11, no pytest can be imported beside an older py
-# Packages of pytest that a frozen list may pin to versions with which PYTEST_LEAST does not work.
+PYTEST_LEAST = "6.2.5"  # Older versions cannot rewrite the assertions of current Pythons.
+# Minimum versions, to which older pins are raised. On Python 3.11, pytest cannot be imported beside an older py.
+LEAST = {"pytest": PYTEST_LEAST, "py": "1.11"}
+# Minimum versions of pytest's dependencies, which a frozen list may pin too low for PYTEST_LEAST.
 PYTEST_NEEDS = {"pluggy": "0.12", "attrs": "19.2"}
-# With an older pluggy, an installer would go back to a pytest that cannot start, even if no list names pytest.
+# The minimum versions under the newer rules of detection. With an older pluggy, an installer would go back to a pytest
+# that cannot start, even if no list names pytest.
 LEAST_OF_RECIPES = {**LEAST, "pluggy": PYTEST_NEEDS["pluggy"]}
 INDEX_MARK = "#index "
 ITEMS_MAX = 2000
@@ -39,6 +41,7 @@ BAD_SOURCE = "packages are not installed from %s: use a package of the index, or
 OUTSIDE = "the project does not contain this file"
 INDEX = "only the operator can select the package index"
 ALLOW_HINT = "a node uses another index than its own only if its operator allows that (--allow-index)"
+# Installer options that are refused, and options that are ignored, each with the reason for the user.
 REFUSED = {"-r": OUTSIDE, "--requirement": OUTSIDE, "-c": OUTSIDE, "--constraint": OUTSIDE,
            "-f": INDEX, "--find-links": INDEX, "--no-index": INDEX}
 DROPPED = {"--prefer-binary": "wheels are preferred anyway", "--only-binary": "wheels are preferred anyway",
@@ -56,12 +59,12 @@ PRINTABLE = re.compile(r"[ -~]*$")
 
 
 class RejectedLine(Exception):
-    """A line that is not installed from: (kind, reason, words, value)."""
+    """A line that is not passed to the installer. The arguments are the kind, reason, words and value of its row."""
 
 
 def logical_lines(text: str) -> Iterator[Tuple[str, str]]:
-    """Lines without comments, those that end in a backslash joined, and where each is from; `#line 3 "name"` says
-    that of the next one."""
+    """Yields each line with its place in the user's files. Strips comments and joins continuation lines. As in C,
+    `#line 3 "name"` sets the place of the next line."""
     place, number, pending, first = "line", 0, "", 0
     for line in re.split(r"\r\n|\r|\n", text):
         mark = re.match(r'#line (\d+) "(.*)"$', line)
@@ -81,7 +84,7 @@ def logical_lines(text: str) -> Iterator[Tuple[str, str]]:
 
 
 def parse_self_install(line: str) -> Optional[List[str]]:
-    """The extras of `-e .[a,b]` or `.`, None for any other line."""
+    """Returns the extras of a line that installs the project itself, such as `-e .[a,b]` or `.`; else None."""
     found = re.match(r"\s*(?:(?:-e|--editable)(?:\s+|=|(?<=-e)))?[\"']?(?:\./?|file:\.)(?:\[([\w\s,.-]*)\])?"
                      r"[\"']?\s*(?:#.*)?$", line)
     if not found:
@@ -90,7 +93,8 @@ def parse_self_install(line: str) -> Optional[List[str]]:
 
 
 def read_option(line: str) -> str:
-    """What is to be said of a line that begins with an option and does no harm."""
+    """Checks a line that starts with an option. Returns a note or "" for a harmless one, and raises RejectedLine for
+    any other."""
     option, value = re.match(r"(-\w|--[\w-]+|-+)(?:\s*=\s*|\s+)?(.*)$", line).groups()  # type: ignore[union-attr]
     value = value.strip("\"'")
     if option in INDEX_OPTIONS and value or \
@@ -107,7 +111,8 @@ def read_option(line: str) -> str:
 
 
 def raise_index_offer(line: str, url: str, changes: List[str]) -> None:
-    """Raises the row for an index, and for the requirement `line` that is bound to it unless that is ""."""
+    """Raises RejectedLine with an "offer" row for the index `url`. `line` is a requirement bound to that index, or
+    ""."""
     if not line:
         raise RejectedLine("offer", "requirement-option", "%s is named as an index; %s" % (url[:200], ALLOW_HINT), url)
     item = normalise_requirement(line, changes, {})
@@ -116,8 +121,10 @@ def raise_index_offer(line: str, url: str, changes: List[str]) -> None:
 
 
 def normalise_requirement(line: str, changes: List[str], least: Dict[str, str]) -> str:
-    """One requirement in its plain form; what was changed in it is `said`. A package of `least` gets at least that
-    version."""
+    """Returns one requirement in plain form, or raises RejectedLine.
+
+    `least` has minimum versions by package. A note on each modification is appended to `changes`.
+    """
     hashes = sorted({found.lower() for found in HASH.findall(line)})
     line, dropped = BUILD_OPTION.subn("", HASH.sub("", line))
     if dropped:
@@ -162,14 +169,15 @@ def normalise_requirement(line: str, changes: List[str], least: Dict[str, str]) 
 
 
 def is_too_old(wanted: SpecifierSet, least: str) -> bool:
-    """Whether only versions before `least` are wanted."""
+    """Whether the specifier `wanted` allows only versions before `least`."""
     versions = [Version(re.match(r"\d+(?:\.\d+)*", part.version).group())  # type: ignore[union-attr]
                 for part in wanted if part.operator in ("==", "<=", "~=", "<")]
     return not wanted.contains(least) and any(version <= Version(least) for version in versions)
 
 
 def least_versions(lines: List[str], usual: Dict[str, str]) -> Dict[str, str]:
-    """When pytest is raised, so are its dependencies."""
+    """Returns the minimum versions for a list: `usual`, unless its pytest is too old. Then pytest's dependencies are
+    raised with it."""
     for line in lines:
         changes: List[str] = []
         if line[:6].lower() == "pytest":
@@ -181,12 +189,13 @@ def least_versions(lines: List[str], usual: Dict[str, str]) -> Dict[str, str]:
 
 
 def mask_credentials(text: str) -> str:
-    """Without the user and password of any URL, also of one that is cut off."""
+    """Masks the user and password of each URL in `text`, even if the URL is truncated."""
     return re.sub(r"(?<=://)(?:[^/\s]*@|[^/\s:]*:(?!\d+\b)[^/\s]*(?=:?\s|$))", "***@", text)
 
 
 def read_lines(text: str, notes: List[str], least: Dict[str, str] = LEAST) -> Tuple[str, List[Dict[str, str]]]:
-    """(plain text, rows that the node decides on); what was dropped without harm becomes a note."""
+    """Returns the requirements of `text` in plain form, and the rows for rejected lines. Harmless changes are reported
+    in `notes`. `least` has minimum versions by package."""
     items, rows, pre = set(), [], ""
     lines = list(logical_lines(text))
     least = least_versions([line for line, _ in lines], least)
@@ -223,16 +232,17 @@ def read_lines(text: str, notes: List[str], least: Dict[str, str] = LEAST) -> Tu
 
 
 def choose_python(requires: object, versions: List[str]) -> str:
-    """The first of a node's interpreters that a project's requires-python takes, "" for none of them."""
+    """Returns the first of `versions` that satisfies the specifier `requires`, or "" if none does."""
     text = requires if isinstance(requires, str) else ""
     try:
         wanted = SpecifierSet(re.sub(r"([<>]=?\s*[\d.]+)\.\*", r"\1", text))
     except InvalidSpecifier:
-        wanted = SpecifierSet()  # whoever cannot say it takes any
+        wanted = SpecifierSet()  # An invalid specifier allows every version.
     return next((version for version in versions
                  if any(wanted.contains(release, prereleases=True) for release in releases_of(version))), "")
 
 
 def releases_of(version: str) -> List[str]:
-    """The nodes of a mesh may have any release of "3.11"."""
+    """Expands a minor version such as "3.11" into its patch releases, since the nodes of a mesh may have any of
+    them."""
     return [version] if version.count(".") > 1 else ["%s.%d" % (version, patch) for patch in range(30)]

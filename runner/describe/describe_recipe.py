@@ -1,5 +1,8 @@
-"""The two ends of a stored recipe (node/prepare/recipe_text.h): a part of describe.py. The recipe repeats the project's
-own settings, and adds the installed versions as the key `constraints`."""
+"""The part of describe.py that supports recipes. A recipe is a testmesh.ini that records how a project was set up.
+
+The node writes it from the project's own settings (quote_settings), and adds the installed versions as the key
+`constraints`. When the recipe is used again, add_constraints() applies those versions.
+"""
 from typing import Any, Dict, List
 
 from describe_project import Project
@@ -8,13 +11,15 @@ from describe_settings import NAME, Settings, nearest_files, read_requirements
 
 
 def quote_settings(project: Project, settings: Settings, has_given_tests: bool) -> Dict[str, Any]:
-    """The settings that apply, as they are written. `is_given`: an instructor's tests decide."""
+    """Returns the path and the literal values of the testmesh.ini that applies. With an instructor's tests
+    (`has_given_tests`), the section [env] is left out."""
     files = nearest_files(project)
     return {"path": files[-1]["path"] if files else NAME, "testmesh": settings.texts,
             "env": {} if has_given_tests else settings.env}
 
 
 def add_constraints(project: Project, settings: Settings, lists: List[Dict[str, Any]]) -> None:
+    """Appends the files and lines of the key `constraints` to the constraints of each requirement list."""
     files, items = read_requirements(project, settings.texts.get("constraints", ""))
     lines = ListBuilder(project)
     for name in files:

@@ -1,4 +1,8 @@
-"""What a request asks for besides the project's own lists: a part of describe.py."""
+"""Parses the arguments of describe.py, and adds the packages that they request.
+
+The arguments carry the options of the user's request and facts about the node. Besides the project's own requirements,
+they can call for extras, dependency groups and pytest-cov.
+"""
 import re
 from typing import Any, Dict, List, NamedTuple, Optional, Sequence, Tuple
 
@@ -10,34 +14,37 @@ from describe_tools import convert_table, poetry_extras
 
 
 class Request(NamedTuple):
-    versions: List[str]  # of the node's interpreters
+    """The parsed arguments. Texts and lists are empty if their option is absent."""
+    versions: List[str]  # the available Python versions, with the default first
     python: str
     prefer_python: str
     extras: List[str]
     groups: List[str]
     coverage: bool
-    given: bool          # an instructor's tests decide
-    class_python: Optional[str]  # the instructor's requirement, which alone counts; None outside of a class
-    here: List[str]      # this node's releases, where `versions` are the minor versions of the mesh
+    given: bool          # The project is graded with an instructor's tests.
+    # the instructor's Python version, which overrides the project's; None outside of a class
+    class_python: Optional[str]
+    here: List[str]      # this node's full versions (3.11.7), if `versions` has the mesh's minor ones (3.11)
     services: List[str]
-    tox: str             # the name of an environment, "none" or ""
-    paths: List[str]     # of the tests to run, relative to the top
+    tox: str             # the name of a tox environment; "none" turns tox off
+    paths: List[str]     # the tests to run, relative to the top of the upload
     has_own_command: bool  # the arguments and the directory of tox's test command do not apply
-    as_of: str           # the date of the request, the instructor or the commit; or "none", or ""
+    as_of: str           # the cutoff date for packages, from the request, instructor or commit; or "none"
     dated_pythons: List[str]  # the versions among which that date chooses; empty for all
-    settings: str        # the file of runner/intake/ini_files.h; "" if the upload has no testmesh.ini
-    answers: str         # the file of node/prepare/answers.h; "" if there are none
-    has_recipes: bool    # doc_has_recipes(); without it, projects are read as in earlier releases
-    is_mirror: bool      # the caller's environment decides, see describe_mirror.py
+    settings: str        # the path of a JSON file with the upload's parsed testmesh.ini files
+    answers: str         # the path of a file with the answers that tox, uv and the backend have given so far
+    # False for evaluations from before recipes (stored setups), which keep the earlier rules of detection.
+    has_recipes: bool
+    is_mirror: bool      # Mirror mode: the caller's own environment is reproduced, and nothing is detected.
     directory: str       # with `is_mirror`: where pytest starts, relative to the top
-    has_real_runners: bool  # with `given`: doc_has_real_runners()
-    is_as_author: bool   # doc_installs_as_author()
-    is_url: bool         # with `is_as_author`: the project is a repository,
-    tags: List[str]      # and its commit has these tags
+    has_real_runners: bool  # with `given`: graders run as in the original; false for their earlier imitations
+    is_as_author: bool   # The project is installed as its author would do it: built, and with all test groups.
+    is_url: bool         # with `is_as_author`: the project was sent as the URL of a repository
+    tags: List[str]      # with `is_url`: the git tags of its commit
 
 
 def read_request(args: Sequence[str]) -> Request:
-    """As put_arguments() in node/prepare/stage_describe.c writes them."""
+    """Parses the arguments, which put_arguments() in node/prepare/stage_describe.c writes."""
     def values(flag: str) -> List[str]:
         return [word.partition("=")[2] for word in args if word.startswith("--%s=" % flag)]
 
@@ -52,7 +59,8 @@ def read_request(args: Sequence[str]) -> Request:
 
 
 def requested_python(request: Request, required: Optional[str]) -> str:
-    """The node's interpreter that the request names; "" if there is none. A preferred one must suit the project."""
+    """Returns the available Python version that the request names, or "". A version that is only preferred must also
+    satisfy the project's specifier `required`."""
     versions = [version for version in request.versions
                 if version.split(".")[:2] == (request.python or request.prefer_python).split(".")]
     if not versions or request.python or not required:
@@ -61,6 +69,7 @@ def requested_python(request: Request, required: Optional[str]) -> str:
 
 
 def groups_of(project: Project) -> Dict[str, List[str]]:
+    """Returns the requirement lines of each dependency group (PEP 735 or Poetry), by normalised name."""
     standard = dependency_groups(project)
     poetry = table(project.pyproject, "tool", "poetry", "group")
     return {**{normalise(name): convert_table(project, table(group, "dependencies")) for name, group in poetry.items()},
@@ -68,13 +77,17 @@ def groups_of(project: Project) -> Dict[str, List[str]]:
 
 
 def extras_of(project: Project) -> Dict[str, List[str]]:
+    """Returns the requirement lines of each extra, by normalised name."""
     own = own_dependencies(project)
     return {**poetry_extras(project), **{name: own.expand(name) for name in own.extras}}
 
 
 def expand_self_install(project: Project, packages: List[str]) -> Tuple[List[str], bool]:
-    """Replaces the lines such as `-e .[extra]` among the `packages` of the tests' formats by the project's
-    dependencies. Also returns whether the project must be built for them. Like pip, it ignores an unknown extra."""
+    """Replaces lines such as `-e .[extra]` in `packages`, the requirements of an instructor's tests, by the project's
+    dependencies.
+
+    Returns the new lines, and whether the project must be built. Like pip, it ignores an unknown extra.
+    """
     others = [line for line in packages if parse_self_install(line) is None]
     if others == packages or project.folder or not any(map(project.exists, ("pyproject.toml", "setup.py"))):
         return others, False
@@ -86,8 +99,10 @@ def expand_self_install(project: Project, packages: List[str]) -> Tuple[List[str
 
 def add_requested(project: Project, request: Request, lists: List[Dict[str, Any]],
                   packages: List[str]) -> Optional[str]:
-    """Appends the extras and groups, also of the members of a workspace, the `packages` of the tests' formats and
-    pytest-cov to each list. Returns a refusal if a name is unknown."""
+    """Appends the requested extras and groups, `packages` and, for coverage, pytest-cov to each requirement list.
+
+    Extras and groups are also looked up in the members of a workspace. Returns an error message if a name is unknown.
+    """
     lines = ListBuilder(project)
     if packages:
         lines.put_list(packages, "the format of the tests")

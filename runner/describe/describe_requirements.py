@@ -1,4 +1,9 @@
-"""Which packages a project needs, as lines for an installer: a part of describe.py."""
+"""Builds the basic requirement list of a project, which describe.py always reports.
+
+find_requirements() tries the RULES in order, and the first source that exists wins: testmesh.ini, uv.lock, pylock.toml,
+requirements files, and the package metadata. Includes are expanded, and `#line` marks record the origin of each line
+for messages. The text is still untrusted; describe_reader.py checks it afterwards.
+"""
 import os
 import re
 from typing import Any, Dict, Iterator, List, Optional, Set, Tuple
@@ -28,6 +33,7 @@ TEST_FILES = tuple(
 )
 BASE_FILES = ("requirements.txt", "requirements/base.txt", "requirements/requirements.txt",
               "requirements/main.txt", "requirements/common.txt", "requirements/default.txt")
+# Lock files that no rule reads, each with advice on how to export it.
 OTHER_LOCKS = (
     ("poetry.lock", "poetry export --with dev -o requirements-test.txt"),
     ("pdm.lock", "pdm export --dev -o requirements-test.txt"),
@@ -40,8 +46,8 @@ NOT_INSTALLED = "belongs to another tool, so its packages are not installed"
 
 
 def make_portable(line: str) -> Tuple[str, Optional[str]]:
-    """A line of `pip freeze`, `pip list` or `conda list` as it holds on other machines too: (line, what was
-    changed or None)."""
+    """Turns a line of `pip freeze`, `pip list` or `conda list` into a requirement that works on another machine.
+    Returns the line ("#" to drop it), and a note on the change or None."""
     if re.match(r"\s*Package\s+Version\b[\w\s]*$|\s*-{3,}(\s+-{3,})+\s*$", line):
         return "#", None
     listed = re.match(r"\s*([A-Za-z0-9][\w.-]*)\s+(\d[\w.!+]*)(\s+(?:/|[A-Za-z]:\\).*)?\s*(#.*)?$", line)
@@ -64,7 +70,7 @@ def make_portable(line: str) -> Tuple[str, Optional[str]]:
 
 
 def document_kind(text: str) -> Optional[str]:
-    """What a file is that only its name calls a text."""
+    """Names the binary format of a supposed text file, or returns None if it has no known signature."""
     return "a zip" if text.startswith("PK\x03\x04") else "a PDF" if text.startswith("%PDF-") else \
         "an old Word document" if text.startswith("\xd0\xcf\x11\xe0") else None
 
@@ -72,7 +78,8 @@ def document_kind(text: str) -> Optional[str]:
 # ---------------------------------------------------------------- lines for an installer
 
 class ListBuilder:
-    """Requirement lines and where each is from."""
+    """Collects requirement lines (`parts`) and `constraints`, with marks for their origin. `files` names the
+    sources."""
 
     def __init__(self, project: Project) -> None:
         self.project = project
@@ -94,14 +101,14 @@ class ListBuilder:
         self.parts += [line.replace("\r", "") for line in lines]
 
     def put_list(self, items: List[str], name: str) -> None:
-        """Requirements from a table; one with a line end in it would be two."""
+        """Adds requirements from the setting `name`. Newlines are replaced, so that an item cannot become two lines."""
         if name not in self.files:
             self.files.append(name)
         self.put([" ".join(item.split("\n")) for item in items], name)
 
     def put_file(self, name: str, depth: int = 0, into_constraints: bool = False) -> None:
-        """A requirements file; -r and -c are followed inside the project, `-e .` becomes the
-        project's own dependencies."""
+        """Adds a requirements file. Follows -r and -c inside the upload, and replaces `-e .` by the project's
+        dependencies."""
         name = os.path.normpath(name)
         if (name, into_constraints) in self.seen:
             return
@@ -132,7 +139,7 @@ class ListBuilder:
                                r"(\"[^\"]+\"|'[^']+'|(?:\\.|\S)+)\s*(#.*)?$", line)
             target = self.resolve_include(name, include.group(2)) if include else None
             if target is None and self_extras is None:
-                pending.append(line)  # an include that leaves the project is refused later, by name
+                pending.append(line)  # This keeps an unresolved include, which describe_reader.py refuses later.
                 continue
             self.flush(pending, name, first, into_constraints)
             pending, first = [], number + 1
@@ -144,6 +151,7 @@ class ListBuilder:
         self.flush(pending, name, first, into_constraints)
 
     def flush(self, pending: List[str], name: str, first: int, into_constraints: bool) -> None:
+        """Adds consecutive lines of the file `name`, which start at its line number `first`."""
         if not pending:
             return
         if into_constraints:
@@ -154,8 +162,8 @@ class ListBuilder:
             self.put(pending, name, first)
 
     def resolve_include(self, name: str, target: str) -> Optional[str]:
-        """Where an include leads, None for out of the project. It may be quoted, have escaped blanks or
-        the separators of Windows."""
+        """Returns the path of the file `target` that the file `name` includes, or None if the upload lacks it. The
+        target may be quoted, or have escaped spaces or Windows separators."""
         target = target.strip("\"'")
         variants = [os.path.join(os.path.dirname(name), variant) for variant in
                     (target, target.replace("\\ ", " "), target.replace("\\", "/"))]
@@ -172,7 +180,7 @@ class ListBuilder:
             self.put_list(own.expand(extra), "%s extra %s" % (own.source, extra))
 
     def put_settings(self) -> None:
-        """The indexes and constraints in the settings of the project's tools."""
+        """Adds the indexes and constraints from the settings of the project's tools."""
         for place, line in general_indexes(self.project):
             self.put([line], place)
         uv = table(self.project.pyproject, "tool", "uv")
@@ -186,10 +194,10 @@ class ListBuilder:
         return "\n".join(self.parts) + "\n" if self.parts else ""
 
 
-# ---------------------------------------------------------------- what the project says itself
+# ---------------------------------------------------------------- package metadata
 
 class Dependencies:
-    """A project's own dependencies, its extras and dependency groups."""
+    """A project's declared dependencies (`base`), extras and requires-python. `source` is the file that states them."""
 
     def __init__(self, source: str, name: object, base: List[str], extras: Dict[str, List[str]],
                  python: Optional[str]) -> None:
@@ -200,11 +208,12 @@ class Dependencies:
         self.python = python
 
     def expand(self, extra: str) -> List[str]:
-        """An extra's requirements."""
+        """Returns the requirement lines of an extra; [] for an unknown one."""
         return self.resolve(self.extras.get(normalise(extra), []), {normalise(extra)})
 
     def resolve(self, lines: List[str], seen: Optional[Set[str]] = None, depth: int = 0) -> List[str]:
-        """`name[extra]` of the project itself is replaced by the requirements of that extra."""
+        """Replaces each reference to the project itself, `name[extra]`, by the requirements of that extra,
+        recursively."""
         found, seen = [], set() if seen is None else seen
         for line in lines:
             own = NAME.match(line)
@@ -222,7 +231,7 @@ class Dependencies:
 
 
 def add_marker(line: str, marker: str) -> str:
-    """A requirement with one more condition."""
+    """Returns the requirement with `marker` joined to its own marker by `and`."""
     if not marker or not name_of(line):
         return line
     text, mark, index = line.partition(" " + INDEX_MARK)
@@ -236,7 +245,7 @@ def extras_of(value: object) -> Dict[str, List[str]]:
 
 
 def dynamic_list(project: Project, value: object) -> List[str]:
-    """[tool.setuptools.dynamic] dependencies = {file = "requirements.txt"}"""
+    """Returns the lines of the files in a value of [tool.setuptools.dynamic], such as {file = "requirements.txt"}."""
     names = value.get("file") if isinstance(value, dict) else None
     found = []
     for name in strings([names] if isinstance(names, str) else names)[:INCLUDE_FILES]:
@@ -245,18 +254,18 @@ def dynamic_list(project: Project, value: object) -> List[str]:
 
 
 def cfg_list(project: Project, value: Optional[str]) -> List[str]:
-    """A list of setup.cfg: lines, or pieces between semicolons, or `file: a.txt, b.txt`."""
+    """Parses a list in setup.cfg, which may be lines, items between semicolons, or `file: a.txt, b.txt`."""
     found = re.match(r"\s*file:\s*(.+)$", value or "")
     if found:
         return dynamic_list(project, {"file": [name.strip() for name in found.group(1).split(",")]})
     lines = strings(value)
-    if len(lines) == 1 and re.fullmatch(r"[^'\"]+", lines[0]):  # a marker has a quoted word
+    if len(lines) == 1 and re.fullmatch(r"[^'\"]+", lines[0]):  # Without quotes, a semicolon cannot start a marker.
         return strings(lines[0].split(";"))
     return lines
 
 
 def own_dependencies(project: Project) -> Dependencies:
-    """The project's dependencies, from its settings or, if it computes them, from describe_backend.py."""
+    """Returns the project's dependencies. Computed metadata from the build backend overrides the settings."""
     own = stated_dependencies(project)
     if not project.metadata:
         return own
@@ -267,6 +276,7 @@ def own_dependencies(project: Project) -> Dependencies:
 
 
 def stated_dependencies(project: Project) -> Dependencies:
+    """Reads the dependencies from pyproject.toml, or else setup.cfg, or else setup.py."""
     meta = table(project.pyproject, "project")
     if meta:
         return pyproject_dependencies(project, meta)
@@ -310,7 +320,7 @@ def pyproject_dependencies(project: Project, meta: Dict[str, Any]) -> Dependenci
 
 
 def expand_group(project: Project, groups: Dict[str, Any], name: str, depth: int = 0) -> List[str]:
-    """A dependency group (PEP 735), with the groups it includes."""
+    """Returns the lines of a dependency group (PEP 735), with those of the groups that it includes."""
     found = []
     value = groups.get(normalise(name))
     if not isinstance(value, list):
@@ -334,7 +344,8 @@ def dependency_groups(project: Project) -> Dict[str, Any]:
 
 
 def test_groups(project: Project, own: Dependencies) -> Iterator[Tuple[str, str, List[str]]]:
-    """The groups, then the extras, with a name of TEST_GROUPS: how each is called, where it is and its lines."""
+    """Yields (short label, label with file, lines) for the groups, and then the extras, that are named in
+    TEST_GROUPS."""
     groups = dependency_groups(project)
     for name in TEST_GROUPS:
         found = own.resolve(expand_group(project, groups, name))
@@ -347,7 +358,7 @@ def test_groups(project: Project, own: Dependencies) -> Iterator[Tuple[str, str,
 
 
 def put_dependencies(project: Project, lines: ListBuilder) -> List[str]:
-    """The project's dependencies and its first set of test requirements. Returns what was used."""
+    """Adds the project's dependencies and its first set of test requirements. Returns the labels of these sources."""
     own = own_dependencies(project)
     used = []
     if own.base:
@@ -361,7 +372,8 @@ def put_dependencies(project: Project, lines: ListBuilder) -> List[str]:
 
 
 def put_tox(project: Project, lines: ListBuilder) -> List[str]:
-    """Older projects name what their tests need in tox.ini only. This reading applies if tox is not followed."""
+    """Adds the unconditional `deps` of tox.ini, where older projects list their test requirements, and returns the
+    label of that source. This simple reading applies only if no tox environment is used."""
     deps = (project.ini("tox.ini") or {}).get("testenv", {}).get("deps")
     plain = [line for line in strings(deps)
              if "{" not in line and not re.match(r"[\w.,!-]+:\s", line) and not line.startswith("#")]
@@ -377,7 +389,8 @@ def put_tox(project: Project, lines: ListBuilder) -> List[str]:
 
 # ---------------------------------------------------------------- the rules, first match wins
 
-Found = Optional[Tuple[str, str]]  # (source, why)
+# A rule adds its lines and returns (source, explanation) for display, or returns None if it does not apply.
+Found = Optional[Tuple[str, str]]
 
 def from_testmesh_ini(project: Project, lines: ListBuilder) -> Found:
     settings = read_settings(project)
@@ -391,7 +404,7 @@ def from_testmesh_ini(project: Project, lines: ListBuilder) -> Found:
 
 
 def from_uv_lock(project: Project, lines: ListBuilder) -> Found:
-    """The project's own lists decide what is installed, the lock which versions."""
+    """Takes the packages from the project's metadata, and their versions from uv.lock."""
     name = project.nearest("uv.lock")  # a workspace has one lock, above its members
     lock = project.toml(name) if name else None
     if lock is None or not table(project.pyproject, "project") and \
@@ -439,6 +452,8 @@ RULES = (from_testmesh_ini, from_uv_lock, from_pylock, from_requirements_files, 
 
 
 def find_requirements(project: Project) -> Optional[Dict[str, Any]]:
+    """Returns the basic list: its "text" and "constraints", the "files" that were read, and "source" and "why" for
+    display."""
     for rule in RULES:
         lines = ListBuilder(project)
         try:

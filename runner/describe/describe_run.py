@@ -1,7 +1,9 @@
-"""What a run of the tests needs that pytest does not find out by itself: a part of describe.py.
+"""Finds the things that a test run needs and pytest does not discover by itself, for the description's "run".
 
-Django names its settings in manage.py and its test files after its own pattern; unittest's files are often
-called tests.py. None of this is said where the project's own settings of pytest say something."""
+These are Django's settings module, which manage.py names; test files that follow the naming of Django or unittest, such
+as tests.py; and the metadata of a project that is not installed. The project's own pytest settings take precedence over
+these guesses.
+"""
 import os
 import re
 from typing import Any, Dict, List, Optional
@@ -12,7 +14,7 @@ from describe_tests import (SOURCES_MAX, PYTHON_FILES, CONFIG_FILES, TEST_FUNCTI
 from describe_workflow import find_test_jobs
 
 DJANGO_SETTINGS = re.compile(r"['\"]DJANGO_SETTINGS_MODULE['\"]\s*(?:,|\]\s*=)\s*['\"]([\w.]+)['\"]")
-DEFINITION = re.compile(r"(?m)^[^\S\n]*(class|(async\s+)?def)\s")  # a class may have inherited its tests
+DEFINITION = re.compile(r"(?m)^[^\S\n]*(class|(async\s+)?def)\s")  # Any class counts, as it may inherit its tests.
 TEST_LIKE_NAME = re.compile(r"(?i:tests?|pruebas?)|.*([^A-Za-z](?i:tests?|pruebas?)|Tests?|Pruebas?)\.py$")
 TEST_COMMAND = re.compile(r"manage\.py\s+test\b[^\n]*--settings[=\s]+([\w.]+)")
 COMMAND_FILES = ("tox.ini", "Makefile", "makefile", ".travis.yml", ".gitlab-ci.yml", "README.md", "README.rst")
@@ -20,7 +22,8 @@ VERSION = re.compile(r"\d+(\.\d+)*[\w.+-]*$")
 
 
 def django_settings(project: Project) -> Optional[str]:
-    """The module that the project's own command for its tests names, or else manage.py."""
+    """Returns the settings module of a Django project, or None. A `manage.py test --settings` in the project's scripts
+    or README wins over the default in manage.py."""
     named = next(filter(None, (DJANGO_SETTINGS.search(project.read(path) or "") for path in list_sources(project)
                                if path.count("/") < 2 and path.rpartition("/")[2] == "manage.py")), None)
     if named is None:
@@ -49,7 +52,7 @@ def settings_of_workflow(project: Project) -> Optional[str]:
 
 
 def manifest_command(project: Project) -> Optional[str]:
-    """The manage.py of a project whose pages find their static files by a manifest, which `collectstatic` writes."""
+    """Returns the path of manage.py if the project needs the manifest of static files that `collectstatic` writes."""
     paths = [path for path in list_sources(project) if path.endswith(".py")]
     if not any("ManifestStaticFilesStorage" in (project.read(path) or "") for path in paths if "settings" in path):
         return None
@@ -57,7 +60,7 @@ def manifest_command(project: Project) -> Optional[str]:
 
 
 def django_version(project: Project) -> str:
-    """Django as a requirement, in the version that `startproject` wrote into the settings."""
+    """Returns a requirement for Django, in the version that `startproject` wrote into the settings."""
     for path in list_sources(project):
         found = re.search(r"startproject' using Django (\d+\.\d+)", project.read(path) or "") \
             if path.endswith("settings.py") else None
@@ -71,8 +74,8 @@ def sets_django_settings(project: Project) -> bool:
 
 
 def find_nonstandard_tests(project: Project, settings: Dict[str, Any], is_django: bool) -> List[str]:
-    """Files that Django takes for tests, or a person: by their names, or since unittest's classes are in them.
-    They lie where pytest searches."""
+    """Returns the test files in the folders that pytest searches, whatever its file patterns are. For Django these are
+    the files test*.py. Otherwise they have unittest classes, or test functions and a name that suggests tests."""
     found = []
     for path in find_candidates(project, dict(settings, python_files=["*.py"]))[0][:SOURCES_MAX]:
         text = project.read(path) or ""
@@ -91,7 +94,8 @@ def stated_version(project: Project) -> Optional[str]:
 
 
 def own_metadata(project: Project) -> Dict[str, Any]:
-    """What `pip install -e .` would make known of the project itself."""
+    """Returns the name, version and entry points that `pip install -e .` would register. Returns {} if the project has
+    no name, or already has a metadata folder."""
     meta = table(project.pyproject, "project")
     poetry = table(project.pyproject, "tool", "poetry")
     config = project.setup_cfg or {}
@@ -113,14 +117,14 @@ def own_metadata(project: Project) -> Dict[str, Any]:
 
 
 def find_metadata_folder(project: Project) -> Optional[str]:
-    """An sdist carries its own."""
+    """Returns the project's .egg-info or .dist-info folder, such as an sdist has; else None."""
     return min((os.path.join(place, name) for place in ("", "src") if os.path.isdir(os.path.join(project.root, place))
                 for name in os.listdir(os.path.join(project.root, place))
                 if name.endswith((".egg-info", ".dist-info"))), default=None)
 
 
 def find_tests(project: Project, settings: Dict[str, Any], candidates: List[str], is_django: bool) -> List[str]:
-    """The files to collect from in place of what pytest would look for; [] to leave it to pytest."""
+    """Returns the files to collect if pytest's own `candidates` may miss tests; [] leaves the search to pytest."""
     texts = (project.read(path) or "" for path in candidates)
     if settings["section"] is None and (is_django or not any(map(TEST_FUNCTION.search, texts))):
         found = find_nonstandard_tests(project, settings, is_django)
@@ -136,15 +140,15 @@ def find_tests(project: Project, settings: Dict[str, Any], candidates: List[str]
 
 
 def is_made_for_pytest(project: Project, settings: Dict[str, Any]) -> bool:
-    """Whether the project has a say in what pytest collects, or has set up pytest for Django."""
+    """Whether the project configures pytest's collection, has a conftest.py, or has set up pytest for Django."""
     return settings["python_files"] != PYTHON_FILES or sets_django_settings(project) or \
         bool(re.search(r"--(doctest|ignore-glob|ds\b)", settings["addopts"])) or \
         any(path.rpartition("/")[2] == "conftest.py" for path in list_sources(project))
 
 
 def unittest_files(project: Project, settings: Dict[str, Any], candidates: List[str]) -> List[str]:
-    """The files that `python -m unittest` adds at the top and in the folders of the candidates. Those of other folders
-    are often kept apart on purpose, as tests that need a network are."""
+    """Returns the further files that `python -m unittest` would run at the top and in the folders of the candidates.
+    Other folders are often kept apart on purpose, for example for tests that need a network."""
     folders = {"", *map(os.path.dirname, candidates)}
     paths = set(find_candidates(project, dict(settings, python_files=["test*.py"]))[0]) - set(candidates)
     found = [path for path in sorted(paths)[:SOURCES_MAX]
@@ -153,7 +157,8 @@ def unittest_files(project: Project, settings: Dict[str, Any], candidates: List[
 
 
 def find_run(project: Project, settings: Dict[str, Any], candidates: List[str], is_given: bool) -> Dict[str, Any]:
-    """{"env": variables, "tests": see find_tests(), "own": the project's metadata}"""
+    """Returns {"env": variables, "tests": files to collect, "own": the project's metadata}. With an instructor's tests
+    (`is_given`), the variables of CI jobs are not used."""
     django = django_settings(project)
     env = {}
     if django and not sets_django_settings(project):

@@ -1,4 +1,5 @@
-"""The servers that tests can use. A service is one row here and a script, runner/services/NAME.sh.
+"""The table of the services (database servers) that a node can start beside the tests. Each service has one row here
+and a script, runner/services/NAME.sh.
 
 describe.py and the harness import this table, and the build turns it into C (cmake/service_rows.py). Nodes and stored
 evaluations name a service by the number of its row: add new rows at the end."""
@@ -9,14 +10,16 @@ class Server(NamedTuple):
     name: str
     aliases: Tuple[str, ...]
     port: int
-    programs: Tuple[str, ...]  # patterns below /usr; the first that matches counts, in its newest version
-    packages: str  # of Debian, for messages
+    programs: Tuple[str, ...]  # glob patterns for the executable; the first match counts, in its newest version
+    packages: str  # the Debian packages that provide it, for messages
     images: str  # a regular expression for the name of a container image, without its owner and tag
-    # Where a container's settings name each part of its account: variables, or flags of its command.
+    # The variables or command flags by which a container sets its "user", "password" and "database".
     account: Dict[str, Tuple[str, ...]]
     default: str  # the user, password and database where none is named
-    variables: Dict[str, str]  # with {user}, {password}, {database}, {port}, and {url} for all that follows "://"
-    signs: str  # a regular expression that is found in NAME=VALUE of a project's variables for this server
+    # Environment variables for the tests. The values may use {user}, {password}, {database}, {port}, and {url} for
+    # everything after "://".
+    variables: Dict[str, str]
+    signs: str  # a regular expression that recognises a project's variables (NAME=VALUE) for this server
 
 
 SERVERS = (

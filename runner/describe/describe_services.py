@@ -1,4 +1,9 @@
-"""The servers that a project's tests need, and their accounts, host names and ports: a part of describe.py."""
+"""Finds the services, such as PostgreSQL, that a project's tests need, for the description's "services".
+
+A service is either named explicitly, by the request or testmesh.ini, or detected among the containers of the CI jobs
+and compose files. No container is run. The node starts a local server with the container's accounts, host names and
+ports, so that the project's settings work unchanged.
+"""
 import os
 import re
 from typing import Any, Dict, List, NamedTuple, Optional, Tuple
@@ -14,9 +19,9 @@ from describe_workflow import find_test_jobs, as_list, load_yaml, text_of
 COMPOSE_FOLDERS = ("", "tests", "test", "docker", ".devcontainer")
 COMPOSE = re.compile(r"(?i)(?!.*(prod|stag|deploy))((docker-)?compose([._-].*)?|local)\.ya?ml")
 COMPOSE_MAX = 8
-EXAMPLES = ("", ".example", ".sample", ".template", ".dist")  # endings of a file of variables
+EXAMPLES = ("", ".example", ".sample", ".template", ".dist")  # suffixes of an .env file or of its example copy
 REFERENCE = re.compile(r"\$\$|\$(\w+)|\$\{(\w+)(?::?-([^{}]*)|[^{}]*)\}")
-NAME = re.compile(r"(?!pg_|(public|none)$)[\w][\w.@-]{0,62}", re.A)  # of a user or a database
+NAME = re.compile(r"(?!pg_|(public|none)$)[\w][\w.@-]{0,62}", re.A)  # a valid user or database name
 HOST = re.compile(r"\w[\w.-]{0,62}", re.A)
 DOCKER = re.compile(r"(?im)^(testcontainers|pytest[-_]docker[\w-]*)\b")
 ACCOUNTS_MAX = 4  # each database takes 8 MB of the session's disk
@@ -24,6 +29,7 @@ NAMES_MAX = 16
 
 
 class Container(NamedTuple):
+    """A container that a CI job or a compose file declares."""
     file: str
     hosts: List[str]
     image: str
@@ -39,13 +45,14 @@ class Account(NamedTuple):
 
 
 class Services(NamedTuple):
-    wanted: List[Dict[str, Any]]  # as node/prepare/stage_services.c reads them
-    env: Dict[str, str]  # for the tests
-    stopped: List[Server]  # by `services = none`
+    wanted: List[Dict[str, Any]]  # one entry for each service that the node should start
+    env: Dict[str, str]  # connection variables for the tests, only of explicitly named services
+    stopped: List[Server]  # the servers that `services = none` has turned off
 
 
 def find_services(project: Project, key: Optional[str], request: Request, requirements: str) -> Services:
-    """`key` is the value of `services` in the project's testmesh.ini, None if it has none."""
+    """Returns the project's services. `key` is the value of `services` in testmesh.ini, or None; any value turns off
+    the detection of further services. `requirements` is the text of the requirement list."""
     ini_names = read_names(key or "")
     is_class = request.given
     if is_class and set(read_names(read_own_key(project, "services") or "")) - set(request.services):
@@ -70,6 +77,7 @@ def find_services(project: Project, key: Optional[str], request: Request, requir
 
 
 def read_names(text: str) -> List[str]:
+    """Splits the value of `services` into names, and resolves aliases such as "postgres"."""
     names = {name: server.name for server in SERVERS for name in server.aliases}
     words = re.findall(r"[^\s,\"'`«»‘’‚“”„\[\]]+", text.lower())
     return [names.get(word, word[:60]) for word in words if word != "none"]
@@ -77,7 +85,7 @@ def read_names(text: str) -> List[str]:
 
 def add_service(project: Project, found: Services, server: Server, containers: List[Container],
                 is_explicit: bool) -> None:
-    """One server stands for all containers of its kind."""
+    """Adds `server` to `found`, with the accounts, host names and ports of all `containers` that it replaces."""
     accounts = [account_of(project, server, one.settings, one.file) for one in containers] or \
         [account_of(project, server, {}, "")]
     pairs = list(dict.fromkeys((account.user, account.database) for account in accounts if account.user))
@@ -123,14 +131,14 @@ def server_of(container: Container) -> Optional[Server]:
 
 
 def find_containers(project: Project) -> List[Container]:
-    """The services of the jobs that run the tests in CI, otherwise those of the compose files."""
+    """Returns the service containers of the CI jobs that run tests, or else the containers of the compose files."""
     found = [Container(job.file, [service.host], service.image, service.env, service.ports)
              for job in find_test_jobs(project) for service in job.services]
     return found or read_compose(project)
 
 
 def compose_files(project: Project) -> List[str]:
-    """Each main file comes before the files that add to it."""
+    """Returns the compose files. In each folder shorter names come first, so a main file precedes its overrides."""
     paths: List[str] = []
     for folder in (up + name for up in project.ancestors for name in COMPOSE_FOLDERS):
         try:
@@ -143,6 +151,7 @@ def compose_files(project: Project) -> List[str]:
 
 
 def read_compose(project: Project) -> List[Container]:
+    """Returns the containers of the compose files, and merges those with the same name and folder."""
     found: Dict[Tuple[str, str], Container] = {}
     for file in compose_files(project):
         folder = os.path.dirname(file)
@@ -158,6 +167,7 @@ def read_compose(project: Project) -> List[Container]:
 
 def read_container(project: Project, file: str, name: str, service: Dict[str, Any],
                    values: Dict[str, str]) -> Container:
+    """Reads one service of a compose file. `values` are the variables for references such as ${NAME}."""
     def expand(text: str) -> str:
         return REFERENCE.sub(lambda at: "$" if at[0] == "$$" else values.get(at[1] or at[2]) or at[3] or "", text)
 
@@ -179,5 +189,5 @@ def read_container(project: Project, file: str, name: str, service: Dict[str, An
 
 
 def read_variables(project: Project, path: str) -> Dict[str, str]:
-    """The variables of a file such as .env, or of the example that people copy to it."""
+    """Returns the variables of a file such as .env or, if it is missing, of its example such as .env.example."""
     return read_dotenv(project, next(filter(project.exists, (path + ending for ending in EXAMPLES)), path))

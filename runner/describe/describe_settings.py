@@ -1,4 +1,4 @@
-"""The values of testmesh.ini that describe a project: a part of describe.py.
+"""Validates and interprets the keys of testmesh.ini that tell describe.py how to set up a project.
 
     [testmesh]
     requirements = requirements-test.txt      files, or requirements themselves
@@ -31,13 +31,14 @@ from packaging.specifiers import InvalidSpecifier, SpecifierSet
 
 NAME = "testmesh.ini"
 PACKAGE_KEYS = ("requirements", "dependencies")
+# Keys that have no effect in evaluations that follow the rules of earlier releases.
 RECIPE_KEYS = ("tox", "setup", "as_of", "constraints")
 BOOLEANS = {**dict.fromkeys(("yes", "true", "on", "1"), "yes"), **dict.fromkeys(("no", "false", "off", "0"), "no")}
 QUOTES = "\"'`«»‘’‚“”„"
 
 
 class Row(NamedTuple):
-    """As ini_put_row() in proto/base/ini.h writes it."""
+    """One `key = value` entry of testmesh.ini, as the parser in C (proto/base/ini.h) delivers it."""
     section: str
     key: str
     value: str
@@ -46,24 +47,27 @@ class Row(NamedTuple):
 
 
 class Settings(NamedTuple):
+    """The settings that apply to a project. `files` and `items` are the requirements files and lines that it names.
+    `divides` stands for `dist = load`."""
     names_requirements: bool
     files: List[str]
     items: List[str]
     python: Optional[str]
     is_editable: bool
     divides: bool
-    run: Dict[str, str]  # for run.json: {"preload": "yes" or "no"}, or empty
+    run: Dict[str, str]  # passed on to the harness: {"preload": "yes" or "no"}, or empty
     services: Optional[str]  # as written; None without the key
     texts: Dict[str, str]  # the valid values of [testmesh], as written
     env: Dict[str, str]
-    has_own_env: bool  # in the project's own file, even if the instructor's has replaced it
-    tox: Optional[str]  # these three are None without the key, and in an evaluation without recipes
+    has_own_env: bool  # The project's own file has [env], even if the instructor's file has replaced it.
+    tox: Optional[str]  # This and the next two are None without their key, and where RECIPE_KEYS have no effect.
     setup: Optional[str]
     as_of: Optional[str]  # "2020-08-07" or "none"
 
 
 def load_files(root: str, path: str) -> List[Dict[str, Any]]:
-    """The parsed files. `path` is absolute or relative to `root`; "" if there are none."""
+    """Loads the upload's parsed testmesh.ini files from the JSON file `path`, which is absolute, relative to `root`, or
+    "" for none. Each has "path", "rows", "notes", and "is_given" to mark an instructor's file."""
     if not path:
         return []
     with open(os.path.join(root, path), "rb") as file:
@@ -71,8 +75,8 @@ def load_files(root: str, path: str) -> List[Dict[str, Any]]:
 
 
 def promote_given(files: List[Dict[str, Any]]) -> None:
-    """The instructor's file applies as if it were at the top, also from a folder such as tests/. It is the file that
-    runner/intake/given.c has chosen."""
+    """Makes the instructor's file apply as if it were at the top, even from a folder such as tests/, by setting its
+    "place". The choice of that file must match runner/intake/given.c."""
     path = min((file["path"] for file in files if file["is_given"] and file["path"].count("/") <= 1),
                key=lambda path: len(path.encode()), default=None)
     for file in files:
@@ -81,7 +85,8 @@ def promote_given(files: List[Dict[str, Any]]) -> None:
 
 
 def nearest_files(project: Project) -> List[Dict[str, Any]]:
-    """The parsed files at the path that applies to this folder. The last one has replaced the others."""
+    """Returns the parsed testmesh.ini of the project's folder, or else of the nearest folder above it. If the project
+    and the instructor both have one there, both are returned, and the last one applies."""
     for up in project.ancestors:
         place = os.path.normpath(os.path.join(project.folder, up + NAME))
         files = [file for file in project.ini_files if file.get("place", file["path"]) == place]
@@ -91,13 +96,14 @@ def nearest_files(project: Project) -> List[Dict[str, Any]]:
 
 
 def read_section(rows: Sequence[Sequence[Any]], section: str) -> Dict[str, Row]:
-    """The last row of each key. Only variables have case."""
+    """Returns the last row of each key in a section. Keys are converted to lower case, except in [env]."""
     return {row.key if section == "env" else row.key.lower(): row
             for row in map(Row._make, rows) if row.section == section}
 
 
 def read_own_key(project: Project, key: str) -> Optional[str]:
-    """The value in the project's own file, even if the instructor's has replaced it; None if it has no such key."""
+    """Returns a value of the project's own file, even if the instructor's file has replaced it; None without the
+    key."""
     rows = (read_section(file["rows"], "testmesh").get(key) for file in nearest_files(project) if not file["is_given"])
     return next((row.text for row in rows if row), None)
 
@@ -128,8 +134,11 @@ def read_settings(project: Project) -> Settings:
 
 
 def read_values(project: Project, file: Dict[str, Any]) -> Tuple[Dict[str, str], Dict[str, str]]:
-    """The valid texts of [testmesh] and of [env]; the others become notes. An instructor got the parser's notes at the
-    upload, and only tests that an earlier release has stored can have invalid values."""
+    """Returns the valid values of [testmesh] and of [env], and adds a note for each invalid one.
+
+    An instructor has seen the parser's notes at the upload, so they are not repeated. Such a file has invalid values
+    only if an earlier release has stored it.
+    """
     notes = [] if file["is_given"] else list(file["notes"])
     texts: Dict[str, Dict[str, str]] = {"testmesh": {}, "env": {}}
     for section, valid in texts.items():
@@ -147,7 +156,7 @@ def read_values(project: Project, file: Dict[str, Any]) -> Tuple[Dict[str, str],
 
 
 def check_value(row: Row) -> Optional[str]:
-    """Why the row is invalid; None if it is valid."""
+    """Returns why the row is invalid, or None if it is valid."""
     key, value = row.key.lower(), unquote(row.text)
     if row.section == "env":
         return None if re.fullmatch(r"[A-Za-z_]\w*", row.key, re.A) else '"%s" is not the name of a variable' % row.key
@@ -167,7 +176,8 @@ def check_value(row: Row) -> Optional[str]:
 
 
 def check_packages(row: Row) -> Optional[str]:
-    """Why no node could install a row's requirements; None if one could. Named files may be the students'."""
+    """Returns why no node could install a row's requirements, or None. File names are not checked, because the files
+    may come with the students' projects."""
     lines = read_dependencies(row.text) if row.key.lower() == "dependencies" else []
     if row.key.lower() in ("requirements", "constraints"):
         lines = [word for line in strings(row.text) if not is_requirement(unquote(line))
@@ -177,7 +187,8 @@ def check_packages(row: Row) -> Optional[str]:
 
 
 def find_mistake(path: str, rows: Sequence[Sequence[Any]]) -> Optional[str]:
-    """The refusal for an instructor's new file, or None. node/submit/submit_grading.c checks the other keys."""
+    """Checks an instructor's file at its upload, and returns the message that refuses it, or None.
+    node/submit/submit_grading.c checks the other keys."""
     for row in read_section(rows, "testmesh").values():
         why = check_value(row) or check_packages(row)
         if why:
@@ -195,7 +206,7 @@ def unquote(text: str) -> str:
 
 
 def read_python(text: str) -> str:
-    """`3.12`, `3.12+`, `Python ≥ 3.12` and `=3.12` as a specifier."""
+    """Turns informal versions such as `3.12`, `3.12+`, `Python ≥ 3.12` and `=3.12` into a specifier."""
     text = re.sub(r"(?i)^\s*python\s*", "", text).replace("≥", ">=").replace("≤", "<=")
     text = re.sub(r"^(\d[\d.]*)\+$", r">=\1", text.strip())
     text = re.sub(r"^=?\s*(\d+(\.\d+)?)(\.[*x])?$", r"==\1.*", text)
@@ -203,7 +214,7 @@ def read_python(text: str) -> str:
 
 
 def read_date(text: str) -> Optional[str]:
-    """As doc_read_date() in node/doc/doc_recipe.h."""
+    """Returns a date as "2020-08-07", or "none", or None if it is invalid. It must agree with doc_read_date() in C."""
     if text.lower() == "none":
         return "none"
     found = re.fullmatch(r"(\d{4})([-/.])(\d\d?)\2(\d\d?)", text, re.A)
@@ -232,7 +243,8 @@ def is_requirement(text: str) -> bool:
 
 
 def read_requirements(project: Project, text: str) -> Tuple[List[str], List[str]]:
-    """(files, requirements): a file's name may have blanks, and the separators of Windows."""
+    """Splits the value of a key into file names and requirement lines. A file name may have spaces and Windows
+    separators."""
     files: List[str] = []
     items: List[str] = []
     for line in strings(text):
@@ -248,7 +260,8 @@ def read_requirements(project: Project, text: str) -> Tuple[List[str], List[str]
 
 
 def find_named_file(project: Project, name: str) -> Optional[str]:
-    """A file beside the instructor's settings comes first."""
+    """Returns the path of a file that a setting names, or None. The folder of the instructor's testmesh.ini is searched
+    before the project's folder."""
     name = unquote(name)
     beside = [os.path.join(project.ancestors[-1], os.path.dirname(file["path"])) for file in nearest_files(project)[-1:]
               if file.get("place", file["path"]) != file["path"]]

@@ -1,5 +1,7 @@
-"""The project's own set-up commands: a part of describe.py. Those of the request and of an instructor replace them in
-node/prepare/recipe.c."""
+"""Reads the key `setup` of a project's testmesh.ini, for describe.py: commands that run before the tests.
+
+If the request or an instructor has setup commands, the node uses those instead (node/prepare/recipe.c).
+"""
 import os
 from typing import Any, Dict, Optional
 
@@ -8,7 +10,8 @@ from describe_settings import Settings, nearest_files, read_own_key
 
 
 def find_setup(project: Project, settings: Settings, has_given_tests: bool) -> Optional[Dict[str, Any]]:
-    """The key `setup`, which runs in the folder of its testmesh.ini. `is_given`: an instructor's tests decide."""
+    """Returns the commands and their working folder, which is that of the testmesh.ini. Returns None without the key,
+    or if the project runs an instructor's tests."""
     files = nearest_files(project)
     if has_given_tests and project.has_recipes and read_own_key(project, "setup") is not None:
         project.note("testmesh.ini: with an instructor's tests only their key setup applies")

@@ -1,4 +1,8 @@
-"""Projects in which pytest finds the candidates and nothing else, so that nobody need ask it: a part of describe.py."""
+"""Recognises simple projects, whose test modules follow from the file names alone.
+
+describe.py reports this as "simple", and the node then need not run pytest to list the modules. Any setting, plugin or
+hook that could change pytest's collection rules that out.
+"""
 import os
 import re
 from typing import Any, Dict, List
@@ -9,13 +13,13 @@ from describe_run import find_metadata_folder
 ENTRIES_MAX = 2000
 # Packages that make pytest look at other files: its plugins, and tools that bring one under another name.
 PLUGIN = re.compile(r"(?im)^[^\S\n]*(pytest[-_.]|tavern|nbval|sybil|robotframework)")
-# A conftest that has a say in what is collected, or takes over what another file says.
+# Signs that a conftest.py may affect collection: a hook, an ignore list, or a star import that may bring either.
 HOOK = re.compile(r"pytest_|collect_ignore|import\s*\*")
-DOCTEST = re.compile(r"test.*\.txt", re.S)  # what it reads for examples, whatever the settings
+DOCTEST = re.compile(r"test.*\.txt", re.S)  # pytest collects these files as doctests by default.
 
 
 def count_source_bytes(project: Project) -> int:
-    """The bytes of its sources; of the first ones, where there are many files."""
+    """Returns the total size of the project's Python files. Stops counting after about ENTRIES_MAX files."""
     size = seen = 0
     for folder, _, files in os.walk(project.root):
         size += sum(os.lstat(os.path.join(folder, name)).st_size for name in files if name.endswith(".py"))
@@ -26,7 +30,7 @@ def count_source_bytes(project: Project) -> int:
 
 
 def may_affect_collection(project: Project, folder: str, name: str) -> bool:
-    """Whether what lies there may change what pytest finds."""
+    """Whether the entry `name` of `folder` may change the set of modules that pytest collects."""
     path = os.path.join(folder, name)
     if name == "conftest.py":
         text = project.read(os.path.relpath(path, project.root))
@@ -35,7 +39,10 @@ def may_affect_collection(project: Project, folder: str, name: str) -> bool:
 
 
 def is_simple(project: Project, settings: Dict[str, Any], run: Dict[str, Any], lists: List[Dict[str, Any]]) -> bool:
-    is_plugin = find_metadata_folder(project) or "pytest11" in run["own"].get("entry_points", {})  # or may be one
+    """Whether pytest would collect only by its default patterns. `settings` are pytest's, `run` is the result of
+    find_run(), and `lists` are the requirement lists."""
+    # With a metadata folder, the project may itself be a pytest plugin.
+    is_plugin = find_metadata_folder(project) or "pytest11" in run["own"].get("entry_points", {})
     if settings["section"] is not None or run["tests"] or is_plugin or "PYTEST_" in str(run["env"]) or \
             run.get("command") or any(PLUGIN.search(found["text"]) for found in lists):
         return False

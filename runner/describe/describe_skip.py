@@ -1,7 +1,7 @@
-"""The names of folders that are skipped in a sandbox, one list for each purpose.
+"""The names of the folders that are skipped when code in a sandbox searches a project.
 
-A part of describe.py and of the harness, whose server.py hands it to its modules as `skip`. The lists of the C code are
-in proto/base/folders.c.
+describe.py imports this module, and the harness gets it under the name `skip`. The corresponding lists of the C code
+are in proto/base/folders.c.
 """
 
 # pytest's default of norecursedirs.

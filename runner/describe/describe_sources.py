@@ -1,7 +1,9 @@
-"""Where the settings of uv, Poetry, PDM and Pipenv say that a package comes from: a part of describe.py.
+"""Applies the package sources in the settings of uv, Poetry, PDM and Pipenv to requirement lines.
 
-A package from git, a URL, a folder or another index must not be replaced in silence by the package of that name on the
-node's index, which may be a stranger's."""
+A package from git, a URL, a folder or another index must not be replaced silently by an unrelated package of that name
+on the node's index. So its line becomes `name @ location`, or gets the mark "#index URL". describe_reader.py passes
+such lines to the node, which allows or refuses them.
+"""
 import os
 import re
 from typing import Any, Dict, List, Tuple
@@ -12,19 +14,19 @@ from describe_project import INPUT_ERRORS, Project, normalise, table
 from describe_reader import INDEX_MARK
 
 PUBLIC_INDEX = re.compile(r"https?://pypi\.(python\.)?org(/|$)")
-# Its makers publish the same packages on the public index, so those may stand in.
+# PyTorch publishes the packages of this index on the public index too, so those may be used instead.
 ALSO_PUBLIC = "https://download.pytorch.org/"
 NAME = re.compile(r"\s*([A-Za-z0-9][\w.-]*)\s*(\[[^\]]*\])?")
 
 
 def name_of(line: str) -> str:
-    """The normalised name of a requirement; "" for any other line."""
+    """Returns the normalised package name of a requirement; "" for any other line."""
     found = NAME.match(line)
     return normalise(found.group(1)) if found else ""
 
 
 def tables(value: object) -> List[Dict[str, Any]]:
-    """A table, or those of a list."""
+    """Returns the dictionaries in `value`, which may be one dictionary or a list."""
     return [item for item in (value if isinstance(value, list) else [value]) if isinstance(item, dict)]
 
 
@@ -33,7 +35,7 @@ def read_pipfile(project: Project) -> Dict[str, Any]:
 
 
 def declared_indexes(project: Project) -> List[Tuple[str, Dict[str, Any]]]:
-    """The indexes of a project, each with the place of its settings."""
+    """Returns (name of the setting, table) for each package index that the project declares."""
     tool = table(project.pyproject, "tool")
     uv = table(tool, "uv")
     urls = [uv.get("index-url")] + (uv["extra-index-url"] if isinstance(uv.get("extra-index-url"), list) else [])
@@ -46,14 +48,14 @@ def declared_indexes(project: Project) -> List[Tuple[str, Dict[str, Any]]]:
 
 
 def general_indexes(project: Project) -> List[Tuple[str, str]]:
-    """(place, line) of the indexes that are searched for all packages."""
+    """Returns (name of the setting, "#index URL") for each extra index that is searched for all packages."""
     return [(place, INDEX_MARK + index["url"]) for place, index in declared_indexes(project)
             if not PUBLIC_INDEX.match(index["url"]) and index.get("explicit") is not True
             and index.get("priority") != "explicit"]
 
 
 def bind_to_index(project: Project, line: str, name: object) -> List[str]:
-    """The lines for a requirement that is bound to the index with this name."""
+    """Returns the lines for a requirement that must come from the index called `name`."""
     for at, (place, index) in enumerate(declared_indexes(project)):
         is_main = at == 0 and place.startswith("Pipfile")  # Pipenv binds every package to its first source
         if str(index.get("name")).lower() == str(name).lower() and not is_main and not PUBLIC_INDEX.match(index["url"]):
@@ -63,7 +65,8 @@ def bind_to_index(project: Project, line: str, name: object) -> List[str]:
 
 
 def apply_source(project: Project, line: str, source: Dict[str, Any]) -> List[str]:
-    """The lines for a requirement with a table such as {git = "…", tag = "v1"} or {index = "…"}."""
+    """Returns the lines for a requirement whose `source` is a table such as {git = "…", tag = "v1"} or {index =
+    "…"}."""
     texts = {key: value for key, value in source.items() if isinstance(value, str)}
     place = texts.get("url") or texts.get("file")
     if "git" in texts:
@@ -83,7 +86,7 @@ def apply_source(project: Project, line: str, source: Dict[str, Any]) -> List[st
 
 
 def is_applicable(source: Dict[str, Any]) -> bool:
-    """Whether one of several sources of a package is for this machine, without an extra."""
+    """Whether a source table applies to this machine when no extra is selected."""
     try:
         marker = source.get("marker") or source.get("markers")
         return "extra" not in source and (not marker or Marker(marker).evaluate({"extra": ""})) and \
@@ -93,7 +96,7 @@ def is_applicable(source: Dict[str, Any]) -> bool:
 
 
 def with_sources(project: Project, lines: List[str]) -> List[str]:
-    """Requirements of the standard tables, with the sources that the tables of uv and Poetry add."""
+    """Returns the requirement lines with the sources that [tool.uv.sources] and Poetry's dependencies give them."""
     tool = table(project.pyproject, "tool")
     sources = {normalise(name): value for found in (table(tool, "poetry", "dependencies"), table(tool, "uv", "sources"))
                for name, value in found.items()}

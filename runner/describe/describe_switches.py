@@ -1,4 +1,5 @@
-"""Finds the environment variables that only switch the code to another branch: a part of describe.py.
+"""Finds the environment variables that only switch the code to another branch, so that describe_variables.py does not
+guess values for them.
 
 A variable is a switch if the code is ready for its absence wherever it uses the value, directly or through a name
 that it was assigned to. In doubt a variable is no switch."""
@@ -14,6 +15,7 @@ def find_switches(code: Code, names: Set[str]) -> Set[str]:
 
 
 def may_abort(lines: Iterable[ast.AST]) -> bool:
+    """Whether the statements contain a `raise`, or mention exit() or fail()."""
     return any(isinstance(part, ast.Raise) or last_name(part) in ("exit", "fail")
                for line in lines for part in ast.walk(line))
 
@@ -32,6 +34,9 @@ def negates(node: ast.AST) -> bool:
 
 
 class Variable:
+    """The uses of one environment variable. `kinds` says for each read how it behaves if the variable is not set, and
+    `uses` has the syntax nodes at which the value is used."""
+
     def __init__(self, code: Code, name: str) -> None:
         self.code = code
         self.parents: Dict[ast.AST, ast.AST] = {}
@@ -45,18 +50,19 @@ class Variable:
                                        for use in self.uses)
 
     def load_nodes(self, words: List[str]) -> List[ast.AST]:
+        """Returns the syntax nodes of the files that contain one of the `words`, and records their parents."""
         nodes = list(self.code.nodes(words))
         self.parents.update((child, node) for node in nodes for child in ast.iter_child_nodes(node))
         return nodes
 
     def walk_up(self, node: ast.AST) -> Iterator[Tuple[ast.AST, ast.AST]]:
-        """Each node on the way to the module, with its parent."""
+        """Yields (node, parent) for `node` and each of its ancestors below the module."""
         while node in self.parents:
             yield node, self.parents[node]
             node = self.parents[node]
 
     def find_uses(self, read: ast.AST) -> List[ast.AST]:
-        """The uses of the name that a read is assigned to, or else the read itself."""
+        """Returns the uses of the name that a read is assigned to, or else the read itself."""
         holders = assigned_names([self.parents[read]])
         if not holders or self.kinds[read] in (RAISES, DEFAULT):
             return [read]
@@ -68,7 +74,7 @@ class Variable:
                 isinstance(node.ctx, ast.Load) and last_name(node) in holders] or [read]
 
     def is_tested(self, use: ast.AST) -> bool:
-        """Whether the use only asks for the value, and the code has a way to go on without it."""
+        """Whether the use only tests the value, and the code can continue if the variable is not set."""
         if self.kinds.get(use) == RAISES:
             return False
         is_negated, is_optional = negates(use), isinstance(use, ast.Compare)

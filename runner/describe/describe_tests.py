@@ -1,4 +1,9 @@
-"""Which files are tests by pytest's settings, and what comes near: a part of describe.py."""
+"""Finds a project's test files without running pytest, for describe.py.
+
+It reads pytest's configuration and imitates its search. The matching files are only candidates, because plugins and
+conftest.py can change the collection. It also finds files with tests that pytest would miss, so that the user can be
+told about them.
+"""
 import ast
 import fnmatch
 import functools
@@ -26,7 +31,7 @@ ERROR_ACTION = r"""\((\s*|[^()]{0,200}action ?= ?)["']error["']"""
 # ---------------------------------------------------------------- pytest's configuration
 
 def split_setting(value: object) -> List[str]:
-    """What pytest calls an "args" setting: shell words in an ini file, a list in TOML."""
+    """Splits a pytest setting of the type "args", which is shell words in an INI file and a list in TOML."""
     if isinstance(value, str):
         try:
             return shlex.split(value, comments=False)
@@ -36,7 +41,7 @@ def split_setting(value: object) -> List[str]:
 
 
 def find_pytest_settings(project: Project) -> Tuple[Optional[str], Optional[str], Dict[str, Any]]:
-    """The first file that pytest would take, in its own order: (file, section, settings)."""
+    """Returns (file, section, settings) of the configuration that pytest would use, or (None, None, {})."""
     for name in ("pytest.toml", ".pytest.toml"):
         settings = table(project.toml(name), "pytest") if project.exists(name) else None
         if settings is not None:
@@ -59,6 +64,7 @@ def find_pytest_settings(project: Project) -> Tuple[Optional[str], Optional[str]
 
 
 def pytest_settings(project: Project) -> Dict[str, Any]:
+    """Returns the settings that control collection, with pytest's defaults filled in."""
     name, section, settings = find_pytest_settings(project)
     addopts = settings.get("addopts")
     if not isinstance(addopts, str):
@@ -76,14 +82,14 @@ def pytest_settings(project: Project) -> Dict[str, Any]:
 # ---------------------------------------------------------------- test candidates
 
 def matches(pattern: str, path: str) -> bool:
-    """pytest's fnmatch_ex(): a pattern without a slash is about the name alone."""
+    """Matches like pytest's fnmatch_ex(): a pattern without a slash applies only to the last part of the path."""
     if "/" not in pattern:
         return fnmatch.fnmatchcase(path.rsplit("/", 1)[-1], pattern)
     return fnmatch.fnmatchcase("/" + path, pattern if pattern.startswith("/") else "*/" + pattern)
 
 
 def start_points(project: Project, settings: Dict[str, Any]) -> List[str]:
-    """Folders and files below the root where pytest would begin."""
+    """Returns the folders and files at which pytest begins its search: the expanded `testpaths`, or the root."""
     found = []
     for pattern in settings["testpaths"][:100]:
         if os.path.isabs(pattern) or ".." in pattern.split("/") or pattern.count("**") > 2:
@@ -98,7 +104,7 @@ def start_points(project: Project, settings: Dict[str, Any]) -> List[str]:
 
 
 def ignored_paths(settings: Dict[str, Any]) -> Set[str]:
-    """--ignore in addopts; a project's conftest may ignore more, which only pytest knows."""
+    """Returns the paths of --ignore in addopts. A conftest.py may ignore more, which only pytest can find out."""
     words = split_setting(settings["addopts"])
     found = [word.split("=", 1)[1] for word in words if word.startswith("--ignore=")]
     found += [after for word, after in zip(words, words[1:]) if word == "--ignore"]
@@ -112,7 +118,8 @@ def is_virtualenv(path: str) -> bool:
 
 def walk_candidates(project: Project, start: str, settings: Dict[str, Any], ignored: Set[str],
                     budget: List[int]) -> Iterator[str]:
-    """Yields the .py files below a start that the patterns name."""
+    """Yields the files below `start` that match `python_files`. `budget[0]` is the number of directory entries that may
+    still be visited, and is decreased."""
     top = project.resolve(start) if start != "." else project.root
     if top is None:
         return
@@ -140,6 +147,7 @@ def walk_candidates(project: Project, start: str, settings: Dict[str, Any], igno
 
 
 def find_candidates(project: Project, settings: Dict[str, Any]) -> Tuple[List[str], bool]:
+    """Returns the test modules by pytest's patterns, in byte order, and whether a limit has truncated the list."""
     found: Set[str] = set()
     cut, budget = False, [WALK_ENTRIES]
     ignored = ignored_paths(settings)
@@ -162,7 +170,7 @@ def is_utf8(text: str) -> bool:
     return True
 
 
-# ---------------------------------------------------------------- what comes near
+# ---------------------------------------------------------------- near misses
 
 SOURCES_MAX = 2000
 NEAR_MISSES_SHOWN = 3
@@ -173,7 +181,7 @@ def count_tests(text: str, only_unittest: bool = False) -> int:
 
 
 def list_tests(text: str, only_unittest: bool = False) -> List[ast.stmt]:
-    """Test functions, by pytest's names and unittest's; none for a file that is no Python."""
+    """Returns the test functions in a source text, by the naming rules of pytest and unittest; [] if it is invalid."""
     try:
         body = ast.parse(text).body
     except INPUT_ERRORS:
@@ -191,7 +199,7 @@ def list_tests(text: str, only_unittest: bool = False) -> List[ast.stmt]:
 
 @functools.lru_cache(maxsize=2)
 def list_sources(project: Project) -> Sequence[str]:
-    """Sources and notebooks, also where pytest does not search."""
+    """Returns up to SOURCES_MAX Python files and notebooks, including those in folders that pytest does not search."""
     found: List[str] = []
     for folder, folders, files in os.walk(project.root):
         folders[:] = sorted(name for name in folders if is_searched(name)
@@ -203,7 +211,7 @@ def list_sources(project: Project) -> Sequence[str]:
 
 
 def describe_near_miss(project: Project, settings: Dict[str, Any], path: str) -> Optional[Tuple[int, str]]:
-    """What is to be said of one file, and how near it comes; None for nothing."""
+    """Returns a rank and an explanation for a file that may be meant as a test, or None. Likelier files rank higher."""
     name = os.path.basename(path)
     if name.lower().endswith(".ipynb"):
         return 0, "%s is a notebook, which pytest does not run" % path
@@ -219,7 +227,7 @@ def describe_near_miss(project: Project, settings: Dict[str, Any], path: str) ->
 
 
 def explain_no_tests(project: Project, settings: Dict[str, Any], candidates: List[str]) -> Optional[str]:
-    """For a project in which pytest finds no module: what it looks for, and what comes near."""
+    """Returns a message with pytest's patterns and the files that nearly match, or None if there are `candidates`."""
     if candidates:
         return None
     paths = list_sources(project)
@@ -236,7 +244,7 @@ def explain_no_tests(project: Project, settings: Dict[str, Any], candidates: Lis
 # ---------------------------------------------------------------- files that have tests
 
 def without_imported(project: Project, paths: List[str], modules: List[str]) -> List[str]:
-    """Drops the files whose tests run as a part of one of `modules`, which imports all of them or one by its name."""
+    """Returns `paths` without the files whose tests already run because one of the test `modules` imports them."""
     importers: Dict[str, List[str]] = {}  # a word of an import statement -> the texts that have it
     for text in (project.read(module) or "" for module in modules[:SOURCES_MAX] if paths):
         for word in set(re.findall(r"\w+", " ".join(re.findall(r"(?m)^[ \t]*(?:from|import) .*", text)))):
@@ -265,7 +273,7 @@ def sets_error_filter(node: ast.AST) -> bool:
 
 
 def find_error_filter(project: Project, candidates: List[str]) -> Optional[str]:
-    """A module that turns warnings into errors for the rest of pytest's collection."""
+    """Returns the first module whose import turns warnings into errors for the rest of pytest's collection, or None."""
     for path in candidates[:SOURCES_MAX]:
         text = project.read(path) or ""
         try:
@@ -277,12 +285,12 @@ def find_error_filter(project: Project, candidates: List[str]) -> Optional[str]:
 
 
 def find_test_files(project: Project, candidates: List[str]) -> List[str]:
-    """The files with tests of their own, wherever they are. The node names those that pytest does not collect."""
+    """Returns the files that define tests, candidates or not. The node reports those that pytest does not collect."""
     def has_tests(path: str) -> bool:
         text = project.read(path) or ""
         tests = list_tests(text) if TEST_FUNCTION.search(text) else []
         lines = text.split("\n") if tests else []
-        # A view may be called test_connection(), and a module of predicates tests.py.
+        # Names alone are not enough: application code may have a test_connection(), or a module tests.py.
         sign = ASSERTS_OR_IS_PLAIN if "test" in os.path.basename(path).lower() else ASSERTS
         return any(re.search(sign, "\n".join(lines[test.lineno - 1:test.end_lineno])) for test in tests)
 

@@ -1,4 +1,7 @@
-"""The lists of Poetry, Pipenv, PDM and Hatch as plain requirements: a part of describe.py."""
+"""Converts the dependency tables of Poetry, Pipenv, PDM and Hatch into standard requirement lines.
+
+Each function in TOOL_READERS yields the groups of its tools, from which describe_full.py selects.
+"""
 from typing import Any, Dict, Iterator, List, NamedTuple
 
 from describe_poetry import platform_marker, python_marker, to_specifier
@@ -13,13 +16,14 @@ MARKER_KEYS = ("os_name", "sys_platform", "platform_machine", "platform_python_i
 
 
 class Group(NamedTuple):
+    """A named set of requirement lines. `source` names its table, for messages."""
     source: str
     lines: List[str]
     name: str = ""  # "" for the dependencies of the project itself
 
 
 def convert_entry(project: Project, name: str, entry: Dict[str, Any]) -> List[str]:
-    """The lines for one entry of a table of Poetry or Pipenv."""
+    """Returns the requirement lines for one entry of Poetry or Pipenv, such as {version = "^1.2", python = "<3.11"}."""
     texts = {key: value for key, value in entry.items() if isinstance(value, str)}
     extras = ",".join(strings(entry.get("extras")))
     versions, is_exact = to_specifier(texts.get("version", "*"))
@@ -37,7 +41,8 @@ def convert_entry(project: Project, name: str, entry: Dict[str, Any]) -> List[st
 
 
 def convert_table(project: Project, found: Dict[str, Any], optional: bool = False) -> List[str]:
-    """A package may have a list of entries, one for each of several systems or Pythons."""
+    """Returns the requirement lines for a table of packages; those marked as optional only with `optional`. A package
+    may have a list of entries, for different systems or Pythons."""
     return [line for name, value in found.items() if name.lower() != "python"
             for entry in tables({"version": value} if isinstance(value, str) else value)
             if optional or entry.get("optional") is not True for line in convert_entry(project, name, entry)]
@@ -72,7 +77,7 @@ def from_pipfile(project: Project) -> Iterator[Group]:
 
 
 def from_pdm_and_hatch(project: Project) -> Iterator[Group]:
-    """PDM's groups for developers, and what Hatch's environments for tests have besides."""
+    """Yields PDM's development groups, and the dependencies of Hatch's default and test environments."""
     for name, group in table(project.pyproject, "tool", "pdm", "dev-dependencies").items():
         yield Group("[tool.pdm.dev-dependencies] %s" % name, [line for line in strings(group) if line[0] != "-"], name)
     for name in ("default", "test", "tests", "hatch-test"):

@@ -1,6 +1,9 @@
-"""Chooses the environment of tox that a project's tests follow: a part of describe.py.
+"""Chooses the tox environment from which describe.py takes the packages, variables and command of the tests.
 
-ask_tox_script.py has the form of tox's answer. Code of the project may have written it, so every type is checked."""
+tox only resolves its configuration, in a sandbox (ask_tox_script.py); it does not run the tests. The first environment
+is used that fits this Python, has exactly one pytest or Django test command, and declares all of its packages. Project
+code may have written tox's answer, so every type is checked.
+"""
 import fnmatch
 import re
 from typing import Any, Dict, List, NamedTuple, Optional, Tuple
@@ -18,26 +21,30 @@ from describe_variables import note_names
 TOX = "tox>=4.25,<4.72"
 ITEMS_MAX = 1000
 INI_ADVICE = ". testmesh.ini can name packages (dependencies), steps (setup) and variables ([env]) instead"
-# With these keys, mostly of plugins, an environment has packages that the answer lacks.
+# These keys, mostly of plugins, give an environment packages that are missing from tox's answer.
 PACKAGE_KEY = re.compile(r"(?!(deps|dependency_groups|no_default_groups|constrain_package_deps)$)"
                          r"(\w*deps|\w*groups|pylock)")
+# Keys that are ignored, with a note.
 UNUSED_KEYS = ("install_command", "extra_setup_commands", "uv_sync_flags", "docker")
 ALWAYS_PASSES = ("erase", "combine", "xml", "html", "json", "lcov")  # subcommands of coverage
 
 
 class Tox(NamedTuple):
+    """The chosen environment: tox's configuration file, the environment's name, and its translated commands."""
     file: str
     name: str
-    values: Dict[str, Any]  # of the environment, unchecked
+    values: Dict[str, Any]  # the environment's settings from tox's answer, unchecked
     run: Run
 
     def start_run(self, project: Project) -> Dict[str, Any]:
-        """Takes the place of find_run(), whose guesses tox makes needless."""
+        """Returns the initial value of the description's "run". With tox, no test files or settings need to be
+        guessed."""
         return {"env": {}, "tests": [], "own": own_metadata(project), "command": self.run.command,
                 "paths": self.run.import_paths}
 
     def variables(self, project: Project, service_env: Dict[str, str]) -> Dict[str, str]:
-        """The variables of a service win, because only the request or testmesh.ini can have asked for them."""
+        """Returns the environment's variables merged with those of the services. The latter win, because the request or
+        testmesh.ini has named those services explicitly."""
         note_names(project, (name for name, value in self.run.env.items() if service_env.get(name, value) != value),
                    "{names} from the named service, not from " + self.file)
         return {**self.run.env, **service_env}
@@ -52,7 +59,7 @@ class Tox(NamedTuple):
 
 
 def find_file(project: Project) -> Optional[str]:
-    """The file with tox's settings, in tox's order. Many a tox.ini configures only flake8 or pytest."""
+    """Returns the file with tox's settings, in tox's order, or None. A tox.ini may configure only flake8 or pytest."""
     for name, section in (("tox.ini", r"tox|testenv(:.*)?"), ("setup.cfg", "tox:tox")):
         if project.exists(name) and re.search(r"(?m)^[ \t]*\[(%s)\]" % section, project.read(name) or ""):
             return name
@@ -62,7 +69,8 @@ def find_file(project: Project) -> Optional[str]:
 
 
 def find_tox(project: Project, settings: Settings, request: Request) -> Tuple[Optional[Tox], Optional[str]]:
-    """Returns the environment, if one is used, and a refusal if the request names one that cannot be used."""
+    """Returns the environment or None, and an error message if the request names one that cannot be used. Both are None
+    while tox's answer is pending."""
     name = request.tox or settings.tox or ""
     if not request.has_recipes or request.given or name.lower() == "none":
         return None, None
@@ -111,7 +119,8 @@ def choose_environment(project: Project, file: str, answer: Dict[str, Any], is_n
 
 
 def check_environment(project: Project, values: Dict[str, Any], is_named: bool, request: Request) -> Run:
-    """Raises ValueError with the end of a sentence about the environment."""
+    """Returns the translated commands of a usable environment. Otherwise raises ValueError with a text that completes
+    "its environment NAME ...". `is_named` means that the user has selected it."""
     if "error" in values:
         raise ValueError("cannot be read: %s" % values["error"])
     commands, before = commands_of(values, "commands"), commands_of(values, "commands_pre")
@@ -129,8 +138,8 @@ def check_environment(project: Project, values: Dict[str, Any], is_named: bool, 
 
 
 def rank_refused(values: Dict[str, Any]) -> Tuple[bool, bool]:
-    """Orders the refused environments, so that a note speaks of the tests and not of a linter, which may
-    name the folder `tests`."""
+    """Returns a sort key that is highest for the refused environment which most likely runs the tests. The note should
+    be about that one, and not about a linter that merely names the folder `tests`."""
     commands = str(values.get("commands", "test"))
     return bool(re.search(r"test\b|\wtests", commands)), bool(values.get("fits"))
 

@@ -1,4 +1,7 @@
-"""The packages of a tox environment, in the versions that the project has locked or pinned: a part of describe.py."""
+"""Builds the requirement list of the chosen tox environment, which describe.py uses in place of the detected lists.
+
+The environment selects the packages. The project's lock file or pinned requirements constrain their versions.
+"""
 import contextlib
 import re
 from typing import Any, Dict, Iterator, List, Tuple
@@ -17,10 +20,11 @@ from packaging.specifiers import SpecifierSet
 
 
 def tox_requirements(project: Project, tox: Tox) -> Dict[str, Any]:
-    """Returns a list like that of find_requirements()."""
+    """Returns the list: its "text" and "constraints", the "files" that were read, and "source" and "why" for
+    display."""
     lines, values = ListBuilder(project), tox.values
     lines.files.append(tox.file)
-    if not values.get("is_synced"):  # tox-uv ignores them for `uv sync`.
+    if not values.get("is_synced"):  # tox-uv ignores these keys if it installs with `uv sync`.
         for key in ("deps", "constraints"):
             rows = [re.sub(r"(file://)?" + re.escape(ROOT), ".", row) for row in strings(values.get(key))]
             lines.put_text("\n".join(rows), "%s %s" % (tox.file, key), 0, key == "constraints")

@@ -1,6 +1,10 @@
-"""Turns the commands and variables of a tox environment into a run without tox's folders: a part of describe.py.
+"""Translates the commands and variables of a tox environment so that they work without tox, for describe_tox.py.
 
-run["command"] tells payload.py how to call pytest. It is empty for a bare `pytest` in the project's folder.
+tox's answer has placeholders for the project's folder (ROOT) and for tox's own folders (TOX_FOLDER). The latter do not
+exist on a node. Paths into them are mapped to the project's source where possible; other uses are dropped and listed in
+`left_out`, for a note.
+
+run["command"] tells the harness how to call pytest. It is empty for a bare `pytest` in the project's folder.
 
     {"args": [str],
      "options": [str],      the same without the paths, for a command line that has its own
@@ -22,7 +26,7 @@ from describe_variables import NAMES_MAX, VALUE_MAX
 
 ROOT = "{tox:root}"
 TOX_FOLDER = re.compile(r"\{tox:(bin|site|work)\}")
-TOP = "{testmesh:root}"  # payload.py replaces it in variables.
+TOP = "{testmesh:root}"  # In variables, the harness replaces this by the path of the upload.
 # tox adds these variables itself, or they are for its installer or its reports.
 TOX_VARIABLE = re.compile(r"(TOX_(ENV_NAME|ENV_DIR|WORK_DIR)|VIRTUAL_ENV|(PIP|UV|VIRTUALENV)_\w+"
                           r"|COVERAGE_(FILE|PROCESS_START))=|PYTHONIOENCODING=utf-8$")
@@ -30,7 +34,7 @@ COVERAGE_SETTINGS = (".coveragerc", "setup.cfg", "tox.ini", "pyproject.toml")
 
 
 class Run(NamedTuple):
-    setup: Optional[Dict[str, Any]]  # as in describe_setup.py
+    setup: Optional[Dict[str, Any]]  # commands_pre, as {"commands", "folder", "is_of_tox"}
     env: Dict[str, str]
     command: Dict[str, Any]
     test_paths: List[str]  # relative to the project's folder, like `import_paths`
@@ -40,7 +44,7 @@ class Run(NamedTuple):
 
 
 class WorkDir:
-    """The folder in which the commands run. The project's folder stands in for a folder of tox."""
+    """The working directory of the commands (change_dir). The project's folder replaces any of tox's own folders."""
 
     def __init__(self, project: Project, change_dir: str) -> None:
         self.project = project
@@ -53,6 +57,7 @@ class WorkDir:
         return os.path.exists(os.path.join(self.path, path))
 
     def from_project(self, path: str) -> str:
+        """Converts a path that is relative to this directory into one that is relative to the project."""
         return os.path.relpath(os.path.join(self.path, path), self.project.root)
 
     def to_sources(self, text: str) -> str:
@@ -71,14 +76,15 @@ class WorkDir:
 
 
 def format_command(command: List[str]) -> str:
-    """The command for a note."""
+    """Formats a command for a note, without placeholders and credentials."""
     return mask_credentials(shlex.join(
         TOX_FOLDER.sub(".tox", re.sub(r"\{tox:(bin|root)\}/", "", word)).replace(ROOT, ".") for word in command))
 
 
 def read_run(project: Project, values: Dict[str, Any], before: List[List[str]], invocation: Invocation,
              request: Request) -> Run:
-    """`before` is commands_pre, and `launch` the test command. Raises ValueError if the tests cannot be found."""
+    """Translates the environment with the settings `values`. `before` is its commands_pre, and `invocation` its test
+    command. Raises ValueError if the tests cannot be found."""
     cwd = WorkDir(project, str(values.get("change_dir")))
     set_env = {name: str(value) for name, value in table(values, "set_env").items()}
     tests = read_tests(cwd, invocation, set_env)
@@ -120,6 +126,7 @@ def read_tests(cwd: WorkDir, invocation: Invocation, set_env: Dict[str, str]) ->
 
 
 def has_threshold(project: Project, invocation: Invocation) -> bool:
+    """Whether the command or the settings of coverage.py demand a minimum coverage."""
     texts = invocation.words + [project.read(name) or "" for name in COVERAGE_SETTINGS if project.exists(name)]
     return any(re.search(r"(?m)^(fail_under|--cov-fail-under)", text) for text in texts)
 
@@ -143,6 +150,8 @@ def read_variables(cwd: WorkDir, set_env: Dict[str, str], left_out: List[str]) -
 
 
 def choose_arguments(cwd: WorkDir, arguments: List[Argument], request: Request, left_out: List[str]) -> List[Argument]:
+    """Returns the arguments for pytest, without those that refer to tox's folders. If the command has its own paths or
+    directory, the paths of the request replace its paths."""
     if request.has_own_command:
         return []
     for one in arguments:
@@ -159,6 +168,7 @@ def choose_arguments(cwd: WorkDir, arguments: List[Argument], request: Request, 
 
 
 def read_steps(cwd: WorkDir, commands: List[List[str]], left_out: List[str]) -> List[str]:
+    """Turns commands into shell lines. tox's prefix "-" ignores the exit code, and "!" inverts it."""
     found = []
     for command in commands:
         words = list(map(cwd.localise, command))

@@ -1,4 +1,5 @@
-"""Replaces the requirements that uv.lock covers by uv's export of them: a part of describe.py.
+"""Replaces the requirements that uv.lock covers by the output of `uv export`. describe.py calls follow_uv() when the
+requirement lists are complete.
 
 A list that consists only of the export has "is_resolved", and is installed as it is. Further lines, such as pytest-cov
 for a request with coverage, are resolved together with it. Without an export, the lock only constrains the versions.
@@ -24,7 +25,8 @@ RequirementKey = Tuple[str, FrozenSet[str], SpecifierSet]  # the name, extras an
 
 
 def follow_uv(project: Project, lists: List[Dict[str, Any]], python: str) -> None:
-    """Changes the lists, which are not yet in plain form. `python` is the version that they are for, or ""."""
+    """Applies uv's overrides and export to the requirement lists in place, before they are normalised. `python` is the
+    chosen version, or ""."""
     if "override-dependencies" in table(project.pyproject, "tool", "uv"):
         add_overrides(project, lists)
     apply_export(project, lists, python)
@@ -58,7 +60,8 @@ def apply_export(project: Project, lists: List[Dict[str, Any]], python: str) -> 
 
 
 def export_list(project: Project, lock: Dict[str, Any], found: Dict[str, Any]) -> Optional[str]:
-    """Returns the reason if the export cannot be used."""
+    """Replaces the lines of the list `found` that the lock covers by the exported pins. Returns the reason if the
+    export cannot be used. While uv's answer is pending, the list is unchanged."""
     lines = found["text"].splitlines()
     options, covered = choose_export(project, lock, set(lines))
     if not covered:
@@ -83,7 +86,8 @@ def export_list(project: Project, lock: Dict[str, Any], found: Dict[str, Any]) -
 
 
 def is_part_of_pytest(project: Project, lock: Dict[str, Any]) -> bool:
-    """The export omits the project, such as pluggy. An environment must be able to import pytest without it."""
+    """Whether the project is a dependency of pytest, such as pluggy. The export omits the project, but an environment
+    must be able to import pytest without the project's files."""
     needed = [other.get("name") for package in tables(lock.get("package")) if package.get("name") == "pytest"
               for other in tables(package.get("dependencies"))]
     return own_dependencies(project).name in needed
@@ -123,7 +127,8 @@ def requirement_key(line: str) -> Optional[RequirementKey]:
 
 
 def recorded_requirements(lock: Dict[str, Any]) -> Set[RequirementKey]:
-    """The requirements for which the lock was made. uv's own check of them may need the network, or a build."""
+    """Returns the requirements for which the lock was made, to detect an outdated lock. uv's own check may need the
+    network, or a build."""
     manifest = table(lock, "manifest")
     lists = [manifest.get("requirements"), *table(manifest, "dependency-groups").values()]
     for package in tables(lock.get("package")):

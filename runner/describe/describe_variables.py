@@ -1,8 +1,9 @@
-"""Values for the environment variables that a project cannot do without: a part of describe.py.
+"""Guesses values for the environment variables that a project's tests cannot do without, for describe.py.
 
-By hand, people copy .env.example before they run the tests, and CI sets variables in its workflow. A value is taken
-from there only if the code reads the variable without a default, and a note names each one. In an evaluation
-with recipes, a variable that only switches to another branch is not taken."""
+Developers copy .env.example before they run the tests, and CI sets variables in its workflow. A value is taken from
+these sources only if the code reads the variable without a default, and a note names each one. Under the newer rules of
+detection (`has_recipes`), a variable that only switches to another branch is not taken.
+"""
 import os
 import re
 from typing import Callable, Dict, Iterable, List, NamedTuple, Optional, Sequence, Set
@@ -16,7 +17,7 @@ from describe_tests import CONFIG_FILES, find_pytest_settings, list_sources
 from describe_workflow import find_test_jobs
 
 VALUE_MAX = 8192
-NAMES_MAX = 300  # of one source
+NAMES_MAX = 300  # variables that are read from one source
 NOTE_NAMES = 10
 RESERVED = re.compile(r"PYTEST_|PYTHON|LD_|(PATH|HOME)$")
 KINDS = r"(?:(tests?|testing|ci)|example|sample|template|dist|default)"
@@ -26,10 +27,12 @@ ROW = re.compile(r"""(?m)^[ \t]*(?:export[ \t]+)?([A-Za-z_][A-Za-z0-9_]*)[ \t]*=
                  r"""(?:[ \t]*"((?:\\.|[^"\\]){0,%d})"|[ \t]*'([^']{0,%d})'|(.*))""" % (VALUE_MAX, VALUE_MAX))
 ESCAPES = {"n": "\n", "t": "\t", '"': '"', "\\": "\\"}
 REFERENCE = re.compile(r"\$\{(\w+)(?::?-([^{}]*))?\}")
-LOADED = re.compile(r"(?i)(?!.*(example|sample|template))(\.env([._-].*)?|.*\.env)")  # if the code names it
+# Names of .env files that count as loaded if the code mentions them.
+LOADED = re.compile(r"(?i)(?!.*(example|sample|template))(\.env([._-].*)?|.*\.env)")
 
 
 class Source(NamedTuple):
+    """A CI job or an example file that has values for variables."""
     name: str
     is_job: bool
     values: Dict[str, str]
@@ -37,9 +40,12 @@ class Source(NamedTuple):
 
 def find_variables(project: Project, stated: Dict[str, str], own: Settings, is_given: bool,
                    stopped: Sequence[Server], passes: Optional[Callable[[str], bool]]) -> Dict[str, str]:
-    """The guesses, replaced by those `stated` by tox and services, replaced by the project's [env].
-    `is_given`: an instructor's tests decide. `stopped`: the servers that `services = none` has turned off.
-    `passes` says which variables of a CI job reach the tests; None for all."""
+    """Returns the variables for the tests. The project's [env] (in `own`) wins over the values `stated` by tox and the
+    services, and those win over guesses.
+
+    `is_given` means that an instructor's tests run. `stopped` are the servers that `services = none` has turned off.
+    `passes` says which variables of a CI job reach the tests; None for all.
+    """
     sources = [source for source in find_sources(project, passes) if source.values]
     found = {**class_variables(project, set(stated)), **stated} if is_given else {**stated, **own.env}
     if is_given and own.has_own_env:
@@ -51,13 +57,16 @@ def find_variables(project: Project, stated: Dict[str, str], own: Settings, is_g
 
 def guess_values(project: Project, sources: List[Source], known: Set[str], is_given: bool,
                  stopped: Sequence[Server]) -> Dict[str, str]:
+    """Returns values for the needed variables that are not `known` yet, and adds notes on those taken and left out."""
     code = Code(python_texts(project), "\n".join(python_texts(project, "conftest.py")))
     uses = find_uses(code, {name for source in sources for name in source.values} - known)
     own = set_by_project(project, code) if uses else set()
     needed, switches, tested, optional = ({name for name in uses if uses[name] == use} - own
                                           for use in (NEEDED, SWITCH, TESTED, DEFAULT))
     from_jobs = {name for source in sources if source.is_job for name in source.values}
-    needed |= tested & from_jobs  # an example's value would turn on a part of the deployment, such as another database
+    # A variable that an `if` tests is taken only if CI sets it. An example's value would turn on a part of the
+    # deployment, such as another database.
+    needed |= tested & from_jobs
     branches = find_switches(code, needed) if project.has_recipes else set()
     needed -= branches
     if is_given:
@@ -89,7 +98,8 @@ def python_texts(project: Project, end: str = ".py") -> List[str]:
 
 
 def find_sources(project: Project, passes: Optional[Callable[[str], bool]]) -> List[Source]:
-    """The first source that has a variable decides. Jobs with servers come first, since those servers are started."""
+    """Returns the sources in the order of precedence. Jobs with services come first, since those services are
+    started."""
     jobs = sorted(find_test_jobs(project), key=lambda job: not job.services)
     sources = [Source("the job %s of %s" % (job.name, job.file), True,
                       {name: job.env[name] for name in filter(passes, job.env)}) for job in jobs]
@@ -107,13 +117,14 @@ def list_folder(project: Project, folder: str) -> List[str]:
 
 
 def env_folders(project: Project) -> List[str]:
-    """Where .env files are kept: the project's folder, the folders above it, and its folders of code."""
+    """Returns the folders that may hold .env files: the project's folder, those above it, and its folders of code."""
     below = {path.partition("/")[0] + "/" for path in list_sources(project) if CODE_PATH.match(path)}
     return project.ancestors + sorted(below)
 
 
 def example_files(project: Project) -> List[str]:
-    """Files that stand for a missing .env: the nearest first, and in each folder those for tests first."""
+    """Returns the example files of folders without a .env: the nearest first, and in each folder those for tests
+    first."""
     found = []
     for folder in env_folders(project):
         matches = list(filter(None, map(EXAMPLE.fullmatch, list_folder(project, folder))))
@@ -123,7 +134,7 @@ def example_files(project: Project) -> List[str]:
 
 
 def read_dotenv(project: Project, name: str) -> Dict[str, str]:
-    """The variables of an .env file, as python-dotenv reads them in an empty environment."""
+    """Returns the variables of an .env file, as python-dotenv reads them in an empty environment."""
     values: Dict[str, str] = {}
     for row in ROW.finditer((project.read(name) or "") if project.exists(name) else ""):
         key, double, single, plain = row.groups()
@@ -138,8 +149,8 @@ def read_dotenv(project: Project, name: str) -> Dict[str, str]:
 
 
 def set_by_project(project: Project, code: Code) -> Set[str]:
-    """The variables of pytest's settings, of conftest.py and of the .env files that the project loads. A guess would
-    take the place of most of them."""
+    """Returns the variables that the project sets itself: in pytest's settings, in conftest.py, or in .env files that
+    it loads. A guess would override most of them."""
     settings = find_pytest_settings(project)[2]
     rows = strings(settings.get("env")) + list(table(project.pyproject, "tool", "pytest_env")) + list(settings)
     names = {row.partition("=")[0].rpartition(":")[2].strip() for row in rows}
@@ -154,7 +165,8 @@ def set_by_project(project: Project, code: Code) -> Set[str]:
 
 
 def note_names(project: Project, names: Iterable[str], text: str) -> None:
-    """One note for every few names, so that none is cut off. In `text`, {names} becomes "A and B are"."""
+    """Adds the note `text`, in which {names} becomes "A and B are". Long lists take several notes, to avoid
+    truncation."""
     names = sorted(names)
     for first in range(0, len(names), NOTE_NAMES):
         *others, last = names[first:first + NOTE_NAMES]
@@ -172,7 +184,8 @@ CLASS_READ = (r"(?:\b(?:config|env(?:\.\w+)?)\(\s*|\benviron\[)['\"](\w+)['\"]\s
 
 
 def class_variables(project: Project, known: Set[str]) -> Dict[str, str]:
-    """The values of the example file at the top of the upload, for the reads that raise an error without them."""
+    """Returns the guesses for a student's project: the values of the example file at the top of the upload, for the
+    variables whose reads would raise an error."""
     top = Project(project.top) if project.folder else project
     name = next(filter(top.exists, CLASS_EXAMPLES), None)
     if name is None or top.exists(".env"):

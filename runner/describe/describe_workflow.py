@@ -1,4 +1,5 @@
-"""YAML files, and the jobs of a project's CI that run its tests: a part of describe.py.
+"""Loads YAML files within limits, and finds the jobs of GitHub Actions and GitLab CI that run a project's tests. Other
+describe_* modules take environment variables and services from those jobs.
 
 PyYAML is imported only when there is a file to read, because that takes longer than describing a small project."""
 import contextlib
@@ -19,10 +20,12 @@ RUNS_PYTHON_TESTS = re.compile(r"(?<![\w.-])(py\.?test|unittest|(manage\.py|djan
                                r"(?![\w.=<>-])")
 RUNS_TESTS = re.compile(r"(?<![\w.-])(tox|nox)(?![\w.=<>-])|test[\w-]{0,40}\.(sh|py)\b|(scripts?|bin)/tests?\b|"
                         r"\b(make|just|task|poe|inv|invoke|hatch|pdm|pipenv|rye|pixi)\s.{0,80}(test|cov)")
+# Commands that may mention a test tool without running it.
 NO_RUN = re.compile(r"\s*(#|echo\b)|.*\b(install|add)\s")
 
 
 class Service(NamedTuple):
+    """A service container of a CI job."""
     host: str  # its name in the job
     image: str
     env: Dict[str, str]
@@ -37,8 +40,11 @@ class Job(NamedTuple):
 
 
 def load_yaml(project: Project, name: str) -> Dict[str, Any]:
-    """The mapping in a file's first document, with aliases and merge keys resolved. Each scalar is the text that was
-    written ("3.10", "true"; "" for none), and tags are ignored. {} for a missing file or, with a note, a bad one."""
+    """Returns the mapping in a file's first document, with aliases and merge keys resolved.
+
+    Each scalar stays the text that was written ("3.10", "true"; "" for null), and tags are ignored. Returns {} for a
+    missing file and, with a note, for an invalid one.
+    """
     text = project.read(name) if project.exists(name) else None
     if not text:
         return {}
@@ -59,6 +65,8 @@ def load_yaml(project: Project, name: str) -> Dict[str, Any]:
 
 
 def convert_node(node: Any, depth: int, budget: List[int]) -> Any:
+    """Converts a YAML node into strings, lists and dictionaries. `budget[0]` counts down the values that are still
+    allowed, since aliases can expand a small file enormously."""
     budget[0] -= 1
     if budget[0] < 0:
         raise ValueError("it has more than %d values" % NODES_MAX)
@@ -75,7 +83,7 @@ def convert_node(node: Any, depth: int, budget: List[int]) -> Any:
 
 
 def as_list(value: object) -> List[Any]:
-    """A list, where one item may be written without it."""
+    """Returns `value` as a list. CI files allow a single item in place of a list."""
     return value if isinstance(value, list) else [value] if value else []
 
 
@@ -109,7 +117,7 @@ class Ranked(NamedTuple):
 
 
 def rank_script(script: str) -> int:
-    """2 for commands that run Python's tests, 1 for commands that probably do, otherwise 0."""
+    """Returns 2 for a script that runs Python tests, 1 for a script that probably does, and otherwise 0."""
     commands = [command for command in re.split(r"\n|&&|;", script.replace("\\\n", " ")) if not NO_RUN.match(command)]
     if any(map(RUNS_PYTHON_TESTS.search, commands)):
         return 2
@@ -117,13 +125,14 @@ def rank_script(script: str) -> int:
 
 
 def literal_values(*levels: object, computed: str) -> Dict[str, str]:
-    """The variables of several levels, of which the last wins, without values that contain the mark `computed`."""
+    """Merges mappings of variables, of which the last wins. Drops values that contain `computed`, the sign of an
+    expression."""
     merged = {key: value for level in levels for key, value in table(level).items()}
     return {key: value for key, value in merged.items() if isinstance(value, str) and computed not in value}
 
 
 def text_of(value: object, key: str) -> str:
-    """A text that may also be written as a mapping with `key`."""
+    """Returns a string that is written either directly or under `key` of a mapping; "" if there is none."""
     text = value.get(key) if isinstance(value, dict) else value
     return text if isinstance(text, str) else ""
 
@@ -154,7 +163,7 @@ def gitlab_jobs(file: str, pipeline: Dict[str, Any]) -> Iterator[Ranked]:
 
 
 def inheritance_chain(pipeline: Dict[str, Any], name: str) -> List[Dict[str, Any]]:
-    """A job after the jobs that it extends."""
+    """Returns the GitLab jobs that the job `name` extends, bases first, followed by the job itself."""
     names = [name]
     for child in names:
         names += [base for base in reversed(strings(table(pipeline, child).get("extends")))

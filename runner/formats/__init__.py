@@ -1,4 +1,7 @@
-"""Formats of course tests: what a format is given, and what it returns (docs/internals/extending.md has an example).
+"""The interface of test formats, which let testmesh run tests that were written for other graders, such as nbgrader.
+
+A format works in two phases. The survey reads the instructor's files when they are uploaded, and describes their
+modules, tests and points. Later, each job (a sandboxed pytest process) runs some of those modules on one project.
 
 A format is a module of this package. Its functions are all optional:
 
@@ -11,7 +14,7 @@ A format is a module of this package. Its functions are all optional:
     cases(job, module) -> Iterable[Case]         The tests of a module that is not ordinary, when pytest collects it.
 
 KEYS, a tuple, names its keys in testmesh.ini. Both surveys run without pytest, with the standard library and PyYAML:
-import pytest and the format's own library inside of the other functions. Modules that begin with "_" are the frame.
+import pytest and the format's own library inside of the other functions. Modules that begin with "_" are helpers.
 
 Answers are concealed at the upload. `Found.removed` never reaches a project's tree. `Module.data` and `Module.files`
 are stored in the folder VAULT, from which a job reads those of its own modules before it deletes the folder.
@@ -24,7 +27,7 @@ from typing import Any, Callable, Mapping, NamedTuple, NoReturn, Sequence, Tuple
 
 PACKAGE = __name__  # before Python 3.10, a module in a zip has no __package__ while it is imported
 VAULT = ".testmesh-formats"
-TWIN = ".hidden/"  # in front of the path of a module's hidden part; as DOC_TWIN in node/doc/doc_grading.h
+TWIN = ".hidden/"  # the prefix of the path of a module's hidden part; equal to DOC_TWIN in C
 
 # What students see of a test, as in runner/harness/grades.py: everything; its name and outcome; only how many such
 # tests there are, until the instructor exports the feedback; or never more than that.
@@ -35,11 +38,11 @@ Case = Tuple[str, Callable[[Any], None]]
 
 
 class Refusal(Exception):
-    """From survey(): the upload is refused with this text, so nobody gets a mark."""
+    """Raised by survey() to refuse the instructor's upload with this message, before any project is marked."""
 
 
 class Failure(Exception):
-    """From cases() or a case: this text is the message, without a traceback. Its first line is the summary."""
+    """Raised by cases() or by a case to fail with this message and no traceback. Its first line is the summary."""
 
     def __init__(self, text: str, given_code: str = "", earlier: Sequence[str] = ()) -> None:
         """runner/harness/missing.py looks for failed imports in `text`, and in the `earlier` tracebacks. `given_code`
@@ -50,7 +53,7 @@ class Failure(Exception):
 
 class Test(NamedTuple):
     """A function of a module, as far as the survey knows it. testmesh.ini wins over these values."""
-    name: str                    # behind "PATH::", without parameters
+    name: str                    # the test id after "PATH::", without parameters
     points: float | None = None  # 0 to 1000
     visibility: str = VISIBLE
     seconds: float | None = None  # its time limit
@@ -66,21 +69,21 @@ class Module(NamedTuple):
     If any is hidden, the visible ones also get a second run, by themselves. Each run must have all visible tests.
     """
     path: str  # need not exist unless it is ordinary, and may be the name of a student's file, but not of a folder
-    tests: Sequence[Test] = ()  # one that is listed and not collected has failed
+    tests: Sequence[Test] = ()  # A listed test that pytest does not collect counts as failed.
     data: Any = None            # JSON, for the jobs of this module alone: cases, cells, expected outputs
     files: Mapping[str, bytes] = {}  # written into the tree of these jobs alone
     visibility: str = VISIBLE   # any other value makes it a hidden module or part; a test may be stricter
-    points: float | None = None  # the maximum, where only the run can tell the tests
+    points: float | None = None  # the module's maximum, if its tests are known only at run time
     is_ordinary: bool = False  # a Python file that pytest collects as usual; else cases() has its tests
-    replays: bool = False      # of an ordinary hidden part: the visible tests between its own run too, unreported
+    replays: bool = False      # For an ordinary hidden part: the visible tests between its tests run too, unreported.
     run: str = ""              # names its complete run; needs `Tree.has_real_runners`
 
 
 class Found(NamedTuple):
-    """What a format makes of the instructor's tests. Paths are relative to the tree."""
+    """The result of a format's survey: its modules, and its changes to the files. Paths are relative to the tree."""
     title: str  # for users: "nbgrader notebook"; "" if the format is not used, and only `warnings` count
     modules: Sequence[Module] = ()   # in addition to `Tree.modules`, which may be named again to describe their tests
-    not_modules: Sequence[str] = ()  # of `Tree.modules`: the files stay, and are not run
+    not_modules: Sequence[str] = ()  # entries of `Tree.modules` that stay as files, but are not run
     removed: Sequence[str] = ()      # files with answers
     moved: Mapping[str, str] = {}    # files, from their old path to a new one
     written: Mapping[str, bytes] = {}  # new files, or new contents
@@ -90,25 +93,30 @@ class Found(NamedTuple):
     submission: str = ""             # the folder for the student's files
     starters: Sequence[str] = ()     # files and folders that do not replace the student's
     seconds: float | None = None     # the time limit of each test and of the collection, unless the instructor set one
-    maximum: float | None = None     # replaces the sum over all modules; 0: the tests have points that only a run tells
+    # The total points, in place of the sum over all modules. 0 means that the points are known only at run time.
+    maximum: float | None = None
     warnings: Sequence[str] = ()
-    is_exclusive: bool = False  # other formats do not count: their files are this one's data
-    is_fallback: bool = False   # it counts only if no other format has modules
-    is_isolated: bool = False   # the project runs only in child processes: its conftest.py, settings and modules are
-    #                             kept out of the test process, whose memory has the answers
+    is_exclusive: bool = False  # Other formats are ignored, because their files are only data of this format.
+    is_fallback: bool = False   # The format is used only if no other format has modules.
+    # The project runs only in child processes. Its conftest.py, settings and modules are kept out of the test process,
+    # whose memory has the answers.
+    is_isolated: bool = False
 
 
 class Tree:
-    """The files that a survey reads."""
+    """The folder that a survey reads, with the instructor's settings. `options` has the section [testmesh] of
+    testmesh.ini, and `hidden` the visibility for each row of [hidden]."""
 
     def __init__(self, root: str, modules: Sequence[str] = (), rows: Sequence[Sequence[Any]] = (),
                  settings_path: str = "", test_timeout: float | None = None, has_real_runners: bool = True,
                  has_solution: bool = False) -> None:
-        """`rows` are those of testmesh.ini: see ini_put_row() in proto/base/ini.h."""
+        """`rows` are the entries of testmesh.ini, each starting with section, key, value and line number."""
         self.root = root
-        self.has_real_runners = has_real_runners  # false for the earlier rules, whose marks must not change
+        # True if tests run in the original tools, such as a Jupyter kernel. False for tests that were stored when
+        # testmesh only imitated those tools; their marks must not change.
+        self.has_real_runners = has_real_runners
         self.has_solution = has_solution  # the instructor has sent or named a model solution
-        self.modules = list(modules)  # the ordinary test modules, by their names
+        self.modules = list(modules)  # the paths of the files that are named like pytest modules
         self.settings_path = settings_path
         self.test_timeout = test_timeout  # seconds, if the instructor set it; 0: no limit
         own = [(key.lower(), value, line) for section, key, value, line, *_ in rows if section == "testmesh"]
@@ -119,7 +127,7 @@ class Tree:
 
     @functools.cached_property
     def paths(self) -> list[str]:
-        """All files, sorted."""
+        """The sorted relative paths of all files outside of the vault."""
         found = []
         for folder, inner, names in os.walk(self.root):
             inner[:] = [name for name in inner if name != VAULT]
@@ -132,17 +140,17 @@ class Tree:
             return file.read()
 
     def text(self, path: str) -> str:
-        """With "\\n" for every line end."""
+        """Returns the decoded text of a file, with "\\n" for every line end."""
         return decode(self.read(path))
 
     def refuse(self, key: str, why: str) -> NoReturn:
-        """For the value of one of `options`."""
+        """Raises Refusal for an invalid value of the option `key`, and names its line in testmesh.ini."""
         line = ", line %d" % self.lines[key] if self.lines[key] else ""
         raise Refusal("%s%s: %s %s" % (self.settings_path, line, key, why))
 
 
 def decode(data: bytes) -> str:
-    """UTF-8, UTF-16 with its byte order mark, or else Windows-1252; with "\\n" for every line end."""
+    """Decodes UTF-8, UTF-16 with a byte order mark, or else Windows-1252. Every line end becomes "\\n"."""
     try:
         text = data.decode("utf-16" if data[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig")
     except UnicodeDecodeError:
@@ -154,10 +162,10 @@ class Job(NamedTuple):
     """One process of tests, as one format sees it."""
     root: str                  # the tree: the student's files and the instructor's
     data: Any                  # `Found.data`
-    modules: Sequence[Module]  # those of this format that run here, without `files`
+    modules: Sequence[Module]  # this format's modules that run in this job, without their `files`
     given: Sequence[str]       # the instructor's files in the tree, as of the survey
     note: Callable[[str], None]  # a remark on this project, for the instructor and the student
-    tell: Callable[..., None]    # tell() of runner/harness/grades.py: points, partial credit and visibility of an item
-    withhold: Callable[[Any], None]  # withhold() of the same file: the project gets no mark
+    tell: Callable[..., None]    # (item, **values): records a test's points, score, title or visibility
+    withhold: Callable[[Any], None]  # (item): the project gets no mark, as the failure may not be its fault
     restart_clock: Callable[..., None]  # (item, may_interrupt=False): the running test gets its whole time limit again
     has_real_runners: bool  # as in Tree

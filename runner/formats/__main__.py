@@ -1,5 +1,5 @@
-"""Runs one module of surveyed tests under plain pytest, without a node: for `testmesh repro`, and for our own tests.
-A module of a complete run is run with all others of that run.
+"""Runs one module of an instructor's tests under plain pytest, without a node: for `testmesh repro`, and for our own
+tests. If the module must share a process with others (a complete run), they all run.
 
     python describe.zip/testmesh_formats [--own-plugins=yes|no] MODULE [PYTEST_ARGUMENT...]      in the project's tree
 
@@ -21,8 +21,13 @@ PACKAGE = "testmesh_formats"
 def run(module: str, arguments: Sequence[str], grades: Any, plugins: Sequence[object] = (),
         keeps_vault: bool = True, has_real_runners: bool = True,
         left_out: Sequence[str] = (), own_plugins: str = "") -> tuple[int, list[str]]:
-    """The steps of runner/harness/formats.py. Returns pytest's exit status, and the notes. A vault has its own
-    value of `has_real_runners`. With the hidden modules in `left_out`, a complete run becomes its second run."""
+    """Runs `module` in the current folder with the same steps as the harness. Returns pytest's exit status and the
+    notes.
+
+    `grades` is the module that records points. If the tree has a vault (the folder with the formats' stored data), its
+    value of `has_real_runners` wins. The modules in `left_out` do not run; naming the hidden ones gives the second run,
+    from which students get their messages.
+    """
     import pytest
 
     jobs, surveys, frames = (importlib.import_module(PACKAGE + name) for name in ("._job", "._survey", "._plugin"))
@@ -42,6 +47,8 @@ def run(module: str, arguments: Sequence[str], grades: Any, plugins: Sequence[ob
     frame = frames.Frame(root, state, grades, lambda item, may_interrupt=False: None)
 
     class PartFilter:
+        """Drops the tests that belong to the other (visible or hidden) part of a module."""
+
         @pytest.hookimpl(tryfirst=True)
         def pytest_collection_finish(self, session: pytest.Session) -> None:
             session.items[:] = filter(frame.is_in_part, session.items)
@@ -57,7 +64,8 @@ def run(module: str, arguments: Sequence[str], grades: Any, plugins: Sequence[ob
 
 
 def main() -> int:
-    """The zip has other libraries too, so it stays off sys.path."""
+    """Imports the package from describe.zip, and calls run(). The zip has other libraries too, so it stays off
+    sys.path."""
     spec: Any = importlib.machinery.PathFinder.find_spec(PACKAGE, [os.path.dirname(os.path.abspath(sys.path.pop(0)))])
     sys.modules[PACKAGE] = importlib.util.module_from_spec(spec)
     exec(spec.loader.get_code(PACKAGE), vars(sys.modules[PACKAGE]))

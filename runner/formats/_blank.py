@@ -1,6 +1,9 @@
 """Splits Python test modules into a visible part, whose files lack the hidden tests, and a hidden part.
 
-Code of a project could otherwise read a hidden test and put it into the message of a visible one.
+A student's code could otherwise read a hidden test and put it into the message of a visible one. At the upload, the
+formats `gradescope` and `hidden_tests` call split_modules(). It blanks the hidden tests, and the helpers that only they
+use, out of the files that projects get. The original files are restored only for jobs that run hidden tests. A test
+that cannot be removed safely stays, and the instructor gets a warning.
 """
 from __future__ import annotations
 
@@ -15,12 +18,14 @@ from . import AFTER_PUBLISHED, HIDDEN, NO_MESSAGES, VISIBLE, Found, Module, Test
 from ._python import FUNCTIONS, Entry, Suite, name_parts, has_load_tests
 from ._shell import abbreviate_list
 
+# A sort key for visibilities, from the least to the most restrictive.
 STRICTNESS = (VISIBLE, NO_MESSAGES, AFTER_PUBLISHED, HIDDEN).index
 CALLED_BY_RUNNERS = re.compile(r"(set_?up|tear_?down|pytest|load_tests|test|__)", re.IGNORECASE)
 
 
 def find_visibility(rows: Mapping[str, str], path: str, name: str = "") -> str | None:
-    """The visibility that [hidden] gives a function or a whole module, by the rule of doc_names_test()."""
+    """Returns the strictest visibility that the `rows` of [hidden] give the test `name`, or without a name the whole
+    module; None if no row matches. The matching must agree with doc_names_test() in C."""
     found = []
     for row, visibility in rows.items():
         file, _, function = row.partition("::") if re.match(r"[^:]*\.py(::|$)", row) else (path, "", row)
@@ -31,12 +36,15 @@ def find_visibility(rows: Mapping[str, str], path: str, name: str = "") -> str |
 
 def split_modules(suite: Suite, paths: Sequence[str], describe: Callable[[Entry], Test], default: str = VISIBLE,
                   run: str = "") -> Found:
-    """Returns `modules`, `written` and `warnings` for the modules at `paths`. `default` is the visibility of a module
-    in which no test can be seen. [hidden] wins over `describe` and `default`. `run` is that of Module."""
+    """Splits the modules at `paths`, and returns a Found with only `modules`, `written` and `warnings`.
+
+    `describe` gives a test its points and visibility, and `default` is the visibility of a module without recognisable
+    tests. [hidden] in testmesh.ini wins over both. If `run` is not empty, all parts share one process of that name.
+    """
     rows = suite.tree.hidden
     modules: list[Module] = []
-    hidden: list[Entry] = []  # they run only in hidden modules and parts
-    shown: list[Entry] = []   # they run in visible ones
+    hidden: list[Entry] = []  # the tests that run in hidden modules and parts
+    shown: list[Entry] = []   # the tests that run in visible ones
     exposed: set[str] = set()
     fully_hidden = set()
     for path in paths:
@@ -90,7 +98,7 @@ def least_strict(tests: Iterable[Test], default: str) -> str:
 
 
 def shares_state(entry: Entry) -> bool:
-    """It assigns to a global or to its class, so a visible test may need it to have run."""
+    """Whether a test assigns to a global or to its class, so that a visible test may depend on it."""
     classes = {"__class__", "type", *entry.name.split("::")[:-1]}
     return any(isinstance(node, ast.Global) or (isinstance(node, ast.Attribute) and isinstance(node.ctx, ast.Store)
                                                 and classes.intersection(name_parts(node.value)))
@@ -98,7 +106,7 @@ def shares_state(entry: Entry) -> bool:
 
 
 def list_uses(tree: ast.AST) -> Iterator[str]:
-    """Everything that may refer to a definition."""
+    """Yields every name, attribute, import and string in `tree`, since any of them may refer to a definition."""
     for node in ast.walk(tree):
         if isinstance(node, ast.Name) and not isinstance(node.ctx, ast.Store):
             yield node.id
@@ -111,7 +119,7 @@ def list_uses(tree: ast.AST) -> Iterator[str]:
 
 
 def name_of(node: ast.stmt) -> str:
-    """Of a function, a class or a constant; "" for a statement that may have other effects."""
+    """Returns the name of the function, class or constant that a statement defines; "" if it may have other effects."""
     if isinstance(node, (*FUNCTIONS, ast.ClassDef)):
         return node.name
     if isinstance(node, ast.Assign) and len(node.targets) == 1 and not any(
@@ -122,8 +130,12 @@ def name_of(node: ast.stmt) -> str:
 
 def choose_blanked(files: Mapping[str, ast.Module], modules: Sequence[str], hidden: Sequence[Entry],
                    shown: Sequence[Entry], ignored: Counter[Any]) -> dict[str, list[ast.stmt]]:
-    """The statements to blank, by file: hidden tests, classes with only such tests, and the helpers and constants of
-    test modules that only they use. Whatever the remaining code names stays, apart from the uses in `ignored`."""
+    """Returns the statements to blank, by file: hidden tests, classes with only such tests, and the helpers and
+    constants that only they use.
+
+    It starts with all candidates, and repeatedly puts back those that the remaining code names, until none is left to
+    put back. The uses in `ignored` do not count.
+    """
     uses = Counter(name for tree in files.values() for name in list_uses(tree)) - ignored
     tests = {entry.node for entry in hidden} - {entry.node for entry in shown}
     classes = {entry.name.split("::")[0] for entry in hidden} - {entry.name.split("::")[0] for entry in shown}
@@ -175,7 +187,7 @@ def blank_statements(data: bytes, nodes: Iterable[ast.stmt], stubs: Container[ob
         while first - 1 in comments and not (first <= 2 and "coding" in lines[first - 1]):
             first -= 1
         while end - 1 in comments and not lines[end - 1].startswith((indent + " ", indent + "\t")):
-            end -= 1  # these belong to the next statement
+            end -= 1  # These comments belong to the next statement.
         rest = "def %s(self=None): pass" % name_of(node) if node in stubs else "pass"
         lines[first:end] = [indent + rest if at == head else "" for at in range(first, end)]
     return "\n".join(lines).encode(encoding)

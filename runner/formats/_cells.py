@@ -1,4 +1,5 @@
-"""Outcomes, time limits and error messages of cells. Needs neither IPython nor pytest.
+"""Outcomes, time limits and error messages of notebook cells. Both the test process and the Jupyter kernel import this
+module, so it needs neither IPython nor pytest.
 
 The code of a cell has the file name "PATH, cell N", so every traceback names the cell and the line.
 """
@@ -13,23 +14,24 @@ import traceback
 from types import FrameType
 from typing import Iterator, NamedTuple
 
-REPEAT_S = 0.05  # a bare `except` in a loop catches the first interruptions
+REPEAT_S = 0.05  # Seconds between repeated interruptions, since a bare `except` in a loop may catch the first ones.
 CELL = ", cell "
 INTERRUPTED = "interrupted at the time limit"
-HANDLER_FRAME = re.compile(r'  File ".*_cells\.pyc?", line \d+, in ring\n(    .*\n)*')  # our frame in a traceback
+# Matches the frame of our signal handler, ring(), in a traceback.
+HANDLER_FRAME = re.compile(r'  File ".*_cells\.pyc?", line \d+, in ring\n(    .*\n)*')
 MESSAGE_KEY = "testmesh"  # our key in the metadata of requests to a kernel, and the type of its messages to us
 
 
 class TimeLimit(KeyboardInterrupt):
-    """Jupyter, too, interrupts a cell with a KeyboardInterrupt."""
+    """Raised in a cell that exceeds its time limit. Jupyter, too, interrupts a cell with a KeyboardInterrupt."""
 
 
 class Outcome(NamedTuple):
     """The result of one cell."""
-    error: str = ""           # as from explain()
+    error: str = ""           # the summary and traceback of its exception; "" if it raised none
     value: str | None = None  # the text of its last expression
-    stderr: str = ""          # the beginning of this stream, warnings included
-    stdout: str = ""          # likewise, unless the cell has printed it in this process
+    stderr: str = ""          # the beginning of its standard error, warnings included
+    stdout: str = ""          # the beginning of its standard output; "" if the cell ran in the test process
 
 
 def register_source(name: str, source: str) -> None:
@@ -39,8 +41,11 @@ def register_source(name: str, source: str) -> None:
 
 @contextlib.contextmanager
 def time_limit(root: str, first: signal.Signals) -> Iterator[None]:
-    """From the signal `first` on, the code below `root` gets a TimeLimit, again and again until the block ends. SIGINT
-    itself interrupts any code, as in Jupyter."""
+    """Interrupts the block when the signal `first` arrives, and then every REPEAT_S until the block ends.
+
+    TimeLimit is raised only while a doctest or code below `root` is on the stack. SIGINT interrupts any code, as in
+    Jupyter.
+    """
     def ring(number: int, frame: FrameType | None) -> None:
         if number == first:
             before.setdefault(signal.SIGALRM, signal.signal(signal.SIGALRM, ring))
@@ -61,7 +66,8 @@ def time_limit(root: str, first: signal.Signals) -> Iterator[None]:
 
 
 def summarise_error(error: BaseException, root: str, default_place: str) -> str:
-    """One line: "hw1.ipynb, cell 3, line 2: KeyError: 'a'". `otherwise` is the place if no cell was running."""
+    """Returns one line such as "hw1.ipynb, cell 3, line 2: KeyError: 'a'". `default_place` is named if the traceback
+    has no cell."""
     frames = [frame for frame in traceback.extract_tb(error.__traceback__) if CELL in frame.filename]
     if isinstance(error, SyntaxError) and CELL in (error.filename or ""):
         place, text = "%s, line %s" % (error.filename, error.lineno), error.msg
@@ -77,7 +83,7 @@ def summarise_error(error: BaseException, root: str, default_place: str) -> str:
 
 
 def format_error(error: BaseException, root: str, default_place: str) -> str:
-    """The summary, and the traceback from the first code below `root` on."""
+    """Returns the summary of an exception and its traceback, which starts at the first frame below `root`."""
     trace = error.__traceback__
     while trace and not trace.tb_frame.f_code.co_filename.startswith(root + os.sep):
         trace = trace.tb_next
@@ -87,7 +93,8 @@ def format_error(error: BaseException, root: str, default_place: str) -> str:
 
 
 def list_earlier_errors(errors: list[str]) -> str:
-    """For the end of a message: earlier cells that raised are often the cause, a failed import above all."""
+    """Returns a paragraph for the end of a failure message that lists the errors of earlier cells. They are often the
+    real cause, especially a failed import."""
     lines = [error.partition("\n")[0] for error in errors]
     summaries = [line for line in lines[:-5] if "ModuleNotFoundError" in line][:1] + lines[-5:]
     return "\n\nOther cells that raised an exception:\n  " + "\n  ".join(summaries) if errors else ""

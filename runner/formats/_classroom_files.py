@@ -1,4 +1,5 @@
-"""Reads the files in which GitHub Classroom and Classroom 50 describe tests, into one form.
+"""Parses the test definitions of GitHub Classroom and Classroom 50 into a common list of steps. classroom.py calls it
+at the upload, and later runs the steps.
 
 The graders differ in details, such as the trimming of the output, and each detail can change a mark. So a step
 remembers which grader it was written for.
@@ -15,7 +16,8 @@ from . import Refusal, Tree, _installation
 
 # Graders: the action education/autograding, the actions classroom-resources/autograding-*-grader, and Classroom 50.
 JSON, ACTION, CLASSROOM50 = "autograding.json", "classroom.yml", "Classroom 50"
-# Kinds of steps. PREPARE is a step of a workflow that is no test.
+# Kinds of steps. PREPARE is a workflow step that is not a test. RUN checks a command's exit code, IO compares its
+# output, and PYTEST shares the points among pytest's tests.
 PREPARE, RUN, IO, PYTEST = "prepare", "run", "io", "python"
 
 GRADER = re.compile(r"(?i)(?:classroom-resources|education)/autograding"
@@ -23,17 +25,19 @@ GRADER = re.compile(r"(?i)(?:classroom-resources|education)/autograding"
 OTHER_GRADER = re.compile(r"(?i)(?!.*(gradescope|reporter))[^@]*(autograd|(?<![a-z])grad(e|er|ing)(?![a-z]))")
 IGNORED_ACTION = re.compile(r"actions/(checkout|cache|upload-artifact|setup-\w+)@")
 WORKSPACE = "/github/workspace"
+# The characters that JavaScript, in which GitHub's graders are written, treats as whitespace.
 JS_SPACE = " \t\n\v\f\r\xa0\u1680\u2028\u2029\u202f\u205f\u3000\ufeff" + "".join(map(chr, range(0x2000, 0x200b)))
 
 Table = Dict[str, Any]
 
 
 class Step(NamedTuple):
+    """One test or preparation. It is stored with the evaluation as a list, so the order of the fields must stay."""
     grader: str
     kind: str
     name: str
-    command: str  # of a test of the action python-grader: ""
-    setup: str = ""  # of a preparation: its script as it was written, which `command` wraps
+    command: str  # "" for the action python-grader, which has a fixed command
+    setup: str = ""  # runs before `command`; for PREPARE, the original script that `command` wraps
     seconds: float = 0
     points: float | None = None
     input: str = ""
@@ -42,8 +46,8 @@ class Step(NamedTuple):
     pattern: str = ""  # for regex: `expected` in Python's syntax
     exit_code: int = 0
     details: str = "full"  # what a failure shows: full, actual-only or none
-    folder: str = "."  # of a preparation: its working directory
-    variables: Table = {}  # of a test of the action python-grader
+    folder: str = "."  # the working directory of a PREPARE step
+    variables: Table = {}  # environment variables, only for the action python-grader
 
     @property
     def is_python_grader(self) -> bool:
@@ -51,7 +55,7 @@ class Step(NamedTuple):
 
 
 class Fields:
-    """One test of a file. A value that cannot be used refuses the upload, with its place."""
+    """Typed access to the fields of one test. An invalid value raises Refusal with the file and the test's name."""
 
     def __init__(self, path: str, number: int, table: object, name_key: str = "name") -> None:
         self.place = "%s, test %d" % (path, number)
@@ -75,7 +79,7 @@ class Fields:
         return "" if value is None else str(value)
 
     def number(self, key: str) -> float:
-        """0 if it is missing."""
+        """Returns a non-negative number; 0 if the field is missing."""
         text = self.text(key).strip() or "0"
         if not re.fullmatch(r"\d{1,9}(\.\d*)?|\.\d+", text, re.ASCII):
             raise self.refuse(key, "must be a number such as 2 or 0.5, not %.40r" % text)
@@ -96,13 +100,13 @@ class Fields:
 
 
 def from_javascript(pattern: str) -> str:
-    """A regular expression without flags, in Python's syntax."""
+    """Translates a JavaScript regular expression without flags into Python's syntax."""
     space = re.escape(JS_SPACE)
     outside = {".": r"[^\n\r\u2028\u2029]", "$": r"\Z", "[^]": r"[\s\S]", "[]": "(?!)", "{,": r"\{,", "(?<": "(?P<",
                r"\s": "[%s]" % space, r"\S": "[^%s]" % space}
 
     def escape(token: str) -> str:
-        """JavaScript takes an escape that it does not know for the letter."""
+        """Translates an escape sequence. In JavaScript, an unknown escaped letter stands for itself."""
         if re.fullmatch(r"\\c[A-Za-z]", token):
             return r"\x%02x" % (ord(token[2]) % 32)
         return token[1] if re.fullmatch(r"\\(?![bBdDsSwWfnrtv])[A-Za-z]", token) else token
@@ -170,7 +174,7 @@ def read_autograding(tree: Tree, path: str, warnings: list[str]) -> list[Step]:
 # classroom.yml
 
 def load_workflow(tree: Tree, path: str) -> Table:
-    """Every scalar is the text that was written."""
+    """Parses a workflow file, and leaves every scalar a string. Raises Refusal for invalid YAML."""
     import yaml
     try:
         return table(yaml.load(tree.text(path), yaml.BaseLoader))
@@ -195,7 +199,8 @@ def refuse_other_graders(tree: Tree, path: str) -> None:
 
 
 def read_variables(place: str, variables: Table, warnings: list[str]) -> Table:
-    """In the values, WORKSPACE stands for the project's folder."""
+    """Returns the variables that can be set without GitHub, and warns of the others. In the values, WORKSPACE stands
+    for the project's folder."""
     values = {key: re.sub(r"\$\{\{\s*github\.workspace\s*\}\}", WORKSPACE, str(value))
               for key, value in variables.items()}
     unknown = [key for key, value in values.items() if re.search(r"\$\{\{|\0", value) or not re.fullmatch(r"\w+", key)]
@@ -205,6 +210,7 @@ def read_variables(place: str, variables: Table, warnings: list[str]) -> Table:
 
 
 def read_action(test: Fields, grader: str, warnings: list[str]) -> Step:
+    """Returns the step for the inputs of a grader action. `grader` is "command", "io" or "python"."""
     for key, value in test.table.items():
         if "${{" in test.text(key):
             raise test.refuse(key, "has an expression of GitHub Actions, which cannot be evaluated here")
@@ -224,7 +230,7 @@ def read_action(test: Fields, grader: str, warnings: list[str]) -> Step:
 
 
 def list_reported(steps: list[Table]) -> set[str] | None:
-    """The ids of the steps whose points the reporter adds up; None without a reporter."""
+    """Returns the ids of the steps whose points the action autograding-grading-reporter adds up; None without it."""
     reporters = [step for step in steps if "autograding-grading-reporter@" in str(step.get("uses"))]
     values = [str(table(step.get("env")).get(runner.strip().upper() + "_RESULTS")) for step in reporters
               for runner in str(table(step.get("with")).get("runners")).split(",")]
@@ -232,7 +238,7 @@ def list_reported(steps: list[Table]) -> set[str] | None:
 
 
 def read_preparation(step: Table, name: str, variables: Table) -> Step | None:
-    """None for a step that depends on GitHub."""
+    """Converts a `run` step of a workflow into a PREPARE step. Returns None if it needs features of GitHub Actions."""
     variables = {key: str(value) for key, value in {**variables, **table(step.get("env"))}.items()
                  if "${{" not in str(value) and re.fullmatch(r"\w+", key)}
     script = "".join("export %s=%s\n" % (key, shlex.quote(value)) for key, value in variables.items())
@@ -247,7 +253,8 @@ def read_preparation(step: Table, name: str, variables: Table) -> Step | None:
 
 def read_job(tree: Tree, path: str, job: Table, variables: Table, classic: list[Step],
              warnings: list[str]) -> list[Step]:
-    """`classic` are the tests of autograding.json."""
+    """Returns the steps of a workflow job; [] if it uses no grader. `classic` are the tests of autograding.json, which
+    replace the action that runs them."""
     rows = [table(row) for row in job["steps"]] if isinstance(job.get("steps"), list) else []
     if not any(GRADER.match(str(row.get("uses"))) for row in rows):
         return []
@@ -320,7 +327,8 @@ def choose_assignment(tree: Tree, path: str) -> Table:
 
 def read_classroom50(tree: Tree, path: str, entry: Table, bundle: str, fixtures: set[str],
                      warnings: list[str]) -> list[Step]:
-    """`bundle` is the folder of the assignment's files, with its slash. Adds the files that it reads to `fixtures`."""
+    """Returns the steps of the assignment `entry`. `bundle` is the folder of its files, with a trailing slash. The
+    paths of the files with inputs and expected outputs are added to `fixtures`."""
     def read_text(test: Fields, key: str) -> str:
         name, text = test.text(key + "-file"), test.text(key)
         if not name:

@@ -1,6 +1,7 @@
-"""Scores decorated Gradescope tests that pytest collects, by the rules of JSONTestRunner.
+"""A pytest plugin that scores tests with Gradescope's decorators by the rules of its JSONTestRunner.
 
-It serves tests that unittest cannot load, and evaluations with the earlier rules.
+gradescope.py uses it in place of _unittest.py for tests that unittest cannot load, and for tests that an earlier
+release has stored. `job.data` holds the settings that gradescope.py found at the upload.
 """
 from __future__ import annotations
 
@@ -21,7 +22,8 @@ def plugin(job: Job) -> object:
                 config.pluginmanager.register(buffered.plugin(job))
 
         def pytest_sessionstart(self) -> None:
-            """The path of unittest's discovery. It has no other folder of the instructor's, such as solution/."""
+            """Sets sys.path as unittest's discovery would: with the folder of the tests, and without the instructor's
+            other folders, such as solution/."""
             if job.data["folder"] is not None:
                 others = {os.path.join(job.root, os.path.dirname(path)) for path in job.given if "/" in path}
                 sys.path[:] = [os.path.normpath(os.path.join(job.root, job.data["folder"])),
@@ -47,7 +49,11 @@ def plugin(job: Job) -> object:
 
 
 def record_grade(job: Job, item: Any, has_passed: bool | None) -> str:
-    """When the test is collected (None), and when it has run. Returns a message if its numbers are invalid."""
+    """Records a test's title, visibility, points and score from the attributes that the decorators have set.
+
+    It is called at collection, with `has_passed` None, and again after the test. Returns an error message if the weight
+    or the score is not a number, and otherwise "".
+    """
     if not any(os.path.join(job.root, module.path) == str(getattr(item, "path", None) or item.fspath)
                for module in job.modules):
         return ""

@@ -1,4 +1,8 @@
-"""Reads the decorators of gradescope-utils from the source of tests, as far as their values are constants."""
+"""Reads the decorators of gradescope-utils, such as @weight, from the source of the instructor's tests.
+
+The Gradescope formats use it at the upload, when no code may run, so only constant arguments are known. Values that are
+fixed here cannot be forged by a submission at run time.
+"""
 from __future__ import annotations
 
 import ast
@@ -15,25 +19,28 @@ DECORATORS = {"weight", "partial_credit", "visibility", "hide_errors", "number",
 OPERATORS = {ast.Add: operator.add, ast.Sub: operator.sub, ast.Mult: operator.mul, ast.Div: operator.truediv}
 # With such code, decorators may not mean what they say.
 REDEFINES = re.compile(r"^(def|class) (weight|partial_credit|skip)\b|__weight__|__unittest_skip__", re.MULTILINE)
-POINTS_MAX = 1000  # of a row
+POINTS_MAX = 1000  # the most points that can be stored for one test
+# Stands for an argument whose value is known only at run time.
 UNKNOWN = object()
 
 
 class StaticFacts(NamedTuple):
     """The facts about a test that its source settles, so that a submission cannot change them."""
-    weight: float | None = None  # None: only the run can tell
+    weight: float | None = None  # None if it is known only at run time
     may_score: bool = True       # a decorator may set its score
     is_named: bool = True        # other code refers to it, and may give it a second name
     labels: Mapping[str, Any] = {}  # "title", "number" and "hide_errors"
 
 
 def storable_points(points: object) -> float | None:
-    """None unless a row can hold the value exactly."""
+    """Returns `points` if an evaluation can store them exactly, in thousandths up to POINTS_MAX; else None."""
     return points if isinstance(points, (int, float)) and 0 <= points <= POINTS_MAX and round(points, 3) == points \
         else None
 
 
 class Reader:
+    """Reads the points and visibility of tests. `default` is the visibility without a decorator, and `unsure` collects
+    the tests whose @visibility is not understood."""
     wrappers = {"patch", "mark"}
 
     def __init__(self, suite: Suite, has_weights: bool, default: str) -> None:
@@ -41,7 +48,8 @@ class Reader:
         self.unsure: set[str] = set()
 
     def read_all(self, entry: Entry) -> tuple[dict[str, Any], bool]:
-        """The arguments by decorator, and whether it has a foreign one, which may drop the weight below it."""
+        """Returns a test's decorator arguments by decorator name, and whether it has an unknown decorator. Such a
+        wrapper may drop a weight that is applied below it."""
         values: dict[str, Any] = {}
         is_wrapped = False
         for decorator in entry.node.decorator_list:
@@ -53,7 +61,7 @@ class Reader:
         return values, is_wrapped
 
     def describe(self, entry: Entry) -> Test:
-        """Other weights are left to the run."""
+        """Returns a test's points and visibility. The points are None unless its weight is a storable constant."""
         values, _ = self.read_all(entry)
         points = 0 if "leaderboard" in values else values.get("weight", 0)
         if values.get("visibility") and str(values["visibility"]).strip().lower() not in _gradescope.VISIBILITIES:
@@ -62,7 +70,8 @@ class Reader:
                     choose_visibility(values.get("visibility"), values.get("hide_errors"), self.default))
 
     def _read(self, decorator: ast.expr, module: ast.Module) -> tuple[str, Any]:
-        """Its name before any `as`, and its argument, which may be a constant of the module."""
+        """Returns a decorator's original name, even if it is imported with `as`, and the value of its first
+        argument."""
         name = name_parts(decorator)[-1]
         name = next((alias.name for node in module.body if isinstance(node, ast.ImportFrom) for alias in node.names
                      if alias.asname == name), name)
@@ -72,6 +81,7 @@ class Reader:
         return name, self._evaluate(node, module)
 
     def _evaluate(self, node: ast.expr | None, module: ast.Module) -> Any:
+        """Returns the value of a literal, or of a module constant that is assigned once; else UNKNOWN."""
         if isinstance(node, ast.Name):
             constant = node.id
             stores = [part for part in ast.walk(module) if getattr(part, "id", None) == constant
@@ -87,7 +97,8 @@ def choose_visibility(value: object, hides_errors: object, default: str) -> str:
 
 
 class FactReader(Reader):
-    """For the modules at `paths`, which unittest loads."""
+    """Reads the StaticFacts of all tests that unittest loads from `paths`. `by_path` has them by module and test
+    name."""
     wrappers = WRAPPERS
 
     def __init__(self, loader: Loader, paths: list[str], default: str = VISIBLE) -> None:
@@ -97,7 +108,7 @@ class FactReader(Reader):
         self.uses = {name for module in loader.own.values() for name in _blank.list_uses(module)}
         self.sets = sorted(self.uses & {"__weight__", "__score__"})  # attributes that may be set without a decorator
         self.is_redefined = any(REDEFINES.search(loader.tree.text(path)) for path in loader.own)
-        self.unreported: set[str] = set()  # tests whose weight nobody can earn
+        self.unreported: set[str] = set()  # tests with a weight that are always skipped or expected to fail
         self.by_path = {path: {entry.name: self._read_facts(path, entry) for entry in loader.list_tests(path)}
                         for path in paths}
 
@@ -122,7 +133,7 @@ class FactReader(Reader):
                             if value is not UNKNOWN and (value or not is_open)})
 
     def _evaluate(self, node: ast.expr | None, module: ast.Module) -> Any:
-        """Also `10 / 3`."""
+        """Also evaluates arithmetic on constants, such as `10 / 3`."""
         if not (isinstance(node, ast.BinOp) and type(node.op) in OPERATORS):
             return super()._evaluate(node, module)
         left, right = self._evaluate(node.left, module), self._evaluate(node.right, module)

@@ -1,4 +1,9 @@
-"""Decides which of the instructor's files are doctests, and whether their examples test the student's file."""
+"""Decides which of the instructor's files are doctests, and whether their examples test the student's file.
+
+doctests.py calls it at the upload. The key `doctests` in testmesh.ini decides if it is set. Otherwise a file is chosen
+by its name, by pytest's settings, or by a call of testmod() or DocTestSuite(). Other files with examples run only as a
+fallback, if there are no further tests.
+"""
 from __future__ import annotations
 
 import ast
@@ -21,7 +26,8 @@ NAMING_ADVICE = "name it in testmesh.ini with doctests ="
 
 
 class Choice:
-    """The examples of the files in `chosen` run. The remaining files of `others` have examples that do not."""
+    """The selection of doctest files. The examples in `chosen` run. A file that is only in `others` has examples that
+    do not run."""
 
     def __init__(self, tree: Tree, suite: Suite) -> None:
         self.tree, self.suite = tree, suite
@@ -30,7 +36,7 @@ class Choice:
         self.chosen = [path for path in self.others if not is_helper(tree, suite, path) and (
             path in suite.files or not ONLY_IF_NAMED.fullmatch(path))] if self.is_fallback else certain
         self.read: Callable[[str], str] = tree.text
-        self.starts: dict[str, str] = {}  # by path, the "start" of doctests.py
+        self.starts: dict[str, str] = {}  # by path, how the instructor's own file is loaded: "import" or "script"
         self.flags: dict[str, str] = {}   # by path: a text that names the default flags
         self.kept: set[str] = set()       # files that stay in the tree
         self.warnings: list[str] = []
@@ -39,7 +45,7 @@ class Choice:
         settings = Settings(tree, suite)
         self.read = settings.read
         self.calls = {path: list(list_calls(module, stem_of(path))) for path, module in suite.files.items()}
-        self.copies = set(self.chosen)  # Python files that may stand for the student's
+        self.copies = set(self.chosen)  # Python files that may be the instructor's copy of a student's module
         if "doctests" not in tree.options:
             self._apply_settings(settings)
         for path in self.chosen:
@@ -56,7 +62,7 @@ class Choice:
             name, is_collected = posixpath.basename(path), settings.collects(path)
             calls = [(caller, call) for caller in self.calls for call in self.calls[caller] if path in self.suite.files
                      and call.target == stem_of(path) and (caller == path or call.target != stem_of(caller))]
-            if path in tree.modules:  # pytest is given its name
+            if path in tree.modules:  # pytest collects this file in any case.
                 runs_anyway = settings.has_modules or "DocTestSuite" in tree.text(path)
             else:
                 runs_anyway = not path.endswith(".py") and name in callers
@@ -85,6 +91,8 @@ class Choice:
         return (is_collected or path.lower().endswith(ENDINGS)) and bool(PROMPT.search(self.tree.text(path)))
 
     def _choose_start(self, path: str, is_collected: bool) -> None:
+        """Decides whether a Python file's examples run against the student's file of that name. If not, it records how
+        the instructor's file is loaded, and keeps that file in the tree."""
         is_module = path in self.tree.modules
         if not is_module and tests_itself(self.suite.files[path], stem_of(path)):
             if path in self.copies:
@@ -104,7 +112,7 @@ class Call(NamedTuple):
 
 
 def list_calls(node: ast.AST, stem: str, is_in_test: bool = False) -> Iterator[Call]:
-    """`stem` is that of the file with this code."""
+    """Yields the calls of testmod() below `node`. `stem` is the file's own module name, which is the default target."""
     if isinstance(node, ast.Call) and name_parts(node)[-1] == "testmod":
         named = [name_parts(each)[-1]
                  for each in node.args[:1] + [word.value for word in node.keywords if word.arg == "m"]]
@@ -116,8 +124,8 @@ def list_calls(node: ast.AST, stem: str, is_in_test: bool = False) -> Iterator[C
 
 
 def tests_itself(module: ast.Module, stem: str) -> bool:
-    """False for a file of examples about other modules: they use an import, and nothing that the file defines or
-    lacks."""
+    """Whether a file's examples test that file itself. They do not if they use an imported name, and no name that the
+    file defines or leaves undefined."""
     lines = [line for _, _, text in list_docstrings(module, "")
              for line in re.findall(r"(?m)^[ \t]*>>> (.*(?:\n[ \t]*\.\.\. .*)*)", text)]
     codes = [parse(re.sub(r"\n[ \t]*\.\.\. ", "\n", line).encode(errors="replace")) for line in lines]
@@ -134,13 +142,14 @@ def tests_itself(module: ast.Module, stem: str) -> bool:
 
 
 def list_bound(nodes: Iterable[ast.AST]) -> set[str]:
-    """The names that these nodes bind, other than by an import."""
+    """Returns the names that these nodes bind, other than by an import."""
     return {getattr(node, "id", "") or getattr(node, "name", "") or getattr(node, "arg", "") for node in nodes
             if isinstance(node, (ast.arg, ast.ClassDef, ast.ExceptHandler, *FUNCTIONS))
             or isinstance(getattr(node, "ctx", None), ast.Store)}
 
 
 def list_named(tree: Tree) -> list[str]:
+    """Returns the files that the key `doctests` names. Raises Refusal for a pattern without a match."""
     patterns = [word.strip() for word in re.split("[,\n]", tree.options["doctests"]) if word.strip()]
     if [word.lower() for word in patterns] == ["none"]:
         return []
@@ -156,8 +165,8 @@ def list_named(tree: Tree) -> list[str]:
 
 
 def classify_files(tree: Tree, suite: Suite) -> tuple[list[str], list[str]]:
-    """The files that are tests in any case, and the other files with examples. A text file that Python code names is
-    that code's business."""
+    """Returns the files that are certainly doctests, and the other files with examples. A text file that Python code
+    mentions is in neither list, because that code is expected to run it."""
     code = "\n".join(map(tree.text, suite.files))
     in_suites = {name for module in suite.files.values() for name in load_tests.list_docstring_modules(module)}
     certain: list[str] = []
@@ -178,13 +187,13 @@ def classify_files(tree: Tree, suite: Suite) -> tuple[list[str], list[str]]:
 
 
 def is_helper(tree: Tree, suite: Suite, path: str) -> bool:
-    """Whether other Python files of the instructor's import it, in their code or in their examples."""
+    """Whether another Python file of the instructor's imports the file at `path`, in its code or in its examples."""
     imports = re.compile(r"(?m)^[\s>]*(from|import)\b.*\b%s\b" % re.escape(stem_of(path)))
     return path in suite.files and any(imports.search(tree.text(other)) for other in suite.files if other != path)
 
 
 def list_docstrings(node: ast.AST, name: str) -> Iterator[tuple[str, int, str]]:
-    """The name, first line (from 0) and text of each docstring that doctest would find."""
+    """Yields the name, first line (from 0) and text of each docstring that doctest would find."""
     if isinstance(node, (ast.Module, ast.ClassDef, *FUNCTIONS)):
         name += "." + node.name if hasattr(node, "name") else ""
         text = ast.get_docstring(node, clean=False)

@@ -1,4 +1,7 @@
-"""Gives doctests their fixtures, and the names of the instructor's own file if they run in it."""
+"""The pytest plugin of doctests.py, which turns its cases into pytest's own doctest items, so that fixtures apply.
+
+If the examples run against the instructor's own file, the plugin also loads that file and gives them its globals.
+"""
 from __future__ import annotations
 
 import doctest
@@ -18,7 +21,8 @@ from ._plugin import Case, path_of
 
 
 class Examples(Case, DoctestItem):  # type: ignore[misc]
-    """pytest's setup() adds `getfixture` and `doctest_namespace` to `dtest.globs`."""
+    """The item for one docstring or text file. The inherited setup() adds `getfixture` and the contents of
+    `doctest_namespace` to `dtest.globs`."""
 
     def repr_failure(self, excinfo: Any, style: Any = None) -> Any:
         return str(excinfo.value) or excinfo.typename
@@ -29,6 +33,7 @@ class TestmodReached(BaseException):
 
 
 def run_until_testmod(path: str) -> dict[str, Any]:
+    """Runs a file as __main__ up to its call of testmod(), and returns the globals for its examples."""
     def testmod(m: Any = None, *_: Any, globs: Any = None, extraglobs: Any = None, **__: Any) -> Any:
         if m is None and sys._getframe(1).f_globals.get("__name__") != "__main__":  # in an imported module
             return doctest.TestResults(0, 0)
@@ -58,6 +63,8 @@ class Plugin:
             collector.collect = collect  # type: ignore[method-assign]
 
     def _collect(self, collector: Any, collect: Callable[[], Any], module: Module) -> Iterator[Any]:
+        """Replaces a file's original `collect`. Yields its Python tests, if it is an ordinary module, and its
+        doctests."""
         names: dict[str, Any] = {}
         if module.is_ordinary:
             yield from collect()

@@ -1,4 +1,7 @@
-"""The files whose doctests pytest would collect under the instructor's settings. For the survey only."""
+"""Predicts which files pytest would collect as doctests under the instructor's configuration.
+
+_doctest_choice.py uses it when the tests are uploaded, where pytest is not available.
+"""
 from __future__ import annotations
 
 import ast
@@ -11,10 +14,12 @@ from ._python import Suite, name_parts
 
 
 class Settings:
-    """pytest starts in the folder that has its settings: the top, or a folder directly in it."""
+    """pytest's settings for doctests. pytest is assumed to start in the folder that has its configuration: the top, or
+    a folder directly in it."""
 
     def __init__(self, tree: Tree, suite: Suite) -> None:
-        import describe_tests  # jobs, which import this file too, do not have these two on their path
+        # These imports are local, because test jobs load this file too and lack both modules on their path.
+        import describe_tests
         from describe_project import Project
 
         self.tree, self.matches = tree, describe_tests.matches
@@ -37,7 +42,7 @@ class Settings:
                 if word.partition("=")[0] == option]
 
     def reaches(self, path: str) -> bool:
-        """Whether pytest's search comes to the file."""
+        """Whether pytest's search reaches the file, and its doctest plugin is enabled."""
         step = path
         while step not in self.starts:
             if step == "." or step in self.ignored or any(fnmatch.fnmatch(step, each) for each in self.ignored_globs):
@@ -48,6 +53,7 @@ class Settings:
         return not {"no:doctest", "-pno:doctest"}.intersection(self.addopts)
 
     def collects(self, path: str) -> bool:
+        """Whether pytest would collect doctests from the file."""
         name = posixpath.basename(path)
         if name.endswith(".py"):
             is_wanted = self.has_modules and name != "__main__.py" and not (
@@ -58,7 +64,7 @@ class Settings:
         return is_wanted and self.reaches(path)
 
     def read(self, path: str) -> str:
-        """The content of a text file, in doctest_encoding if that is set."""
+        """Returns the content of a text file, decoded with doctest_encoding if that is set."""
         if not self.encoding:
             return self.tree.text(path)
         try:
@@ -73,7 +79,7 @@ def join_paths(folder: str, paths: list[str]) -> list[str]:
 
 
 def list_ignored(suite: Suite, variable: str) -> list[str]:
-    """The literal paths in a list at the top level of a conftest.py."""
+    """Returns the literal paths that the conftest.py files assign to `variable`, such as collect_ignore."""
     return [ignored for path, module in suite.files.items() if posixpath.basename(path) == "conftest.py"
             for node in module.body if isinstance(node, ast.Assign) and name_parts(node.targets[0]) == [variable]
             for item in getattr(node.value, "elts", ()) if isinstance(item, ast.Constant)

@@ -1,4 +1,8 @@
-"""Facts about the results.json of a whole autograder that follow from the source of its tests for gradescope-utils."""
+"""Predicts facts about an autograder's results.json from the source of its gradescope-utils tests.
+
+That file omits tests that cannot be imported, and may list a test twice. autograder.py stores the predictions at the
+upload, and corrects the results with them.
+"""
 from __future__ import annotations
 
 import collections
@@ -28,7 +32,8 @@ class Expected:
         self.facts = [fact for each in facts.by_path.values() for fact in each.values()]
 
     def find_maximum(self, script: str) -> float | None:
-        """The sum of the weights. None unless they are constants, and the only source of the script's points."""
+        """Returns the sum of the weights. Returns None unless they are all constants, and are the only source of points
+        of `script`, the path of run_autograder."""
         runner = self.runner
         weights = [fact.weight for fact in self.facts if fact.weight is not None]
         if (not runner.modules or runner.deviation or self.generates or len(weights) < len(self.facts)
@@ -42,7 +47,8 @@ class Expected:
         return total if 0 < round(total, 3) <= POINTS_MAX else None
 
     def list_repeatable(self) -> list[str]:
-        """Patterns for the names that belong to one test each, if a test can fail a second time as it cleans up."""
+        """Returns patterns for the result names that belong to exactly one test, so that repeated entries can be
+        merged. Returns [] if the tests have no cleanup code, in which they could fail a second time."""
         text = "\n".join(self.texts.values())
         if not CLEANS_UP.search(text):
             return []

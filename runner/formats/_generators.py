@@ -1,6 +1,12 @@
-"""Seeds the sources of random numbers, in nested scopes: for runner/harness/seeds.py, and for a notebook's kernel.
+"""Makes random numbers reproducible, so that every student's project gets the same test inputs.
 
-The harness has a copy of this file, so it imports nothing of this package.
+A run is divided into nested scopes, such as an import, a test or a notebook cell. Entering a scope saves the global
+generators of `random` and NumPy and seeds them anew, and leaving it restores them. Numbers drawn in one scope therefore
+do not shift those of another. A generator that the instructor's code has seeded can carry its state across scopes.
+Hypothesis, and generators created without a seed, get seeds derived from that of the scope.
+
+runner/harness/seeds.py and the notebook kernel use this file. The harness has its own copy, so it imports nothing from
+this package.
 """
 from __future__ import annotations
 
@@ -11,8 +17,9 @@ from _blake2 import blake2b
 from types import FrameType
 from typing import Any, Callable, Dict, NamedTuple, Sequence
 
-States = Dict[str, Any]  # of the generators that the instructor has seeded, by library
-EnterFile = Callable[[object], Callable[[], object]]  # called before a file is imported; its result, afterwards
+States = Dict[str, Any]  # the states of global generators, by library
+# A function that is called before a file is imported, and returns a function to call afterwards.
+EnterFile = Callable[[object], Callable[[], object]]
 RANDOMLY = "pytest_randomly"
 IMPORTLIB = "<frozen importlib._bootstrap_external>"  # tracebacks and warnings leave out the frames of this file
 
@@ -26,16 +33,19 @@ class Global(NamedTuple):
 
 
 def derive(*parts: object) -> int:
+    """Returns a 64-bit seed that depends only on `parts`."""
     return int.from_bytes(blake2b(ascii(parts).encode(), digest_size=8).digest(), "big")
 
 
 class Scope:
+    """One level of the stack. The generators in `start` begin with those states, and the others with `seed`."""
+
     def __init__(self, seed: int, start: States, is_test: bool) -> None:
         self.seed = seed
         self.start = start
         self.is_test = is_test      # it is a test, or lies inside one
         self.seeded = set(start)    # the libraries that the instructor has seeded
-        self.saved: States = {}     # all generators, while an inner scope runs
+        self.saved: States = {}     # the states of all generators, while an inner scope runs
         self.counts: dict[str, int] = {}
 
     def count(self, name: str) -> int:
@@ -43,12 +53,12 @@ class Scope:
         return self.counts[name]
 
     def make_seed(self, name: str) -> int:
-        """Returns another seed at each call."""
+        """Returns the next seed in this scope's sequence for `name`."""
         return derive(self.seed, name, self.count(name))
 
 
 class Scopes:
-    """The stack of scopes. The lowest one is that of pytest's hooks."""
+    """The stack of scopes. The bottom scope serves code outside of all others, such as pytest's hooks."""
 
     def __init__(self, seed: int) -> None:
         self.stack = [Scope(seed, {}, False)]
@@ -63,6 +73,7 @@ class Scopes:
         generator.seed(self.top.seed)
 
     def read_seeded(self) -> States:
+        """Returns the current states of the generators that the instructor has seeded."""
         return {library: self.generators[library].get() for library in self.top.seeded}
 
     def enter(self, seed: int, start: States, is_test: bool = False) -> None:
@@ -71,8 +82,8 @@ class Scopes:
         self._load(start)
 
     def leave(self, hands_on: bool) -> States:
-        """Returns the instructor's generators that changed in the scope. With `hands_on` the outer scope continues
-        their sequences."""
+        """Leaves the top scope, and returns the states of the instructor-seeded generators that changed in it. With
+        `hands_on`, the outer scope continues from those states."""
         states, start = self.read_seeded(), self.stack.pop().start
         changed = {library: state for library, state in states.items() if state != start.get(library)}
         self.top.seeded.update(changed if hands_on else ())
@@ -88,11 +99,15 @@ class Scopes:
 
 
 class Libraries:
-    """Patches each source of random numbers when it has been imported. It imports none of them."""
+    """Patches each source of random numbers when it has been imported. It imports none of them itself.
+
+    `owner.root` is the project's folder, and `owner.is_given(path)` says whether a file is the instructor's.
+    """
 
     def __init__(self, scopes: Scopes, owner: Any) -> None:
         self.scopes, self.owner = scopes, owner
-        # pytest-randomly needs a seed of the instructor's to count: otherwise one project alone may have installed it.
+        # pytest-randomly is obeyed only if the instructor has set its seed, since a single project may have installed
+        # it.
         self.obeys_randomly = False
         self.patches = {"random": self._patch_random, "numpy.random": self._patch_numpy,
                         "hypothesis.core": self._patch_hypothesis,
@@ -133,14 +148,15 @@ class Libraries:
         return False
 
     def _make_seed(self, frame: FrameType) -> int | None:
-        """Replaces the system's entropy for a caller in the tree. Libraries keep it, for temporary names."""
+        """Returns a seed to use in place of system entropy if the caller is in the project's folder. Returns None for
+        libraries, which need real entropy for temporary names."""
         while frame.f_back and (package_of(frame) == "random" or frame.f_globals is globals()):
             frame = frame.f_back
         path = frame.f_code.co_filename
         return self.scopes.top.make_seed(self.name_caller(path)) if path.startswith(self.owner.root) else None
 
     def name_caller(self, path: str) -> str:
-        """Each name has its own sequence of seeds."""
+        """Returns the name of the sequence from which code in the file `path` gets its seeds."""
         return path[len(self.owner.root):]
 
     def _watch(self, library: str, module: Any, set_name: str, generator: Global) -> None:
@@ -185,12 +201,12 @@ class Libraries:
         original: Any = getattr(bits, "randbits", None)
 
         def get() -> Any:
-            """A state that can be compared."""
+            """Returns the state with its array as a list, so that states can be compared."""
             state = get_state()
             return (state[0], state[1].tolist(), *state[2:]) if isinstance(state, tuple) else state
 
         def randbits(count: int) -> Any:
-            """The entropy of default_rng(), RandomState() and SeedSequence()."""
+            """Replaces the entropy source of default_rng(), RandomState() and SeedSequence()."""
             return self._make_seed(sys._getframe(1)) or original(count)
 
         self._watch("numpy", random, "set_state", Global(lambda number: seed(number % 2**32), get, random.set_state))
@@ -212,7 +228,7 @@ class Libraries:
         core.get_random_for_wrapped_test = get_random
 
     def _patch_constants(self, providers: Any) -> None:
-        """Hypothesis would mix the constants in each project's source into its inputs."""
+        """Stops Hypothesis from mixing constants from the project's source into its inputs."""
         providers.is_local_module_file = lambda path: False
 
 

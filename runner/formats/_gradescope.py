@@ -1,4 +1,5 @@
-"""What Gradescope's two formats share: the choice between them, their packages, and the folder /autograder.
+"""Code that the two Gradescope formats share: the choice between them, their packages, and the folder /autograder.
+gradescope.py runs decorated tests directly, and autograder.py runs the whole script run_autograder.
 
 Decorated tests run directly if run_autograder and run_tests.py do no more than Gradescope's template. Then each test
 has its own time limit and messages, and hidden tests are concealed. Any other script runs as it is.
@@ -19,12 +20,13 @@ from ._python import name_parts, parse
 
 KEY = "gradescope"
 SCRIPT, TESTS = "run_autograder", "tests"  # the values of KEY
-HOME, REAL_HOME = "/autograder", "/work/.autograder"  # a link and its target (runner/jail/jail.c)
+HOME, REAL_HOME = "/autograder", "/work/.autograder"  # In a sandbox, HOME is a link to REAL_HOME.
 NO_SANDBOX = "these tests need the folder /autograder, which a node without a sandbox does not have"
 VISIBILITIES = {"visible": VISIBLE, "hidden": HIDDEN, "after_due_date": AFTER_PUBLISHED,
                 "after_published": AFTER_PUBLISHED}
 IMPORTS_UTILS = re.compile(r"^[ \t]*(from|import)[ \t]+gradescope_utils\b", re.MULTILINE)
 COMPILES = re.compile(r"""["'](make|cmake|gcc|g\+\+|cc|clang|clang\+\+|javac)\b""")
+# The calls, imports and shell commands that count as part of Gradescope's template.
 PLAIN_CALLS = {"discover", "JSONTestRunner", "run", "TestLoader", "open", "close", "print", "makedirs"}
 PLAIN_IMPORTS = {"unittest", "gradescope_utils", "os", "sys", "json", "__future__"}
 PLAIN_COMMAND = re.compile(r"""(set\s+[-+][\w\s-]+ | (echo|ls|pwd)\b[^>|;&`(]*
@@ -35,12 +37,12 @@ SHOWN_MAX = 80
 
 
 def to_visibility(value: object, default: str = VISIBLE) -> str:
-    """A value that Gradescope does not know hides the test."""
+    """Converts a Gradescope visibility into ours. An unknown value hides the test."""
     return VISIBILITIES.get(str(value).strip().lower(), HIDDEN) if value else default
 
 
 def explain_visibility(value: object) -> str:
-    """A note on a value that Gradescope does not know; else ""."""
+    """Returns a note if `value` is not a visibility that Gradescope knows; else ""."""
     if not value or str(value).strip().lower() in VISIBILITIES:
         return ""
     if isinstance(value, ast.AST):
@@ -59,18 +61,19 @@ def shorten(line: str) -> str:
 class Runner(NamedTuple):
     """The script that starts JSONTestRunner, usually run_tests.py."""
     path: str = ""
-    folder: str = ""   # in which it discovers tests, with "/" at its end; "" for the top
-    modules: list[str] | None = None  # None: they are not known
+    folder: str = ""   # the folder in which it discovers tests, with a trailing "/"; "" for the top
+    modules: list[str] | None = None  # the files that it discovers; None if they are not known
     visibility: str = VISIBLE
     is_buffered: bool = True
-    deviation: str = ""  # the first thing that it does beyond the template
-    note: str = ""  # on a value that was not understood
+    deviation: str = ""  # describes the first thing that it does beyond the template; "" for nothing
+    note: str = ""  # a warning about a visibility that was not understood
     pattern: str = "test*.py"
     top: str = ""  # the folder from which it imports the modules, in the form of `folder`
     packages: tuple[str, ...] = ()  # the files __init__.py from which it loads tests, too
 
 
 def read_runner(tree: Tree) -> Runner:
+    """Finds and analyses the script that starts JSONTestRunner. The result has no `path` if there is none."""
     paths = [path for path, text in list_python(tree).items() if "JSONTestRunner(" in text
              and "class JSONTestRunner" not in text and not re.search(r"^\s*def test", text, re.MULTILINE)]
     path = min(paths, key=lambda path: (posixpath.basename(path) != "run_tests.py", path.count("/")), default="")
@@ -104,6 +107,7 @@ def read_runner(tree: Tree) -> Runner:
 
 
 def is_template_code(node: ast.AST) -> bool:
+    """Whether a syntax node of run_tests.py does no more than Gradescope's template."""
     if isinstance(node, ast.Call):
         name = name_parts(node)[-1]
         values = [word for word in node.keywords if name == "JSONTestRunner" and word.arg != "stream"]
@@ -118,7 +122,8 @@ def is_template_code(node: ast.AST) -> bool:
 
 
 def read_arguments(calls: list[ast.Call], function: str, names: tuple[str, ...]) -> dict[str, Any]:
-    """Of the only call of `function`. The value of an argument that is not a constant is its syntax tree."""
+    """Returns the arguments of the call of `function` by name; {} unless there is exactly one call. `names` are its
+    positional parameters. An argument that is not a constant is returned as its syntax tree."""
     found = [call for call in calls if name_parts(call)[-1] == function]
     if len(found) != 1:
         return {}
@@ -127,7 +132,7 @@ def read_arguments(calls: list[ast.Call], function: str, names: tuple[str, ...])
 
 
 def discover(tree: Tree, folder: str, pattern: str, runner: str) -> list[str]:
-    """The files that unittest's discovery imports: it enters only packages."""
+    """Returns the files that unittest's discovery imports from `folder`, except `runner`. It enters only packages."""
     def is_reached(path: str) -> bool:
         above = posixpath.dirname(path)
         return len(above) < len(folder) or not above or (above + "/__init__.py" in tree.paths and is_reached(above))
@@ -138,21 +143,24 @@ def discover(tree: Tree, folder: str, pattern: str, runner: str) -> list[str]:
 
 
 class Route(NamedTuple):
+    """The decision whether run_autograder must run, and otherwise the effects of it that a job has to imitate."""
     script: str = ""  # the path of run_autograder
-    why: str = ""     # it must run, for this reason
-    replaced: tuple[str, ...] = ()  # else: the instructor's files that it overwrites with the student's
-    copies: list[tuple[str, bool]] | None = None  # the arguments of is_copied(); None: the script is not understood
-    command: str = ""  # its word for run_tests.py
-    starts_at_home: bool = False  # it does not leave /autograder
+    why: str = ""     # the reason why the script must run; "" if the tests can run directly
+    replaced: tuple[str, ...] = ()  # the instructor's files that the script overwrites with the student's
+    # (pattern, is_recursive) for each `cp` from the submission; None if the script is not understood.
+    copies: list[tuple[str, bool]] | None = None
+    command: str = ""  # the path of run_tests.py as the script spells it, for sys.argv[0]
+    starts_at_home: bool = False  # The tests start in /autograder, because the script has no `cd`.
 
 
 def choose_route(tree: Tree) -> Route:
+    """Finds run_autograder, and decides whether it must run. The key `gradescope` overrides the analysis."""
     setting = tree.options.get(KEY, "").lower()
     if setting not in ("", SCRIPT, TESTS):
         tree.refuse(KEY, "must be %s or %s" % (TESTS, SCRIPT))
     scripts = [path for path in tree.paths if posixpath.basename(path) == SCRIPT
                and not {path[:-len(SCRIPT)] + name for name in ("otter_config.json", "run_otter.py")} & set(tree.paths)]
-    # One that has test modules outside of its folder is only kept beside them.
+    # A script is ignored by default if there are test modules outside of its folder.
     enclosing = [path for path in scripts if all(module.startswith(path[:-len(SCRIPT)]) for module in tree.modules)]
     if len(scripts) > 1 and SCRIPT not in scripts and not setting and enclosing:
         raise Refusal("the tests have several autograders, such as %s and %s; send one of them" % (*scripts[:2],))
@@ -166,7 +174,7 @@ def choose_route(tree: Tree) -> Route:
 
 
 def read_script(tree: Tree, script: str) -> Route:
-    """The route unless testmesh.ini chooses one."""
+    """Analyses run_autograder, and returns the route that applies unless testmesh.ini chooses one."""
     runner = read_runner(tree)
     if not runner.path:
         return Route(script, "it has no tests for gradescope-utils")
@@ -204,8 +212,8 @@ def read_script(tree: Tree, script: str) -> Route:
 
 
 def explain_folders(tree: Tree, runner: Runner, replaced: Collection[str]) -> str:
-    """The reason why the tests need the real folders of /autograder, or "". Without the script, `source` is a link,
-    and `submission` lacks the files that the instructor has, too."""
+    """Returns why the tests need the real folders of /autograder, or "". When tests run directly, `source` is only a
+    link, and `submission` lacks files that have the same name as one of the instructor's."""
     if not tree.has_real_runners:
         return ""
     for path, text in list_python(tree).items():
@@ -223,7 +231,8 @@ def explain_folders(tree: Tree, runner: Runner, replaced: Collection[str]) -> st
 
 
 def follow_script(route: Route, lines: list[str], starts: str) -> Route:
-    """Adds the state in which the line that matches `starts` runs."""
+    """Returns `route` with the copies and the working directory that are in effect when the script starts the tests.
+    `starts` is the pattern for that line."""
     copies: list[tuple[str, bool]] = []
     is_home = True
     for line in lines:
@@ -246,7 +255,8 @@ def is_copied(path: str, pattern: str, is_recursive: bool) -> bool:
 
 
 def list_copied(line: str) -> list[str]:
-    """The names or patterns that a command copies from the submission to the same place among the tests."""
+    """Returns the names or patterns that a `cp` command copies from the submission to the same place among the tests;
+    [] for any other line."""
     try:
         command, *words, target = shlex.split(line)
     except ValueError:
@@ -267,7 +277,7 @@ def read_maximum(tree: Tree) -> float | None:
 
 
 def read_beside(tree: Tree, script: str, name: str) -> str:
-    """The text of a file in the folder of `script`; "" if there is none."""
+    """Returns the text of the file `name` in the folder of `script`; "" if there is none."""
     path = posixpath.join(posixpath.dirname(script), name)
     return tree.text(path) if path in tree.paths else ""
 
@@ -277,13 +287,15 @@ def list_compilers(tree: Tree) -> set[str]:
 
 
 def read_setup(tree: Tree, script: str) -> tuple[list[str], list[str]]:
-    """The requirement lines of the setup.sh beside `script`, and warnings about what else the tests expect."""
+    """Returns the requirement lines that setup.sh and `script` would install, and warnings. setup.sh is never run, so
+    the warnings name its other effects."""
     setup = read_beside(tree, script, "setup.sh")
     installs = _shell.list_installs(list(_shell.split_commands(setup + "\n" + read_beside(tree, script, SCRIPT))))
     names = [re.sub(r"^/autograder/(source/)?|^source/", "", name) for name in installs.files]
     for name in dict.fromkeys(["requirements.txt", *names]):
         text = read_beside(tree, script, name)
-        if name != "requirements.txt" or "/" in script:  # the one at the top is read as for all tests
+        # The usual detection already reads a requirements.txt at the top.
+        if name != "requirements.txt" or "/" in script:
             if not text and name == "requirements.txt":
                 continue
             for line in text.split("\n") if text else [name]:
@@ -307,6 +319,7 @@ def read_setup(tree: Tree, script: str) -> tuple[list[str], list[str]]:
 
 
 def has_home() -> bool:
+    """Whether this process is in a sandbox that provides /autograder."""
     return os.path.islink(HOME) and os.readlink(HOME) == REAL_HOME
 
 

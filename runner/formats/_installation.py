@@ -1,8 +1,9 @@
-"""Commands of a course that install the student's project, such as `pip install -e .`.
+"""Handles commands in GitHub Classroom tests that install the student's project, such as `pip install -e .`.
 
-The survey turns them into the requirement line "-e .", for which the node builds the project before the tests
-(runner/describe/describe_request.py). It refuses every other form. A job gives the build to the commands, and notices
-installations that the survey could not see, such as those of a Makefile.
+Tests cannot run a real pip. At the upload, read_script() finds such commands, and they become the requirement line "-e
+.", for which the node builds the project before the tests. Every other form of installation is refused. At run time,
+Installation makes the build visible to the commands. It also detects installations that could not be seen at the
+upload, such as those in a Makefile.
 """
 from __future__ import annotations
 
@@ -14,8 +15,8 @@ from typing import Iterator, Sequence
 
 from . import Refusal, Tree, _gradescope, _shell
 
-BUILD_FOLDER = ".testmesh"  # as PLACE in runner/harness/installer.py
-SITE = "/work/.site"  # as in runner/harness/payload.py
+BUILD_FOLDER = ".testmesh"  # the folder in the project in which runner/harness/installer.py leaves the build
+SITE = "/work/.site"  # the sandbox's folder for .pth files, as in runner/harness/payload.py
 PROJECT = re.compile(r"(?:(?:-e|--editable)[ =]*)?(?:file:)?\./?(\[[\w,. -]*\])?")
 EDITABLE = re.compile(r"-[A-Za-z]?e|--editable")
 LOCAL = re.compile(r"(?:-e|--editable)(?!.*(://|git\+))|[./~]|(.*@ *)?file:|[^-:][^:]*(/[^:]*|\.(whl|zip|gz))$")
@@ -25,7 +26,8 @@ OTHER_TOOL = re.compile(r"(python[\d.]* (-m )?|pipx run )?((\S*/)?setup\.py (.* 
                         r"conda develop)( |$)")
 ADVICE = ("testmesh installs a project only for `pip install -e .` or `pip install .` at the top of the repository, "
           "and packages only by their names")
-# Replaces the stand-in of _shell.py. It logs its calls, and fails like pip if the project cannot be installed.
+# A pip module that replaces the stub of _shell.py. It logs its calls, and fails like pip if the project cannot be
+# installed.
 PIP_STUB = """import os, sys
 with open(%a, "ab") as log:
     log.write(os.fsencode("\\0".join([os.getcwd(), "pip", *sys.argv[1:]]).replace("\\n", " ") + "\\n"))
@@ -38,11 +40,11 @@ elif problem and any(word.partition("[")[0] in (".", "./") for word in sys.argv)
 
 
 def list_targets(tree: Tree, words: Sequence[str], folder: str) -> list[str]:
-    """The folders and files that a command in `folder` installs, also through lists of requirements."""
+    """Returns the local folders and files that a command in `folder` installs, also through requirements files."""
     installs = _shell.list_installs([words])
     targets = [each for each in installs.skipped if EDITABLE.match(each) or LOCAL.match(each)]
     lists = [posixpath.normpath(posixpath.join(folder, name)) for name in installs.files]
-    for path in lists:  # grows
+    for path in lists:  # The loop appends included files.
         for line in re.sub(r"(?m)(^|\s)#.*", "", tree.text(path) if path in tree.paths else "").split("\n"):
             line = re.sub("[\"']", "", line).strip()
             include = re.fullmatch(r"(?:-r|--requirement)[ =]*(.+)", line)
@@ -54,7 +56,8 @@ def list_targets(tree: Tree, words: Sequence[str], folder: str) -> list[str]:
 
 
 def walk_commands(tree: Tree, script: str, base: str, folder: str, read: set[str]) -> Iterator[tuple[str, list[str]]]:
-    """Each command with its folder, also those of the shell scripts below `base` that are not in `read` yet."""
+    """Yields (working folder, words) for each command of `script`. Descends into the shell scripts below `base` that it
+    calls; `read` has those already visited."""
     for words in _shell.split_commands(re.sub(r"\$\{?CLASSROOM50_BUNDLE_DIR\}?/(?=\S+\.(sh|txt))", "", script)):
         yield folder, words
         if words[0] in ("cd", "pushd"):
@@ -66,8 +69,8 @@ def walk_commands(tree: Tree, script: str, base: str, folder: str, read: set[str
 
 
 def read_script(tree: Tree, place: str, script: str, base: str = "", start: str = ".") -> list[str]:
-    """The words with which a script that starts in the folder `start` installs the project; each matches PROJECT.
-    Raises Refusal, which names `place`, for an installation that the node cannot make."""
+    """Returns the pip arguments, such as "-e .", with which a script installs the project. The script starts in the
+    folder `start`. Raises Refusal, which names `place`, for an installation that the node cannot make."""
     found = []
     for folder, words in walk_commands(tree, script, base, posixpath.normpath(start), set()):
         line = " ".join([posixpath.basename(words[0]), *words[1:]])
@@ -86,10 +89,10 @@ def to_requirement(target: str) -> str:
 
 
 class Installation:
-    """The project as the commands of one job have it."""
+    """Makes the built project importable for the commands of one job, and tracks their calls of pip."""
 
     def __init__(self, root: str, env: dict[str, str], lines: Sequence[str]) -> None:
-        """Changes `env`, which is that of _shell.make_environment(). `lines` are the requirement lines for which the
+        """Changes `env`, the environment variables of the commands. `lines` are the requirement lines for which the
         node was asked to build the project."""
         modules, site = env["PYTHONPATH"].split(os.pathsep)[0], os.path.join(root, BUILD_FOLDER, "site")
         self.root, self.log = root, os.path.join(modules, "pip.log")
@@ -104,7 +107,7 @@ class Installation:
             with open(SITE + "/project.pth", "a", encoding="ascii") as file:
                 file.write("import site; site.addsitedir(%a)\n" % site)
             env["PATH"] = env["PATH"].replace(os.pathsep, ":%s/%s/bin:" % (root, BUILD_FOLDER), 1)
-        elif _gradescope.has_home():  # a sandbox
+        elif _gradescope.has_home():  # This is a sandbox, so the build was tried and has failed.
             self.honoured.clear()
             self.why = problem = "the project could not be built; its notes have the reason"
         else:
@@ -115,7 +118,8 @@ class Installation:
             file.write(PIP_STUB % (self.log, problem))
 
     def explain_dropped(self) -> str:
-        """A sentence on the first local installation that pip was asked for and the node has not made; else ""."""
+        """Returns a message on the first local installation that pip was asked for and the node has not made; else
+        ""."""
         if not os.path.isfile(self.log):
             return ""
         tree = Tree(self.root)

@@ -1,6 +1,7 @@
-"""Runs the cells of a notebook in this process, with IPython and without a kernel.
+"""Runs the cells of a notebook in the test process, with IPython and without a Jupyter kernel.
 
-It serves `import notebook`, and tests that were stored without `has_real_runners`, whose marks must not change.
+notebooks.py uses Session when a test imports a notebook. InProcessKernel serves nbgrader and otter tests that were
+stored before testmesh used real kernels, whose marks must not change.
 """
 from __future__ import annotations
 
@@ -79,7 +80,7 @@ class Shell(InteractiveShell):
         return super().enable_matplotlib("inline")
 
     def system(self, cmd: str) -> None:
-        """For `!` lines. IPython's own needs a pseudo-terminal."""
+        """Runs a `!` line. IPython's own method needs a pseudo-terminal."""
         done = subprocess.run(self.var_expand(cmd, depth=1), shell=True, stdin=subprocess.DEVNULL,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
         print(done.stdout.decode("utf-8", "replace"), end="")
@@ -87,7 +88,8 @@ class Shell(InteractiveShell):
 
 
 class Tee:
-    """sys.stderr while a cell runs. Libraries keep references to it, so one object serves all cells."""
+    """Replaces sys.stderr while a cell runs, and keeps the beginning of the text. Libraries keep references to the
+    stream, so one object serves all cells."""
 
     def __init__(self) -> None:
         self.stream: TextIO = sys.stderr
@@ -102,13 +104,13 @@ class Tee:
 
 
 class Session:
-    """One notebook, whose variables are those of `module`. `path` is absolute."""
+    """An IPython shell for the notebook at the absolute `path`. Its variables are the globals of `module`."""
 
     def __init__(self, module: ModuleType, path: str) -> None:
         self.path = path
         os.environ.setdefault("MPLBACKEND", "module://matplotlib_inline.backend_inline")
         with warnings.catch_warnings():
-            warnings.resetwarnings()  # pytest's filters give way to Python's
+            warnings.resetwarnings()  # Replace pytest's filters by Python's defaults.
             for category in (DeprecationWarning, PendingDeprecationWarning, ImportWarning, ResourceWarning):
                 warnings.simplefilter("ignore", category)
             Shell.clear_instance()
@@ -122,8 +124,8 @@ class Session:
         self.warned: set[str] = set()
 
     def run(self, number: int, source: str) -> BaseException | None:
-        """Returns the exception that the cell raised."""
-        shell: Any = self.shell  # its parts are of our classes
+        """Runs a cell, and returns the exception that it raised, or None."""
+        shell: Any = self.shell  # Its compiler and display hook are our subclasses.
         shell.error = shell.displayhook.text = None
         shell.compile.name, shell.compile.source = "%s%s%d" % (self.path, CELL, number), source
         self.stderr.text = ""
@@ -138,7 +140,7 @@ class Session:
 
     def warn(self, message: Warning | str, category: type[Warning], filename: str, lineno: int,
              file: TextIO | None = None, line: str | None = None) -> None:
-        """Once for each place: Python's own record of that does not outlast catch_warnings()."""
+        """Shows each warning only once. Python's own record of shown warnings does not outlast catch_warnings()."""
         text = warnings.formatwarning(message, category, filename, lineno, line)
         if text not in self.warned:
             self.warned.add(text)
@@ -146,7 +148,8 @@ class Session:
 
 
 class InProcessKernel:
-    """Takes the place of _kernel.Kernel for stored tests: the notebook runs as a program, in its own folder."""
+    """Has the interface of _kernel.Kernel, but runs the notebook in this process, as __main__ and in its own folder."""
+    # Always empty, as there is no kernel process that could die.
     death = ""
 
     def __init__(self, job: Job, path: str) -> None:
@@ -159,13 +162,14 @@ class InProcessKernel:
 
     @contextlib.contextmanager
     def limit(self, item: Any) -> Iterator[None]:
-        """Gives the block the whole time of a test. The node keeps that time (runner/job/job_time.c)."""
+        """Gives the block the whole time limit of the test `item`. The node measures the time, and sends SIGURG."""
         with _cells.time_limit(self.job.root, signal.SIGURG):
             self.job.restart_clock(item, may_interrupt=True)
             yield
 
     def run(self, item: Any, number: int, source: str, scope: str = "") -> Outcome:
-        """The harness seeds each test, but here a notebook has one random sequence, whatever the `scope`."""
+        """Runs a cell, and ignores `scope`. The harness reseeds the generators for each test, so their states are
+        restored here to give the whole notebook one random sequence."""
         if item is not self.item:
             for restore, state in self.generators:
                 restore(state)

@@ -1,4 +1,9 @@
-"""The formats of one job: opens the vault before any code of the project runs. Needs no pytest."""
+"""Loads the data of the formats for one job, a sandboxed process that runs tests. It does not need pytest.
+
+At the upload, expected answers and hidden tests were moved into the vault, a folder among the instructor's files. The
+harness calls read_vault(), delete_vault() and prepare() before any code of the project runs. A module may have a
+visible and a hidden part. The hidden part is called its twin, and is named TWIN + path.
+"""
 from __future__ import annotations
 
 import base64
@@ -11,7 +16,7 @@ from typing import Any, Callable, Iterator, Sequence
 
 from . import PACKAGE, TWIN, VAULT, Job, Module, Test
 
-# What a job keeps of the vault. Plain data, as a fresh interpreter gets it through marshal.
+# The result of read_vault(). It must be plain data, because a fresh interpreter gets it through marshal.
 State = Any
 Callback = Callable[..., None]
 
@@ -20,8 +25,15 @@ PR_SET_DUMPABLE = 4
 
 def read_vault(root: str, modules: Sequence[str], has_vault: bool, project_formats: Sequence[str],
                has_real_runners: bool = True, is_complete: bool = False) -> State:
-    """Reads the parts of `modules`, and writes their files. `more`: formats of this project. With `is_complete`, it
-    also reads the hidden parts of their complete run."""
+    """Reads the stored data of `modules`, writes their concealed files into the tree, and returns the job's state.
+
+    `project_formats` are formats that the project's own files call for. With `is_complete`, it also reads the hidden
+    parts of the modules' complete run, the group of modules that share a process.
+
+    In the state, "formats" has the data of each active format, and "parts" the pairs (format, module). "own" names the
+    format of each module that is not an ordinary Python file. "hidden" has the tests of each path's hidden part, and
+    "given" the instructor's files.
+    """
     def read(name: object) -> Any:
         with open(os.path.join(root, VAULT, "%s.json" % name), "rb") as file:
             return json.load(file)
@@ -47,12 +59,13 @@ def read_vault(root: str, modules: Sequence[str], has_vault: bool, project_forma
 
 
 def find_run(index: Any, module: str) -> list[str]:
-    """The modules of the complete run that has `module`, or none. `index` is the vault's formats.json."""
+    """Returns the modules of the complete run that includes `module`, or []. `index` is the vault's formats.json."""
     return next((run for run in index.get("runs", ()) if module in run), [])
 
 
 def join_parts(parts: Sequence[tuple[str, Any]]) -> list[tuple[str, Any]]:
-    """A format's hidden part of a path replaces the visible one, which precedes it, and takes over its tests."""
+    """Merges the parts with the same format and path. The hidden part, which comes second, replaces the visible one and
+    takes over its tests."""
     joined: dict[tuple[str, str], Any] = {}
     for name, part in parts:
         earlier = joined.get((name, part["path"]), {"tests": []})
@@ -66,11 +79,12 @@ def delete_vault(root: str) -> None:
 
 
 def untwin(path: str) -> str:
+    """Returns the file path of a module, without the prefix of a hidden part."""
     return path[len(TWIN):] if path.startswith(TWIN) else path
 
 
 def write_file(path: str, content: bytes) -> None:
-    """Replaces a link, and does not follow it."""
+    """Writes a file, and creates its folder. An existing link is replaced, and not followed."""
     os.makedirs(os.path.dirname(path), exist_ok=True)
     if os.path.lexists(path):
         os.unlink(path)
@@ -79,7 +93,8 @@ def write_file(path: str, content: bytes) -> None:
 
 
 def list_jobs(root: str, state: State, grades: Any, restart_clock: Callback) -> Iterator[tuple[str, Any, Job]]:
-    """The name, the Python module and the job of each active format. `grades` is runner/harness/grades.py."""
+    """Yields the name, the Python module and the Job of each active format. `grades` is the harness module that records
+    points."""
     for name, data in state["formats"].items():
         modules = [Module(**part)._replace(tests=[Test(*test) for test in part["tests"]])
                    for owner, part in state["parts"] if owner == name]
@@ -89,6 +104,7 @@ def list_jobs(root: str, state: State, grades: Any, restart_clock: Callback) -> 
 
 
 def prepare(root: str, state: State) -> None:
+    """Calls prepare() of each active format that has one."""
     def too_early(*arguments: Any, **kwargs: Any) -> None:
         raise RuntimeError("there are no tests yet")
 
@@ -98,7 +114,7 @@ def prepare(root: str, state: State) -> None:
 
 
 def name_module(state: State, path: str, name: str) -> str:
-    """The module that has the test `name` of the file at `path`: that path, or its hidden part."""
+    """Returns the name of the module that has the test `name` of the file `path`: that path, or its hidden part."""
     is_hidden = any(name == other or name.startswith((other + "[", other + "::"))
                     for other in state["hidden"].get(path, ()))
     return TWIN + path if is_hidden else path
@@ -110,13 +126,13 @@ def is_in_part(state: State, path: str, name: str) -> bool:
 
 
 def list_tests(state: State, path: str) -> list[str]:
-    """The functions of a module that the survey has listed."""
+    """Returns the test functions of the file `path` that were listed at the upload and that run in this job."""
     return [test[0] for _, part in state["parts"] if part["path"] == path for test in part["tests"]
             if "[" not in test[0] and is_in_part(state, path, test[0])]
 
 
 def close_memory() -> None:
-    """Child processes can no longer read this one through /proc or ptrace. It holds until the next exec."""
+    """Stops child processes from reading this process's memory through /proc or ptrace, until the next exec."""
     import ctypes
 
     if ctypes.CDLL(None).prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) != 0:

@@ -1,4 +1,4 @@
-"""Runs the cells of a notebook in a Jupyter kernel, and keeps its time limits.
+"""Runs the cells of a notebook in a Jupyter kernel and enforces their time limits, for the formats nbgrader and otter.
 
 The kernel is a child process (_kernel_main.py) that inherits no descriptor of this one. _kernel_client.py talks to it.
 """
@@ -23,8 +23,9 @@ unstarted: list[Kernel] = []
 
 
 class Starter:
-    """The pytest plugin that starts the kernels. Between collection and the first test, the time is that of no import
-    and no test, and a busy machine is no reason to repeat a failure."""
+    """The pytest plugin that starts the kernels between collection and the first test. The start then counts against
+    the time limit of neither an import nor a test, and a machine that is busy during it is no reason to repeat a failed
+    test."""
 
     def pytest_runtestloop(self, session: Any) -> None:
         while unstarted and session.items:
@@ -32,10 +33,11 @@ class Starter:
 
 
 class Kernel:
-    """The kernel of the notebook at `path`. Make it during collection, for Starter. It is killed when pytest ends.
+    """The kernel of the notebook at `path`. Create it during collection, so that Starter starts it. It is killed when
+    pytest ends.
 
-    With `listen`, code in the kernel may call _kernel_main.Hooks.tell(). That restarts the clock, and `listen` gets the
-    content and the text that was printed since the previous call.
+    With a `listener`, code in the kernel may call _kernel_main.Hooks.send_report(). That restarts the time limit, and
+    the listener gets the report and the text that was printed since the previous one.
     """
 
     def __init__(self, job: Job, path: str, seed: int, listener: Callable[[Any, str], None] | None = None) -> None:
@@ -43,13 +45,16 @@ class Kernel:
         self.client: Client | None = None
         self.item: Any = None
         self.overruns = 0  # time limits that the running cell has used up
-        self.fault = ""    # why there is no client
-        self.death = ""    # where and why it ended; the error of all later cells
+        self.fault = ""    # the error message if Jupyter itself has failed, and `client` is None
+        self.death = ""    # where and why the kernel has ended; all later cells fail with this text
         unstarted.append(self)
 
     def run(self, item: Any, number: int, source: str, scope: str = "") -> Outcome:
-        """Runs a cell on the clock of the test `item`; number 0 is for our own code. A cell with a `scope` gets its
-        random numbers from that text and the seed. If Jupyter fails, withholds the mark and raises Failure."""
+        """Runs a cell within the time limit of the test `item`. `number` is the cell's number, or 0 for our own code.
+
+        If `scope` is not empty, the cell's random numbers are derived from that text and the seed. If Jupyter itself
+        fails, the project's mark is withheld and Failure is raised.
+        """
         self.item = item
         if not self.client:
             self.job.withhold(item)
@@ -79,8 +84,8 @@ class Kernel:
         return outcome
 
     def start(self, config: Any) -> None:
-        """Runs no code of the project, so a failure costs no points: the original graders would not have
-        installed the project's requirements."""
+        """Starts the kernel, or sets `fault`. No project code runs here, so a failure costs no points, even if the
+        project's requirements cause it: the original graders would not have installed them."""
         gc.disable()  # the imports make many objects and little garbage
         try:
             from ._kernel_client import Client
@@ -98,8 +103,8 @@ class Kernel:
         gc.enable()
 
     def _interrupt(self, *_: object) -> None:
-        """The node keeps the time, and sends SIGURG at the limit (runner/job/job_time.c). A cell that goes on for a
-        second time limit ends the kernel."""
+        """Handles SIGURG, which the node sends at the time limit. The first signal interrupts the cell. If it runs for
+        another whole limit, the second signal kills the kernel."""
         assert self.client
         self.overruns += 1
         self.job.restart_clock(self.item, may_interrupt=True)

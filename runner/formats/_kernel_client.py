@@ -1,4 +1,8 @@
-"""nbclient for one cell at a time: starts _kernel_main.py, and reads the outputs of a cell as nbgrader does."""
+"""The client side of a notebook's Jupyter kernel, used by _kernel.py in the test process.
+
+It adapts nbclient to run one cell at a time, starts _kernel_main.py as the kernel, and reads the outputs of a cell as
+nbgrader does.
+"""
 from __future__ import annotations
 
 import asyncio
@@ -23,11 +27,12 @@ from . import PACKAGE
 from ._cells import MESSAGE_KEY, Outcome
 
 START_S = 120
-NEVER_S = 10**6   # the node's clock applies instead, which allows for a busy machine
+NEVER_S = 10**6   # Turns off nbclient's timeout. The node's limit applies, which allows for a busy machine.
 TEXT_KEPT = 8192  # characters of each stream of a cell
 LINES_MAX = 1000  # nbgrader's LimitOutput drops later lines before the cell is graded
 SOCKET_PATH_MAX = 100
-# The archive of this package has other libraries too, so it leaves sys.path again.
+# The program of the kernel process. The archive of this package has other libraries too, so it is on sys.path only
+# while the package is imported.
 LAUNCH = """import sys
 place, name, *arguments = %a
 sys.path[:] = [place, *filter(None, sys.path)]
@@ -38,7 +43,7 @@ __import__(name + "._kernel_main")._kernel_main.main(*arguments)
 
 
 class Specs(KernelSpecManager):
-    """Ignores the kernels that are installed on the machine."""
+    """Always supplies our own kernel, and ignores those that are installed on the machine."""
     program = ""
 
     def get_kernel_spec(self, kernel_name: str) -> KernelSpec:
@@ -46,7 +51,8 @@ class Specs(KernelSpecManager):
 
 
 class Client(NotebookClient):
-    """`hear` gets the content of each message of the type OURS, and the text that was printed before it."""
+    """The connection to one kernel. `on_message` gets the content of each message of our own type, MESSAGE_KEY, and the
+    text that was printed before it. `km` and `kc` are nbclient's kernel manager and kernel client."""
     km: Any
     kc: Any
 
@@ -62,7 +68,8 @@ class Client(NotebookClient):
         self.folder = tempfile.mkdtemp()
 
     def start(self, root: str, directory: str, seed: int) -> None:
-        """If the kernel ends at once, the exception has its last words."""
+        """Starts the kernel in `directory`, and waits until it is ready. If it exits, raises RuntimeError with its
+        output."""
         specs, address = Specs(), os.path.join(self.folder, "socket")
         specs.program = LAUNCH % [*os.path.split(sys.modules[PACKAGE].__path__[0]), root, seed]
         self.km = AsyncKernelManager(
@@ -80,7 +87,8 @@ class Client(NotebookClient):
         # With this variable, ipykernel would not capture the output of child processes.
         variables = {name: value for name, value in os.environ.items() if name != "PYTEST_CURRENT_TEST"}
         await self.async_start_new_kernel(cwd=directory, env=variables, stdout=errors, stderr=errors)
-        self.process = self.km.provisioner.process if hasattr(self.km, "provisioner") else self.km.kernel  # before 7
+        # jupyter_client has no provisioner before version 7.
+        self.process = self.km.provisioner.process if hasattr(self.km, "provisioner") else self.km.kernel
         self.kc = self.km.client()
         self.kc.context.setsockopt(zmq.RCVHWM, 0)  # a full queue would drop outputs
         self.kc.context.setsockopt(zmq.RECONNECT_IVL, 20)  # ms
@@ -89,7 +97,8 @@ class Client(NotebookClient):
         self.kc.allow_stdin = False
 
     def run(self, source: str, place: str, scope: str, is_internal: bool) -> Outcome | None:
-        """Returns None if the kernel has ended."""
+        """Runs a cell, and returns its outcome, or None if the kernel has died. `place` names the cell in tracebacks,
+        and `scope` selects its random seed. An internal cell stays out of IPython's history."""
         if not source.strip():
             return Outcome()
         cell = NotebookNode(cell_type="code", source=source, metadata={})
@@ -105,14 +114,16 @@ class Client(NotebookClient):
         return read_outputs(cell.outputs, self.task_poll_for_reply.result()["content"], place, self.printed)
 
     def process_message(self, msg: dict[str, Any], cell: NotebookNode, cell_index: int) -> Any:
-        """An output widget sends on the shell socket without the event loop. A send consumes ZeroMQ's signal that the
-        cell's reply has arrived; reading EVENTS makes pyzmq look again."""
+        """Handles a message, and prevents a lost wakeup. An output widget sends on the shell socket without the event
+        loop, which consumes ZeroMQ's signal that the cell's reply has arrived. Reading EVENTS makes pyzmq check
+        again."""
         out = super().process_message(msg, cell, cell_index)
         self.kc.shell_channel.socket.get(zmq.EVENTS)
         return out
 
     def output(self, outs: list[Any], msg: dict[str, Any], display_id: str | None, cell_index: int) -> Any:
-        """nbclient calls it for each message that it has no other use for. Keeps little of an endless output."""
+        """Receives each message that nbclient does not handle itself. Dispatches our own messages, and limits the
+        output that is kept."""
         kind, content = msg["msg_type"], msg["content"]
         if kind == MESSAGE_KEY:
             printed, self.printed = self.printed, ""
@@ -124,7 +135,7 @@ class Client(NotebookClient):
         if content["name"] == "stdout":
             self.printed += content["text"][:TEXT_KEPT - len(self.printed)]
         earlier = () if self.clear_before_next_output else reversed(outs)
-        lines = next((out.lines for out in earlier if "lines" in out), 0)  # of all streams so far
+        lines = next((out.lines for out in earlier if "lines" in out), 0)  # the line count of all streams so far
         if lines >= LINES_MAX:
             return None
         out = super().output(outs, msg, display_id, cell_index)
@@ -133,7 +144,7 @@ class Client(NotebookClient):
         return out
 
     def send_signal(self, number: int) -> None:
-        """To the kernel and its child processes."""
+        """Sends a signal to the kernel and its child processes."""
         with contextlib.suppress(ProcessLookupError):
             os.killpg(self.process.pid, number)
 
@@ -142,7 +153,7 @@ class Client(NotebookClient):
         return "died (%s)" % signal.strsignal(-status) if status < 0 else "exited with status %d" % status
 
     def close(self) -> None:
-        """An orderly shutdown would only take time."""
+        """Kills the kernel, since an orderly shutdown would only take time, and frees the sockets and files."""
         if self.process:
             self.send_signal(signal.SIGKILL)
             self.process.wait()
@@ -153,7 +164,8 @@ class Client(NotebookClient):
 
 
 def read_outputs(outputs: list[Any], reply: dict[str, Any], place: str, printed: str) -> Outcome:
-    """The first value counts, and standard error only before it. Some errors are only in the reply."""
+    """Reduces a cell's outputs to an Outcome: the first error, the first value, and the standard error before that
+    value. Some errors appear only in the kernel's `reply`."""
     errors = ["\n".join(out.traceback) or out.ename for out in outputs if out.output_type == "error"]
     if reply["status"] != "ok":
         errors.append("%s: %s: %s" % (place, reply.get("ename"), reply.get("evalue")))

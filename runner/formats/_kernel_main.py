@@ -1,6 +1,7 @@
-"""The process of a notebook's kernel: ipykernel, with seeds, names for cells, and repeated interruptions.
+"""The main program of a notebook's kernel process, which _kernel_client.py starts.
 
-Its objects keep their classes, by whose names libraries recognise Jupyter.
+It is ipykernel with three additions: seeded random numbers, cell numbers in tracebacks, and repeated interruptions at
+the time limit. Its objects are patched and not subclassed, because libraries recognise Jupyter by their class names.
 """
 from __future__ import annotations
 
@@ -22,12 +23,14 @@ hooks: Hooks  # main() sets it
 
 class Libraries(_generators.Libraries):
     def name_caller(self, path: str) -> str:
-        """The number and the folder of a cell differ between students."""
+        """Gives all cells one sequence of seeds, because the number and the folder of a cell differ between
+        students."""
         return CELL if CELL in path else os.path.basename(path)
 
 
 class Hooks:
-    """Runs around each request of _kernel_client.py, whose metadata has the place and the scope of the cell."""
+    """Patches the kernel to run our code around each cell. The metadata of a request has the cell's `place`, its name
+    in tracebacks, and its `scope`, a text that selects its random seed."""
 
     def __init__(self, kernel: Any, root: str, seed: int) -> None:
         self.kernel, self.root, self.seed = kernel, root, seed
@@ -49,14 +52,15 @@ class Hooks:
         kernel.init_metadata, kernel.finish_metadata = self._begin, self._end
 
     def send_report(self, **content: object) -> None:
-        """See `listen` of _kernel.Kernel."""
+        """Sends `content` to the test process, after the output so far. That also restarts the time limit."""
         with contextlib.suppress(ValueError):  # the notebook has closed it
             self.stdout.flush()
         self.kernel.session.send(self.kernel.iopub_socket, MESSAGE_KEY, content, parent=self.request)
 
     @contextlib.contextmanager
     def limit(self, scope: str) -> Iterator[None]:
-        """Around a cell, or a test within a cell. `scope` is that of _kernel.Kernel.run()."""
+        """Makes a cell, or a test within a cell, interruptible at the time limit. If `scope` is not empty, the block
+        gets random numbers that are derived from it."""
         with _cells.time_limit(self.root, signal.SIGINT):
             if scope:
                 self.scopes.enter(_generators.derive(self.seed, scope), self.scopes.read_seeded())
@@ -78,7 +82,8 @@ class Hooks:
 
     @contextlib.contextmanager
     def _watch_task(self, task: Any) -> Iterator[None]:
-        """For a cell with `await`. ipykernel's own handler neither wakes the event loop nor stops a computation."""
+        """Makes a cell with `await` interruptible. ipykernel's own handler neither wakes the event loop nor stops a
+        computation."""
         def interrupt(number: int, frame: Any) -> None:
             if any(each.f_code.co_filename.startswith(self.root + os.sep) for each, _ in traceback.walk_stack(frame)):
                 ring(number, frame)
@@ -88,7 +93,8 @@ class Hooks:
         yield  # limit() restores the handler
 
     def _name_code(self, source: str, transformed: str, number: int) -> str:
-        """`%run` runs the cells of another notebook, each of which needs its own name for `inspect`."""
+        """Returns the file name for compiled code, normally the cell's place. `%run` runs the cells of another
+        notebook, each of which needs its own name for `inspect`."""
         is_here = CELL in self.place and self.request["content"]["code"].rstrip().endswith(source.rstrip())
         return os.path.join(self.root, self.place if is_here else "<code %08x>" % (hash(source) % 2**32))
 
@@ -108,7 +114,8 @@ class Hooks:
 
 
 def main(root: str, seed: int) -> None:
-    """As `python -m ipykernel_launcher`. Only errors of the start go to the standard error of the process."""
+    """Runs the kernel like `python -m ipykernel_launcher`. Only errors during startup go to the process's standard
+    error."""
     global hooks
     gc.disable()  # the imports make many objects and little garbage
     with open(os.dup(2), "w") as errors, open(os.devnull, "wb") as null:

@@ -1,4 +1,8 @@
-"""Lists the tests that unittest's loader will find in the instructor's files, without running them."""
+"""Lists the tests that unittest's loader will find in the instructor's files, without running them.
+
+The Gradescope formats use it at the upload. If the list is known to be complete, any further test that appears at run
+time must come from the submission, and is ignored.
+"""
 from __future__ import annotations
 
 import ast
@@ -9,26 +13,31 @@ from ._python import DEPTH_MAX, FUNCTIONS, Definition, Entry, Names, Suite, name
 
 CASE_CLASSES = {"TestCase", "IsolatedAsyncioTestCase"}
 EMPTY_BASES = {"object", "ABC"}
-WRAPPERS = {"patch", "mark", "skip", "skipIf", "skipUnless", "expectedFailure"}  # they keep tests and their attributes
+# Decorators that preserve a test and its attributes.
+WRAPPERS = {"patch", "mark", "skip", "skipIf", "skipUnless", "expectedFailure"}
+# Names by which code can create tests at run time.
 DYNAMIC_NAMES = {"setattr", "globals", "locals", "vars", "exec", "new_class", "__dict__", "load_tests"}
 
 
 def is_library(path: str) -> bool:
+    """Whether the file belongs to a copy of gradescope-utils among the tests."""
     return "/gradescope_utils/" in "/" + path
 
 
 class Loader(Suite):
+    """The instructor's parsed Python files, with unittest's rules for finding tests in place of pytest's."""
+
     def list_tests(self, path: str) -> list[Entry]:
         return list(self._list_cases(path)) if path in self.files else []
 
     def list_ignored(self, paths: list[str]) -> list[Entry]:
-        """The tests that only pytest would collect, other than those of mixins."""
+        """Returns the tests that only pytest would collect, other than those of mixins."""
         loaded = {entry.node for path in paths for entry in self.list_tests(path)}
         return [entry for path in paths for entry in Suite.list_tests(self, path)
                 if entry.node not in loaded and entry.is_certain and entry.path == path and not self._is_base(entry)]
 
     def list_class_decorators(self, path: str, entry: Entry) -> list[ast.expr]:
-        """For a test of the module at `path`."""
+        """Returns the decorators of the class of the test `entry` in the module `path`, and those of its bases."""
         lineage, _ = self._trace_bases(self._names_of(path)[entry.name.partition("::")[0]])
         return [decorator for each in lineage for decorator in each.node.decorator_list]
 
@@ -48,7 +57,7 @@ class Loader(Suite):
 
     @functools.cached_property
     def own(self) -> dict[str, ast.Module]:
-        """The files, without a copy of gradescope-utils."""
+        """The instructor's own parsed files, by path: all except a copy of gradescope-utils."""
         return {path: module for path, module in self.files.items() if not is_library(path)}
 
     def _is_base(self, entry: Entry) -> bool:
@@ -56,7 +65,8 @@ class Loader(Suite):
                    for node in ast.walk(module) for base in getattr(node, "bases", ()))
 
     def _trace_bases(self, cls: Definition, depth: int = 0) -> tuple[list[Definition], set[str]]:
-        """A class behind all of its known bases, each behind those that it overrides; and the names of other bases."""
+        """Returns the lineage of a class, and the names of its bases that the instructor's files do not define. In the
+        lineage each class follows those that it overrides, so `cls` is last."""
         lineage: list[Definition] = []
         others: set[str] = set()
         for *modules, name in map(name_parts, reversed(getattr(cls.node, "bases", []))):
@@ -77,7 +87,8 @@ class Loader(Suite):
             if bases - EMPTY_BASES:
                 for each in lineage:
                     self._bind(each.node, each.path, members, not getattr(each.node, "keywords", None))
-            is_bound = found.path == path or title in named or not (  # by `import *`
+            # Otherwise the class comes from `import *`, which may not export it.
+            is_bound = found.path == path or title in named or not (
                 title.startswith("_") or b"__all__" in self.tree.read(found.path))
             is_certain = found.is_certain and is_bound and any(name.endswith("TestCase") for name in bases)
             for name in [name for name in members if name.startswith("test")] or {"runTest"} & set(members):

@@ -1,4 +1,8 @@
-"""Runs a student's notebook, and judges its test cells as nbgrader does."""
+"""The run-time half of nbgrader.py: runs a student's notebook, and grades its test cells as nbgrader does.
+
+All tests of a notebook share one kernel. Each test runs the remaining cells up to its own. Cells are identified by
+their nbgrader id, and a locked cell runs with the instructor's text.
+"""
 from __future__ import annotations
 
 import contextlib
@@ -17,7 +21,8 @@ from .nbgrader import find_notebook, id_of, merge_cells, read_score
 
 
 def write_helper_notebook(folder: str, name: str, locked: dict[str, str], text: str | None) -> None:
-    """Prepares a notebook for `%run`. The student's own copy counts, with the instructor's text in its locked cells."""
+    """Prepares the notebook `name` for `%run`. The student's own copy is used, with the instructor's `locked` cells
+    restored by id. If the student has none, the file gets `text`, unless that is None."""
     if os.path.lexists(os.path.join(folder, name)):
         try:
             own = _notebook.read(folder, name)
@@ -32,7 +37,7 @@ def write_helper_notebook(folder: str, name: str, locked: dict[str, str], text: 
 
 
 class Run:
-    """The student's notebook, which runs as far as the tests have asked for. Raises Failure if it cannot be read."""
+    """The student's notebook, which is executed as far as the tests need it. Raises Failure if it cannot be read."""
 
     def __init__(self, job: Job, module: Module) -> None:
         self.job, self.data = job, module.data
@@ -44,11 +49,11 @@ class Run:
                         if number not in skipped or name in self.tested]
         self.numbers = {name: number for number, name, _ in self.pending}
         self.outcomes: dict[str, Outcome] = {}
-        self.errors: list[str] = []  # of cells that are not tests
+        self.errors: list[str] = []  # the errors of cells that are not tests
         self.kernel = self.make_kernel()
 
     def make_kernel(self) -> Any:
-        """Also puts the instructor's files beside the notebook."""
+        """Puts the instructor's support files beside the notebook, and returns a kernel for it."""
         job, (folder, own) = self.job, os.path.split(self.path)
         if folder:
             for path in job.data["support"]:
@@ -67,8 +72,8 @@ class Run:
         return "%s, cell %d" % (self.path, number)
 
     def run_until(self, name: str, item: Any) -> Outcome:
-        """Runs the cells up to that of this id, which gets the seed of `item`. Other locked cells are seeded by their
-        id, so the student's cells do not shift their random numbers."""
+        """Runs the cells up to the one with the id `name`, and returns its outcome. That cell gets the seed of the test
+        `item`. Other locked cells are seeded by their id, so the student's cells do not shift their random numbers."""
         while name not in self.outcomes:
             number, other, source = self.pending[0]
             scope = other if other and self.data["cells"][other][1] else ""
@@ -81,12 +86,14 @@ class Run:
         return self.outcomes[name]
 
     def is_hidden_error(self, name: str, error: str) -> bool:
-        """Whether the cell of this id raised `error` in a hidden line."""
+        """Whether the cell with the id `name` raised `error` in a line of its hidden tests."""
         lines = re.findall(r'(?m)^  File "%s", line (\d+), in <module>$' % re.escape(self.place(self.numbers[name])),
                            error)
         return bool(lines) and "shown" in self.data and int(lines[-1]) not in self.data["shown"][name]
 
     def grade_cell(self, name: str, test: Test, item: Any) -> None:
+        """Runs the test cell `name`, and raises Failure or records any partial credit. If `test` has another name, it
+        stands for the visible lines of the cell, and ignores errors in the hidden ones."""
         if name not in self.numbers:
             text = '%s has no test cell "%s": it was deleted, or has lost its metadata' % (self.path, name)
             self.job.note(text)
@@ -112,11 +119,12 @@ class Run:
 
 
 def cases(job: Job, module: Module) -> Iterator[Case]:
-    """In the order of the student's cells. A hidden test precedes its visible part, so its seed is the hidden one."""
+    """Yields the tests in the order of the student's cells. A hidden test precedes its visible part, so that their cell
+    runs with the hidden test's seed."""
     ids, tests = module.data["ids"], list(module.tests)
     start = functools.lru_cache(maxsize=None)(lambda: Run(job, module))
     if job.has_real_runners:
-        with contextlib.suppress(Failure):  # each test fails with it
+        with contextlib.suppress(Failure):  # Each test raises the failure again when it runs.
             numbers = start().numbers
             tests.sort(key=lambda test: (numbers.get(ids[test.name], 0), test.name))
 

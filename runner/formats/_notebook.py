@@ -1,4 +1,7 @@
-"""Reads Jupyter notebooks, and says which packages they need. Shared by the formats of notebooks."""
+"""Reads and writes Jupyter notebooks without nbformat, and infers the packages that they need from their imports.
+
+The formats nbgrader, otter and notebooks use it, both at the upload and at run time.
+"""
 from __future__ import annotations
 
 import json
@@ -12,8 +15,8 @@ from . import Failure, Job, Tree, decode
 
 IPYTHON = "ipython"
 KERNEL = ("ipykernel", "nbclient")
-# Courses that use notebooks rarely list their packages. Only these are installed for an import: any other name on
-# an index may be a stranger's package.
+# Packages by module name. Courses that use notebooks rarely list their packages, so these are installed when a cell
+# imports them. Any other name on an index may be an unrelated package.
 KNOWN_PACKAGES = {
     **{name: name for name in "datascience ipywidgets matplotlib networkx numpy openpyxl pandas plotchecker "
                      "plotly requests scipy seaborn statsmodels sympy tqdm".split()},
@@ -32,7 +35,7 @@ class Cell(NamedTuple):
 
     @property
     def is_skipped(self) -> bool:
-        """By nbclient."""
+        """Whether the cell has the tag that makes nbclient skip it."""
         return "skip-execution" in as_list(self.metadata.get("tags"))
 
 
@@ -51,7 +54,7 @@ class Notebook(NamedTuple):
 
 
 def table(value: object, *keys: str) -> dict[str, Any]:
-    """The JSON object below `keys`; an empty one if there is none."""
+    """Returns the nested JSON object at `keys`, or {} if there is none."""
     for key in keys:
         value = value.get(key) if isinstance(value, dict) else None
     return value if isinstance(value, dict) else {}
@@ -84,7 +87,7 @@ def parse(data: bytes, name: str) -> Notebook:
 
 
 def read(root: str, path: str) -> Notebook:
-    """Raises Failure."""
+    """Reads the notebook at `path` below `root`. Raises Failure if it is missing or invalid."""
     try:
         with open(os.path.join(root, path), "rb") as file:
             return parse(file.read(), path)
@@ -93,7 +96,7 @@ def read(root: str, path: str) -> Notebook:
 
 
 def dump(notebook: Notebook) -> str:
-    """The text of a file without outputs and attachments. Of the notebook's metadata, only the language stays."""
+    """Returns the notebook as JSON, without outputs and attachments. Of its metadata, only kernel and language stay."""
     cells = [{"cell_type": cell.kind, "source": cell.source.splitlines(True), "metadata": cell.metadata,
               **({"outputs": [], "execution_count": None} if cell.kind == "code" else {})} for cell in notebook.cells]
     metadata = {key: value for key, value in notebook.metadata.items() if key in ("kernelspec", "language_info")}
@@ -105,12 +108,12 @@ def is_notebook(path: str) -> bool:
 
 
 def list_notebooks(tree: Tree) -> list[str]:
-    """Except those in hidden folders, such as Jupyter's checkpoints."""
+    """Returns the paths of the notebooks, except those in hidden folders such as Jupyter's checkpoints."""
     return [path for path in tree.paths if is_notebook(path) and "/." not in "/" + path]
 
 
 def read_all(tree: Tree) -> dict[str, Notebook]:
-    """The notebooks that can be read, by path."""
+    """Returns the valid notebooks by path, and skips the others."""
     found = {}
     for path in list_notebooks(tree):
         try:
@@ -121,7 +124,8 @@ def read_all(tree: Tree) -> dict[str, Notebook]:
 
 
 def list_imports(sources: Iterable[str]) -> set[str]:
-    """Top-level names. By text, because cells need not be valid Python."""
+    """Returns the top-level modules that `sources` import. It searches the text, because cells need not be valid
+    Python."""
     return {part.split()[0].split(".")[0] for source in sources for found in IMPORT.findall(source)
             for part in "".join(found).split(",") if part.strip()}
 
@@ -131,12 +135,12 @@ def has_requirements(tree: Tree) -> bool:
 
 
 def list_runners(tree: Tree) -> list[str]:
-    """The packages that run the cells."""
+    """Returns the packages that are needed to run cells."""
     return [IPYTHON, *KERNEL] if tree.has_real_runners else [IPYTHON]
 
 
 def make_starter(job: Job) -> object | None:
-    """The plugin of a format whose modules need a kernel."""
+    """Returns the pytest plugin that starts Jupyter kernels, or None if the job needs no kernel."""
     if not (job.has_real_runners and job.modules):
         return None
     from ._kernel import Starter
@@ -145,13 +149,14 @@ def make_starter(job: Job) -> object | None:
 
 
 def find_packages(sources: Iterable[str]) -> list[str]:
-    """The usual packages that this code imports."""
+    """Returns the KNOWN_PACKAGES that `sources` import."""
     packages = {KNOWN_PACKAGES[name] for name in list_imports(sources) if name in KNOWN_PACKAGES}
     return sorted(packages | ({"matplotlib"} if "pandas" in packages else set()))  # for DataFrame.plot()
 
 
 def warn_of_unknown(tree: Tree, sources: Iterable[str]) -> list[str]:
-    """For tests without a list of packages. Python before 3.10 cannot name its own modules."""
+    """Returns a warning about imports that no known package provides, for tests without a requirements.txt. There is
+    none before Python 3.10, which cannot list its standard modules."""
     own = {posixpath.splitext(part)[0] for path in tree.paths for part in path.split("/")}
     unknown = list_imports(sources) - own - {*KNOWN_PACKAGES, *list_runners(tree), "IPython", "otter", "pytest"}
     names = sorted(unknown.difference(getattr(sys, "stdlib_module_names", unknown)))
@@ -164,6 +169,7 @@ def find_project_packages(tree: Tree) -> list[str]:
 
 
 def move_to_top(paths: Iterable[str], folder: str) -> dict[str, str]:
-    """For Found.moved: the files below `folder`, which a notebook expects beside itself. Settings stay."""
+    """Maps each file below `folder` to its new path at the top, where the student's notebook expects it. The SETTINGS
+    files stay in place."""
     inner = {path: path[len(folder) + 1:] for path in paths if folder and path.startswith(folder + "/")}
     return {path: new for path, new in inner.items() if new.lower() not in SETTINGS}

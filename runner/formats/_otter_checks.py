@@ -1,7 +1,7 @@
-"""Runs the cases of otter-grader in the process that has the submission's variables.
+"""Runs the test cases of otter-grader in the process that has the submission's variables, normally the Jupyter kernel.
 
-The library itself is not used, because it reads hidden cases from files that the submission could read, too. A
-stand-in takes its name.
+_otter_run.py drives it from the test process. The otter library itself is not used, because it reads hidden cases from
+files that the submission could read, too. A stub takes its name.
 """
 from __future__ import annotations
 
@@ -19,13 +19,14 @@ from typing import Any, Callable, ContextManager
 from . import _cells
 from ._otter_tests import Check, Question, load_questions
 
-VERSION = "7.0.0"  # of otter-grader, whose rules these are
+VERSION = "7.0.0"  # the version of otter-grader that is imitated
 
-checker: Checker  # of a kernel; start_in_kernel() sets it
+checker: Checker  # the instance in a kernel process; start_in_kernel() sets it
 
 
 def install_otter_stub(check: Callable[[str, dict[str, Any]], None]) -> None:
-    """The parts of the package `otter` that notebooks and tests use. While grading, only check() does anything."""
+    """Registers a fake package `otter` with the parts that notebooks and tests use. Only Notebook.check() has an
+    effect: it calls `check` with the question's name and the caller's variables."""
     class Notebook:
         def __init__(self, *args: Any, **kwargs: Any) -> None:
             pass
@@ -42,7 +43,7 @@ def install_otter_stub(check: Callable[[str, dict[str, Any]], None]) -> None:
 
 
 def run_doctest(name: str, code: str, variables: dict[str, Any]) -> str | None:
-    """Returns the message of a failure."""
+    """Runs the doctest `code` with `variables`. Returns the failure message, or None if it passes."""
     test = doctest.DocTest(doctest.DocTestParser().get_examples(code, name), variables, name, None, None, code)
     report = io.StringIO()
     with contextlib.redirect_stderr(io.StringIO()):
@@ -56,8 +57,11 @@ def run_doctest(name: str, code: str, variables: dict[str, Any]) -> str | None:
 
 
 class Checker:
-    """Each case runs within `limit(key, check)`. `tell` gets its `key`, `number` and `message` before and after it.
-    The message is "" before, and None after a pass."""
+    """Runs the cases of questions against the submission's `variables`.
+
+    Each case runs within the context `limit(key, check)`, where `key` names the question. `send_report` is called with
+    `key`, `number` and `message` before and after it. The message is "" before, and None after a pass.
+    """
 
     def __init__(self, root: str, questions: dict[str, Question], variables: dict[str, Any],
                  limit: Callable[[str, Check], ContextManager[None]], send_report: Callable[..., None]) -> None:
@@ -66,6 +70,7 @@ class Checker:
         install_otter_stub(self.check)
 
     def seed(self, seed: int, name: str | None) -> None:
+        """Applies otter's seed: assigns it to the variable `name`, or without a name seeds `random` and NumPy."""
         if name:
             self.variables[name] = seed
             return
@@ -76,6 +81,7 @@ class Checker:
             numpy.random.seed(seed)
 
     def check(self, key: str, variables: dict[str, Any] | None = None) -> None:
+        """Runs and reports all cases of the question `key`."""
         if key not in self.questions:
             raise FileNotFoundError("Test %s does not exist" % key)
         functions: dict[str, Any] = {}
@@ -102,7 +108,8 @@ class Checker:
 
 
 def start_in_kernel(questions: Any, secret: int) -> None:
-    """`secret` enters the seeds of the hidden cases."""
+    """Creates the kernel's `checker` from the stored `questions`, before the first cell. `secret` is mixed into the
+    random seeds of the hidden cases."""
     global checker
     from ._kernel_main import hooks
 
@@ -111,5 +118,5 @@ def start_in_kernel(questions: Any, secret: int) -> None:
 
     checker = Checker(hooks.root, load_questions(questions), hooks.kernel.shell.user_ns, limit, hooks.send_report)
     vars(sys.modules["otter"])["__version__"] = VERSION
-    checker.variables["sys"] = sys  # as after the cells that otter puts first
+    checker.variables["sys"] = sys  # otter's own first cells import sys and extend its path.
     sys.path.append(os.getcwd())

@@ -1,4 +1,5 @@
-"""Runs a submission and its checks as otter-grader 7 does.
+"""The run-time half of otter.py: runs a submission and its checks as otter-grader 7 does. The first test runs the whole
+notebook, and every test then looks up the results of its cases.
 
 A question is checked where the notebook calls `grader.check()`, and the last call counts; the others are checked at
 the end. _otter_checks.py runs the cases, in the kernel.
@@ -18,12 +19,14 @@ from ._kernel import Kernel
 from ._notebook import Cell, as_list
 from ._otter_tests import load_questions
 
-# In a kernel, the package has the name of its folder.
+# The prefix of an expression that reaches _otter_checks.py in the kernel, where this package has the name of its
+# folder.
 CHECKS = "__import__('%s._otter_checks')._otter_checks." % os.path.basename(sys.modules[PACKAGE].__path__[0])
 
 
 def find_submission(job: Job) -> str:
-    """The only notebook at the top, or else the only Python file. Of several, that with the instructor's name."""
+    """Returns the submitted file: the notebook that is named like the instructor's, or else the only notebook at the
+    top, or else the only Python file there. Raises Failure if there is none, or more than one."""
     tree = Tree(job.root)
     notebooks = [path for path in _notebook.list_notebooks(tree) if path not in job.given]
     scripts = [path for path in tree.paths if path.endswith(".py") and "/" not in path and path not in job.given and
@@ -38,6 +41,7 @@ def find_submission(job: Job) -> str:
 
 
 def read_cells(job: Job, path: str) -> list[Cell]:
+    """Returns the cells of the submission that otter does not ignore. A Python file is one cell."""
     if not _notebook.is_notebook(path):
         return [Cell(1, "code", Tree(job.root).text(path), {})]
     notebook = _notebook.read(job.root, path)
@@ -49,7 +53,8 @@ def read_cells(job: Job, path: str) -> list[Cell]:
 
 
 def given_code_pattern(job: Job, path: str, cells: list[Cell]) -> str:
-    """For Failure.given_code: the tests, and the cells that import only what the instructor's notebook does."""
+    """Returns a pattern for the places in tracebacks where a failed import counts as the instructor's: the tests, and
+    the cells that import only modules which the instructor's notebook imports too."""
     known = set(job.data.get("imports", ()))
     given = [re.escape("%s, cell %d" % (path, cell.number)) for cell in cells
              if set() < _notebook.list_imports([cell.source]) <= known]
@@ -57,7 +62,7 @@ def given_code_pattern(job: Job, path: str, cells: list[Cell]) -> str:
 
 
 class Run:
-    """The submission and its results. Raises Failure if it cannot be read."""
+    """One execution of the submission, with the results of its checks. Raises Failure if it cannot be read."""
 
     def __init__(self, job: Job, stored: dict[str, Any]) -> None:
         self.job, self.stored, self.questions = job, stored, load_questions(stored)
@@ -78,7 +83,7 @@ class Run:
                                lambda *_: self.kernel.limit(self.item), lambda **report: self.on_report(report, ""))
 
     def run_all(self, item: Any) -> None:
-        """On the clock of `item`."""
+        """Runs all cells and checks as a part of the test `item`, whose time limit applies to each."""
         if self.job.has_real_runners:
             source = "%sstart_in_kernel(%a, %d)" % (CHECKS, self.stored, random.getrandbits(64))
             error = self.kernel.run(item, 0, source).error
@@ -104,7 +109,7 @@ class Run:
             self.errors.append(error)
 
     def call_checker(self, method: str, *arguments: object) -> None:
-        """A method of _otter_checks.Checker."""
+        """Calls a method of the Checker, which is in the kernel if there is one."""
         if self.job.has_real_runners:
             self.execute(0, "%schecker.%s%a" % (CHECKS, method, arguments))
         else:
@@ -115,13 +120,15 @@ class Run:
             self.call_checker("seed", self.job.data["seed"], self.job.data["seed_variable"])
 
     def on_report(self, report: dict[str, Any], printed: str) -> None:
-        """A new check of a question replaces the previous one."""
+        """Stores a report on a case. Its message is "" at the start, None after a pass, and otherwise the failure. A
+        new check of a question replaces the previous results."""
         key, number, message = report["key"], report["number"], report["message"]
         if number == self.questions[key].checks[0].number:
             self.results[key] = {}
         self.results[key][number] = message, "" if message == "" else printed
 
     def grade_cases(self, key: str, numbers: list[int]) -> None:
+        """Raises Failure for the first of the cases `numbers` of the question `key` that has not passed."""
         for check in (check for check in self.questions[key].checks if check.number in numbers):
             message, printed = self.results.get(key, {}).get(check.number, ("", ""))
             print(printed, end="")
@@ -132,11 +139,12 @@ class Run:
 
 
 def cases(job: Job, module: Module) -> Iterator[Case]:
-    """Hidden tests come first, so Run draws the secret of the hidden cases from the hidden seed."""
+    """Yields the module's tests. Hidden tests come first, so that the secret for the hidden cases is drawn from the
+    seed of a hidden test."""
     questions = load_questions(module.data["questions"])
     start = functools.lru_cache(maxsize=None)(lambda: Run(job, module.data["questions"]))
     if job.has_real_runners:
-        with contextlib.suppress(Failure):  # each test fails with it
+        with contextlib.suppress(Failure):  # Each test raises the failure again when it runs.
             start()
 
     def run(key: str, numbers: list[int], item: Any) -> None:

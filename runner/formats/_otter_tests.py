@@ -1,4 +1,8 @@
-"""Reads the tests of otter-grader without running them: the OK format, and the format that is based on exceptions."""
+"""Parses the tests of otter-grader into questions without running them. otter.py calls read() at the upload.
+
+otter has two formats. In the OK format, a dictionary `test` holds doctests. In the exception-based format, each case is
+a function with the decorator @test_case.
+"""
 from __future__ import annotations
 
 import ast
@@ -13,19 +17,19 @@ class Check(NamedTuple):
     number: int  # from 1
     points: float
     is_hidden: bool
-    message: str  # for a failure
+    message: str  # the instructor's message for a failure
     code: str     # a doctest, or the name of a function in `Question.source`
-    lines: tuple[int, int] = (0, 0)  # the first and the last of that function
+    lines: tuple[int, int] = (0, 0)  # the first and the last line of that function
 
 
 class Question(NamedTuple):
     name: str
     checks: list[Check]
     is_all_or_nothing: bool
-    source: str | None  # None in the OK format
+    source: str | None  # the text of the test file; None in the OK format
 
     def without_hidden(self) -> Question:
-        """The other lines keep their numbers."""
+        """Returns a copy without the hidden cases. Their source lines are emptied, so the others keep their numbers."""
         removed = {at for check in self.checks if check.is_hidden for at in range(check.lines[0], check.lines[1] + 1)}
         source = self.source and "\n".join("" if at in removed else line
                                            for at, line in enumerate(self.source.split("\n"), 1))
@@ -33,13 +37,14 @@ class Question(NamedTuple):
 
 
 def load_questions(stored: dict[str, Any]) -> dict[str, Question]:
-    """From their form in JSON."""
+    """Rebuilds the questions from the lists in which JSON has stored them."""
     return {key: Question(name, [Check(*check) for check in checks], *rest)
             for key, (name, checks, *rest) in stored.items()}
 
 
 def share_points(total: Any, case_points: list[Any]) -> list[float]:
-    """The points of each case, by otter's rules, from those of the question and of the cases. None: not given."""
+    """Returns the points of each case by otter's rules: cases without points share the rest of the question's `total`.
+    None stands for a value that is not given. Raises ValueError for inconsistent points."""
     if isinstance(total, list):
         if len(total) != len(case_points):
             raise ValueError("it lists points for %d cases, but has %d" % (len(total), len(case_points)))
@@ -55,6 +60,7 @@ def share_points(total: Any, case_points: list[Any]) -> list[float]:
 
 
 def from_spec(spec: Any) -> Question:
+    """Parses the dictionary of a test in the OK format."""
     suite, *others = spec["suites"]
     if others or suite.get("type", "doctest") != "doctest" or suite.get("setup") or suite.get("teardown"):
         raise ValueError("otter runs only one suite of doctests, without setup and teardown")
@@ -77,6 +83,7 @@ def is_case_mark(node: ast.AST) -> bool:
 
 
 def from_source(source: str) -> Question:
+    """Parses the text of a test file in either format."""
     tree = ast.parse(source)
     values = {target.id: node.value for node in tree.body if isinstance(node, ast.Assign)
               for target in node.targets if isinstance(target, ast.Name)}
@@ -102,7 +109,8 @@ def from_source(source: str) -> Question:
 
 
 def read(place: str, test: object) -> Question:
-    """`test` is the text of a file, or a value from a notebook's metadata. Raises Refusal, which names `place`."""
+    """Parses one question. `test` is the text of a file, or a value from a notebook's metadata. Raises Refusal, which
+    names `place`."""
     try:
         return from_source(test) if isinstance(test, str) else from_spec(test)
     except KeyError as error:

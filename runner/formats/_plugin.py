@@ -1,4 +1,9 @@
-"""The pytest plugin that collects the modules of formats, and gives their tests the time limits of the survey."""
+"""The pytest plugin that connects all formats with pytest. The harness registers Frame in each job that has a format.
+
+It collects modules that are not ordinary Python files through their format's cases(), and applies the time limits that
+were found at the upload. For the hidden part of a module, it can also replay the visible tests: they run for their side
+effects, and are not reported.
+"""
 from __future__ import annotations
 
 import os
@@ -19,6 +24,7 @@ def name_of(item: pytest.Item) -> str:
 
 
 class Case(pytest.Item):
+    """A test that a format supplies. `run` gets this item, and raises if the test fails."""
     run: Callable[[Any], None]
 
     def runtest(self) -> None:
@@ -37,6 +43,7 @@ class Case(pytest.Item):
 
 
 class File(pytest.File):
+    """A module whose tests come from a format. `cases` returns pairs of a name and a function."""
     cases: Callable[[], Any]
 
     def collect(self) -> Iterator[Case]:
@@ -50,7 +57,11 @@ class File(pytest.File):
 
 
 class Frame:
-    """Paths that pytest is given must exist, so a missing module is an empty file until pytest has found it."""
+    """The plugin of one job. `state` is the job's stored data, from _job.read_vault().
+
+    pytest needs its path arguments to exist, so a module without a file gets an empty placeholder until it is
+    collected.
+    """
 
     def __init__(self, root: str, state: _job.State, grades: Any, restart_clock: _job.Callback) -> None:
         self.root, self.state = root, state
@@ -75,7 +86,8 @@ class Frame:
         return _job.name_module(self.state, os.path.relpath(path_of(item), self.root), name_of(item))
 
     def _collect(self, parent: Any, **place: Any) -> Generator[None, Any, None]:
-        """pytest would take a .py or .txt file that it is given for a module or for doctests."""
+        """Wraps pytest_collect_file, and replaces its result for a format's module. pytest would treat a .py or .txt
+        argument as a Python module or as doctests."""
         result = yield
         path, = map(str, place.values())
         if path in self.custom_modules:
@@ -108,8 +120,8 @@ class Frame:
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtestloop(self, session: pytest.Session) -> None:
-        """Puts the visible tests back that stand before a hidden one. Those before a hidden test that does not run
-        stay out: one of them may have ended the previous process."""
+        """Reinserts the visible tests that precede each selected hidden test, for replay. Visible tests before a hidden
+        test that does not run stay out, because one of them may have crashed the previous process."""
         if not (self.state["is_twin"] and any(part["replays"] for _, part in self.state["parts"])):
             return
         wanted, waiting, items = set(map(id, session.items)), [], []
@@ -125,7 +137,7 @@ class Frame:
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_protocol(self, item: pytest.Item, nextitem: pytest.Item | None) -> bool | None:
-        """The node sees a replayed test as a part of the next one that is reported."""
+        """Runs a replayed test without a report. The node sees it as a part of the next reported test."""
         if id(item) not in self.replayed:
             return None
         items = item.session.items

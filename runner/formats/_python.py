@@ -1,4 +1,9 @@
-"""Lists the tests in the instructor's Python files without running them, with those that are inherited or imported."""
+"""Lists the tests that pytest will find in the instructor's Python files, including inherited and imported ones.
+
+Formats use it at the upload, when no code may run. It builds a table of the functions and classes that each file
+defines or imports, and follows base classes through those tables. A test that is conditional, rebound or possibly
+generated is marked as not certain.
+"""
 from __future__ import annotations
 
 import ast
@@ -17,6 +22,7 @@ DEPTH_MAX = 16
 
 
 class Definition(NamedTuple):
+    """A function or class, and the file that defines it."""
     path: str
     node: Function | ast.ClassDef
     is_certain: bool  # it is unconditional, and its name is not bound again
@@ -27,14 +33,14 @@ Names = Dict[str, Definition]
 
 class Entry(NamedTuple):
     """A test of a module."""
-    name: str  # behind "PATH::"
-    path: str  # of the file that defines it
+    name: str  # the test id after "PATH::"
+    path: str  # the file that defines it, which differs from the module for an imported test
     node: Function
     is_certain: bool  # pytest will collect it under this name
 
 
 def name_parts(node: ast.AST) -> list[str]:
-    """["a", "b"] for `a.b` and `a.b(1)`."""
+    """Splits a dotted name: ["a", "b"] for both `a.b` and `a.b(1)`. Any other expression gives "" as its part."""
     if isinstance(node, ast.Call):
         return name_parts(node.func)
     if isinstance(node, ast.Attribute):
@@ -52,7 +58,7 @@ def parse(data: bytes) -> ast.Module | None:
 
 
 def stem_of(path: str) -> str:
-    """The last part of the name by which a file is imported."""
+    """Returns the last part of the module name of a file: "b" for both a/b.py and a/b/__init__.py."""
     folder, name = posixpath.split(path)
     return posixpath.basename(folder) if name == "__init__.py" else name[:-len(".py")]
 
@@ -62,11 +68,14 @@ def has_load_tests(module: ast.Module) -> bool:
 
 
 def is_wrapped_only(node: Function | ast.ClassDef) -> bool:
+    """Whether no decorator of the definition seems to generate or remove tests."""
     return not any(GENERATOR.search(".".join(parts)) for parts in map(name_parts, node.decorator_list)
                    if "mark" not in parts)
 
 
 class Suite:
+    """The instructor's Python files. `files` has the syntax tree of each valid one, by path."""
+
     def __init__(self, tree: Tree) -> None:
         self.tree = tree
         parsed = {path: parse(tree.read(path)) for path in tree.paths if path.endswith(".py")}
@@ -82,7 +91,7 @@ class Suite:
         return list(self._list_entries(self._names_of(path), "", is_certain, False))
 
     def list_imported(self, path: str) -> set[str]:
-        """The files that `path` may import."""
+        """Returns the instructor's files that `path` may import, judging by their names."""
         names: set[str] = set()
         for node in ast.walk(self.files[path]):
             if isinstance(node, ast.alias):
@@ -92,18 +101,21 @@ class Suite:
         return {other for other in self.files if stem_of(other) in names}
 
     def _names_in(self, stem: str, near: str) -> Names:
-        """Of the file that has this name; one beside the file `near` comes first."""
+        """Returns the definitions of the module named `stem`. A file in the same folder as `near` is preferred."""
         paths = [path for path in self.files if stem_of(path) == stem]
         paths.sort(key=lambda path: posixpath.dirname(path) != posixpath.dirname(near))
         return self._names_of(paths[0]) if paths else {}
 
     def _names_of(self, path: str) -> Names:
+        """Returns the functions and classes that the file defines or imports, by name."""
         if path not in self.names:
             self.names[path] = {}  # for circular imports
             self._bind(self.files[path], path, self.names[path], True)
         return self.names[path]
 
     def _bind(self, parent: ast.AST, path: str, names: Names, is_certain: bool) -> None:
+        """Adds the definitions and imports in the body of `parent` to `names`. Those in nested blocks are not
+        certain."""
         for node in ast.iter_child_nodes(parent):
             if isinstance(node, (*FUNCTIONS, ast.ClassDef)):
                 names[node.name] = Definition(path, node, is_certain and is_wrapped_only(node))
@@ -117,7 +129,7 @@ class Suite:
                 self._bind(node, path, names, False)
 
     def _members(self, cls: Definition, depth: int = 0) -> tuple[Names, bool]:
-        """The names of a class with those that it inherits, and whether it is a TestCase."""
+        """Returns the own and inherited members of a class, and whether it is a TestCase."""
         assert isinstance(cls.node, ast.ClassDef)
         names: Names = {}
         is_unittest = False

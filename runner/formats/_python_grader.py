@@ -1,4 +1,5 @@
-"""A script that runs pytest and counts its tests as the action autograding-python-grader does.
+"""A script that runs pytest and counts its tests as GitHub's action autograding-python-grader does. classroom.py starts
+it in a child process for each step that uses that action.
 
     python _python_grader.py REPORT PYTHONPATH TEST_FILE...
 
@@ -17,8 +18,11 @@ import pytest
 
 
 class Counter:
-    """The action knows a test by its headline. So tests of the same name in different files are one test, and each
-    subtest that pytest reports is another."""
+    """A pytest plugin that counts outcomes. `given` has the paths of the instructor's test files.
+
+    The action identifies a test by its headline. So tests of the same name in different files count as one, and each
+    subtest that pytest reports counts as another.
+    """
 
     def __init__(self, given: set[str]) -> None:
         self.given = given
@@ -26,6 +30,7 @@ class Counter:
         self.has_passed: dict[str, bool] = {}
 
     def admit(self, path: str) -> bool:
+        """Returns whether the test file may run, and otherwise records it as ignored."""
         if self.given and path not in self.given:
             self.ignored.add(path)
         return path not in self.ignored
@@ -42,7 +47,7 @@ class Counter:
         return None
 
     def pytest_collection_modifyitems(self, items: list[Any]) -> None:
-        """The order is that of the line numbers, also across files."""
+        """Sorts the tests by line number, even across files, as the action does."""
         items.sort(key=lambda item: item.location[1] or 0)
 
     def pytest_runtest_logreport(self, report: Any) -> None:

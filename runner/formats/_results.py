@@ -1,4 +1,4 @@
-"""Reads the results.json of a Gradescope autograder. Pure."""
+"""Parses and corrects the results.json of a Gradescope autograder, for autograder.py. It does no I/O."""
 from __future__ import annotations
 
 import json
@@ -11,12 +11,14 @@ from ._gradescope import explain_visibility, to_visibility
 
 POINTS_MAX = 10**6  # as in runner/harness/grades.py
 ID_MAX = 100
+# The names of the two results that this module may add to those of the file.
 TOTAL = "whole submission"
 UNREPORTED = "tests without a result"
 
 
 class Result(NamedTuple):
-    id: str  # unique, and without the characters that divide a test's id
+    """One test of results.json. It has earned `score` out of `points`."""
+    id: str  # the name, made unique and without the separators of pytest's ids
     name: str
     points: float
     score: float
@@ -24,12 +26,12 @@ class Result(NamedTuple):
     output: str
     visibility: str
     number: str | None = None
-    note: str = ""  # on a value that was not understood
+    note: str = ""  # a warning about a visibility that was not understood
 
 
 def read(data: bytes) -> list[Result]:
-    """The tests, and TOTAL for the file's own output, and for the difference if its score is not their sum. Raises
-    ValueError with the cause."""
+    """Returns the tests of a results.json. An added result TOTAL carries the top-level output, and any difference
+    between the top-level score and the sum of the tests. Raises ValueError with the cause."""
     try:
         top = json.loads(decode(data), strict=False)
     except RecursionError:
@@ -65,8 +67,8 @@ def read(data: bytes) -> list[Result]:
 
 
 def merge_repeated(results: Sequence[Result], names: Sequence[str]) -> list[Result]:
-    """JSONTestRunner lists a test again if its tearDown fails too. Its points and its score count once. Different
-    tests may have equal names, so only the names that match a pattern of `names` are merged."""
+    """Merges consecutive failures of one test, so that its points count once. JSONTestRunner lists a test again if its
+    tearDown fails too. Different tests may have equal names, so a name must match one of the patterns `names`."""
     merged: list[Result] = []
     for result in results:
         last = merged[-1] if merged else None
@@ -90,7 +92,7 @@ def add_unreported(results: Sequence[Result], maximum: float) -> list[Result]:
 
 
 def read_number(table: dict[str, Any], key: str) -> float | None:
-    """Scripts often write numbers in quotes."""
+    """Returns a numeric field, or None if it is missing. Accepts numbers in quotes, which scripts often write."""
     value = table.get(key)
     if value is None:
         return None

@@ -1,4 +1,4 @@
-"""Scores unittest's tests with the installed JSONTestResult of gradescope-utils.
+"""Scores tests for _unittest.py with the class JSONTestResult of the installed gradescope-utils.
 
 That class reads weights and scores from attributes of the test's function, which a submission can set, too. Here it
 gets only the values of the instructor's code.
@@ -22,14 +22,14 @@ class Events:
 
     def __init__(self) -> None:
         self.errors: list[BaseException] = []
-        self.subtests: list[str] = []  # a line for each failed one
+        self.subtests: list[str] = []  # one line for each failed subtest
         self.skip: BaseException | None = None
         self.is_expected_failure = False
         self.output = ["", ""]  # the buffers of stdout and stderr
 
 
 class Listener(unittest.TestResult):
-    """Stands before JSONTestResult among the bases of the result."""
+    """A mixin that records each outcome in `events`, and then passes it on to JSONTestResult."""
     events: Events
 
     def addError(self, test: Any, err: Any) -> None:
@@ -77,8 +77,11 @@ def function_of(test: Any) -> Any:
 
 
 class Scorer:
-    """Is created before any code of the submission runs. `is_submitted` takes the path of a file. `sets` has the
-    attributes that the instructor's code sets without a decorator: they count as they are."""
+    """Computes weights and scores. It must be created before any code of the submission runs.
+
+    `is_submitted(path)` says whether a file is the student's. `set_directly` names the attributes, such as __score__,
+    that the instructor's code sets without a decorator. Their values are trusted as they are.
+    """
 
     def __init__(self, is_submitted: Callable[[str], bool], set_directly: Sequence[str],
                  note: Callable[[str], None]) -> None:
@@ -93,7 +96,8 @@ class Scorer:
         self.result = self.runner._makeResult()
 
     def register_test(self, test: Any, facts: StaticFacts) -> None:
-        """Fixes the weight of a test that has just been loaded, and watches its set_score()."""
+        """Freezes the weight of a test that has just been loaded; a weight from its source (`facts`) wins. Also wraps
+        the set_score() of @partial_credit, so that calls from the submission do not count."""
         weight = self._read_weight(test) if facts.weight is None else facts.weight
         self.facts_by_id[id(test)] = facts._replace(weight=weight)
         function = function_of(test)
@@ -116,8 +120,11 @@ class Scorer:
         return self.facts_by_id[id(test)].weight
 
     def take_points(self, test: Any) -> tuple[Any, Any]:
-        """The weight and the score of the test that has just run. A repeated entry of results.json counts once, and a
-        test without an entry earns 0. The values may be no numbers, in which case JSONTestResult has raised."""
+        """Returns the weight and the score of the test that has just run, and clears the runner's entries.
+
+        A repeated entry counts once, and a test without an entry earns 0. The values may not be numbers, in which case
+        JSONTestResult has raised.
+        """
         entries = self.runner.json_data["tests"]
         entry = entries[-1] if entries else {}
         entries.clear()

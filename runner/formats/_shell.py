@@ -1,4 +1,8 @@
-"""Commands of a course: what they would install, how they run without installing it, and how their output is shown."""
+"""Helpers for the formats whose tests are shell commands or programs: classroom, autograder and pairs.
+
+At the upload, they find the packages that the commands would install, so that the node can install them beforehand. At
+run time, they run the commands with stubs in place of pip, apt and sudo, and format the output for messages.
+"""
 from __future__ import annotations
 
 import contextlib
@@ -16,10 +20,12 @@ from . import Failure, Tree
 
 OUTPUT_MAX = 16 << 20  # bytes of each stream
 SHOWN_LINES, SHOWN_WIDTH, QUOTED_WIDTH = 20, 200, 60
-SHOWN_END = 4096  # characters; as SAID_MAX in node/marks/said.h
+SHOWN_END = 4096  # characters from the end of an output; as many as the feedback shows of a message
 
+# Words that may precede the actual command.
 PREFIXES = ("sudo", "env", "time", "exec", "if", "then", "else", "do", "!", "{")
 PIP = re.compile(r"(?:pip[\d.]*|python[\d.]* -m pip|uv pip)(?: -\S+)* install (.*)")
+# Options of pip that take the next word as their value.
 PIP_VALUES = ("-i", "-f", "-c", "-t", "-e", "--index-url", "--extra-index-url", "--find-links", "--constraint",
               "--target", "--editable", "--timeout", "--trusted-host", "--upgrade-strategy", "--only-binary",
               "--no-binary")
@@ -28,7 +34,8 @@ PIP_SKIPPED = re.compile(r"-[efctr]|--(editable|find-links|constraint|target|req
 REQUIREMENT = re.compile(r"(?!.*\.(whl|zip|gz|txt)$)[A-Za-z0-9][\w.-]*(\[[\w,. -]*\])?\s*([<>=!~;].*)?")
 SYSTEM = re.compile(r"apt(?:-get)?(?: -\S+)* install (.*)")
 
-# The node has installed the packages already, and a job has neither a network nor root.
+# Stubs for installers, by file name. The node has installed the packages already, and a job has neither a network nor
+# root.
 NO_OP_SCRIPT = "#!/bin/sh\nexit 0\n"
 PIP_SCRIPT = '#!/bin/sh\nexec python -m pip "$@"\n'
 STUBS = {
@@ -46,17 +53,18 @@ STUBS = {
 
 
 def read_flag(tree: Tree, key: str) -> bool | None:
-    """An option of testmesh.ini; None if it is not set."""
+    """Returns a yes/no option of testmesh.ini, or None if it is not set. Raises Refusal for any other value."""
     word = tree.options.get(key, "").lower()
     if key in tree.options and word not in ("yes", "true", "on", "1", "no", "false", "off", "0"):
         tree.refuse(key, "must be yes or no")
     return word in ("yes", "true", "on", "1") if word else None
 
 
-# What commands need
+# Analysing commands
 
 def split_commands(script: str) -> Iterator[list[str]]:
-    """The words of each simple command, without sudo, variables and redirections. Skips lines that it cannot split."""
+    """Yields the words of each simple command, without sudo, variables and redirections. Skips lines that it cannot
+    split."""
     for line in script.replace("\\\n", " ").split("\n"):
         lexer = shlex.shlex(line, posix=True, punctuation_chars=True)
         lexer.whitespace_split = True
@@ -79,10 +87,10 @@ def split_commands(script: str) -> Iterator[list[str]]:
 
 
 def list_commands(tree: Tree, scripts: Sequence[str], base: str = "") -> list[list[str]]:
-    """With those of the shell scripts below `base` that they name."""
+    """Returns the commands of `scripts`, and those of the shell scripts below `base` that they call."""
     commands = [words for script in scripts for words in split_commands(script)]
     unread = {path for path in tree.paths if path.endswith(".sh")}
-    for words in commands:  # grows
+    for words in commands:  # The loop appends the commands of called scripts.
         for path in (posixpath.normpath(base + word) for word in words[:2]):
             if path in unread:
                 unread.remove(path)
@@ -92,8 +100,8 @@ def list_commands(tree: Tree, scripts: Sequence[str], base: str = "") -> list[li
 
 class Installs(NamedTuple):
     packages: list[str]  # requirement lines
-    files: list[str]     # of `pip install -r`
-    skipped: list[str]   # system packages, folders, URLs and the like
+    files: list[str]     # the arguments of `pip install -r`
+    skipped: list[str]   # things that the node does not install: system packages, folders, URLs and the like
 
     def add(self, line: str) -> None:
         if line not in ("", "pip", "pytest") and not line.startswith("#"):  # every environment has pytest
@@ -101,6 +109,7 @@ class Installs(NamedTuple):
 
 
 def list_installs(commands: Sequence[Sequence[str]]) -> Installs:
+    """Returns the things that the calls of pip, pipx and apt among `commands` would install."""
     found = Installs([], [], [])
     for words in commands:
         line = " ".join([posixpath.basename(words[0]), *words[1:]])
@@ -125,7 +134,7 @@ def list_installs(commands: Sequence[Sequence[str]]) -> Installs:
 # Running
 
 class Result(NamedTuple):
-    code: int  # negative: a signal
+    code: int  # the exit code, or the negated number of a signal
     out: str
     err: str
 
@@ -134,8 +143,10 @@ class Result(NamedTuple):
 
 
 def make_environment(root: str) -> dict[str, str]:
-    """For commands: installers do nothing, and `python` is that of the tests. The project is not in front of Python's
-    path, where its modules would replace those of a tool such as pytest."""
+    """Writes the stubs to a temporary folder, and returns environment variables that use them and this `python`.
+
+    The project at `root` is removed from PYTHONPATH, where its modules would replace those of a tool such as pytest.
+    """
     tools = tempfile.mkdtemp(prefix="tools-")
     python = '#!/bin/sh\nexec %s "$@"\n' % shlex.quote(sys.executable)
     os.mkdir(os.path.join(tools, "modules"))
@@ -151,8 +162,11 @@ def make_environment(root: str) -> dict[str, str]:
 
 def run(arguments: Sequence[str], folder: str, text: str = "", env: Mapping[str, str] | None = None,
         poll: Callable[[], None] = lambda: None) -> Result:
-    """Runs a program with `text` as its input. The node keeps the time. The streams are files, so a server that the
-    program leaves behind neither blocks the test nor dies. `poll` is called every 50 ms."""
+    """Runs a program with `text` as its input, and calls `poll` every 50 ms. Raises Failure if it prints too much.
+
+    The node enforces the time limit. The streams are files, so a server that the program leaves behind neither blocks
+    the test nor dies.
+    """
     with tempfile.TemporaryFile() as stdin, tempfile.TemporaryFile() as out, tempfile.TemporaryFile() as err:
         stdin.write(text.encode("utf-8", "replace"))
         stdin.seek(0)
@@ -174,13 +188,13 @@ def run(arguments: Sequence[str], folder: str, text: str = "", env: Mapping[str,
 # Messages
 
 def strip_colours(text: str) -> str:
-    """Without colours."""
+    """Removes the ANSI escape sequences for colours."""
     return re.sub(r"\x1b\[[\d;]*m", "", text)
 
 
 def format_section(title: str, text: str, is_end: bool = False) -> str:
-    """A section of a message with the first lines of `text`, or with as much of its end as feedback has room for; ""
-    for an empty text."""
+    """Returns a titled, indented section of a message with the first lines of `text`, or with `is_end` its last
+    SHOWN_END characters. Returns "" for an empty text."""
     text = strip_colours(text).rstrip()
     if is_end:
         lines = ["(%d more characters)" % (len(text) - SHOWN_END)] if len(text) > SHOWN_END else []
@@ -194,26 +208,26 @@ def format_section(title: str, text: str, is_end: bool = False) -> str:
 
 
 def describe_crash(subject: str, result: Result) -> str:
-    """One line: how a program ended, with the last thing that it said."""
+    """Returns one line that says how the program `subject` ended, with the last line of its output."""
     last = strip_colours(result.err.strip() or result.out.strip()).rpartition("\n")[2].strip(" =")
     return "%s %s%s" % (subject, result.describe_exit(), ": " + last[:SHOWN_WIDTH] if last else "")
 
 
 def quote(text: str, start: int = 0) -> str:
-    """A short part of a text, on one line."""
+    """Returns up to QUOTED_WIDTH characters from `start` on, in quotes and on one line."""
     end = start + QUOTED_WIDTH
     return ("..." if start > 0 else "") + repr(text[start:end]) + ("..." if len(text) > end else "")
 
 
 def describe_difference(number: int, expected: str | None, actual: str | None) -> str:
-    """One line about line `number`, from 1; None stands for the end of the output."""
+    """Describes a mismatch in output line `number`, counted from 1. None stands for the end of the output."""
     start = max(len(os.path.commonprefix([expected or "", actual or ""])) - QUOTED_WIDTH // 2, 0)
     want, got = ("the end of the output" if line is None else quote(line, start) for line in (expected, actual))
     return "line %d: expected %s, got %s" % (number, want, got)
 
 
 def describe_input(text: str) -> str:
-    """For the front of a message's first line, which is all that the feedback shows."""
+    """Returns a prefix that quotes the input, for a message's first line, which is all that the feedback shows."""
     return "input %s: " % quote(text.rstrip("\r\n")) if text else ""
 
 

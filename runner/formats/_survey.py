@@ -1,6 +1,8 @@
-"""Asks every format about a tree, and joins the results.
+"""The survey: lets every format examine an instructor's uploaded tests, and combines the results.
 
-survey() answers node/submit/survey.h, and rewrites the instructor's tests: answers go into VAULT, with
+The node calls survey() once for each upload, in a sandbox, and gets a report with the modules, points and hidden tests.
+The survey also rewrites the files that projects will get. Expected answers move into the vault, the folder VAULT, which
+a job deletes before any student code runs. It contains:
 
     formats.json   {"formats": {NAME: {"data", "is_isolated"}}, "modules": {PATH: number}, "given": [PATH],
                     "packages": [str], "has_real_runners": bool, or missing for false,
@@ -26,11 +28,11 @@ from typing import Any, Iterable, Mapping, Sequence
 from . import AFTER_PUBLISHED, HIDDEN, NO_MESSAGES, PACKAGE, TWIN, VAULT, VISIBLE, Found, Module, Refusal, Tree, _job
 from ._python import Suite
 
-POINTS_MAX = 1000  # DOC_POINTS_MAX
-LISTED_MAX, LISTED_BYTES = 4096, 512  # DOC_LISTED_MAX; of one id
-ALL = "the assignment"  # WEIGHTS_ALL in node/score/weights.h
-SECOND = ".second/"  # DOC_SECOND
-RUN_MODULES_MAX, RUN_BYTES_MAX = 1000, 90000  # of one process: see SESSION_PATHS_BYTES
+POINTS_MAX = 1000  # the most points of one test or module; DOC_POINTS_MAX in C
+LISTED_MAX, LISTED_BYTES = 4096, 512  # the most test ids in a report (DOC_LISTED_MAX), and the longest id
+ALL = "the assignment"  # the name of the row with the total points; WEIGHTS_ALL in C
+SECOND = ".second/"  # the reserved prefix for the second run of visible modules; DOC_SECOND in C
+RUN_MODULES_MAX, RUN_BYTES_MAX = 1000, 90000  # limits on the modules of one process; see SESSION_PATHS_BYTES in C
 VISIBILITIES = VISIBLE, NO_MESSAGES, AFTER_PUBLISHED, HIDDEN
 
 FORMATS = {name: importlib.import_module("." + name, PACKAGE)
@@ -39,7 +41,8 @@ KEYS = sorted({key for each in FORMATS.values() for key in getattr(each, "KEYS",
 
 
 def run_surveys(tree: Tree) -> dict[str, Found]:
-    """An exclusive format also silences the refusals of the others."""
+    """Returns the result of each format that recognises the tests, by name. Raises the first Refusal, unless an
+    exclusive format takes the tests for itself."""
     found: dict[str, Found] = {}
     refusals = []
     for name, each in FORMATS.items():
@@ -59,6 +62,7 @@ def run_surveys(tree: Tree) -> dict[str, Found]:
 
 
 def warn_of_unused(fallback: Found) -> Found:
+    """Replaces the result of a fallback format by a warning that its files are not run."""
     paths = sorted({module.path for module in fallback.modules})
     return Found("", warnings=["there are other tests, so these files are not run as %s: %s%s" % (
         fallback.title, ", ".join(paths[:10]), " and others" if len(paths) > 10 else "")])
@@ -69,7 +73,8 @@ def list_titles(found: Mapping[str, Found]) -> list[str]:
 
 
 def name_modules(found: Mapping[str, Found]) -> dict[str, dict[str, Module]]:
-    """By the path that the results have, and by format. Only an ordinary module can belong to several formats."""
+    """Returns the modules by their name in the results, and then by format. The hidden part of a file is named TWIN +
+    path. Raises Refusal if several formats claim a module that is not an ordinary Python file."""
     entries = [module for each in found.values() for module in each.modules]
     shown = {module.path: module.visibility
              for module in sorted(entries, key=lambda module: -VISIBILITIES.index(module.visibility))}
@@ -85,7 +90,8 @@ def name_modules(found: Mapping[str, Found]) -> dict[str, dict[str, Module]]:
 
 
 def list_runs(found: Mapping[str, Found], named: Iterable[str]) -> list[list[str]]:
-    """The modules of each complete run. A file has both of its parts there, whichever format made them."""
+    """Returns the module names of each complete run, a group that must share one process. It includes both parts of
+    each of its files, whichever format made them."""
     run_keys = {module.path: (name, module.run) for name, each in found.items()
                 for module in each.modules if module.run}
     runs: dict[tuple[str, str], list[str]] = {}
@@ -99,11 +105,13 @@ def list_runs(found: Mapping[str, Found], named: Iterable[str]) -> list[list[str
 
 
 def store_module(module: Module) -> dict[str, Any]:
-    """Nodes of earlier releases fail at a key that they do not know."""
+    """Returns a module as a dictionary for the vault. An empty "run" is omitted, because nodes of earlier releases fail
+    on a key that they do not know."""
     return {key: value for key, value in module._asdict().items() if key != "run" or value}
 
 
 def list_points(path: str, module: Module) -> Iterable[dict[str, Any]]:
+    """Yields the report's rows for the points of a module and its tests, in thousandths."""
     rows = [(path, module.points, False)] + [(path + "::" + test.name, test.points, test.is_extra)
                                              for test in module.tests]
     for what, points, is_extra in rows:
@@ -115,6 +123,7 @@ def list_points(path: str, module: Module) -> Iterable[dict[str, Any]]:
 
 
 def list_hidden(path: str, module: Module) -> Iterable[dict[str, Any]]:
+    """Returns the report's rows for a hidden module and for hidden tests."""
     rows = [(path, module.visibility)] + [(path + "::" + test.name, test.visibility) for test in module.tests
                                           if test.visibility != module.visibility]
     return ({"what": what, "named": visibility == NO_MESSAGES, "until_published": visibility == AFTER_PUBLISHED}
@@ -122,7 +131,7 @@ def list_hidden(path: str, module: Module) -> Iterable[dict[str, Any]]:
 
 
 def list_functions(tree: Tree, modules: Sequence[str], named: Mapping[str, Mapping[str, Module]]) -> list[str]:
-    """The ids of the test functions as the results will have them, as far as the source tells."""
+    """Returns the ids of the test functions as they will appear in the results, as far as the source shows them."""
     suite = Suite(tree)
     known = {path: [test.name for part in parts.values() for test in part.tests] for path, parts in named.items()}
     ids = []
@@ -134,7 +143,8 @@ def list_functions(tree: Tree, modules: Sequence[str], named: Mapping[str, Mappi
 
 
 class Files:
-    """The tests as the projects get them: for each path its content, or the path of a file of the tree."""
+    """The instructor's files after the formats' changes. `sources` maps each path to its new content (bytes), or to the
+    path of the original file (str)."""
 
     def __init__(self, tree: Tree, found: Sequence[Found]) -> None:
         self.root = tree.root
@@ -150,7 +160,8 @@ class Files:
             self.sources.update(each.written)
 
     def list_given(self) -> list[str]:
-        """The files that are the instructor's in every project."""
+        """Returns the files that are the instructor's in every project: all but the starter files, which students
+        replace."""
         return sorted(path for path in self.sources if not (path + "/").startswith(self.starters))
 
     def write(self, out: int) -> None:
@@ -190,6 +201,7 @@ def fill_vault(files: Files, found: Mapping[str, Found], named: Mapping[str, Map
 
 
 def write_results(tree: Tree, found: Mapping[str, Found], out: int) -> dict[str, Any]:
+    """Writes tests.tar and any solution.tar into the open folder `out`, and returns the report for the node."""
     entries = list(found.values())
     named = name_modules(found)
     files = Files(tree, entries)
@@ -220,12 +232,14 @@ def write_results(tree: Tree, found: Mapping[str, Found], out: int) -> dict[str,
 
 
 def report_error(tree: Tree, error: Exception) -> dict[str, str]:
-    """The report of a survey that raised: a refusal if the tests are the cause, else a fault of ours."""
+    """Returns the report for an exception: a "refusal" if the tests are the cause, and otherwise a "fault" of
+    testmesh."""
     if isinstance(error, Refusal):
         return {"refusal": str(error)}
     frames = [(frame, line) for frame, line in traceback.walk_tb(error.__traceback__)
               if frame.f_globals.get("__name__", "").startswith(PACKAGE)]
-    paths = [frame.f_locals.get("path") for frame, _ in frames]  # the name that formats give to the file at hand
+    # By convention, formats keep the file that they are reading in a variable `path`.
+    paths = [frame.f_locals.get("path") for frame, _ in frames]
     path = next((path for path in reversed(paths) if path in tree.paths), "a file of the tests")
     if isinstance(error, (RecursionError, MemoryError)):
         return {"refusal": "%s is too large or nested too deeply to be read" % path}
@@ -237,7 +251,8 @@ def report_error(tree: Tree, error: Exception) -> dict[str, str]:
 
 
 def survey(root: str, question: Mapping[str, Any], out: int) -> dict[str, Any]:
-    """If any format is found, writes tests.tar and perhaps solution.tar into the open folder `out`."""
+    """Surveys the tests in `root`, and returns the report. `question` has the arguments of Tree. If any format is
+    found, writes tests.tar and perhaps solution.tar into the folder with the descriptor `out`."""
     tree = Tree(root, **question)
     try:
         found = run_surveys(tree)
@@ -255,7 +270,7 @@ def survey(root: str, question: Mapping[str, Any], out: int) -> dict[str, Any]:
 
 
 def name_formats(root: str, question: Mapping[str, Any]) -> dict[str, Any]:
-    """For `testmesh inspect`."""
+    """Returns only the titles of the formats, or a refusal, for `testmesh inspect`. Writes no files."""
     tree = Tree(root, **question)
     try:
         return {"formats": list_titles(run_surveys(tree))}

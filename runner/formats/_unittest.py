@@ -1,4 +1,5 @@
-"""The pytest plugin that loads and runs decorated Gradescope tests with unittest, as run_tests.py would.
+"""The pytest plugin that loads and runs decorated Gradescope tests with unittest, as run_tests.py would. gradescope.py
+creates it in each job, with the settings from the upload in `job.data`.
 
 Each test is an item of pytest, so it has its own record, seed and time limit. All items share one result object, in
 which unittest keeps the state of class and module fixtures.
@@ -23,14 +24,14 @@ from ._decorators import StaticFacts, choose_visibility
 from ._scores import Events, Scorer, function_of
 from .load_tests import doctest_of, flatten, name_test, public_state
 
-RUNNER_FRAMES = 8  # of run_tests.py and unittest's suites, below a test
+RUNNER_FRAMES = 8  # the stack depth at which run_tests.py and unittest's suites would start a test
 FIXTURE_FAILED = ("the set-up or teardown of a class or module of tests raised an exception; Gradescope would give no "
                   "result, but here the tests that ran count")
 
 
 def name_tests(module: Any, tests: list[Any]) -> list[str]:
-    """As under pytest, a class has the name that the module gives it. A test that load_tests() repeats, or makes with
-    arguments, is numbered."""
+    """Returns a name for each test. As under pytest, a class has the name that the module gives it. A test that
+    load_tests() repeats, or creates with arguments, is numbered."""
     bound = [(name, value) for name, value in sorted(vars(module).items()) if isinstance(value, type)]
     keys = [(type(test), name_test(test)) for test in tests]
     counts, names = Counter(keys), []
@@ -54,7 +55,7 @@ def is_shown(frame: Any) -> bool:
 
 class Item(_plugin.Case):
     plugin: Plugin
-    test: Any = None  # None: load_tests() leaves it out
+    test: Any = None  # the TestCase; None for an expected test that was not loaded
 
     def setup(self) -> None:
         self.plugin.set_up(self)
@@ -85,13 +86,13 @@ class File(pytest.File):
 
 class Plugin:
     def __init__(self, job: Job) -> None:
-        self.job = job._replace(note=functools.lru_cache(None)(job.note))  # each note once
+        self.job = job._replace(note=functools.lru_cache(None)(job.note))  # The cache drops repeated notes.
         self.modules = {os.path.join(job.root, module.path): module for module in job.modules}
         self.given = {os.path.join(job.root, path) for path in job.given}
-        self.positions: dict[Any, int] = {}  # of the items in unittest's order, which no other plugin may change
-        self.extra_frames = 0  # of pytest; they must not count against the recursion limit
+        self.positions: dict[Any, int] = {}  # each item's index in unittest's order, which no plugin may change
+        self.extra_frames = 0  # pytest's stack frames, which must not count against the recursion limit
         self.suite: Any = unittest.TestSuite()
-        self.fixtures: Events | None = None  # of the set-up of the current class
+        self.fixtures: Events | None = None  # the outcome of setting up the current class and module
         needs_home = job.data["needs_home"] or job.data["starts_at_home"]
         self.fault = _gradescope.NO_SANDBOX if needs_home and not _gradescope.has_home() else ""
 
@@ -103,16 +104,18 @@ class Plugin:
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_load_initial_conftests(self, early_config: Any) -> None:
-        """unittest loads no conftest.py, and no __init__.py that it does not need. Logs, warnings and stray
-        exceptions must reach the streams, which tests may read."""
+        """Turns off the features of pytest that unittest lacks. unittest loads no conftest.py, and no __init__.py that
+        it does not need. Logs, warnings and stray exceptions must reach the streams, which tests may read."""
         early_config.known_args_namespace.noconftest = True
         for name in ("logging-plugin", "warnings", "threadexception", "unraisableexception"):
             early_config.pluginmanager.set_blocked(name)
         pytest.Package.setup = lambda self: None  # type: ignore[method-assign]
 
     def pytest_sessionstart(self) -> None:
+        """Loads gradescope-utils while the submission is off sys.path, and then sets sys.path and sys.argv as for
+        run_tests.py."""
         data, root = self.job.data, self.job.root
-        # `opened` keeps them open for code that wraps their buffers anew.
+        # `opened` keeps the streams alive, in case a test replaces them by new wrappers around their buffers.
         self.opened = [open(os.devnull),
                        *(open(fd, "w", 1, "utf-8", "backslashreplace", closefd=False) for fd in (1, 2))]
         self.streams: Any = self.opened
@@ -123,7 +126,8 @@ class Plugin:
             self.scorer = Scorer(self.is_submitted, data["sets"], self.job.note)
         except Exception as error:
             self.fault = "the JSONTestRunner of gradescope-utils cannot be used: %r" % error
-        # Without a script that says where the submission belongs, its folders stay, but none such as solution/.
+        # If no script says where the submission belongs, its folders stay on the path. The instructor's folders, such
+        # as solution/, never do.
         folders = set(map(os.path.dirname, self.given)) - {root}
         kept = [path for path in before if path not in folders] if data["copies"] is None else outside
         sys.path[:] = [os.path.dirname(os.path.join(root, data["runner"])), *kept]
@@ -131,8 +135,8 @@ class Plugin:
 
     @contextlib.contextmanager
     def use_streams(self) -> Iterator[None]:
-        """The tests have standard streams of their own, which they may replace or close. pytest captures the
-        descriptors."""
+        """Gives the block the tests' own standard streams, which they may replace or close. pytest still captures the
+        underlying descriptors."""
         before = sys.stdin, sys.stdout, sys.stderr
         sys.stdin, sys.stdout, sys.stderr = self.streams
         try:
@@ -167,7 +171,8 @@ class Plugin:
         return item
 
     def load(self, file: File) -> list[Item]:
-        """The step of unittest's discovery for one file."""
+        """Imports a file as unittest's discovery would, and returns an item for each of the instructor's tests in
+        it."""
         described = self.modules[_plugin.path_of(file)]
         listed = [test.name for test in described.tests]
         if self.fault:
@@ -191,14 +196,15 @@ class Plugin:
             if facts or not self._is_foreign(name, test, facts_by_name):
                 items.append(self._make_item(file, name, test))
                 self._describe(items[-1], facts or StaticFacts())
-        if len(items) < len(tests):  # no names: the submission chooses them, and could quote hidden tests
+        # The note has no names, because the submission chooses them and could quote hidden tests.
+        if len(items) < len(tests):
             self.job.note("%s: tests that the instructor's files do not define are ignored" % described.path)
         loaded = {item.name.partition("[")[0] for item in items}
         return items + [self._make_item(file, name) for name in listed
                         if name not in loaded and described.data["has_hook"]]
 
     def _is_foreign(self, name: str, test: Any, facts_by_name: dict[str, StaticFacts]) -> bool:
-        """For a test that the survey has not seen: whether the submission has added it."""
+        """Whether the submission has added this test, which was not found in the source at the upload."""
         if not self.job.data["generates"]:
             return True
         function = function_of(test)
@@ -212,6 +218,7 @@ class Plugin:
             getattr(doctest_of(test), "filename", None)))))
 
     def _describe(self, item: Item, facts: StaticFacts) -> None:
+        """Records a test's title, visibility and points, and copies its pytest marks to the item."""
         test, function = item.test, function_of(item.test)
         self.scorer.register_test(test, facts)
         values = {name: getattr(function, "__%s__" % name, None) for name in ("number", "visibility", "hide_errors")}
@@ -224,7 +231,7 @@ class Plugin:
         for owner in (function, type(test), sys.modules.get(type(test).__module__)):
             marks = getattr(owner, "pytestmark", [])
             for mark in marks if isinstance(marks, list) else [marks]:
-                if mark.name not in ("skip", "skipif", "xfail"):  # the others serve time limits and `-m`
+                if mark.name not in ("skip", "skipif", "xfail"):  # Other marks are needed for time limits and `-m`.
                     item.own_markers.append(mark.mark if hasattr(mark, "mark") else mark)
 
     def _record_points(self, item: Item, weight: Any, score: Any) -> None:
@@ -251,6 +258,7 @@ class Plugin:
 
     @contextlib.contextmanager
     def capture_events(self) -> Iterator[Events]:
+        """Runs a block of unittest's code with the tests' streams, and yields the object that collects its outcomes."""
         result = self.scorer.result
         events = result.events = Events()
         with self.use_streams():
@@ -264,7 +272,8 @@ class Plugin:
         sys.stderr.write(events.output[1])
 
     def set_up(self, item: Item) -> None:
-        """The steps of TestSuite.run() before a test. The tests of a module whose set-up failed share that error."""
+        """Runs the module and class set-up, as TestSuite.run() does before a test. If it fails, all tests that depend
+        on it share that error."""
         if self.fault or self.fixtures:
             return
         if not self.extra_frames:
@@ -291,7 +300,7 @@ class Plugin:
 
     @pytest.hookimpl(trylast=True)
     def pytest_runtest_teardown(self, item: Any, nextitem: Any) -> None:
-        """The steps of TestSuite.run() after the last test of a class."""
+        """Runs the class and module teardown after the last test of a class, as TestSuite.run() does."""
         following = getattr(nextitem, "test", None)
         if not self.fixtures or type(following) is type(item.test):
             return

@@ -1,4 +1,5 @@
-"""A whole Gradescope autograder: run_autograder runs in the sandbox, and its results.json gives tests and scores.
+"""The format for a whole Gradescope autograder: run_autograder runs in the sandbox, and its results.json gives the
+tests and scores. It is used when gradescope.py cannot run the tests directly.
 
 The script runs while its module is collected, as only then the tests are known. It can read all of the instructor's
 files, and so can the submission. Students therefore see no test before the feedback is exported.
@@ -18,9 +19,9 @@ from ._expected import Expected
 from ._gradescope import HOME, SCRIPT
 
 KEYS = (_gradescope.KEY, "maximum")
-SUBMISSION = "gradescope.submission"  # in the tree, until the script runs
+SUBMISSION = "gradescope.submission"  # the folder that holds the student's files until the script runs
 RESULTS = HOME + "/results/results.json"
-SECONDS = 270  # within the default of --module-timeout
+SECONDS = 270  # the script's time limit, which is within the default of --module-timeout
 PYTHONS = re.compile(r"(?<![\w/])python3\.\d+\b")
 NOT_FOUND = re.compile(r"([\w+-][\w.+-]*): (?:command not found|not found|No such file or directory)$"
                        r"|No such file or directory: '([\w.+-]+)'", re.MULTILINE)
@@ -29,6 +30,7 @@ ERROR = re.compile(r"(?i)(error|exception|fatal)(:|$)|\b(cannot|can't|no such fi
 
 
 def survey(tree: Tree) -> Found | None:
+    """At the upload: makes run_autograder the only module, if it has to run."""
     route = _gradescope.choose_route(tree)
     if not route.why:
         is_left = route.script and not gradescope.is_used(tree)
@@ -59,7 +61,8 @@ def survey(tree: Tree) -> Found | None:
 
 
 def cases(job: Job, module: Module) -> Iterator[Case]:
-    """A script without results gives no mark: nothing tells whether the submission or the node is the cause."""
+    """Runs the script, and yields a test for each of its results. If there are no results, the mark is withheld,
+    because either the submission or the node may be the cause."""
     log = ""
     try:
         if not _gradescope.has_home():
@@ -73,7 +76,7 @@ def cases(job: Job, module: Module) -> Iterator[Case]:
         if module.data:
             results = _results.merge_repeated(results, module.data["repeatable"])
             results = _results.add_unreported(results, module.data["weights"] or 0)
-    except Failure as failure:  # a limit
+    except Failure as failure:  # The script has exceeded its limit of time or output.
         results = [_results.Result(_results.TOTAL, _results.TOTAL, 0, 0, False, str(failure), AFTER_PUBLISHED)]
     except ValueError as error:
         yield _results.TOTAL, functools.partial(
@@ -89,6 +92,7 @@ def cases(job: Job, module: Module) -> Iterator[Case]:
 
 
 def plugin(job: Job) -> object:
+    """Returns a pytest plugin that records the points, title and visibility of each result."""
     class Results:
         def pytest_itemcollected(self, item: Any) -> None:
             result = job.data.get("results", {}).get(item.name)
@@ -97,7 +101,7 @@ def plugin(job: Job) -> object:
                          number=result.number)
 
         def pytest_terminal_summary(self, terminalreporter: Any) -> None:
-            """The log of a hidden module is only for the instructor."""
+            """Writes the script's output to the module's log. The module is hidden, so only the instructor sees it."""
             terminalreporter.write(
                 _shell.format_section("the output of run_autograder", job.data.get("log", ""), is_end=True))
 
@@ -119,7 +123,7 @@ def withhold_mark(job: Job, why: str, item: Any) -> NoReturn:
 
 
 def lay_out_home(job: Job, module: Module) -> None:
-    """Moves the files to where Gradescope has them. Folders are no links, which `find` and `cp -r` would not enter."""
+    """Moves the files into /autograder, as on Gradescope. Links would not do: `find` and `cp -r` do not enter them."""
     _gradescope.make_home(os.path.basename(job.root), module.points)
     submission, source = os.path.join(job.root, SUBMISSION), os.path.join(job.root, os.path.dirname(module.path))
     os.makedirs(submission, exist_ok=True)
@@ -134,7 +138,8 @@ def lay_out_home(job: Job, module: Module) -> None:
 
 
 def normalise_script(script: bytes) -> bytes:
-    """With Unix line ends, and for Bash unless it names an interpreter. Only the Python of the tests has packages."""
+    """Gives a script Unix line ends, and a line for Bash unless it names an interpreter. Absolute paths of Python are
+    removed, because only the Python on PATH has the tests' packages."""
     text = decode(script)
     text = re.sub(r"\A#! */usr/(local/)?bin/(?=python)", "#!/usr/bin/env ", text)
     text = re.sub(r"/usr/(local/)?bin/(?=python(3[\d.]*)?\s)", "", text)
@@ -159,14 +164,14 @@ def run_script(job: Job) -> _shell.Result:
 
 
 def find_first_error(done: _shell.Result) -> str:
-    """One line, or "". Indented lines quote source code."""
+    """Returns the first line of the output that looks like an error, or "". Skips indented lines, which quote code."""
     lines = _shell.strip_colours(done.err + "\n" + done.out).splitlines()
     return next((line.strip()[:_shell.SHOWN_WIDTH] for line in lines if line[:1].strip() and ERROR.search(line)
                  and "warning:" not in line.lower()), "")
 
 
 def read_results(done: _shell.Result) -> list[_results.Result]:
-    """run_tests.py leaves an empty file if it crashes."""
+    """Parses results.json. Raises ValueError if it is invalid, missing, or empty, as after a crash of run_tests.py."""
     if not os.path.isfile(RESULTS) or not os.path.getsize(RESULTS):
         end = _shell.describe_crash("run_autograder writes no results.json, and", done)
         first = find_first_error(done)
@@ -179,7 +184,7 @@ def read_results(done: _shell.Result) -> list[_results.Result]:
 
 
 def check_programs(job: Job, output: str) -> None:
-    """Raises ValueError if a program that the instructor's scripts use was missed, and the node lacks it."""
+    """Raises ValueError if `output` reports a missing program that the instructor's scripts use and the node lacks."""
     for name in sorted({name for names in NOT_FOUND.findall(output) for name in names} & set(job.data["programs"])):
         if not shutil.which(name):
             raise ValueError("run_autograder needs the program %s, which the node does not have" % name)

@@ -1,4 +1,8 @@
-"""unittest with buffering: sys.stdout and sys.stderr are StringIO objects in a TestCase, as under `unittest -b`."""
+"""The format for unittest tests that rely on `unittest -b`, for example by calling sys.stdout.getvalue().
+
+survey() recognises them at the upload. In each job, the plugin then makes sys.stdout and sys.stderr StringIO objects
+while a TestCase runs.
+"""
 from __future__ import annotations
 
 import io
@@ -9,7 +13,8 @@ from typing import Any, Iterator
 
 from . import Found, Job, Tree
 
-# Tests that read the buffer, directly, through a variable or with the helper of TMC; or a runner that asks for it.
+# Matches tests that read the buffer directly, through a variable or with the helpers of TestMyCode (tmc), and runners
+# that set buffer=True.
 NEEDS_BUFFER = re.compile(r"""\bsys\.std(?:out|err)\.getvalue\b
                             | \b(\w+)[ ]*=[ ]*sys\.std(?:out|err)$ (?s:.*) \b\1\.getvalue\b
                             | ^from[ ]tmc\.utils[ ]import\b
@@ -27,7 +32,7 @@ def plugin(job: Job) -> object:
     import pytest
 
     class Buffers:
-        """All tests get the same two objects, emptied. Their text goes on to pytest's capture."""
+        """Gives all tests the same two buffers. After each phase of a test, their text is moved to pytest's capture."""
 
         def __init__(self) -> None:
             self.buffers = [io.StringIO(), io.StringIO()]

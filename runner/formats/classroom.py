@@ -1,6 +1,8 @@
-"""Tests that are shell commands: autograding.json and classroom.yml of GitHub Classroom, and those of Classroom 50.
+"""The format for tests that are shell commands: those of GitHub Classroom and of Classroom 50.
 
-All tests are one module, because a command may need the files that an earlier one made.
+At the upload, survey() turns autograding.json, classroom.yml or tests.json into a list of steps, and finds the packages
+that they would install. In a job, Runner runs the steps and compares their output by the rules of the original grader.
+All tests form one module, because a command may need the files that an earlier one made.
 """
 from __future__ import annotations
 
@@ -23,21 +25,24 @@ from . import _classroom_files as files
 from ._classroom_files import ACTION, CLASSROOM50, IO, JSON, PREPARE, PYTEST, RUN, Step
 
 KEYS = ("classroom", "assignment")
-BUNDLE = ".classroom50-bundle"  # in the tree; a job moves it out
+BUNDLE = ".classroom50-bundle"  # the folder for a Classroom 50 assignment's files; a job moves it out of the tree
 SECONDS_MAX = 120  # GitHub's usual 10 minutes exceed a node's limit for the whole module
 
 # In a template repository, a file with one of these words in its path belongs to the tests.
 TEST_WORDS = frozenset("test tests testing tester teste testes prueba pruebas conftest pytest unittest unittests "
                        "testmesh testcases grader grading autograde autograder autograding expected".split())
+# Programs that the node must have if a command uses them.
 TOOLS = frozenset("cargo cc clang clang++ cmake docker dotnet g++ gcc go gradle java javac make mvn node npm npx php "
                   "Rscript ruby rustc valgrind".split())
+# Commands that probably need the network or a git history.
 ONLINE = re.compile(r"(curl|wget|git|gh|check50|mvn|gradle|\./gradlew|\./mvnw|conda|npm (ci|i|install)|"
                     r"(poetry|pipenv) install|uv sync)( |$)")
+# Commands that only build something, and are repeated for later tests in a new process.
 BUILDS = re.compile(r"(gcc|g\+\+|cc|clang\+*|javac|rustc|cmake|chmod) [^;&|\n]*|make( all| build)?")
 # The packages in the image of the action python-grader. Its pytest does not support Python 3.12.
 IMAGE = {"pytest": ['~=7.2.2; python_version < "3.12"', '<9; python_version >= "3.12"'],
          "pytest-subtests": ["~=0.11.0"], "timeout-decorator": ["~=0.5.0"], "black": ["<=22.3.0"]}
-LEGACY_FIELDS = Step._fields.index("folder")  # nodes with the earlier rules know only the fields before this one
+LEGACY_FIELDS = Step._fields.index("folder")  # Nodes of earlier releases know only this many fields of a Step.
 
 
 # The survey
@@ -72,6 +77,8 @@ def is_classroom50(tree: Tree, path: str) -> bool:
 
 
 def survey_github(tree: Tree, classic: list[str], workflows: list[str]) -> Found:
+    """Reads GitHub Classroom's tests. `classic` has the path of autograding.json, and `workflows` that of the workflow;
+    one of them may be empty."""
     warnings: list[str] = []
     path = (classic + workflows)[0]
     steps = files.read_autograding(tree, path, warnings) if classic else []
@@ -89,7 +96,8 @@ def survey_github(tree: Tree, classic: list[str], workflows: list[str]) -> Found
 
 
 def add_template(tree: Tree, found: Found, base: str, steps: Sequence[Step]) -> Found:
-    """The upload is a repository at `base`. Its tests replace those of a student, and other files only fill gaps."""
+    """Adapts `found` to an upload that is a whole template repository at `base`. Its tests replace those of a student,
+    and its other files are used only where the student has none."""
     def is_test(path: str) -> bool:
         words = re.findall(r"[A-Z]?[a-z]+|[A-Z]+", path)
         return base + path in tree.modules or not TEST_WORDS.isdisjoint(map(str.lower, words))
@@ -99,7 +107,8 @@ def add_template(tree: Tree, found: Found, base: str, steps: Sequence[Step]) -> 
     mixed = {path.split("/")[0] for path in tests}
     starters = sorted({path if path.split("/")[0] in mixed else path.split("/")[0] for path in paths
                        if path not in tests})
-    # The intake takes the only folder with Python files for the project, so it must be put back.
+    # If all of a student's Python files are in one folder, the node takes that folder for the project. `submission`
+    # puts it back in its place.
     named = [posixpath.normpath(word) for words in list_commands(tree, steps, base) for word in words]
     code = [path for path in paths + named if re.fullmatch(r"\w[\w ./-]*\.py", path) and not is_test(path)]
     folder = posixpath.commonpath([posixpath.dirname(path) for path in code]) if code else ""
@@ -111,7 +120,8 @@ def add_template(tree: Tree, found: Found, base: str, steps: Sequence[Step]) -> 
 
 
 def survey_classroom50(tree: Tree, path: str) -> Found:
-    """Of a classroom's folder only the files of one assignment are kept: the others have the roster and the scores."""
+    """Reads the tests of Classroom 50. Only the files of one assignment are kept, because the rest of a classroom's
+    folder has the roster and the scores."""
     bundle = posixpath.join(posixpath.dirname(path), "")
     entry = files.load_json(tree, path)
     if "assignments" in files.table(entry):
@@ -139,7 +149,8 @@ def list_commands(tree: Tree, steps: Sequence[Step], base: str) -> list[list[str
 
 
 def list_packages(tree: Tree, commands: list[list[str]], base: str, warnings: list[str]) -> list[str]:
-    """A project's own requirements.txt is installed without being asked for."""
+    """Returns the requirement lines that the commands would install, and warns of other installations. A student's own
+    requirements.txt needs no warning, because it is always installed."""
     installs = _shell.list_installs(commands)
     for name in dict.fromkeys(installs.files):
         if base + name in tree.paths:
@@ -157,7 +168,7 @@ def list_packages(tree: Tree, commands: list[list[str]], base: str, warnings: li
 
 
 def list_image(packages: list[str], commands: list[list[str]]) -> list[str]:
-    """The requirement lines of IMAGE. A command that chooses another version wins."""
+    """Returns the requirement lines of IMAGE, except for packages that a command pins or upgrades."""
     pinned = [line for line in packages if re.match(r"[^;]*[<>=]", line)]
     upgraded = [word for words in commands if {"-U", "--upgrade"} & set(words) for word in words]
     chosen = {re.split(r"[^\w-]", line)[0].lower().replace("_", "-") for line in pinned + upgraded}
@@ -165,7 +176,7 @@ def list_image(packages: list[str], commands: list[list[str]]) -> list[str]:
 
 
 def list_builds(tree: Tree, path: str, steps: Sequence[Step], base: str, warnings: list[str]) -> list[str]:
-    """The requirement lines for the project itself."""
+    """Returns the requirement lines, such as "-e .", for the commands that install the student's project."""
     targets = [target for step in steps for script in (step.setup, step.command if step.kind != PREPARE else "")
                for target in _installation.read_script(tree, '%s, "%s"' % (path, step.name), script, base, step.folder)]
     if not all(map(_installation.EDITABLE.match, targets)):
@@ -176,6 +187,7 @@ def list_builds(tree: Tree, path: str, steps: Sequence[Step], base: str, warning
 
 def check_commands(tree: Tree, path: str, steps: Sequence[Step], commands: list[list[str]],
                    warnings: list[str]) -> None:
+    """Raises Refusal if the node lacks a needed program, and warns of commands that may not work as intended."""
     missing = sorted({words[0] for words in commands if words[0] in TOOLS and not shutil.which(words[0])})
     if missing:
         raise Refusal("the commands of %s need %s, which this node does not have" % (path, ", ".join(missing)))
@@ -195,7 +207,7 @@ def check_commands(tree: Tree, path: str, steps: Sequence[Step], commands: list[
 
 
 def name_tests(steps: Sequence[Step]) -> list[Step]:
-    """Names become unique, and lose what pytest reads as a class or a parameter."""
+    """Returns the steps with unique test names, without the "::" and "[]" that have a meaning in pytest's ids."""
     taken: set[str] = set()
     named = []
     for step in steps:
@@ -210,7 +222,8 @@ def name_tests(steps: Sequence[Step]) -> list[Step]:
 
 
 def describe_steps(tree: Tree, path: str, steps: Sequence[Step], base: str, warnings: list[str]) -> Found:
-    """`base` is the folder in which the commands find the instructor's files."""
+    """Returns the survey's result for the steps of the file `path`. `base` is the folder in which the commands find the
+    instructor's files."""
     commands = list_commands(tree, steps, base)
     check_commands(tree, path, steps, commands, warnings)
     packages = list_packages(tree, commands, base, warnings)
@@ -225,7 +238,7 @@ def describe_steps(tree: Tree, path: str, steps: Sequence[Step], base: str, warn
     if seconds > SECONDS_MAX and tree.test_timeout is None:
         warnings.append("%s allows a test up to %g s; here the limit is %d s, unless testmesh.ini sets test_timeout" % (
             path, seconds, SECONDS_MAX))
-    # A program could keep the input of a hidden test in a file, and print it in a later test.
+    # Hidden tests run last, because a program could keep their input in a file and print it in a later test.
     hidden = [key.rpartition("::")[2] for key in tree.hidden]
     last = [step.name for step in steps
             if any(step.name == key or fnmatch.fnmatchcase(step.name, key) for key in hidden)]
@@ -243,7 +256,7 @@ def describe_steps(tree: Tree, path: str, steps: Sequence[Step], base: str, warn
 # Judging
 
 def trim_output(step: Step, output: str) -> str:
-    """The output as the step's grader compares it."""
+    """Normalises line ends and surrounding whitespace as the step's grader does before it compares."""
     if step.grader == CLASSROOM50:
         output = re.sub(r"\r\n?", "\n", output)
         return output.strip() if step.comparison == "exact" else output
@@ -251,6 +264,7 @@ def trim_output(step: Step, output: str) -> str:
 
 
 def find_difference(step: Step, output: str) -> str | None:
+    """Returns a message if `output` does not meet the step's expectation; else None."""
     actual = trim_output(step, output)
     prefix = "the output %s does not " % _shell.quote(_shell.strip_colours(actual))
     if step.comparison == "regex":
@@ -262,7 +276,8 @@ def find_difference(step: Step, output: str) -> str | None:
 
 
 def make_failure(step: Step, kind: str, summary: str, result: _shell.Result) -> Failure:
-    """`kind` is the summary for a step that must not reveal what is expected."""
+    """Builds a Failure with as much detail as the step allows. `kind` replaces `summary` if the step must not reveal
+    the expected output."""
     if step.details == "none":
         return Failure(kind)
     output = _shell.format_section("output", result.out, step.kind != IO) + \
@@ -275,7 +290,8 @@ def make_failure(step: Step, kind: str, summary: str, result: _shell.Result) -> 
 
 
 def count_cases(report: str, counts_skips: bool) -> tuple[int, int]:
-    """The passed and all cases of a JUnit report."""
+    """Returns the numbers of passed and of all cases in a JUnit report. With `counts_skips`, a skip counts as a
+    pass."""
     from xml.etree import ElementTree
     try:
         cases = [{part.tag for part in case} for case in ElementTree.parse(report).iter("testcase")]
@@ -288,12 +304,13 @@ def count_cases(report: str, counts_skips: bool) -> tuple[int, int]:
 # Running
 
 class Runner:
-    """The steps of a module in one process. After a timeout, a new process continues in a new copy of the tree."""
+    """Runs the steps of a module. After a timeout, a new process with a new Runner continues in a fresh copy of the
+    tree."""
 
     def __init__(self, job: Job, steps: list[Step], modules: list[str], builds: list[str]) -> None:
         self.job, self.steps, self.modules = job, steps, modules
         self.begun: set[int] = set()
-        self.broken: Failure | None = None  # GitHub runs nothing after a step that fails
+        self.broken: Failure | None = None  # a failed preparation; as on GitHub, nothing runs after it
         self.env = _shell.make_environment(job.root)
         self.own_path = self.env["PYTHONPATH"]
         self.installation = _installation.Installation(job.root, self.env, builds) if job.has_real_runners else None
@@ -310,7 +327,8 @@ class Runner:
         return _shell.run(["/bin/sh", "-c", command], self.job.root, text, self.env)
 
     def catch_up(self, at: int, item: Any) -> None:
-        """Runs the preparations before step `at`, and makes the files of tests that this process has not run."""
+        """Runs the preparations before step `at`. For earlier tests that this process has not run, it runs the setup
+        and build commands, whose files may be needed."""
         replayed = {""}
         for number, step in enumerate(self.steps[:at]):
             if number in self.begun or self.broken:
@@ -332,7 +350,8 @@ class Runner:
             raise self.broken
 
     def run(self, at: int, item: Any) -> None:
-        """A failure after an installation that was not made may not be the student's, so it gives no mark."""
+        """Runs step `at` as the test `item`. If it fails after an installation that testmesh did not make, the student
+        may not be at fault, so the mark is withheld."""
         try:
             self.run_step(at, item)
         except Failure as failure:
@@ -354,7 +373,7 @@ class Runner:
             if result.code and not step.is_python_grader:
                 raise make_failure(step._replace(command=step.setup, input="", expected=""), "the setup failed",
                                    _shell.describe_crash("the setup", result), result)
-            if step.grader != JSON:  # there both share the limit
+            if step.grader != JSON:  # In autograding.json, the setup and the command share one time limit.
                 self.job.restart_clock(item)
         if step.kind == PYTEST and "--json-report" not in step.command:
             self.run_pytest(step, item)
@@ -368,8 +387,9 @@ class Runner:
             raise make_failure(step, "wrong output", difference, result)
 
     def run_python_grader(self, step: Step, item: Any) -> None:
-        """As bin/run.sh of the action: one shell runs the setup, ignores its exit code, and starts the tests with the
-        whole time limit. PYTHONPATH ends in a colon unless the workflow sets it, which adds the current folder."""
+        """Runs a step like bin/run.sh of the action python-grader: one shell runs the setup, ignores its exit code, and
+        starts the tests with the whole time limit. PYTHONPATH ends in a colon unless the workflow sets it, which adds
+        the current folder."""
         root, folder = self.job.root, tempfile.mkdtemp(dir=self.folder)
         script, report = os.path.join(folder, "run.py"), os.path.join(folder, "report.json")
         with open(script, "wb") as copy:
@@ -403,7 +423,8 @@ class Runner:
         self.share_points(step, item, counts["passed"], counts["total"], result)
 
     def run_pytest(self, step: Step, item: Any) -> None:
-        """The points are shared by pytest's cases. The action runs the files *_test.py if there are any."""
+        """Runs pytest, and shares the step's points among its cases. A step without a command runs the files *_test.py
+        if there are any, as the action does."""
         chosen = [path for path in self.modules if path.endswith("_test.py")] or [
             path for path in self.modules if posixpath.basename(path).startswith("test_")]
         step = step._replace(command=step.command.strip() or shlex.join(["pytest", "-s", "--tb=short", *chosen]))
@@ -415,7 +436,8 @@ class Runner:
 
     def share_points(self, step: Step, item: Any, passed: int, total: int, result: _shell.Result) -> None:
         fraction = min(passed / total, 1) if total else 0
-        if step.grader == CLASSROOM50 and step.points and fraction < 1:  # whole points, and never all
+        # Classroom 50 rounds to whole points, but never up to the maximum.
+        if step.grader == CLASSROOM50 and step.points and fraction < 1:
             fraction = max(min(round(step.points * fraction), step.points - 1), 0) / step.points
         self.job.tell(item, fraction=fraction)
         if fraction < 1:

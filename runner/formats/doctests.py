@@ -1,4 +1,5 @@
-"""Doctests: text files, and the docstrings of the instructor's copy of a module, which run against the student's.
+"""The format for doctests: text files, and the docstrings of the instructor's copy of a module, which run against the
+student's module. survey() extracts the examples at the upload, and cases() runs them in a job.
 
 As under pytest, each text file and each docstring is one test. `Module.data` has the option flags, and for each test
 its name, its first line and its text. If it has "start", the docstrings run in the instructor's own file, which stays
@@ -27,7 +28,7 @@ KEYS = ("doctests", "doctest_flags")
 FLAGS = """ALLOW_BYTES ALLOW_UNICODE DONT_ACCEPT_BLANKLINE DONT_ACCEPT_TRUE_FOR_1 ELLIPSIS IGNORE_EXCEPTION_DETAIL
     NORMALIZE_WHITESPACE NUMBER""".split()
 SETTINGS = (".ini", ".toml", ".cfg")
-FENCE = re.compile(r"(?m)^[ \t]*(```|~~~).*$")  # of Markdown; it is no expected output
+FENCE = re.compile(r"(?m)^[ \t]*(```|~~~).*$")  # A Markdown code fence must not count as expected output.
 SETTING = re.compile(r"(?m)^doctest_optionflags\s*=(.*(?:\n[ \t].*)*)")
 CALL = re.compile(r"(?s)\btestmod\(.*?\)")
 NOT_RUN = "%s has doctest examples that are not run; to run them, %s"
@@ -66,9 +67,9 @@ def survey(tree: Tree) -> Found | None:
 
 
 def describe_file(tree: Tree, suite: Suite, path: str, choice: Choice) -> list[Module]:
-    """One module, or its visible and its hidden part."""
+    """Returns the module for a file's examples, or two modules if it has a visible and a hidden part."""
     if path in suite.files:
-        # A test function may have the name of its module.
+        # The module's docstring gets a suffix, because a test function may have the name of its module.
         texts = [(name + ".__doc__" * (path in tree.modules and "." not in name), line, text)
                  for name, line, text in list_docstrings(suite.files[path], stem_of(path))]
     elif path.endswith(".py"):
@@ -95,14 +96,15 @@ def describe_file(tree: Tree, suite: Suite, path: str, choice: Choice) -> list[M
 
 
 def read_setting(tree: Tree) -> list[str] | None:
-    """The names in pytest's doctest_optionflags; None if it is not set."""
+    """Returns the names in pytest's doctest_optionflags; None if it is not set."""
     configured = [text for other in tree.paths if other.endswith(SETTINGS)
                   for text in SETTING.findall(tree.text(other))]
     return re.findall(r"\w+", re.sub(r"[#;].*", "", "\n".join(configured))) if configured else None
 
 
 def find_flags(tree: Tree, path: str, default: str) -> list[str]:
-    """Those of the key, else of pytest's settings, else of the tool that runs such a file."""
+    """Returns the option flags for a file: from the key doctest_flags, or else from pytest's settings, or else those
+    that pytest or the call of testmod() would use. `default` is a text that names the latter."""
     if "doctest_flags" in tree.options:
         flags = re.findall(r"\w+", tree.options["doctest_flags"].upper())
         unknown = set(flags) - set(FLAGS)
@@ -127,7 +129,7 @@ def plugin(job: Job) -> object | None:
 
 def cases(job: Job, module: Module) -> Iterator[Case]:
     import pytest
-    from _pytest.doctest import _get_checker, _get_flag_lookup  # it knows NUMBER and the like
+    from _pytest.doctest import _get_checker, _get_flag_lookup  # pytest's checker has more flags, such as NUMBER.
 
     known = _get_flag_lookup()
     flags = sum({known[name] for name in module.data["flags"]})
@@ -150,7 +152,8 @@ def cases(job: Job, module: Module) -> Iterator[Case]:
 
 
 def import_submitted(root: str, path: str) -> Any:
-    """The student's file for the instructor's `path`, and never a library of that name."""
+    """Imports the student's counterpart of the instructor's file `path`, and never a library of that name. Raises
+    Failure if it is missing."""
     parts = path.split("/")
     files = (os.path.join(root, top, *parts[at:]) for at in range(len(parts)) for top in ("", "src"))
     file = next(filter(os.path.isfile, files), None)
@@ -171,7 +174,7 @@ def import_submitted(root: str, path: str) -> Any:
 
 
 def format_failure(failure: doctest.DocTestFailure | doctest.UnexpectedException) -> str:
-    """The first line is a summary. The examples before the failing one follow, as its context."""
+    """Returns the message for a failed example: a summary line, the preceding examples as context, and both outputs."""
     test, example = failure.test, failure.example
     if isinstance(failure, doctest.DocTestFailure):
         got = failure.got

@@ -1,7 +1,9 @@
-"""Python tests with the decorators of gradescope-utils.
+"""The format for Python tests with the decorators of gradescope-utils, which run without the script run_autograder.
 
-unittest loads them, and the installed JSONTestResult scores them (_unittest.py). Tests that need pytest, and those of
-evaluations with the earlier rules, are collected by pytest instead (_decorated_pytest.py).
+At the upload, survey() reads weights and visibilities from the source, and conceals the hidden tests. In a job,
+prepare() arranges the files as the script would. unittest then loads the tests, and the installed JSONTestResult scores
+them (_unittest.py). Tests that need pytest, and those stored by earlier releases, are collected by pytest instead
+(_decorated_pytest.py).
 """
 from __future__ import annotations
 
@@ -17,12 +19,14 @@ from ._loader import Loader, is_library
 from ._python import Suite, has_load_tests
 
 KEYS = (_gradescope.KEY, "maximum")
+# All modules have this run name, so they share one process, as on Gradescope.
 RUN = "gradescope"
 HAS_WEIGHTS = re.compile(r"\b(weight|partial_credit)\s*(\(|as\b)|__weight__")
 NEEDS_HOME = re.compile(r"/autograder\b|\bcheck_submitted_files\(")
 NEEDS_PYTEST = re.compile(r"\bpytest\.(fixture|mark\.(?!timeout))|\bdef (setup|teardown)_(module|class|method)\b")
 LIBRARY = "gradescope_utils/autograder_utils/json_test_runner.py"
-NOT_COPIED_FOLDER = ".testmesh/not-copied"  # for submitted files; `testmesh repro` must not delete any
+# Submitted files that the script would not copy are moved here, because `testmesh repro` must not delete any.
+NOT_COPIED_FOLDER = ".testmesh/not-copied"
 
 
 def is_used(tree: Tree) -> bool:
@@ -37,7 +41,8 @@ def list_modules(suite: Suite, runner: Runner) -> list[str]:
 
 
 def explain_pytest(loader: Loader, runner: Runner) -> str:
-    """The reason why the tests need pytest, or "". With a run_tests.py that finds tests, that script decides."""
+    """Returns why the tests need pytest, or "" if unittest can run them. If run_tests.py finds tests, signs of pytest
+    in the files do not count."""
     tree, paths = loader.tree, list_modules(loader, runner)
     if any(map(is_library, tree.paths)) and not any(path.endswith(LIBRARY) for path in tree.paths):
         return "your copy of gradescope_utils has no JSONTestRunner"
@@ -122,7 +127,7 @@ def read_for_unittest(tree: Tree, route: Route, runner: Runner, has_weights: boo
              sorted(facts.unreported),
              "load_tests() of a package is called only with `gradescope = run_autograder`":
              [path for path in packages if has_load_tests(loader.files[path]) and path not in paths]}
-    # These keys put files where the script does not expect them.
+    # With these keys of testmesh.ini, files are not where the script expects them, so its copying is not imitated.
     copies = None if {"submission", "setup"} & set(tree.options) else route.copies
     return found._replace(
         modules=[complete_module(module, found, facts, runner, has_weights) for module in found.modules],
@@ -135,15 +140,17 @@ def read_for_unittest(tree: Tree, route: Route, runner: Runner, has_weights: boo
 
 
 def complete_module(module: Module, found: Found, facts: FactReader, runner: Runner, has_weights: bool) -> Module:
-    """Adds the points, and the data for _unittest.py. A visible part learns nothing about the hidden one."""
+    """Returns `module` with its points, and with the data for _unittest.py. The data of a visible part has nothing
+    about hidden tests."""
     loader, own = facts.loader, facts.by_path[module.path]
     hidden = {test.name for other in found.modules if other.path == module.path and other is not module
               and module.visibility == VISIBLE for test in other.tests}
     top = runner.top if runner.modules else module.path[:module.path.rfind("/") + 1]
     while not runner.modules and top and top + "__init__.py" in loader.files:
         top = top[:top.rfind("/", 0, -1) + 1]
+    # load_tests() may run a test twice or never, so its points are not known in advance.
     is_chosen = module.path in loader.files and \
-        has_load_tests(loader.files[module.path])  # a test may run twice, or never
+        has_load_tests(loader.files[module.path])
     return module._replace(
         tests=[test._replace(points=storable_points(own[test.name].weight) if has_weights and not is_chosen else None)
                for test in module.tests],
@@ -153,7 +160,7 @@ def complete_module(module: Module, found: Found, facts: FactReader, runner: Run
 
 
 def prepare(job: Job) -> None:
-    """The tree is /autograder/source, as after run_autograder has copied the submission into it."""
+    """Makes the tree look like /autograder/source after run_autograder has copied the submission into it."""
     if _gradescope.has_home():
         lay_out_home(job)
     if job.modules and job.data.get("copies") is not None:
@@ -161,6 +168,7 @@ def prepare(job: Job) -> None:
 
 
 def lay_out_home(job: Job) -> None:
+    """Creates /autograder, with `source` as a link to the tree and `submission` as a copy of the student's files."""
     given = {os.path.join(job.root, path) for path in job.given}
 
     def list_others(folder: str, names: list[str]) -> list[str]:
@@ -176,7 +184,7 @@ def lay_out_home(job: Job) -> None:
 
 
 def keep_copied(job: Job) -> None:
-    """Takes the submitted files out of the tree that run_autograder does not copy into it."""
+    """Moves the submitted files that run_autograder would not copy to NOT_COPIED_FOLDER, and notes missing ones."""
     copies, given = job.data["copies"], set(job.given)
     submitted = [path for path in Tree(job.root).paths
                  if path not in given and not path.startswith(".testmesh") and "__pycache__/" not in path]

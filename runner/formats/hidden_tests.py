@@ -1,6 +1,8 @@
-"""Python modules of which [hidden] in testmesh.ini names only some functions, or that a visible file imports.
+"""The format that conceals the source of hidden tests in ordinary Python modules.
 
-Concealing such functions changes their ids, so it needs the key `conceal`.
+It applies at the upload if [hidden] in testmesh.ini names only some functions of a module, or a module that a visible
+file imports. A submission could read such tests while the visible ones run. Concealing them changes their ids, so it
+needs `conceal = yes`; without the key, the instructor gets a warning.
 """
 from __future__ import annotations
 
@@ -12,6 +14,7 @@ KEYS = ("conceal",)
 
 
 def survey(tree: Tree) -> Found | None:
+    """Splits the affected modules into a visible and a hidden part. A result without a title changes no files."""
     conceals = read_flag(tree, "conceal")
     if not tree.hidden or gradescope.is_used(tree):  # that format splits its modules itself
         return None

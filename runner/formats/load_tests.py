@@ -1,4 +1,7 @@
-"""unittest's load_tests(), which pytest ignores, and the doctest files that test modules name.
+"""The format for modules with unittest's hook load_tests(), which pytest ignores, or that name doctest files.
+
+At the upload, survey() takes those files out of the tree, since they contain the answers. In a job, Plugin calls the
+hook and serves the files from memory.
 
 `Module.data` has the texts of those files, by the name in the code, and the modules whose docstrings the format
 `doctests` runs from the instructor's copy.
@@ -24,7 +27,7 @@ def list_arguments(module: ast.Module, *functions: str) -> list[ast.expr]:
 
 
 def list_docstring_modules(module: ast.Module) -> set[str]:
-    """The last parts of the names that it gives to DocTestSuite()."""
+    """Returns the names, without packages, of the modules that this code passes to DocTestSuite()."""
     return {str(node.value).rpartition(".")[2] if isinstance(node, ast.Constant) else name_parts(node)[-1]
             for node in list_arguments(module, "DocTestSuite")} - {"", "__name__"}
 
@@ -32,7 +35,7 @@ def list_docstring_modules(module: ast.Module) -> set[str]:
 def survey(tree: Tree) -> Found | None:
     if not any(re.search(rb"load_tests|doctest", tree.read(path)) for path in tree.paths if path.endswith(".py")):
         return None
-    if gradescope.uses_unittest(tree):  # its loader calls the hook
+    if gradescope.uses_unittest(tree):  # That format uses unittest's loader, which calls the hook itself.
         return None
     suite = Suite(tree)
     copies = sorted(stem_of(path) for path in suite.files if path not in tree.modules and ">>> " in tree.text(path))
@@ -59,8 +62,8 @@ def survey(tree: Tree) -> Found | None:
 
 
 def find_files(tree: Tree, suite: Suite, path: str) -> dict[str, str]:
-    """The doctest files that only this module names, by that name. A module with hidden functions runs in two parts,
-    so its files stay in the tree."""
+    """Returns the doctest files that only the module `path` uses, as a map from the name in the code to the path. A
+    module that may have hidden functions runs in two parts, so its files are not returned and stay in the tree."""
     if any("::" in row for row in tree.hidden) or "gradescope_utils" in tree.text(path):
         return {}
     names = [node.value for node in list_arguments(suite.files[path], "DocFileSuite", "DocFileTest", "testfile")
@@ -83,7 +86,7 @@ def doctest_of(test: Any) -> doctest.DocTest | None:
 
 
 def name_test(test: Any) -> str:
-    """`Class::method` as under pytest; a doctest has the name that doctest gives it."""
+    """Returns `Class::method`, as under pytest. A doctest keeps the name that doctest gives it."""
     examples = doctest_of(test)
     if examples:
         return examples.name.replace("[", "(")
@@ -93,10 +96,12 @@ def name_test(test: Any) -> str:
 
 
 def public_state(test: Any) -> dict[str, Any]:
+    """Returns a test's public attributes, which distinguish instances that were created with different arguments."""
     return {name: value for name, value in vars(test).items() if name[0] != "_"}
 
 
 def run_test(test: Any, item: Any) -> None:
+    """Runs one unittest test, and raises its outcome for pytest unless it passes."""
     import pytest
 
     result = unittest.TestResult()
@@ -126,6 +131,8 @@ class Plugin:
         return (self.texts[name], name) if name in self.texts else self.read_file(name, *rest)
 
     def pytest_pycollect_makeitem(self, collector: Any, name: str, obj: Any) -> list[Any] | None:
+        """Calls load_tests() when pytest comes across it. Returns items for the tests that it adds or changes; pytest
+        collects the unchanged ones as usual."""
         from ._plugin import Case, path_of
 
         data = self.data.get(path_of(collector))

@@ -1,10 +1,11 @@
-"""nbgrader: the instructor's source notebooks are the tests, and the model solution.
+"""The format for nbgrader, whose source notebooks are both the tests and the model solution. survey() reads them at the
+upload, and _nbgrader_run.py runs the tests.
 
 Each notebook is a module, and each of its test cells a test. The student's notebook of that name runs cell by cell,
 with the instructor's text in the locked cells. The rules for cells and points are those of `nbgrader autograde` 0.9.
 
 A cell with hidden tests belongs to the hidden part of the module. Its other lines are a test without points in the
-visible part, so that students get messages for them from the second run.
+visible part. Students get the messages of that test from a second run, which has no hidden code.
 """
 from __future__ import annotations
 
@@ -26,7 +27,7 @@ def metadata_of(cell: Cell) -> dict[str, Any]:
 
 
 def id_of(cell: Cell) -> str:
-    """"" for a cell that nbgrader does not manage."""
+    """Returns the cell's grade_id, or "" for a cell that nbgrader does not manage."""
     metadata = metadata_of(cell)
     is_managed = any(metadata.get(key) for key in ("grade", "solution", "locked", "task"))
     return str(metadata.get("grade_id") or "") if is_managed else ""
@@ -60,7 +61,8 @@ def points_of(path: str, cell: Cell) -> float:
 
 
 def list_outside(path: str, cell: Cell, region: str, stub: str = "") -> list[tuple[int, str]]:
-    """The lines outside of "BEGIN region" and "END region", with their numbers. `stub` replaces each region."""
+    """Returns the numbered lines outside of the markers "BEGIN region" and "END region". `stub` replaces each
+    region."""
     lines, is_inside = [], False
     for number, line in enumerate(cell.source.split("\n"), 1):
         if "BEGIN " + region in line:
@@ -82,7 +84,7 @@ def remove_region(path: str, cell: Cell, region: str, stub: str = "") -> Cell:
 
 
 def student_version(path: str, cell: Cell) -> Cell:
-    """The students' version of a cell, as `nbgrader generate_assignment` writes it."""
+    """Returns the cell without solutions and hidden tests, as `nbgrader generate_assignment` writes it."""
     stub = "# YOUR CODE HERE\nraise NotImplementedError()" if cell.kind == "code" else "YOUR ANSWER HERE"
     if metadata_of(cell).get("solution") and "BEGIN SOLUTION" not in cell.source:
         return cell._replace(source=stub)
@@ -91,6 +93,7 @@ def student_version(path: str, cell: Cell) -> Cell:
 
 
 def check_cells(path: str, notebook: Notebook) -> None:
+    """Raises Refusal if the instructor's notebook cannot be used for grading."""
     if notebook.language != "python":
         raise Refusal("%s is an nbgrader notebook in %s; only Python can be run" % (path, notebook.language))
     seen = set()
@@ -110,8 +113,12 @@ def check_cells(path: str, notebook: Notebook) -> None:
 
 
 def list_modules(path: str, notebook: Notebook, has_real_runners: bool) -> Iterator[Module]:
-    """`data` has "cells": by id, whether it is code, and its text if it is locked; and "ids": by test, its cell. For a
-    complete run it has "shown", too: by id of a cell with hidden tests, the numbers of its visible lines."""
+    """Yields the visible and the hidden part of a notebook, if they have tests.
+
+    In their `data`, "cells" maps each cell id to (is code, text if locked), and "ids" maps each test to its cell id.
+    With `has_real_runners`, both parts run in one process, and the hidden part also has "shown": the numbers of the
+    visible lines of each cell with hidden tests.
+    """
     managed = [cell for cell in notebook.cells if id_of(cell)]
     whole = {id_of(cell): cell.source for cell in managed if cell.kind == "code" and is_locked(cell)}
     shown = {id_of(cell): remove_region(path, cell, HIDDEN_TESTS).source for cell in managed if id_of(cell) in whole}
@@ -138,16 +145,17 @@ def list_modules(path: str, notebook: Notebook, has_real_runners: bool) -> Itera
 
 
 def find_helpers(notebooks: dict[str, Notebook], folder: str, code: list[str]) -> dict[str, str]:
-    """The paths of the notebooks that a cell may use, by their path from `folder`. nbgrader gives students all
-    notebooks of the folder itself. A notebook further down must be named in `code`."""
+    """Returns the paths of the notebooks that a cell may `%run`, keyed by their path from `folder`. nbgrader gives
+    students all notebooks of the folder itself. A notebook further down must be named in `code`."""
     names = {posixpath.relpath(path, folder or "."): path for path in notebooks}
     return {name: path for name, path in names.items()
             if "/" not in name or not name.startswith("../") and any(name in source for source in code)}
 
 
 def describe_helper(tree: Tree, path: str, notebook: Notebook) -> dict[str, Any]:
-    """For place_usable(): the visible text of the locked cells by id, and the students' version of a helper notebook.
-    [hidden] may name any test cell, so then their text stays out."""
+    """Returns the data from which a job restores a helper notebook: "locked", the visible text of its locked cells by
+    id, and "text", its version for students unless it has tests. If testmesh.ini has [hidden], any test cell may be
+    hidden, so their text stays out."""
     locked = {id_of(cell): student_version(path, cell).source for cell in notebook.cells
               if id_of(cell) and cell.kind == "code" and is_locked(cell) and not (tree.hidden and is_test(cell))}
     return {"locked": locked, "text": None if any(map(is_test, notebook.cells)) else
@@ -216,13 +224,14 @@ def survey(tree: Tree) -> Found | None:
 
 
 def survey_project(tree: Tree, data: Any) -> Found | None:
+    """Adds the packages that a student's notebooks import, unless the instructor has a requirements.txt."""
     return Found("nbgrader", packages=_notebook.find_project_packages(tree)) if data and not data["has_list"] else None
 
 
 # ---------------------------------------------------------------- rules for _nbgrader_run.py
 
 def find_notebook(root: str, name: str) -> str:
-    """The student's notebook of this name: at the top, or the only one below. Raises Failure."""
+    """Returns the path of the student's notebook `name`: at the top, or else the only one below. Raises Failure."""
     paths = _notebook.list_notebooks(Tree(root))
     named = [path for path in paths if posixpath.basename(path) == name]
     if name in named or len(named) == 1:
@@ -233,7 +242,8 @@ def find_notebook(root: str, name: str) -> str:
 
 
 def merge_cells(student: Notebook, cells: dict[str, Any]) -> list[tuple[int, str, str]]:
-    """The code cells to run, in the student's order: number, id and text. Of cells with one id, the last keeps it."""
+    """Returns (number, id, text) of the code cells to run, in the student's order. Locked cells get their text from the
+    instructor's `cells`. If several cells have one id, only the last keeps it."""
     last = {id_of(cell): cell.number for cell in student.cells}
     merged = []
     for cell in student.cells:
@@ -245,7 +255,7 @@ def merge_cells(student: Notebook, cells: dict[str, Any]) -> list[tuple[int, str
 
 
 def read_score(value: str | None) -> float | None:
-    """A test cell that ends in a number which is not negative earns that many points."""
+    """Returns the partial credit of a test cell whose last expression, `value`, is a non-negative number; else None."""
     try:
         score = float(value or "")
     except ValueError:

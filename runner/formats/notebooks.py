@@ -1,6 +1,7 @@
-"""Lets the instructor's tests import a submitted notebook: `import hw1` runs the cells of hw1.ipynb.
+"""The format that lets the instructor's tests import a submitted notebook: `import hw1` runs the cells of hw1.ipynb.
 
-A module of that name comes first. A cell that raises an exception costs a note, and the later cells still run.
+A Python module of that name takes precedence. If a cell raises an exception, the project gets a note, and the later
+cells still run.
 """
 from __future__ import annotations
 
@@ -22,7 +23,7 @@ def stem_of(path: str) -> str:
 
 
 def survey_project(tree: Tree, data: Any) -> Found | None:
-    """Only projects whose Python files name a notebook get IPython."""
+    """Activates the format, and adds IPython, only for a project in which a Python file seems to import a notebook."""
     stems = set(map(stem_of, _notebook.list_notebooks(tree)))
     stems -= {stem_of(path) for path in tree.paths if path.endswith(".py")}
     pattern = re.compile(NAMED % {"name": "(?:%s)" % "|".join(map(re.escape, stems))})
@@ -41,7 +42,7 @@ class Importer:
 
     def find_spec(self, name: str, path: Sequence[str] | None = None,
                   target: ModuleType | None = None) -> importlib.machinery.ModuleSpec | None:
-        """On the path, or else the project's only notebook of this name."""
+        """Finds the notebook on the import path, or else takes the project's only notebook of this name."""
         named = [file for file in self.files if stem_of(file) == name.rpartition(".")[2]]
         found = [file for folder in (sys.path if path is None else path) for file in named
                  if os.path.dirname(file) == os.path.abspath(folder)]
@@ -71,7 +72,7 @@ class Importer:
             if isinstance(error, (Exception, SystemExit)):
                 self.job.note(_cells.summarise_error(error, root, "%s, cell %d" % (path, cell.number)) +
                               "; the rest of this cell did not run")
-            elif error is not None:  # the time limit of the import
+            elif error is not None:  # for example the interruption at the import's time limit
                 raise error
 
 

@@ -1,4 +1,5 @@
-"""otter-grader: its test files, the tests in a notebook's metadata, or its autograder zip.
+"""The format for otter-grader. At the upload, survey() reads the questions from its test files, from a notebook's
+metadata, or from the contents of its autograder zip.
 
 All questions form one module, so that the submission runs once for all cases and once for the visible ones. The
 cases of question q1 are the tests "q1[1]" and "q1 hidden[2]". _otter_run.py runs them.
@@ -19,16 +20,18 @@ CONFIG, RUNNER = "otter_config.json", "run_otter.py"
 MARKED = re.compile(r"(?m)^OK_FORMAT\s*=\s*(True|False)\b")
 OK_TEST = re.compile(r"""(?ms)^test\s*=\s*\{.*["']suites["']""")  # before version 4, files have no OK_FORMAT
 ANSWERS = re.compile(r"#+ ?(?i:(BEGIN )?SOLUTION|HIDDEN|BEGIN (HIDDEN )?TESTS)\b")  # the markers of `otter assign`
-# Of the environment that otter writes: only its own machinery needs these.
+# Packages in otter's generated environment that only otter itself needs.
 OTTER_INTERNAL = re.compile(r"(?i)(python|pip|otter-grader|jupyter\S*|nb_conda_kernels|nbconvert|nbformat|ipykernel|"
                             r"gspread|pypdf2?|dill|jinja2|tornado)($|[^\w-])")
+# Keys of otter_config.json that are ignored, each with the explanation for the warning.
 NOT_APPLIED = {"points_possible": "set `scale` in testmesh.ini for another maximum mark",
                "score_threshold": "marks are in proportion to the points",
                "plugins": "plugins do not run"}
 
 
 def find_test_files(tree: Tree, is_certain: bool) -> list[str]:
-    """Files without OK_FORMAT beside a NAME.ok are those of the tool ok."""
+    """Returns otter's test files. If there is a NAME.ok, files without OK_FORMAT belong to the grader okpy, unless it
+    `is_certain` that the upload is for otter."""
     takes_old = is_certain or not any(path.endswith(".ok") for path in tree.paths)
     texts = {path: tree.text(path) for path in tree.paths if path.endswith(".py") and "/." not in "/" + path}
     return [path for path, text in texts.items() if MARKED.search(text) or
@@ -58,7 +61,8 @@ def read_config(tree: Tree, path: str) -> dict[str, Any]:
 
 
 def read_packages(tree: Tree, folder: str, warnings: list[str]) -> list[str]:
-    """From the lists in an autograder zip, without otter itself."""
+    """Returns the requirements from the requirements.txt and environment.yml of an autograder zip, without otter's
+    own."""
     import yaml
 
     listed, environment = (posixpath.join(folder, name) for name in ("requirements.txt", "environment.yml"))
@@ -80,7 +84,8 @@ def read_packages(tree: Tree, folder: str, warnings: list[str]) -> list[str]:
 
 
 def list_tests(question: Question, is_hidden: bool) -> Iterator[tuple[Test, dict[str, list[int]]]]:
-    """The function that a question has in one part of the module, with the cases that each of its tests needs."""
+    """Yields the test function for the hidden or the visible cases of a question, if it has any. With it comes a map
+    from the name of each of its pytest items to the numbers of the cases that must pass."""
     name = re.sub(r"[\[\]:*\s]+", "_", question.name)
     has_hidden = any(check.is_hidden for check in question.checks)
     own = [check for check in question.checks if check.is_hidden == is_hidden]
@@ -96,7 +101,8 @@ def list_tests(question: Question, is_hidden: bool) -> Iterator[tuple[Test, dict
 
 
 def list_modules(questions: dict[str, Question], has_real_runners: bool) -> Iterator[Module]:
-    """`data` has "questions", by the name that check() gets, and "tests": by name, the question and its cases."""
+    """Yields the visible and the hidden part of the module. In their `data`, "questions" is keyed by the name that
+    check() gets, and "tests" maps each test to its question and case numbers."""
     cases: dict[str, tuple[str, list[int]]] = {}
     for is_hidden in (False, True):
         found = [(key, *row) for key, question in questions.items() for row in list_tests(question, is_hidden)]
@@ -148,8 +154,8 @@ def survey(tree: Tree) -> Found | None:
 
 
 def find_helpers(notebooks: dict[str, Notebook], folder: str, is_zip: bool, warnings: list[str]) -> dict[str, str]:
-    """The paths of the notebooks that a submission may use, by their path from `folder`, which has the support files.
-    Outside of a zip, another notebook must `%run` them."""
+    """Returns the paths of the notebooks that a submission may use, keyed by their path from `folder`, which has the
+    support files. Unless the upload is an autograder zip, another notebook must `%run` them."""
     runs = re.findall(r"(?m)^\s*%run\b.*", "\n".join(source for each in notebooks.values() for source in each.code))
     helpers = {}
     for path, notebook in notebooks.items():
@@ -167,7 +173,8 @@ def find_helpers(notebooks: dict[str, Notebook], folder: str, is_zip: bool, warn
 
 def describe_autograder(tree: Tree, folder: str, files: list[str], questions: dict[str, Question],
                         notebooks: dict[str, Notebook]) -> Found:
-    """`folder` is the autograder's. Its configuration is removed, too: it may hold a token for Gradescope."""
+    """Returns the survey's result for the autograder in `folder`. The test `files` and notebooks are removed from the
+    projects' trees. So is the configuration, which may hold a token for Gradescope."""
     def inside(name: str) -> str:
         return posixpath.join(folder, name)
 
@@ -203,7 +210,8 @@ def describe_autograder(tree: Tree, folder: str, files: list[str], questions: di
 
 
 def survey_project(tree: Tree, data: Any) -> Found | None:
-    """otter itself depends on pandas and NumPy, so its courses do not list them."""
+    """Adds the packages that a submission imports, unless the instructor has a requirements.txt. otter itself depends
+    on pandas and NumPy, so its courses do not list them."""
     if not data or data["has_list"]:
         return None
     scripts = [tree.text(path) for path in tree.paths if path.endswith(".py") and "/" not in path]

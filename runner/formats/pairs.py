@@ -1,4 +1,8 @@
-"""Pairs of files: the student's program reads NAME.in, and must print NAME.out or NAME.ans. Each pair is a module."""
+"""The format for pairs of files: the student's program reads NAME.in, and must print NAME.out or NAME.ans.
+
+At the upload, survey() makes each pair a module with one test, and takes the files out of the tree so that the program
+cannot read the answers. In a job, cases() runs the program in a child process and compares its output.
+"""
 from __future__ import annotations
 
 import itertools
@@ -13,16 +17,17 @@ from . import Case, Failure, Found, Job, Module, Test, Tree, _shell
 KEYS = ("pairs", "program", "compare", "ignore_case", "tolerance")
 TITLE = "pairs of input and output files"
 TEST = "output"
-ANSWERS = (".ans", ".out")  # the first wins
+ANSWERS = (".ans", ".out")  # If both files exist, the first extension wins.
 NUMBER = re.compile(r"(?a)[-+]?(?:\d+(?:\.\d+)?|\.\d+)(?:[eE][-+]?\d+)?")
 NO_PROGRAM = re.compile(r"(?i)(__init__|setup|conftest|tests?|test_.*|.*_test)\.py")
 
 
 class Rules(NamedTuple):
+    """The options of testmesh.ini that select the program and control the comparison."""
     program: str = ""
     by_words: bool = False
     ignores_case: bool = False
-    tolerance: float | None = None  # absolute or relative
+    tolerance: float | None = None  # the allowed error of numbers: absolute up to 1, and relative above
 
 
 # The survey
@@ -69,7 +74,8 @@ def survey(tree: Tree) -> Found | None:
 
 
 def warn_of_unused_pairs(tree: Tree, example: str) -> Found | None:
-    """Beside other tests, pairs are their data. That needs a word only if no test seems to read them."""
+    """Handles pairs beside Python test modules, where they count as data. Returns a warning only if no test seems to
+    read them."""
     sources = [path for path in tree.paths if path.endswith(".py")]
     if any(re.search(r"""(?i)[."'](in|out|ans)["']""", tree.text(path)) for path in sources):
         return None
@@ -86,12 +92,14 @@ def is_same_word(expected: str, actual: str, rules: Rules) -> bool:
     if rules.tolerance is None or not (NUMBER.fullmatch(expected) and NUMBER.fullmatch(actual)):
         return False
     want, got = float(expected), float(actual)
-    limit = rules.tolerance * max(1, abs(want)) * (1 + 1e-9)  # 0.3 is within 0.1 of 0.4
+    # The last factor allows for rounding errors, so that 0.3 is within 0.1 of 0.4.
+    limit = rules.tolerance * max(1, abs(want)) * (1 + 1e-9)
     return abs(want - got) <= limit < math.inf
 
 
 def is_same(expected: str, actual: str, rules: Rules) -> bool:
-    """Of two lines, or two words. With a tolerance, numbers are also found beside punctuation: "(1.0, 2.0)"."""
+    """Compares two lines or two words. With a tolerance, numbers are also recognised beside punctuation: "(1.0,
+    2.0)"."""
     if rules.tolerance is None or expected == actual:
         return is_same_word(expected, actual, rules)
     want, got = (re.findall(NUMBER.pattern + "|.", text) for text in (expected, actual))
@@ -99,7 +107,7 @@ def is_same(expected: str, actual: str, rules: Rules) -> bool:
 
 
 def find_difference(expected: str, actual: str, rules: Rules) -> str | None:
-    """Names the first line of the output that differs. Line ends and whitespace before them do not count."""
+    """Describes the first line of the output that differs, or returns None. Trailing whitespace does not count."""
     want, got = ([line.rstrip() for line in re.split(r"\r\n?|\n", text.rstrip())] if text.strip() else []
                  for text in (expected, actual))
 
@@ -115,7 +123,8 @@ def find_difference(expected: str, actual: str, rules: Rules) -> str | None:
 # Running
 
 def find_program(job: Job, name: str) -> str:
-    """The only Python file of the student, or main.py; or the file `name`, in any folder."""
+    """Returns the program to run: the file `name` in any folder or, without a name, the student's only Python file or
+    main.py. Raises Failure if it is missing or ambiguous."""
     paths = [path for path in Tree(job.root).paths if path.lower().endswith(".py") and "/." not in "/" + path]
     own = [path for path in paths if path not in job.given]
     programs = [path for path in own if not NO_PROGRAM.fullmatch(os.path.basename(path))] or own
@@ -138,7 +147,8 @@ def cases(job: Job, module: Module) -> list[Case]:
     given, expected = module.data
     program: str | Failure
     try:
-        program = find_program(job, rules.program)  # now, because the program may write Python files
+        # Search before any test runs, because the program may write Python files.
+        program = find_program(job, rules.program)
     except Failure as failure:
         program = failure
 

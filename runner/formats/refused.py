@@ -1,4 +1,5 @@
-"""Formats that testmesh recognises and does not run. They are refused by name, so that nobody gets 0 for them."""
+"""Recognises the tests of graders that testmesh does not support. The upload is refused with the grader's name, so that
+students do not get 0 for tests that cannot run."""
 from __future__ import annotations
 
 import posixpath
@@ -7,7 +8,7 @@ import re
 from . import Found, Refusal, Tree
 
 REWRITE = "write the tests for pytest or unittest"
-# The tool, the names of its files, a text that they contain, and the next step.
+# Each row has the grader, a pattern for its file names, a pattern for their content, and advice for the instructor.
 TOOLS = (("check50", r"\.cs50\.ya?ml", r"(?m)^check50\s*:", REWRITE),
          ("check50", r".*\.py", r"(?m)^@check50\.check\b", REWRITE),
          ("ok (okpy)", r".*\.ok", r'"(src|tests|endpoint)"\s*:',
@@ -16,7 +17,7 @@ TOOLS = (("check50", r"\.cs50\.ya?ml", r"(?m)^check50\s*:", REWRITE),
 
 
 def survey(tree: Tree) -> Found | None:
-    """With other tests beside them, their files only get a warning."""
+    """Raises Refusal for the files of such a grader. If the upload also has usable tests, it only returns a warning."""
     for tool, name, mark, step in TOOLS:
         for path in tree.paths:
             if re.fullmatch(name, posixpath.basename(path), re.IGNORECASE) and re.search(mark, tree.text(path)):
