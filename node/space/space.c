@@ -33,9 +33,8 @@ struct space {
     struct space_config config;
     char *trees;
     struct watermark watermark;
-    uint64_t missing_bytes; /* the space that the current eviction should free */
-    uint64_t freed_bytes;   /* the space that it has freed */
-    uint64_t limits_ms;     /* when the limits are checked next */
+    uint64_t freed_bytes; /* the space that the current eviction has freed */
+    uint64_t limits_ms;   /* when the limits are checked next */
     bool was_short;
     bool was_over; /* the files that cannot be evicted exceeded the size limit at the last check */
     struct event *timer;
@@ -92,16 +91,15 @@ static void on_evicted(void *arg)
 {
     struct space *self = arg;
     struct disk_space disk = measure_disk(self);
-    if (self->missing_bytes > 0)
+    if (self->watermark.missing_bytes > 0)
         watermark_end_eviction(&self->watermark, &disk, self->freed_bytes, clock_mono_ms());
     self->watermark.is_evicting = false;
     if (self->freed_bytes > 0)
         log_info("disk_given_back", "bytes=%" PRIu64 " free=%" PRIu64, self->freed_bytes,
                  disk.free_bytes);
     (void)log_state_change(self, &disk);
-    if (self->watermark.requested_bytes >
-        /* A request has arrived meanwhile. The listeners are called after the eviction for it. */
-        0)
+    /* If a request has arrived meanwhile, the listeners are called after the eviction for it. */
+    if (self->watermark.requested_bytes > 0)
         check_disk(self);
     if (!self->watermark.is_evicting)
         notify_listeners(self);
@@ -218,7 +216,7 @@ static void on_found(void *arg, struct store_found *found, size_t count)
     }
     for (size_t i = 0; i < idle_envs.count; i++)
         items[count + i] = &idle_envs.list[i].thing;
-    struct eviction_rules rules = {.missing_bytes = self->missing_bytes,
+    struct eviction_rules rules = {.missing_bytes = self->watermark.missing_bytes,
                                    .enough_bytes = watermark_deficit(&disk),
                                    .expires_trees = self->config.is_worker,
                                    .max_bytes = {[EVICTION_FILES] = find_files_limit(self),
@@ -235,10 +233,10 @@ static void check_disk(struct space *self)
 {
     uint64_t now_ms = clock_mono_ms();
     struct disk_space disk = measure_disk(self);
-    self->missing_bytes = watermark_check(&self->watermark, &disk, now_ms);
+    uint64_t missing_bytes = watermark_check(&self->watermark, &disk, now_ms);
     if (log_state_change(self, &disk))
         notify_listeners(self);
-    if (self->missing_bytes == 0) {
+    if (missing_bytes == 0) {
         if (now_ms < self->limits_ms || self->watermark.is_evicting)
             return;
         self->limits_ms = now_ms + expire_results(self);

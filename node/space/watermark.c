@@ -50,7 +50,8 @@ uint64_t watermark_check(struct watermark *self, const struct disk_space *disk, 
     self->is_evicting = true;
     self->requested_at_start = self->requested_bytes;
     /* Evict beyond the target, so that the space lasts for a while. */
-    return target - disk->free_bytes + watermark_target(disk) / 2;
+    self->missing_bytes = target - disk->free_bytes + watermark_target(disk) / 2;
+    return self->missing_bytes;
 }
 
 void watermark_end_eviction(struct watermark *self, const struct disk_space *disk,
@@ -58,6 +59,7 @@ void watermark_end_eviction(struct watermark *self, const struct disk_space *dis
 {
     bool has_new_request = self->requested_bytes > self->requested_at_start;
     self->is_evicting = false;
+    self->missing_bytes = 0;
     if (!has_new_request)
         self->requested_bytes = 0;
     self->is_short = disk->free_bytes < watermark_minimum(disk) ||

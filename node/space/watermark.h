@@ -26,6 +26,7 @@ struct watermark {
     uint64_t requested_bytes;    /* the largest request that did not fit; it raises the target */
     uint64_t requested_at_start; /* `requested_bytes` when the last eviction began */
     uint64_t next_ms;            /* the earliest time for the next eviction, unless it is urgent */
+    uint64_t missing_bytes;      /* the space that the current eviction should free; else 0 */
     uint64_t pause_ms;
     bool is_evicting;
     bool is_short;

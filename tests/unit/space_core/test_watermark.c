@@ -43,7 +43,9 @@ static void room_is_made_before_it_is_missing(void **unused)
     assert_int_equal(look(&room, 41, 1), 0);
     assert_int_equal(look(&room, 30, 2), 30 * MB); /* 10 that are missing, and 20 for a while */
     assert_int_equal(look(&room, 30, 3), 0);       /* that is under way */
+    assert_int_equal(room.missing_bytes, 30 * MB);
     collected(&room, 60, 30, 4);
+    assert_int_equal(room.missing_bytes, 0);
     assert_false(room.is_short);
     assert_int_equal(look(&room, 60, 5), 0);
 }
