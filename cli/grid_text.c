@@ -49,7 +49,7 @@ static bool is_one_module(const struct grid *self)
 static size_t find_parameters(const char *test, const char **at)
 {
     size_t function = function_length(test), len = strlen(test);
-    *at = test + function + 1;
+    *at = test + (function < len ? function + 1 : len);
     return len > function + 1 ? len - function - 2 : 0;
 }
 

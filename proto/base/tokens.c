@@ -141,8 +141,10 @@ int tokens_read(const char *path, token_fn *fn, void *arg, struct err *err)
                        "%.300s: other users can read it (mode %04o); run chmod 600 on it %s", path,
                        (unsigned)(st.st_mode & 07777), PRIVATE_HINT_FOR_SECRETS);
     buf_reserve(&text, FILE_MAX + (size_t)2 * READ_MAX); /* enough that it is never reallocated */
-    if (file_read(path, FILE_MAX, &text, err))
+    if (file_read(path, FILE_MAX, &text, err)) {
+        explicit_bzero(text.data, text.capacity);
         return err->code;
+    }
     int rc = tokens_each(text.data, text.len, count_token, &counter, err);
     explicit_bzero(text.data, text.capacity);
     if (rc)

@@ -93,10 +93,10 @@ class Project:
             fd = os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_CLOEXEC)
         except INPUT_ERRORS:
             return None
+        if not stat.S_ISREG(os.fstat(fd).st_mode):
+            os.close(fd)
+            return None
         with os.fdopen(fd, "rb") as file:
-            info = os.fstat(fd)
-            if not stat.S_ISREG(info.st_mode):
-                return None
             limit = LIST_MAX if name.lower().endswith((".txt", ".lock")) else FILE_MAX
             data = file.read(limit + 1)
         if len(data) > limit:

@@ -78,3 +78,9 @@ def test_files_above_the_backend_are_read_but_none_above_the_upload(tmp_path: Pa
         "backend/requirements.txt": "-r ../lists/base.txt\n-r ../../secret.txt\n", "lists/base.txt": "six\n",
         "backend/test_a.py": TEST, "testmesh.ini": "[env]\nMODE = test\n"})
     assert (found["requirements"]["text"], found["run"]["env"]) == ("six\n", {"MODE": "test"})
+
+
+def test_a_folder_with_the_name_of_a_build_file_is_not_read(tmp_path: Path) -> None:
+    folders = {f"{name}/a.txt": "" for name in ("setup.py", "setup.cfg", "pyproject.toml", "tox.ini")}
+    found = described(tmp_path, {**folders, "requirements.txt": "six\n", "test_a.py": TEST})
+    assert found["requirements"]["text"] == "six\n" and found["candidates"] == ["test_a.py"]
