@@ -133,7 +133,7 @@ uint64_t refetch_deadline(const struct mesh *self)
 {
     const struct refetch *refetch = self->refetch;
     if (!self->copies || self->is_draining || self->is_short || refetch->is_fetching ||
-        mesh_catch_up(self) != CATCH_UP_DONE)
+        catch_up_state(self->catch_up) != CATCH_UP_DONE)
         return UINT64_MAX;
     if (refetch->pass.count > 0 || refetch->has_new_damage)
         return refetch->next_ms;
