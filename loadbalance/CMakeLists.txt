@@ -5,3 +5,5 @@ testmesh_room(loadbalance
             queue.c queue_claim.c queue_ends.c queue_feed.c queue_idle.c queue_loss.c queue_offer.c queue_part.c
             queue_peer.c queue_rest.c queue_task.c session.c
     USES wire_core)
+# For the simulator; the daemon does not link it.
+testmesh_room(loadbalance_invariants SOURCES invariants.c USES loadbalance)

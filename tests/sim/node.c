@@ -419,6 +419,7 @@ void node_step(struct sim *self, struct sim_node *node, struct mesh_event *event
     event->wall_ms = node_wall_ms(self, node);
     node->step++;
     mesh_step(node->mesh, event, &node->out);
+    check_invariants(self, node);
     for (size_t i = 0; i < node->out.count; i++) {
         const struct mesh_effect *effect = &node->out.effects[i];
         sim_mix(self,

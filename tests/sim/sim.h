@@ -453,6 +453,7 @@ bool check_knows_others(const struct sim_node *node);
 void check_booted(struct sim *self, struct sim_node *node);
 void check_catch_up_begins(struct sim *self, const struct sim_node *node); /* a full node starts */
 void check_caught_up(struct sim *self, const struct sim_node *node);
+void check_invariants(struct sim *self, const struct sim_node *node); /* after each step */
 void check_effect(struct sim *self, struct sim_node *node, const struct mesh_effect *effect);
 void check_joined(struct sim *self, struct sim_node *node, const struct doc *doc, unsigned changed);
 void check_read(struct sim *self, struct sim_node *node, uint64_t eval);
