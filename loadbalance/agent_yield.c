@@ -1,6 +1,8 @@
 /* Sessions that give up their slot after a timeout, and when they resume. agent.h has the rules. */
 #include "loadbalance/agent_inner.h"
 
+#include "proto/base/u64.h"
+
 #include <assert.h>
 
 #define PATIENCE_MAX_MS 600000
@@ -35,7 +37,7 @@ void agent_yield(struct agent *self, const struct agent_entry *entry, struct age
     uint64_t patience_ms = AGENT_YIELD_TURNS * (self->now_ms - self->slots[slot].since_ms);
     move_session(self, slot, place);
     self->expects_hand_ins = false;
-    self->slots[place].patience_ms = patience_ms < PATIENCE_MAX_MS ? patience_ms : PATIENCE_MAX_MS;
+    self->slots[place].patience_ms = u64_min(patience_ms, PATIENCE_MAX_MS);
     /* The beat restarts the leader's clock, whether or not the session has to wait. */
     agent_beat(self, entry->eval->ballot.owner, self->now_ms, out);
     if (self->yielded > AGENT_YIELDED_MAX)
@@ -63,7 +65,7 @@ static uint32_t find_next(const struct agent *self)
 /* Counts from the last resumption, so that many endless loops delay new work no more than one. */
 static bool is_overdue(const struct agent *self, const struct agent_slot *session)
 {
-    uint64_t from_ms = session->since_ms > self->resumed_ms ? session->since_ms : self->resumed_ms;
+    uint64_t from_ms = u64_max(session->since_ms, self->resumed_ms);
     return session->eval->party->here == 0 && from_ms + session->patience_ms < self->now_ms;
 }
 

@@ -2,6 +2,7 @@
 #include "loadbalance/longest_first.h"
 #include "loadbalance/queue_inner.h"
 #include "loadbalance/session.h"
+#include "proto/base/u64.h"
 
 #include <stdlib.h>
 
@@ -47,7 +48,7 @@ static void add_slots(const struct queue_peer *peer, size_t slots, double pace, 
             continue;
         uint64_t rest_ms = rest_of(&run, pace, now_ms);
         uint64_t *first = longest_first_free(free_ms, slots);
-        *first = rest_ms > *first ? rest_ms : *first;
+        *first = u64_max(rest_ms, *first);
     }
 }
 
@@ -119,6 +120,6 @@ size_t queue_part(const struct queue_eval *eval, struct queue_project *project,
     if (mine_ms < queue_least_ms(project))
         return 0;
     bool is_whole = others == 0 || session_is_costly(project->start_ms, mine_ms);
-    uint64_t most_ms = mine_ms / 2 > PART_MS ? mine_ms / 2 : PART_MS;
+    uint64_t most_ms = u64_max(mine_ms / 2, PART_MS);
     return take_mine(list, count, is_whole ? mine_ms : most_ms, modules);
 }

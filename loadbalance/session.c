@@ -1,15 +1,14 @@
 #include "loadbalance/session.h"
 
+#include "proto/base/u64.h"
+
 #define STARTS 10 /* that a session is worth at least */
 #define COSTLY 50 /* a start is costly beside work of so many starts, or fewer */
 
-static uint64_t smaller(uint64_t a, uint64_t b) { return a < b ? a : b; }
-static uint64_t larger(uint64_t a, uint64_t b) { return a > b ? a : b; }
-
 uint32_t session_least_ms(uint32_t start_ms)
 {
-    uint64_t start = larger(start_ms ? start_ms : SESSION_START_MS, SESSION_START_MIN_MS);
-    return (uint32_t)smaller(STARTS * start, UINT32_MAX);
+    uint64_t start = u64_max(start_ms ? start_ms : SESSION_START_MS, SESSION_START_MIN_MS);
+    return (uint32_t)u64_min(STARTS * start, UINT32_MAX);
 }
 
 bool session_is_costly(uint32_t start_ms, uint64_t work_ms)
@@ -19,24 +18,25 @@ bool session_is_costly(uint32_t start_ms, uint64_t work_ms)
 
 uint32_t session_gain_ms(uint32_t start_ms)
 {
-    return (uint32_t)smaller(session_least_ms(start_ms), larger(session_least_ms(0), start_ms / 4));
+    return (uint32_t)u64_min(session_least_ms(start_ms),
+                             u64_max(session_least_ms(0), start_ms / 4));
 }
 
 uint64_t session_spare_ms(uint32_t start_ms)
 {
-    return smaller(session_least_ms(start_ms), (uint64_t)start_ms + session_gain_ms(start_ms));
+    return u64_min(session_least_ms(start_ms), (uint64_t)start_ms + session_gain_ms(start_ms));
 }
 
 /* Equal parts of the project, so that no crumb is left at its end. */
 uint32_t session_share_ms(const struct session_state *state)
 {
-    uint64_t slots = larger(state->slots, 1);
+    uint64_t slots = u64_max(state->slots, 1);
     uint64_t even = (state->left_ms + state->running_ms) / slots;
     bool is_whole = slots == 1 || state->is_guess || session_is_costly(state->start_ms, even);
-    uint64_t wanted = larger(is_whole ? even : state->left_ms / (2 * slots), 1);
+    uint64_t wanted = u64_max(is_whole ? even : state->left_ms / (2 * slots), 1);
     uint64_t parts = (state->project_ms + wanted / 2) / wanted;
-    parts = larger(smaller(parts, state->project_ms / state->least_ms), 1);
-    return (uint32_t)smaller((state->project_ms + parts - 1) / parts, UINT32_MAX);
+    parts = u64_max(u64_min(parts, state->project_ms / state->least_ms), 1);
+    return (uint32_t)u64_min((state->project_ms + parts - 1) / parts, UINT32_MAX);
 }
 
 bool session_has_room(uint64_t sum_ms, uint32_t module_ms, uint32_t share_ms)

@@ -5,6 +5,7 @@
 #include "proto/base/array.h"
 #include "proto/base/byid.h"
 #include "proto/base/mem.h"
+#include "proto/base/u64.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -558,7 +559,7 @@ static void add_stored(void *arg, const struct docs_info *info)
 static int by_id(const void *a, const void *b)
 {
     uint64_t x = (*(struct holding *const *)a)->id, y = (*(struct holding *const *)b)->id;
-    return (x > y) - (x < y);
+    return u64_compare(x, y);
 }
 
 static bool takes_part(const struct wire_member *member)
@@ -779,5 +780,5 @@ uint64_t copies_deadline(const struct mesh *self)
     const struct copies *copies = self->copies;
     if (!copies)
         return NEVER;
-    return copies->next_ms < copies->report_ms ? copies->next_ms : copies->report_ms;
+    return u64_min(copies->next_ms, copies->report_ms);
 }

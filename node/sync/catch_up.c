@@ -2,6 +2,7 @@
 
 #include "proto/base/byid.h"
 #include "proto/base/mem.h"
+#include "proto/base/u64.h"
 
 #include <assert.h>
 
@@ -128,7 +129,7 @@ static enum catch_up_effect tick(struct catch_up *self, uint64_t now_ms)
     if (now_ms < self->retry_ms)
         return CATCH_UP_NOTHING;
     uint64_t longest_ms = self->state == CATCH_UP_WAITING ? RETRY_WAITING_MS : RETRY_STALE_MS;
-    self->pause_ms = 2 * self->pause_ms < longest_ms ? 2 * self->pause_ms : longest_ms;
+    self->pause_ms = u64_min(2 * self->pause_ms, longest_ms);
     self->retry_ms = now_ms + self->pause_ms;
     return CATCH_UP_RETRY;
 }

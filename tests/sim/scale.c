@@ -6,7 +6,9 @@
  * transferred. */
 #include "node/doc/doc_copy.h"
 #include "node/mesh/mesh.h"
+#include "proto/base/array.h"
 #include "proto/base/opt.h"
+#include "proto/base/u64.h"
 #include "proto/wire/squeeze.h"
 #include "tests/unit/own_core/fake_docs.h"
 
@@ -61,8 +63,7 @@ struct world {
 
 static void add(struct letters *self, struct letter letter)
 {
-    self->list = mem_grow(self->list, &self->room, self->count + 1, sizeof *self->list);
-    self->list[self->count++] = letter;
+    array_append(self->list, self->count, self->room, letter);
 }
 
 static uint64_t cpu_ns(void)
@@ -114,7 +115,7 @@ static void run(struct world *self, struct node *node, const struct mesh_effect 
                   .ending = {.work = effect->work, .end = WORK_DONE, .took_ms = PREPARE_MS}},
         .at_ms = self->now_ms + PREPARE_MS};
     if (effect->kind == MESH_START) {
-        uint64_t start_ms = node->slot_free_ms > self->now_ms ? node->slot_free_ms : self->now_ms;
+        uint64_t start_ms = u64_max(node->slot_free_ms, self->now_ms);
         end.at_ms = node->slot_free_ms = start_ms + MODULE_MS;
         end.event.ending.took_ms = MODULE_MS;
         add(&self->work, (struct letter){.to = node,
@@ -234,7 +235,7 @@ static void take_work(struct world *self, struct letters *due)
             add(due, *letter);
             continue;
         }
-        self->work_ms = letter->at_ms < self->work_ms ? letter->at_ms : self->work_ms;
+        self->work_ms = u64_min(letter->at_ms, self->work_ms);
         if (kept++ != i)
             self->work.list[kept - 1] = *letter;
     }
