@@ -19,7 +19,7 @@ static void move_session(struct agent *self, uint32_t from, uint32_t to)
     }
 }
 
-static void resume(struct agent *self, uint32_t place, uint32_t slot, struct agent_out *out)
+static void resume_session(struct agent *self, uint32_t place, uint32_t slot, struct agent_out *out)
 {
     move_session(self, place, slot);
     for (const struct agent_entry *entry = self->active.first; entry; entry = entry->next)
@@ -41,23 +41,23 @@ void agent_yield(struct agent *self, const struct agent_entry *entry, struct age
     /* The beat restarts the leader's clock, whether or not the session has to wait. */
     agent_beat(self, entry->eval->ballot.owner, self->now_ms, out);
     if (self->yielded > AGENT_YIELDED_MAX)
-        resume(self, place, slot, out);
+        resume_session(self, place, slot, out);
 }
 
-static bool is_before(const struct agent_slot *a, const struct agent_slot *b)
+static bool resumes_before(const struct agent_slot *a, const struct agent_slot *b)
 {
     int order = agent_compare_shares(a->eval, b->eval);
     return order != 0 ? order < 0 : a->since_ms < b->since_ms;
 }
 
 /* The place of the session that resumes next. */
-static uint32_t find_next(const struct agent *self)
+static uint32_t find_next_session(const struct agent *self)
 {
     uint32_t best = 0;
     assert(self->yielded > 0);
     for (uint32_t place = AGENT_SLOTS_MAX; place < AGENT_PLACES; place++)
         if (self->slots[place].count > 0 &&
-            (best == 0 || is_before(&self->slots[place], &self->slots[best])))
+            (best == 0 || resumes_before(&self->slots[place], &self->slots[best])))
             best = place;
     return best;
 }
@@ -73,7 +73,7 @@ bool agent_yielded_wants_slot(const struct agent *self, const struct agent_eval 
 {
     if (self->yielded == 0)
         return false;
-    const struct agent_slot *next = &self->slots[find_next(self)];
+    const struct agent_slot *next = &self->slots[find_next_session(self)];
     return next->eval->party != holder->party &&
            (is_overdue(self, next) || agent_compare_shares(next->eval, holder) < 0);
 }
@@ -85,7 +85,7 @@ uint64_t agent_resume_what_fits(struct agent *self, struct agent_out *out)
     size_t promised = self->claimed + self->waiting.count;
     while (self->yielded > 0 && self->busy + promised < slots) {
         agent_sum_up(self);
-        uint32_t place = find_next(self);
+        uint32_t place = find_next_session(self);
         if (!is_overdue(self, &self->slots[place])) {
             if (self->slot_count > 0 && self->busy + promised + self->wanting >= slots)
                 break;
@@ -95,7 +95,7 @@ uint64_t agent_resume_what_fits(struct agent *self, struct agent_out *out)
             if (until_ms > self->now_ms)
                 return until_ms;
         }
-        resume(self, place, agent_slot_find(self), out);
+        resume_session(self, place, agent_slot_find(self), out);
         self->resumed_ms = self->now_ms;
     }
     return UINT64_MAX;

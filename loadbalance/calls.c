@@ -5,11 +5,11 @@
 
 #include <string.h>
 
-enum place { WAITS, HERE, AWAY };
+enum location { QUEUED, LOCAL, REMOTE };
 
 struct calls_entry {
     uint64_t id;
-    enum place place;
+    enum location location;
     unsigned slot;   /* HERE */
     uint64_t peer;   /* AWAY: where; HERE: for whom, 0 for a client of ours */
     uint64_t due_ms; /* AWAY: it is taken to be lost then */
@@ -18,10 +18,11 @@ struct calls_entry {
 };
 
 /* What is known of a peer. */
-struct calls_away {
+struct calls_peer_load {
     uint64_t node;
-    unsigned count;   /* calls of ours there */
-    uint64_t busy_ms; /* it was full: asked again then, or when a call of ours ends there; 0: no */
+    unsigned count;            /* calls of ours there */
+    uint64_t backoff_until_ms; /* it was full: asked again then, or when a call of ours ends there;
+                                  0: no */
 };
 
 /* ---- what there is --------------------------------------------------------------------------- */
@@ -31,7 +32,7 @@ static void add_effect(struct calls_out *out, struct calls_effect effect)
     array_append(out->effects, out->count, out->capacity, effect);
 }
 
-static struct calls_entry *find(const struct calls *self, uint64_t id)
+static struct calls_entry *find_call(const struct calls *self, uint64_t id)
 {
     for (size_t i = 0; i < self->count; i++)
         if (self->entries[i].id == id)
@@ -39,27 +40,27 @@ static struct calls_entry *find(const struct calls *self, uint64_t id)
     return NULL;
 }
 
-static struct calls_away *find_away(const struct calls *self, uint64_t node)
+static struct calls_peer_load *find_peer_load(const struct calls *self, uint64_t node)
 {
-    for (size_t i = 0; i < self->away_count; i++)
-        if (self->aways[i].node == node)
-            return &self->aways[i];
+    for (size_t i = 0; i < self->load_count; i++)
+        if (self->loads[i].node == node)
+            return &self->loads[i];
     return NULL;
 }
 
-static struct calls_away *away_of(struct calls *self, uint64_t node)
+static struct calls_peer_load *get_peer_load(struct calls *self, uint64_t node)
 {
-    struct calls_away *away = find_away(self, node);
-    if (away)
-        return away;
-    self->aways =
-        mem_grow(self->aways, &self->away_capacity, self->away_count + 1, sizeof *self->aways);
-    away = &self->aways[self->away_count++];
-    *away = (struct calls_away){.node = node};
-    return away;
+    struct calls_peer_load *load = find_peer_load(self, node);
+    if (load)
+        return load;
+    self->loads =
+        mem_grow(self->loads, &self->load_capacity, self->load_count + 1, sizeof *self->loads);
+    load = &self->loads[self->load_count++];
+    *load = (struct calls_peer_load){.node = node};
+    return load;
 }
 
-static struct calls_entry *add(struct calls *self, const struct calls_event *event)
+static struct calls_entry *add_call(struct calls *self, const struct calls_event *event)
 {
     self->entries =
         mem_grow(self->entries, &self->capacity, self->count + 1, sizeof *self->entries);
@@ -69,39 +70,39 @@ static struct calls_entry *add(struct calls *self, const struct calls_event *eve
 }
 
 /* Gives back what it holds, here or at a peer. */
-static void let_go(struct calls *self, const struct calls_entry *entry)
+static void release_slot(struct calls *self, const struct calls_entry *entry)
 {
-    if (entry->place == HERE)
+    if (entry->location == LOCAL)
         self->busy[entry->slot] = false;
-    if (entry->place == AWAY)
-        away_of(self, entry->peer)->count--;
+    if (entry->location == REMOTE)
+        get_peer_load(self, entry->peer)->count--;
 }
 
-static void drop(struct calls *self, struct calls_entry *entry)
+static void remove_call(struct calls *self, struct calls_entry *entry)
 {
     size_t behind = self->count - (size_t)(entry - self->entries) - 1;
-    let_go(self, entry);
+    release_slot(self, entry);
     memmove(entry, entry + 1, behind * sizeof *entry);
     self->count--;
 }
 
-static void wait_again(struct calls *self, struct calls_entry *entry)
+static void requeue_call(struct calls *self, struct calls_entry *entry)
 {
-    let_go(self, entry);
-    entry->place = WAITS;
+    release_slot(self, entry);
+    entry->location = QUEUED;
     entry->peer = 0;
 }
 
-static unsigned count_in(const struct calls *self, enum place place)
+static unsigned count_calls(const struct calls *self, enum location location)
 {
     unsigned count = 0;
     for (size_t i = 0; i < self->count; i++)
-        count += self->entries[i].place == place;
+        count += self->entries[i].location == location;
     return count;
 }
 
-unsigned calls_running(const struct calls *self) { return count_in(self, HERE); }
-unsigned calls_waiting(const struct calls *self) { return count_in(self, WAITS); }
+unsigned calls_running(const struct calls *self) { return count_calls(self, LOCAL); }
+unsigned calls_waiting(const struct calls *self) { return count_calls(self, QUEUED); }
 
 /* ---- who gets the next one ------------------------------------------------------------------- */
 
@@ -113,16 +114,17 @@ static bool run_here(struct calls *self, struct calls_entry *entry, struct calls
     if (slot == self->slots)
         return false;
     self->busy[slot] = true;
-    entry->place = HERE;
+    entry->location = LOCAL;
     entry->slot = slot;
     add_effect(out, (struct calls_effect){.kind = CALLS_RUN, .id = entry->id, .slot = slot});
     return true;
 }
 
-static bool may_have_room(const struct calls *self, const struct calls_peer *peer, uint64_t now_ms)
+static bool may_have_free_slot(const struct calls *self, const struct calls_peer *peer,
+                               uint64_t now_ms)
 {
-    const struct calls_away *away = find_away(self, peer->node);
-    return !away || (away->count < peer->slots && now_ms >= away->busy_ms);
+    const struct calls_peer_load *load = find_peer_load(self, peer->node);
+    return !load || (load->count < peer->slots && now_ms >= load->backoff_until_ms);
 }
 
 /* Two at random, and of those the one with fewer calls of ours: nearly as even as asking all, and
@@ -134,15 +136,16 @@ static uint64_t choose_peer(struct calls *self, const struct calls_event *event)
     unsigned fewest = 0;
     size_t left = 0;
     for (size_t i = 0; i < event->peer_count; i++)
-        left += may_have_room(self, &event->peers[i], event->now_ms);
+        left += may_have_free_slot(self, &event->peers[i], event->now_ms);
     unsigned draws = left < 2 ? (unsigned)left : 2;
     for (size_t i = 0; i < event->peer_count && draws > 0; i++) {
         const struct calls_peer *peer = &event->peers[i];
-        if (!may_have_room(self, peer, event->now_ms) || rand_below(&self->rand, left--) >= draws)
+        if (!may_have_free_slot(self, peer, event->now_ms) ||
+            rand_below(&self->rand, left--) >= draws)
             continue;
         draws--;
-        const struct calls_away *away = find_away(self, peer->node);
-        unsigned count = away ? away->count : 0;
+        const struct calls_peer_load *load = find_peer_load(self, peer->node);
+        unsigned count = load ? load->count : 0;
         if (!chosen || count < fewest)
             chosen = peer->node;
         fewest = chosen == peer->node ? count : fewest;
@@ -150,16 +153,16 @@ static uint64_t choose_peer(struct calls *self, const struct calls_event *event)
     return chosen;
 }
 
-static bool send_away(struct calls *self, struct calls_entry *entry,
-                      const struct calls_event *event, struct calls_out *out)
+static bool send_to_peer(struct calls *self, struct calls_entry *entry,
+                         const struct calls_event *event, struct calls_out *out)
 {
     uint64_t peer = choose_peer(self, event);
     if (!peer)
         return false;
-    struct calls_away *away = away_of(self, peer);
-    away->count++;
-    away->busy_ms = 0;
-    entry->place = AWAY;
+    struct calls_peer_load *load = get_peer_load(self, peer);
+    load->count++;
+    load->backoff_until_ms = 0;
+    entry->location = REMOTE;
     entry->peer = peer;
     entry->due_ms = event->now_ms + entry->limit_ms + CALLS_SLACK_MS;
     add_effect(out, (struct calls_effect){.kind = CALLS_SEND, .id = entry->id, .peer = peer});
@@ -171,115 +174,120 @@ static void start_waiting(struct calls *self, const struct calls_event *event,
 {
     for (size_t i = 0; i < self->count; i++) {
         struct calls_entry *entry = &self->entries[i];
-        if (entry->place == WAITS && !run_here(self, entry, out) &&
-            !send_away(self, entry, event, out))
+        if (entry->location == QUEUED && !run_here(self, entry, out) &&
+            !send_to_peer(self, entry, event, out))
             return;
     }
 }
 
 /* ---- events ---------------------------------------------------------------------------------- */
 
-static void take_new(struct calls *self, const struct calls_event *event, struct calls_out *out)
+static void handle_client_call(struct calls *self, const struct calls_event *event,
+                               struct calls_out *out)
 {
-    struct calls_entry *entry = add(self, event);
+    struct calls_entry *entry = add_call(self, event);
     start_waiting(self, event, out);
-    if (entry->place != WAITS || calls_waiting(self) <= self->waiting_max)
+    if (entry->location != QUEUED || calls_waiting(self) <= self->waiting_max)
         return;
     add_effect(out, (struct calls_effect){.kind = CALLS_REFUSE, .id = event->id});
-    drop(self, entry);
+    remove_call(self, entry);
 }
 
-static void take_asked(struct calls *self, const struct calls_event *event, struct calls_out *out)
+static void handle_peer_call(struct calls *self, const struct calls_event *event,
+                             struct calls_out *out)
 {
-    struct calls_entry *entry = add(self, event);
+    struct calls_entry *entry = add_call(self, event);
     if (run_here(self, entry, out)) {
         entry->peer = event->peer;
         return;
     }
     add_effect(out, (struct calls_effect){.kind = CALLS_REFUSE, .id = event->id});
-    drop(self, entry);
+    remove_call(self, entry);
 }
 
 /* Returns false when it is no more. */
-static bool lose(struct calls *self, struct calls_entry *entry, struct calls_out *out)
+static bool retry_or_fail_call(struct calls *self, struct calls_entry *entry, struct calls_out *out)
 {
     if (entry->was_lost) {
         add_effect(out, (struct calls_effect){.kind = CALLS_FAIL, .id = entry->id});
-        drop(self, entry);
+        remove_call(self, entry);
         return false;
     }
-    wait_again(self, entry);
+    requeue_call(self, entry);
     entry->was_lost = true;
     return true;
 }
 
-static void take_end(struct calls *self, const struct calls_event *event, enum place place,
-                     struct calls_out *out)
+static void handle_end(struct calls *self, const struct calls_event *event, enum location location,
+                       struct calls_out *out)
 {
-    struct calls_entry *entry = find(self, event->id);
-    if (!entry || entry->place != place)
+    struct calls_entry *entry = find_call(self, event->id);
+    if (!entry || entry->location != location)
         return;
-    if (place == AWAY)
-        away_of(self, entry->peer)->busy_ms =
+    if (location == REMOTE)
+        get_peer_load(self, entry->peer)->backoff_until_ms =
             event->how == CALLS_DONE ? 0 : event->now_ms + CALLS_BUSY_MS;
-    bool is_ours = place == AWAY || !entry->peer;
+    bool is_ours = location == REMOTE || !entry->peer;
     if (event->how == CALLS_BUSY)
-        wait_again(self, entry);
+        requeue_call(self, entry);
     else if (event->how == CALLS_FAILED && is_ours)
-        (void)lose(self, entry, out);
+        (void)retry_or_fail_call(self, entry, out);
     else
-        drop(self, entry);
+        remove_call(self, entry);
 }
 
-static void take_gone(struct calls *self, const struct calls_event *event, struct calls_out *out)
+static void handle_abandoned(struct calls *self, const struct calls_event *event,
+                             struct calls_out *out)
 {
-    struct calls_entry *entry = find(self, event->id);
+    struct calls_entry *entry = find_call(self, event->id);
     if (!entry)
         return;
     /* What runs here holds its slot until it has ended. */
-    if (entry->place != WAITS)
+    if (entry->location != QUEUED)
         add_effect(out, (struct calls_effect){.kind = CALLS_STOP,
                                               .id = entry->id,
-                                              .peer = entry->place == AWAY ? entry->peer : 0});
-    if (entry->place != HERE)
-        drop(self, entry);
+                                              .peer = entry->location == REMOTE ? entry->peer : 0});
+    if (entry->location != LOCAL)
+        remove_call(self, entry);
 }
 
-static void take_lost(struct calls *self, const struct calls_event *event, struct calls_out *out)
+static void handle_lost_peer(struct calls *self, const struct calls_event *event,
+                             struct calls_out *out)
 {
     for (size_t i = 0; i < self->count;) {
         struct calls_entry *entry = &self->entries[i];
         bool is_of_peer = entry->peer == event->peer;
-        if (entry->place == HERE && is_of_peer)
+        if (entry->location == LOCAL && is_of_peer)
             add_effect(out, (struct calls_effect){.kind = CALLS_STOP, .id = entry->id});
-        if (entry->place != AWAY || !is_of_peer || lose(self, entry, out))
+        if (entry->location != REMOTE || !is_of_peer || retry_or_fail_call(self, entry, out))
             i++;
     }
-    away_of(self, event->peer)->busy_ms = event->now_ms + CALLS_LOST_MS;
+    get_peer_load(self, event->peer)->backoff_until_ms = event->now_ms + CALLS_LOST_MS;
 }
 
-static void lose_late(struct calls *self, const struct calls_event *event, struct calls_out *out)
+static void time_out_calls(struct calls *self, const struct calls_event *event,
+                           struct calls_out *out)
 {
     for (size_t i = 0; i < self->count;) {
         struct calls_entry *entry = &self->entries[i];
-        bool is_late = entry->place == AWAY && event->now_ms >= entry->due_ms;
+        bool is_late = entry->location == REMOTE && event->now_ms >= entry->due_ms;
         if (is_late)
             add_effect(out, (struct calls_effect){
                                 .kind = CALLS_STOP, .id = entry->id, .peer = entry->peer});
-        if (!is_late || lose(self, entry, out))
+        if (!is_late || retry_or_fail_call(self, entry, out))
             i++;
     }
 }
 
 /* Forgets who was busy, and whoever there is nothing more to know of. */
-static void ask_busy_again(struct calls *self, uint64_t now_ms)
+static void expire_backoffs(struct calls *self, uint64_t now_ms)
 {
-    for (size_t i = 0; i < self->away_count;) {
-        struct calls_away *away = &self->aways[i];
-        if (now_ms >= away->busy_ms)
-            away->busy_ms = 0;
-        if (away->count == 0 && away->busy_ms == 0)
-            *away = self->aways[--self->away_count];
+    for (size_t i = 0; i < self->load_count;) {
+        struct calls_peer_load *load = &self->loads[i];
+        if (now_ms >= load->backoff_until_ms)
+            load->backoff_until_ms = 0;
+        if (load->count == 0 && load->backoff_until_ms == 0)
+            *load = self->loads[--self->load_count];
         else
             i++;
     }
@@ -287,28 +295,28 @@ static void ask_busy_again(struct calls *self, uint64_t now_ms)
 
 void calls_step(struct calls *self, const struct calls_event *event, struct calls_out *out)
 {
-    ask_busy_again(self, event->now_ms);
+    expire_backoffs(self, event->now_ms);
     switch (event->kind) {
     case CALLS_NEW:
-        take_new(self, event, out);
+        handle_client_call(self, event, out);
         return;
     case CALLS_ASKED:
-        take_asked(self, event, out);
+        handle_peer_call(self, event, out);
         return;
     case CALLS_ENDED:
-        take_end(self, event, HERE, out);
+        handle_end(self, event, LOCAL, out);
         break;
     case CALLS_RETURNED:
-        take_end(self, event, AWAY, out);
+        handle_end(self, event, REMOTE, out);
         break;
     case CALLS_GONE:
-        take_gone(self, event, out);
+        handle_abandoned(self, event, out);
         break;
     case CALLS_LOST:
-        take_lost(self, event, out);
+        handle_lost_peer(self, event, out);
         break;
     case CALLS_TICK:
-        lose_late(self, event, out);
+        time_out_calls(self, event, out);
         break;
     }
     start_waiting(self, event, out);
@@ -319,11 +327,11 @@ uint64_t calls_deadline(const struct calls *self)
     uint64_t deadline = UINT64_MAX;
     bool has_waiting = calls_waiting(self) > 0;
     for (size_t i = 0; i < self->count; i++)
-        if (self->entries[i].place == AWAY && self->entries[i].due_ms < deadline)
+        if (self->entries[i].location == REMOTE && self->entries[i].due_ms < deadline)
             deadline = self->entries[i].due_ms;
-    for (size_t i = 0; has_waiting && i < self->away_count; i++)
-        if (self->aways[i].busy_ms && self->aways[i].busy_ms < deadline)
-            deadline = self->aways[i].busy_ms;
+    for (size_t i = 0; has_waiting && i < self->load_count; i++)
+        if (self->loads[i].backoff_until_ms && self->loads[i].backoff_until_ms < deadline)
+            deadline = self->loads[i].backoff_until_ms;
     return deadline;
 }
 
@@ -339,7 +347,7 @@ void calls_init(struct calls *self, unsigned slots, unsigned waiting_max, uint64
 void calls_fini(struct calls *self)
 {
     free(self->entries);
-    free(self->aways);
+    free(self->loads);
     free(self->busy);
     *self = (struct calls){0};
 }

@@ -77,7 +77,7 @@ struct calls_out {
 };
 
 struct calls_entry;
-struct calls_away;
+struct calls_peer_load;
 
 struct calls {
     struct rand rand;
@@ -86,9 +86,9 @@ struct calls {
     struct calls_entry *entries; /* in the order in which they came */
     size_t count;
     size_t capacity;
-    struct calls_away *aways; /* peers that have calls of ours, or were busy */
-    size_t away_count;
-    size_t away_capacity;
+    struct calls_peer_load *loads; /* peers that have calls of ours, or were busy */
+    size_t load_count;
+    size_t load_capacity;
     bool *busy; /* slots */
 };
 

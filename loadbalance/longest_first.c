@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-static int compare(const void *a, const void *b)
+static int compare_durations(const void *a, const void *b)
 {
     const struct longest_first *x = a;
     const struct longest_first *y = b;
@@ -24,7 +24,7 @@ uint64_t longest_first(struct longest_first *modules, size_t count, uint64_t *ot
                        size_t other_count)
 {
     uint64_t mine = 0;
-    qsort(modules, count, sizeof *modules, compare);
+    qsort(modules, count, sizeof *modules, compare_durations);
     for (size_t i = 0; i < count; i++) {
         uint64_t *other = longest_first_free(others, other_count);
         modules[i].is_mine = !other || mine <= *other;

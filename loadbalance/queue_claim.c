@@ -203,9 +203,9 @@ static void give_session(struct grant *grant, struct queue_project *project, uin
         }
         uint32_t expected_ms = (uint32_t)(project->modules[m].estimate_ms * pace);
         bool has_room = grant->given + 1 < QUEUE_ASSIGN_MAX;
-        if (m < urgent && !(has_room && session_has_room(sum_ms, expected_ms, share_ms)))
+        if (m < urgent && !(has_room && session_fits_module(sum_ms, expected_ms, share_ms)))
             m = urgent;
-        else if (m > urgent && !(has_room && session_has_room(sum_ms, expected_ms, share_ms)))
+        else if (m > urgent && !(has_room && session_fits_module(sum_ms, expected_ms, share_ms)))
             return;
         last_deck = project->modules[m].deck;
         sum_ms += m == urgent ? 0 : expected_ms;

@@ -2,7 +2,7 @@
 #include "loadbalance/queue_inner.h"
 
 /* By the sessions that this leader gave it. Those of other leaders show only in its load. */
-static uint32_t free_of(const struct queue_peer *peer)
+static uint32_t count_free_slots(const struct queue_peer *peer)
 {
     uint32_t busy = 0;
     uint32_t session = 0;
@@ -21,7 +21,7 @@ uint32_t queue_free_for(const struct queue_eval *eval, const struct queue_projec
     uint32_t slots = 0;
     for (size_t i = 0; i < eval->link_count; i++)
         if (queue_link_bits(eval->links[i], project->p) & (LINK_READY | LINK_PREPARING))
-            slots += free_of(eval->links[i]->peer);
+            slots += count_free_slots(eval->links[i]->peer);
     return slots;
 }
 

@@ -9,7 +9,7 @@
 #define PART_MS 10000 /* of a longer part with a cheap start, up to half waits for later */
 
 /* Nothing else waits, or will: others have no better use for their slots. */
-static bool is_last(const struct queue_eval *eval, const struct queue_project *project)
+static bool is_last_project(const struct queue_eval *eval, const struct queue_project *project)
 {
     if (eval->waiting != project->waiting || project->waiting != project->heap_count ||
         project->waiting < 2 || project->waiting > QUEUE_PART_MODULES)
@@ -23,7 +23,7 @@ static bool is_last(const struct queue_eval *eval, const struct queue_project *p
 }
 
 /* In how many ms a session ends, from `run` on, which becomes its last one. */
-static uint64_t rest_of(const struct queue_run **run, double pace, uint64_t now_ms)
+static uint64_t predict_session_end(const struct queue_run **run, double pace, uint64_t now_ms)
 {
     uint64_t sum_ms = 0;
     for (;; *run = (*run)->next) {
@@ -38,21 +38,21 @@ static uint64_t rest_of(const struct queue_run **run, double pace, uint64_t now_
 
 /* Adds when `slots` of a node are free. A session whose end is on its way has a slot in the books
  * that another one may have already: those that take longest count. */
-static void add_slots(const struct queue_peer *peer, size_t slots, double pace, uint64_t now_ms,
-                      uint64_t *free_ms)
+static void predict_free_times(const struct queue_peer *peer, size_t slots, double pace,
+                               uint64_t now_ms, uint64_t *free_ms)
 {
     for (size_t i = 0; i < slots; i++)
         free_ms[i] = 0;
     for (const struct queue_run *run = peer->first; run && slots > 0; run = run->next) {
         if (run->work.m == WORK_CHORE || run->is_ended)
             continue;
-        uint64_t rest_ms = rest_of(&run, pace, now_ms);
+        uint64_t remaining_ms = predict_session_end(&run, pace, now_ms);
         uint64_t *first = longest_first_free(free_ms, slots);
-        *first = u64_max(rest_ms, *first);
+        *first = u64_max(remaining_ms, *first);
     }
 }
 
-static int compare(const void *a, const void *b)
+static int compare_indexes(const void *a, const void *b)
 {
     const uint32_t *x = a;
     const uint32_t *y = b;
@@ -60,18 +60,18 @@ static int compare(const void *a, const void *b)
 }
 
 /* The longest first, up to `most_ms`. */
-static size_t take_mine(const struct longest_first *list, size_t count, uint64_t most_ms,
-                        uint32_t *modules)
+static size_t select_modules(const struct longest_first *list, size_t count, uint64_t max_ms,
+                             uint32_t *modules)
 {
     size_t taken = 0;
     uint64_t sum_ms = 0;
     for (size_t i = 0; i < count; i++) {
-        if (!list[i].is_mine || (taken > 0 && sum_ms + list[i].ms > most_ms))
+        if (!list[i].is_mine || (taken > 0 && sum_ms + list[i].ms > max_ms))
             continue;
         sum_ms += list[i].ms;
         modules[taken++] = list[i].m;
     }
-    qsort(modules, taken, sizeof *modules, compare);
+    qsort(modules, taken, sizeof *modules, compare_indexes);
     return taken;
 }
 
@@ -89,8 +89,8 @@ static size_t list_modules(struct queue_project *project, double pace, struct lo
 }
 
 /* All slots but the one that is to get something. Returns false where there are too many. */
-static bool list_others(const struct queue *self, const struct queue_peer *claimant, double pace,
-                        uint64_t now_ms, uint64_t *free_ms, size_t *count)
+static bool list_other_slots(const struct queue *self, const struct queue_peer *claimant,
+                             double pace, uint64_t now_ms, uint64_t *free_ms, size_t *count)
 {
     *count = 0;
     for (size_t i = 0; i < self->peer_count; i++) {
@@ -98,7 +98,7 @@ static bool list_others(const struct queue *self, const struct queue_peer *claim
         size_t slots = peer->load.slots - (peer == claimant && peer->load.slots > 0);
         if (*count + slots > QUEUE_PART_MODULES)
             return false;
-        add_slots(peer, slots, pace, now_ms, free_ms + *count);
+        predict_free_times(peer, slots, pace, now_ms, free_ms + *count);
         *count += slots;
     }
     return true;
@@ -111,15 +111,15 @@ size_t queue_part(const struct queue_eval *eval, struct queue_project *project,
     struct longest_first list[QUEUE_PART_MODULES];
     uint64_t free_ms[QUEUE_PART_MODULES];
     size_t others;
-    if (!is_last(eval, project))
+    if (!is_last_project(eval, project))
         return 0;
     size_t count = list_modules(project, pace, list);
-    if (count == 0 || !list_others(eval->queue, claimant, pace, now_ms, free_ms, &others))
+    if (count == 0 || !list_other_slots(eval->queue, claimant, pace, now_ms, free_ms, &others))
         return 0;
     uint64_t mine_ms = longest_first(list, count, free_ms, others);
     if (mine_ms < queue_least_ms(project))
         return 0;
     bool is_whole = others == 0 || session_is_costly(project->start_ms, mine_ms);
-    uint64_t most_ms = u64_max(mine_ms / 2, PART_MS);
-    return take_mine(list, count, is_whole ? mine_ms : most_ms, modules);
+    uint64_t max_ms = u64_max(mine_ms / 2, PART_MS);
+    return select_modules(list, count, is_whole ? mine_ms : max_ms, modules);
 }

@@ -59,32 +59,32 @@ void queue_run_wait(struct queue_run *run, bool is_waiting)
 /* ---- tails ----------------------------------------------------------------------------------- */
 
 /* What a session has left: the runs from `first` on. */
-struct rest {
+struct backlog {
     struct queue_run *first;
     size_t count;
     uint64_t ms; /* as it was predicted */
     double pace;
 };
 
-static struct rest rest_of(struct queue_run *first)
+static struct backlog measure_backlog(struct queue_run *first)
 {
-    struct rest rest = {.first = first};
+    struct backlog backlog = {.first = first};
     const struct queue_project *project = &first->eval->projects[first->work.p];
     for (const struct queue_run *run = first; run && run->session == first->session;
          run = run->next) {
-        rest.ms += project->modules[run->work.m].estimate_ms;
-        rest.count++;
+        backlog.ms += project->modules[run->work.m].estimate_ms;
+        backlog.count++;
     }
-    return rest;
+    return backlog;
 }
 
 /* Leaves the larger part where it is: that session need not start for it. */
-static struct queue_tail tail_of(const struct rest *rest)
+static struct queue_tail split_tail(const struct backlog *backlog)
 {
-    const struct queue_project *project = &rest->first->eval->projects[rest->first->work.p];
-    struct queue_tail tail = {.first = rest->first, .count = rest->count};
+    const struct queue_project *project = &backlog->first->eval->projects[backlog->first->work.p];
+    struct queue_tail tail = {.first = backlog->first, .count = backlog->count};
     uint64_t kept_ms = 0;
-    uint64_t both_ms = rest->ms + (uint64_t)(project->start_ms / rest->pace);
+    uint64_t both_ms = backlog->ms + (uint64_t)(project->start_ms / backlog->pace);
     while (tail.count > 1 && 2 * kept_ms < both_ms) {
         kept_ms += project->modules[tail.first->work.m].estimate_ms;
         tail.first = tail.first->next;
@@ -96,7 +96,7 @@ static struct queue_tail tail_of(const struct rest *rest)
 struct queue_tail queue_tail_find(const struct queue *self, const struct queue_eval *eval,
                                   const struct queue_link *link, uint64_t now_ms)
 {
-    struct rest longest = {0};
+    struct backlog longest = {0};
     double longest_ms = 0;
     const struct queue_project *project = NULL;
     double pace = 1;
@@ -106,19 +106,19 @@ struct queue_tail queue_tail_find(const struct queue *self, const struct queue_e
                 queue_task_find(eval, &run->work)->was_deferred ||
                 (link && !(queue_link_bits(link, run->work.p) & LINK_READY)))
                 continue;
-            struct rest rest = rest_of(run);
+            struct backlog backlog = measure_backlog(run);
             if (project != &eval->projects[run->work.p]) {
                 project = &eval->projects[run->work.p];
                 pace = queue_pace(self, project, eval, now_ms);
             }
-            double ms = (double)rest.ms * pace;
+            double ms = (double)backlog.ms * pace;
             if (ms >= (double)session_spare_ms(project->start_ms) && ms > longest_ms) {
-                longest = rest;
+                longest = backlog;
                 longest.pace = pace;
                 longest_ms = ms;
             }
             while (run->next && run->next->session == run->session)
                 run = run->next;
         }
-    return longest.count > 0 ? tail_of(&longest) : (struct queue_tail){0};
+    return longest.count > 0 ? split_tail(&longest) : (struct queue_tail){0};
 }

@@ -2,18 +2,18 @@
 
 #include "proto/base/u64.h"
 
-#define STARTS 10 /* that a session is worth at least */
-#define COSTLY 50 /* a start is costly beside work of so many starts, or fewer */
+#define MIN_WORK_PER_START    10 /* that a session is worth at least */
+#define COSTLY_WORK_PER_START 50 /* a start is costly beside work of so many starts, or fewer */
 
 uint32_t session_least_ms(uint32_t start_ms)
 {
     uint64_t start = u64_max(start_ms ? start_ms : SESSION_START_MS, SESSION_START_MIN_MS);
-    return (uint32_t)u64_min(STARTS * start, UINT32_MAX);
+    return (uint32_t)u64_min(MIN_WORK_PER_START * start, UINT32_MAX);
 }
 
 bool session_is_costly(uint32_t start_ms, uint64_t work_ms)
 {
-    return work_ms <= (uint64_t)COSTLY * start_ms;
+    return work_ms <= (uint64_t)COSTLY_WORK_PER_START * start_ms;
 }
 
 uint32_t session_gain_ms(uint32_t start_ms)
@@ -39,7 +39,7 @@ uint32_t session_share_ms(const struct session_state *state)
     return (uint32_t)u64_min((state->project_ms + parts - 1) / parts, UINT32_MAX);
 }
 
-bool session_has_room(uint64_t sum_ms, uint32_t module_ms, uint32_t share_ms)
+bool session_fits_module(uint64_t sum_ms, uint32_t module_ms, uint32_t share_ms)
 {
     return 2 * sum_ms + module_ms <= 2 * (uint64_t)share_ms;
 }

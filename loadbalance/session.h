@@ -43,6 +43,6 @@ struct session_state {
 uint32_t session_share_ms(const struct session_state *state);
 
 /* Is a session of `sum_ms` nearer to its share with one more module than without? */
-bool session_has_room(uint64_t sum_ms, uint32_t module_ms, uint32_t share_ms);
+bool session_fits_module(uint64_t sum_ms, uint32_t module_ms, uint32_t share_ms);
 
 #endif

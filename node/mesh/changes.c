@@ -5,6 +5,7 @@
 #include "node/mesh/copies.h"
 #include "node/mesh/edit.h"
 #include "node/mesh/ending.h"
+#include "node/mesh/execution.h"
 #include "node/mesh/failure.h"
 #include "node/mesh/home.h"
 #include "node/mesh/keeper.h"
@@ -15,32 +16,31 @@
 #include "node/mesh/share.h"
 #include "node/mesh/step.h"
 #include "node/mesh/tree.h"
-#include "node/mesh/worker.h"
 #include "proto/base/mem.h"
 
-static void append_fini(void *what)
+static void append_fini(void *object)
 {
-    struct pending_append *append = what;
+    struct pending_append *append = object;
     delta_fini(&append->delta);
 }
 
-static void tell_asker(struct mesh *self, const struct pending_append *append,
-                       const struct mesh_event *event)
+static void notify_requester(struct mesh *self, const struct pending_append *append,
+                             const struct mesh_event *event)
 {
     bool is_ok = event->is_ok;
     struct work_ending ending = append->ending;
-    switch (append->who) {
+    switch (append->purpose) {
     case PENDING_OWN:
         step_own(self, (struct own_event){.kind = OWN_APPENDED,
                                           .id = append->delta.id,
-                                          .token = append->inner,
+                                          .token = append->caller_token,
                                           .is_ok = is_ok,
                                           .code = event->code,
                                           .changed = event->changed});
         break;
     case PENDING_SYNC:
         step_sync(self, (struct sync_event){.kind = SYNC_APPENDED,
-                                            .token = append->inner,
+                                            .token = append->caller_token,
                                             .is_ok = is_ok,
                                             .changed = event->changed,
                                             .delta = &append->delta});
@@ -57,10 +57,10 @@ static void tell_asker(struct mesh *self, const struct pending_append *append,
         } else if (tree_is_old(self, &ending.work, NULL)) {
             ending.end = WORK_CANCELLED;
         }
-        if (append->who == PENDING_SHARE)
+        if (append->purpose == PENDING_SHARE)
             share_written(self, &ending);
         else
-            ending_tell(self, &ending);
+            ending_notify_agent(self, &ending);
         break;
     case PENDING_CLONE:
     case PENDING_ADOPT:
@@ -68,12 +68,12 @@ static void tell_asker(struct mesh *self, const struct pending_append *append,
         break;
     case PENDING_NOTE: {
         struct mesh_effect *noted = step_effect(self, MESH_NOTED);
-        noted->token = append->inner;
+        noted->token = append->caller_token;
         noted->is_ok = is_ok;
         break;
     }
     case PENDING_EDIT:
-        edit_appended(self, append->inner, is_ok);
+        edit_appended(self, append->caller_token, is_ok);
         break;
     case PENDING_NOBODY:
         break;
@@ -82,7 +82,7 @@ static void tell_asker(struct mesh *self, const struct pending_append *append,
 
 /* ---- what follows from a change -------------------------------------------------------------- */
 
-static void drop(struct mesh *self, uint64_t eval)
+static void drop_evaluation(struct mesh *self, uint64_t eval)
 {
     step_agent(self, (struct agent_event){.kind = AGENT_DROP, .eval = eval});
     failure_forget(self, eval);
@@ -91,7 +91,7 @@ static void drop(struct mesh *self, uint64_t eval)
     step_effect(self, MESH_DROP)->eval = eval;
 }
 
-#define LOOKED_AT                                                                                  \
+#define RECHECKED_CHANGES                                                                          \
     (DOC_CHANGED_REQ | DOC_CHANGED_FENCE | DOC_CHANGED_CANCEL | DOC_CHANGED_SEAL |                 \
      DOC_CHANGED_COM | DOC_CHANGED_PAST)
 
@@ -114,11 +114,11 @@ static void on_changed(struct mesh *self, const struct delta *delta, unsigned ch
         led_feed_changes(self, delta, changed);
     if ((changed & (DOC_CHANGED_SEAL | DOC_CHANGED_COM | DOC_CHANGED_CANCEL | DOC_CHANGED_PAST)) &&
         (doc->cancel || doc_is_final(doc)))
-        drop(self, delta->id);
+        drop_evaluation(self, delta->id);
     if (changed & (DOC_CHANGED_CANCEL | DOC_CHANGED_PAST))
         led_end(self, delta->id);
-    if (changed & LOOKED_AT)
-        step_look(self, delta->id, WORK_CHORE);
+    if (changed & RECHECKED_CHANGES)
+        step_recheck(self, delta->id, WORK_CHORE);
 }
 
 void changes_appended(struct mesh *self, const struct mesh_event *event)
@@ -127,15 +127,15 @@ void changes_appended(struct mesh *self, const struct mesh_event *event)
     if (!append)
         return;
     step_hold(self, append, append_fini);
-    if (append->who == PENDING_OWN) /* which may have been the last that needed its secret */
-        step_look(self, append->delta.id, WORK_CHORE);
-    tell_asker(self, append, event);
+    if (append->purpose == PENDING_OWN) /* which may have been the last that needed its secret */
+        step_recheck(self, append->delta.id, WORK_CHORE);
+    notify_requester(self, append, event);
     if (!event->is_ok || !event->changed)
         return;
     on_changed(self, &append->delta, event->changed);
     if (event->changed & DOC_CHANGED_PAST)
-        step_look_secret(self, append->delta.id, &append->secret);
-    if (append->who != PENDING_SYNC)
+        step_recheck_secret(self, append->delta.id, &append->secret);
+    if (append->purpose != PENDING_SYNC)
         step_sync(self, (struct sync_event){.kind = SYNC_LEARNED,
                                             .is_ok = true,
                                             .changed = event->changed,
@@ -149,8 +149,8 @@ void changes_fetched(struct mesh *self, const struct mesh_event *event)
         return;
     if (fetch->brings_files) /* A fetch that failed may have brought some. */
         copies_got_files(self, fetch->kept_for);
-    if (fetch->taking)
-        results_fetched(self, fetch->taking, event->is_ok);
+    if (fetch->incoming)
+        results_fetched(self, fetch->incoming, event->is_ok);
     else if (fetch->offerer)
         keeper_fetched(self, fetch, event->is_ok);
     else if (fetch->is_sought)
@@ -160,8 +160,9 @@ void changes_fetched(struct mesh *self, const struct mesh_event *event)
     else if (fetch->is_submission)
         home_fetched(self, fetch, event->is_ok);
     else if (fetch->work.eval)
-        worker_fetched(self, fetch, event->is_ok);
+        execution_fetched(self, fetch, event->is_ok);
     else
-        step_own(self, (struct own_event){
-                           .kind = OWN_FETCHED, .token = fetch->inner, .is_ok = event->is_ok});
+        step_own(self, (struct own_event){.kind = OWN_FETCHED,
+                                          .token = fetch->caller_token,
+                                          .is_ok = event->is_ok});
 }

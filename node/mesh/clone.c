@@ -25,8 +25,8 @@ static struct clone *add(struct mesh *self, uint64_t eval, uint32_t p)
     *clone = (struct clone){.work = {.eval = eval, .p = p, .m = WORK_CHORE},
                             .since_ms = self->now_ms,
                             .at_ms = self->now_ms,
-                            .wait_ms = CLONE_REST_MS,
-                            .told = {.p = p},
+                            .wait_ms = CLONE_RETRY_MS,
+                            .progress = {.p = p},
                             .next = self->clones};
     return self->clones = clone;
 }
@@ -99,13 +99,13 @@ static void look(struct mesh *self, const struct doc *doc, struct led *led, uint
     bool is_another = !mesh_is_same_hash(bundle, &clone->bundle);
     bool is_ours = led && ballot_compare(led->ballot, clone->work.ballot) == 0;
     clone->bundle = *bundle;
-    clone->is_in_vain = clone->is_in_vain && !is_another;
+    clone->has_fetch_failed = clone->has_fetch_failed && !is_another;
     if (!led)
         clone->since_ms = self->now_ms;
     if (clone->stage == CLONE_RUNS && (is_another || !is_ours))
         stop(self, clone);
     if (clone->stage == CLONE_RESTS && (is_another || clone->at_ms <= self->now_ms))
-        clone_go_on(self, doc, led, clone);
+        clone_advance(self, doc, led, clone);
 }
 
 /* What another leader found and is here, or needs nothing more, is made ours. */
@@ -159,7 +159,7 @@ static void look_at(struct mesh *self, const struct doc *doc, const struct delta
     }
     if (led)
         adopt(self, doc, led);
-    step_look_secret(self, doc->id, &doc->req->secret);
+    step_recheck_secret(self, doc->id, &doc->req->secret);
 }
 
 void clone_look(struct mesh *self, uint64_t eval)
@@ -175,7 +175,7 @@ void clone_look(struct mesh *self, uint64_t eval)
     }
     if (mesh_is_git(doc))
         drop_all(self, eval);
-    step_look_secret(self, eval, &doc->req->secret);
+    step_recheck_secret(self, eval, &doc->req->secret);
 }
 
 void clone_look_project(struct mesh *self, uint64_t eval, uint32_t p)
@@ -215,7 +215,7 @@ void clone_ended(struct mesh *self, const struct mesh_event *event)
     if (delta && delta->source_count == 1)
         clone_write(self, clone, &delta->sources[0]);
     else
-        clone_rest(self, clone);
+        clone_back_off(self, clone);
 }
 
 void clone_progress(struct mesh *self, const struct mesh_event *event)
@@ -223,8 +223,8 @@ void clone_progress(struct mesh *self, const struct mesh_event *event)
     struct clone *clone = running(self, &event->work);
     if (!clone)
         return;
-    clone->told = event->clone;
-    clone->told.p = event->work.p;
+    clone->progress = event->clone;
+    clone->progress.p = event->work.p;
     step_effect(self, MESH_RUNNING)->eval = event->work.eval;
 }
 
@@ -241,7 +241,7 @@ void clone_appended(struct mesh *self, const struct work *work, bool is_ok)
     }
     if (!clone || clone->stage != CLONE_WRITES)
         return;
-    clone_rest(self, clone);
+    clone_back_off(self, clone);
     if (is_ok) {
         clone->at_ms = self->now_ms;
         clone_look_project(self, work->eval, work->p);
@@ -257,9 +257,9 @@ void clone_fetched(struct mesh *self, const struct pending_fetch *fetch, bool is
     clone->stage = CLONE_RESTS;
     clone->at_ms = self->now_ms;
     if (!is_ok && clone->is_for_secret)
-        clone_rest(self, clone);
+        clone_back_off(self, clone);
     else if (!is_ok)
-        clone->is_in_vain = true;
+        clone->has_fetch_failed = true;
     clone_look_project(self, fetch->work.eval, fetch->work.p);
 }
 
@@ -299,8 +299,8 @@ size_t clone_list(const struct mesh *self, uint64_t eval, struct mesh_clone *out
         if (at->work.eval != eval)
             continue;
         if (count < room) {
-            out[count] = at->told;
-            out[count].tries = at->told.tries ? at->told.tries : at->work.n;
+            out[count] = at->progress;
+            out[count].tries = at->progress.tries ? at->progress.tries : at->work.n;
         }
         count++;
     }

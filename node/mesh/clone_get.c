@@ -8,12 +8,12 @@
 #define LOST_MS      600000 /* nobody has come back for so long who has the bundle or the secret */
 #define SOURCES_MOST 24     /* asked for one bundle */
 
-void clone_rest(struct mesh *self, struct clone *clone)
+void clone_back_off(struct mesh *self, struct clone *clone)
 {
     clone->stage = CLONE_RESTS;
     clone->at_ms = self->now_ms + clone->wait_ms;
     clone->wait_ms = clone->wait_ms * 2 < REST_MOST_MS ? clone->wait_ms * 2 : REST_MOST_MS;
-    clone->is_in_vain = false;
+    clone->has_fetch_failed = false;
 }
 
 static void await(struct clone *clone, struct pending_fetch *fetch, bool is_for_secret)
@@ -70,7 +70,7 @@ static void begin(struct mesh *self, const struct led *led, struct clone *clone)
     clone->stage = CLONE_RUNS;
     clone->work.ballot = led->ballot;
     clone->work.n++;
-    clone->told = (struct mesh_clone){.p = clone->work.p, .phase = MESH_CLONE_WAITING};
+    clone->progress = (struct mesh_clone){.p = clone->work.p, .phase = MESH_CLONE_WAITING};
     self->counters.clones++;
     step_effect(self, MESH_CLONE)->work = clone->work;
     step_effect(self, MESH_RUNNING)->eval = clone->work.eval;
@@ -82,7 +82,7 @@ void clone_write(struct mesh *self, struct clone *clone, const struct doc_source
     source.p = clone->work.p;
     source.ballot = clone->work.ballot;
     clone->stage = CLONE_WRITES;
-    clone->told.phase = MESH_CLONE_INDEXING;
+    clone->progress.phase = MESH_CLONE_INDEXING;
     pending_append(self, PENDING_CLONE,
                    &(struct delta){.id = clone->work.eval, .sources = &source, .source_count = 1})
         ->ending.work = clone->work;
@@ -102,12 +102,12 @@ static void tell_lost(struct mesh *self, const struct doc *doc, const struct led
                     .is_clusters = true});
 }
 
-void clone_go_on(struct mesh *self, const struct doc *doc, const struct led *led,
+void clone_advance(struct mesh *self, const struct doc *doc, const struct led *led,
                  struct clone *clone)
 {
     bool is_known = doc_hash_is_set(&clone->bundle);
     bool is_wanted = led && !doc_project_is_complete(doc, clone->work.p);
-    if (is_known && !clone->is_in_vain)
+    if (is_known && !clone->has_fetch_failed)
         fetch_bundle(self, doc, clone);
     else if (is_wanted && mesh_has_blob(self, &doc->req->secret))
         begin(self, led, clone);
@@ -116,5 +116,5 @@ void clone_go_on(struct mesh *self, const struct doc *doc, const struct led *led
     else if (is_wanted && replicas_has_self(self, doc))
         fetch_secret(self, doc, clone);
     else
-        clone_rest(self, clone);
+        clone_back_off(self, clone);
 }

@@ -12,22 +12,22 @@
 
 #define NEVER UINT64_MAX
 
-#define GRACE_MS      2000 /* before a sweep: replicas are still copying, or a node restarts */
-#define REST_LEAST_MS 5
-#define REST_MOST_MS  10000
-#define ANSWER_MS     30000 /* a longer fetch goes on, and the next offer joins it */
-#define RETRY_MS      250   /* after a sweep with failures; doubles unless the node leaves */
-#define RETRY_MOST_MS 300000
-#define REPORT_MS     500
-#define QUICK_MS      100 /* a batch that takes longer makes the next one smaller */
+#define GRACE_MS            2000 /* before a sweep: replicas are still copying, or a node restarts */
+#define PAUSE_MIN_MS        5
+#define PAUSE_MAX_MS        10000
+#define RESPONSE_TIMEOUT_MS 30000 /* a longer fetch goes on, and the next offer joins it */
+#define RETRY_MS            250   /* after a sweep with failures; doubles unless the node leaves */
+#define RETRY_MAX_MS        300000
+#define REPORT_MS           500
+#define QUICK_MS            100 /* a batch that takes longer makes the next one smaller */
 
-#define OFFERS_MAX 64 /* in a batch */
-#define LISTED_MAX 12 /* files of an evaluation whose list stays in memory */
+#define OFFERS_MAX       64 /* in a batch */
+#define CACHED_FILES_MAX 12 /* files of an evaluation whose list stays in memory */
 
 #define BUNDLE_WEIGHT 16 /* in a KEEP; bundles are large, and uploads wait behind them */
 #define REPLICAS_MAX  (COPIES_WANTED + 1)
 
-enum peer_state { PEER_GONE /* or draining */, PEER_DEAD, PEER_FULL, PEER_READY };
+enum peer_state { PEER_GONE /* or draining */, PEER_DEAD, PEER_DISK_FULL, PEER_READY };
 
 struct peer {
     uint64_t id; /* first: see byid.h */
@@ -67,20 +67,20 @@ struct offer {
     struct wire_file *files; /* owned */
     size_t count, next;
     bool has_files;
-    struct nodes to;      /* keepers that have confirmed all batches so far */
-    struct nodes waiting; /* for the answer to the current batch */
+    struct nodes recipients; /* keepers that have confirmed all batches so far */
+    struct nodes waiting;    /* for the answer to the current batch */
     uint32_t rid;
 };
 
 struct copies {
     struct peer **peers; /* by id */
-    size_t peer_count, peer_room;
+    size_t peer_count, peer_capacity;
     struct holding **holdings; /* by id */
-    size_t count, room;
+    size_t count, capacity;
     size_t due_count, scarce_count;
     struct offer offers[OFFERS_MAX];
-    size_t width;   /* the most offers in the next batch */
-    size_t awaited; /* answers to the current batch */
+    size_t batch_size; /* the most offers in the next batch */
+    size_t awaited;    /* answers to the current batch */
     uint64_t sent_ms;
     bool was_refused; /* a KEEP of the current batch */
     uint64_t cursor;  /* the sweep goes on at this id */
@@ -122,7 +122,7 @@ static struct peer *find_peer(const struct copies *copies, uint64_t id)
 
 /* ---- who keeps an evaluation ----------------------------------------------------------------- */
 
-static bool reaches_any(const struct copies *copies)
+static bool reaches_any_peer(const struct copies *copies)
 {
     for (size_t i = 0; i < copies->peer_count; i++)
         if (copies->peers[i]->state == PEER_READY && !copies->peers[i]->is_cut)
@@ -138,13 +138,14 @@ static bool can_keep(const struct mesh *self, const struct holding *holding, uin
     bool is_replica = nodes_has(&holding->replicas, id);
     if (id == self->self)
         return !self->is_draining && (is_replica || !self->is_short);
-    if (!peer || (peer->is_cut && !nodes_has(&holding->fresh, id) && reaches_any(self->copies)))
+    if (!peer ||
+        (peer->is_cut && !nodes_has(&holding->fresh, id) && reaches_any_peer(self->copies)))
         return false;
-    return peer->state == PEER_READY || (is_replica && peer->state == PEER_FULL);
+    return peer->state == PEER_READY || (is_replica && peer->state == PEER_DISK_FULL);
 }
 
-static uint64_t best_other(const struct mesh *self, const struct holding *holding,
-                           const struct nodes *chosen)
+static uint64_t choose_next_keeper(const struct mesh *self, const struct holding *holding,
+                                   const struct nodes *chosen)
 {
     const struct copies *copies = self->copies;
     uint64_t eval = holding->id, best = 0;
@@ -157,19 +158,19 @@ static uint64_t best_other(const struct mesh *self, const struct holding *holdin
     return best;
 }
 
-static struct nodes keepers_of(const struct mesh *self, const struct holding *holding)
+static struct nodes choose_keepers(const struct mesh *self, const struct holding *holding)
 {
     struct nodes keepers = {0};
     for (size_t i = 0; i < holding->replicas.count && keepers.count < COPIES_WANTED; i++)
         if (can_keep(self, holding, holding->replicas.ids[i]))
             nodes_add(&keepers, holding->replicas.ids[i]);
     for (uint64_t id;
-         keepers.count < COPIES_WANTED && (id = best_other(self, holding, &keepers)) != 0;)
+         keepers.count < COPIES_WANTED && (id = choose_next_keeper(self, holding, &keepers)) != 0;)
         nodes_add(&keepers, id);
     return keepers;
 }
 
-static struct nodes replicas_of(const struct doc *doc)
+static struct nodes list_replicas(const struct doc *doc)
 {
     struct nodes replicas = {0};
     for (size_t i = 0; doc && doc->fence && i < doc->fence->rep_count; i++)
@@ -180,13 +181,13 @@ static struct nodes replicas_of(const struct doc *doc)
 bool copies_is_keeper(const struct mesh *self, const struct doc *doc)
 {
     assert(self->copies);
-    struct holding holding = {.id = doc->id, .replicas = replicas_of(doc)};
-    struct nodes keepers = keepers_of(self, &holding);
+    struct holding holding = {.id = doc->id, .replicas = list_replicas(doc)};
+    struct nodes keepers = choose_keepers(self, &holding);
     return nodes_has(&keepers, self->self);
 }
 
 /* A mesh of two is not short of a third copy, unless its third node has died. */
-static size_t count_wanted(const struct mesh *self)
+static size_t count_wanted_copies(const struct mesh *self)
 {
     size_t count = !self->is_draining;
     for (size_t i = 0; i < self->copies->peer_count && count < COPIES_WANTED; i++)
@@ -196,7 +197,7 @@ static size_t count_wanted(const struct mesh *self)
 
 /* ---- what is due ----------------------------------------------------------------------------- */
 
-static void wake(struct mesh *self)
+static void schedule_sweep(struct mesh *self)
 {
     struct copies *copies = self->copies;
     uint64_t at_ms = self->now_ms + (self->is_draining ? 0 : GRACE_MS);
@@ -204,31 +205,31 @@ static void wake(struct mesh *self)
         copies->next_ms = at_ms;
 }
 
-static void report_soon(struct mesh *self)
+static void schedule_report(struct mesh *self)
 {
     if (self->copies->report_ms == NEVER)
         self->copies->report_ms = self->now_ms + REPORT_MS;
 }
 
 /* Compares the keepers with the confirmations. Returns the keepers that are still to be asked. */
-static struct nodes judge(struct mesh *self, struct holding *holding)
+static struct nodes assess_holding(struct mesh *self, struct holding *holding)
 {
     struct copies *copies = self->copies;
-    struct nodes keepers = keepers_of(self, holding), kept = {0}, fresh = {0}, missing = {0};
+    struct nodes keepers = choose_keepers(self, holding), kept = {0}, fresh = {0}, missing = {0};
     for (size_t i = 0; i < keepers.count; i++) {
         uint64_t id = keepers.ids[i];
         nodes_add(id == self->self || nodes_has(&holding->fresh, id) ? &fresh : &missing, id);
         if (nodes_has(&fresh, id) || nodes_has(&holding->kept, id))
             nodes_add(&kept, id);
     }
-    bool is_scarce = holding->has_files && kept.count < count_wanted(self);
+    bool is_scarce = holding->has_files && kept.count < count_wanted_copies(self);
     if (is_scarce != holding->is_scarce)
-        report_soon(self);
+        schedule_report(self);
     copies->due_count -= holding->is_due;
     copies->scarce_count -= holding->is_scarce;
     holding->kept = kept;
     holding->fresh = fresh;
-    holding->is_due = missing.count > 0 || (!holding->is_read && count_wanted(self) > 1);
+    holding->is_due = missing.count > 0 || (!holding->is_read && count_wanted_copies(self) > 1);
     holding->is_scarce = is_scarce;
     copies->due_count += holding->is_due;
     copies->scarce_count += holding->is_scarce;
@@ -247,7 +248,7 @@ static void drop_offer(struct mesh *self, struct offer *offer)
 }
 
 /* This node has other files than those that were confirmed. */
-static void reset(struct mesh *self, struct holding *holding)
+static void reset_holding(struct mesh *self, struct holding *holding)
 {
     for (size_t i = 0; i < OFFERS_MAX; i++)
         if (self->copies->offers[i].holding == holding)
@@ -258,20 +259,20 @@ static void reset(struct mesh *self, struct holding *holding)
 
 /* Until an evaluation is final its replicas copy its files as they come, so it is offered only
  * here: when the keepers may have changed. */
-static void judge_all(struct mesh *self)
+static void assess_all_holdings(struct mesh *self)
 {
     struct copies *copies = self->copies;
     for (size_t i = 0; i < copies->count; i++) {
         if (!copies->holdings[i]->is_final)
-            reset(self, copies->holdings[i]);
-        (void)judge(self, copies->holdings[i]);
+            reset_holding(self, copies->holdings[i]);
+        (void)assess_holding(self, copies->holdings[i]);
     }
     copies->retry_ms = RETRY_MS;
-    wake(self);
+    schedule_sweep(self);
 }
 
 /* Has all keepers confirm again. Their copies count until they fail to. */
-static void renew(struct mesh *self)
+static void expire_confirmations(struct mesh *self)
 {
     struct copies *copies = self->copies;
     for (size_t i = 0; i < OFFERS_MAX; i++)
@@ -280,14 +281,14 @@ static void renew(struct mesh *self)
         copies->holdings[i]->fresh.count = 0;
     copies->cursor = 0;
     copies->renew_ms = self->now_ms + COPIES_RENEW_MS;
-    judge_all(self);
+    assess_all_holdings(self);
 }
 
 /* ---- offering -------------------------------------------------------------------------------- */
 
-static uint64_t clamp(uint64_t value, uint64_t least, uint64_t most)
+static uint64_t clamp(uint64_t value, uint64_t min, uint64_t max)
 {
-    return value < least ? least : value > most ? most : value;
+    return value < min ? min : value > max ? max : value;
 }
 
 /* Batches grow while the keepers only confirm, and shrink when they fetch much or are busy. */
@@ -295,38 +296,38 @@ static void end_batch(struct mesh *self)
 {
     struct copies *copies = self->copies;
     uint64_t took_ms = self->now_ms - copies->sent_ms;
-    uint64_t width = copies->was_refused ? copies->width / 2 : copies->width * 2;
+    uint64_t batch_size = copies->was_refused ? copies->batch_size / 2 : copies->batch_size * 2;
     if (took_ms > QUICK_MS)
-        width = copies->width * QUICK_MS / took_ms;
-    copies->width = clamp(width, 1, OFFERS_MAX);
-    uint64_t rest_ms = copies->width >= OFFERS_MAX / 2 ? took_ms / 8 : took_ms;
+        batch_size = copies->batch_size * QUICK_MS / took_ms;
+    copies->batch_size = clamp(batch_size, 1, OFFERS_MAX);
+    uint64_t pause_ms = copies->batch_size >= OFFERS_MAX / 2 ? took_ms / 8 : took_ms;
     copies->next_ms =
-        self->now_ms + (self->is_draining ? 0 : clamp(rest_ms, REST_LEAST_MS, REST_MOST_MS));
+        self->now_ms + (self->is_draining ? 0 : clamp(pause_ms, PAUSE_MIN_MS, PAUSE_MAX_MS));
 }
 
 /* Ends an offer, unless it awaits an answer or has more to send. */
 static void try_end_offer(struct mesh *self, struct offer *offer)
 {
     struct holding *holding = offer->holding;
-    if (offer->waiting.count > 0 || (offer->next < offer->count && offer->to.count > 0))
+    if (offer->waiting.count > 0 || (offer->next < offer->count && offer->recipients.count > 0))
         return;
-    for (size_t i = 0; i < offer->to.count; i++)
-        nodes_add(&holding->fresh, offer->to.ids[i]);
+    for (size_t i = 0; i < offer->recipients.count; i++)
+        nodes_add(&holding->fresh, offer->recipients.ids[i]);
     holding->kept = holding->fresh;
     holding->is_read = true;
     holding->has_files = offer->has_files || (offer->next < offer->count && holding->has_files);
     drop_offer(self, offer);
-    self->copies->has_failed |= judge(self, holding).count > 0;
+    self->copies->has_failed |= assess_holding(self, holding).count > 0;
 }
 
-static void take_answer(struct mesh *self, struct offer *offer, uint64_t peer, bool is_ok)
+static void handle_response(struct mesh *self, struct offer *offer, uint64_t peer, bool is_ok)
 {
     struct copies *copies = self->copies;
     if (!nodes_has(&offer->waiting, peer))
         return;
     nodes_remove(&offer->waiting, peer);
     if (!is_ok)
-        nodes_remove(&offer->to, peer);
+        nodes_remove(&offer->recipients, peer);
     copies->was_refused |= !is_ok;
     if (--copies->awaited == 0)
         end_batch(self);
@@ -344,8 +345,8 @@ static bool is_awaited(const struct copies *copies, uint64_t peer)
 static void withdraw_offers(struct mesh *self, uint64_t peer)
 {
     for (size_t i = 0; i < OFFERS_MAX; i++) {
-        take_answer(self, &self->copies->offers[i], peer, false);
-        nodes_remove(&self->copies->offers[i].to, peer);
+        handle_response(self, &self->copies->offers[i], peer, false);
+        nodes_remove(&self->copies->offers[i].recipients, peer);
     }
 }
 
@@ -369,10 +370,10 @@ static void send_keep(struct mesh *self, struct offer *offer)
         offer->has_files = true;
     }
     offer->rid = msg.keep.rid;
-    offer->waiting = offer->to;
-    copies->awaited += offer->to.count;
-    for (size_t i = 0; i < offer->to.count; i++)
-        step_send(self, offer->to.ids[i], &msg);
+    offer->waiting = offer->recipients;
+    copies->awaited += offer->recipients.count;
+    for (size_t i = 0; i < offer->recipients.count; i++)
+        step_send(self, offer->recipients.ids[i], &msg);
     try_end_offer(self, offer);
 }
 
@@ -389,12 +390,12 @@ static bool list_files(struct mesh *self, struct offer *offer)
         return true;
     }
     const struct doc *doc = mesh_doc(self, holding->id);
-    holding->replicas = replicas_of(doc);
+    holding->replicas = list_replicas(doc);
     mem_free_at(&holding->files);
     if (!doc || doc->digest == 0)
         return false;
     offer->count = keeper_list_files(doc, &offer->files);
-    if (offer->count > 0 && offer->count <= LISTED_MAX) {
+    if (offer->count > 0 && offer->count <= CACHED_FILES_MAX) {
         holding->files = mem_dup(offer->files, offer->count * sizeof *offer->files);
         holding->file_count = offer->count;
         holding->listed_digest = doc->digest;
@@ -406,11 +407,11 @@ static void begin_offer(struct mesh *self, struct offer *offer, struct holding *
 {
     *offer = (struct offer){.holding = holding};
     if (!list_files(self, offer)) /* No keeper could get it from here. */
-        holding->fresh = keepers_of(self, holding);
-    struct nodes missing = judge(self, holding);
+        holding->fresh = choose_keepers(self, holding);
+    struct nodes missing = assess_holding(self, holding);
     for (size_t i = 0; i < missing.count; i++)
         if (!find_peer(self->copies, missing.ids[i])->is_silent)
-            nodes_add(&offer->to, missing.ids[i]);
+            nodes_add(&offer->recipients, missing.ids[i]);
 }
 
 static void end_sweep(struct mesh *self)
@@ -419,16 +420,16 @@ static void end_sweep(struct mesh *self)
     if (!copies->has_failed || self->is_draining)
         copies->retry_ms = RETRY_MS;
     copies->next_ms = copies->due_count > 0 ? self->now_ms + copies->retry_ms : NEVER;
-    copies->retry_ms = copies->retry_ms < RETRY_MOST_MS / 2 ? copies->retry_ms * 2 : RETRY_MOST_MS;
+    copies->retry_ms = copies->retry_ms < RETRY_MAX_MS / 2 ? copies->retry_ms * 2 : RETRY_MAX_MS;
     copies->cursor = 0;
-    copies->width = 1;
+    copies->batch_size = 1;
     copies->has_failed = false;
     for (size_t i = 0; i < copies->peer_count; i++)
         copies->peers[i]->is_silent = false;
 }
 
 /* Moves the cursor past the next holding that is due, and returns it. NULL: there is none. */
-static struct holding *next_due(struct copies *copies)
+static struct holding *take_next_due(struct copies *copies)
 {
     size_t at = byid_place(copies->holdings, copies->count, copies->cursor);
     while (at < copies->count && !copies->holdings[at]->is_due)
@@ -442,10 +443,10 @@ static struct holding *next_due(struct copies *copies)
 static void begin_offers(struct mesh *self)
 {
     struct copies *copies = self->copies;
-    for (size_t i = 0, files = 0; i < copies->width && files < KEEPER_STEP_FILES; i++) {
+    for (size_t i = 0, files = 0; i < copies->batch_size && files < KEEPER_STEP_FILES; i++) {
         if (copies->offers[i].holding)
             continue;
-        struct holding *holding = next_due(copies);
+        struct holding *holding = take_next_due(copies);
         if (!holding)
             return;
         begin_offer(self, &copies->offers[i], holding);
@@ -459,12 +460,12 @@ static void send_batch(struct mesh *self)
     size_t sent = 0;
     assert(copies->awaited == 0);
     if (copies->is_verifying) /* Every KEEP then takes one of the keeper's fetches. */
-        copies->width = clamp(copies->width, 1, KEEPER_FETCHES_MAX / 2);
+        copies->batch_size = clamp(copies->batch_size, 1, KEEPER_FETCHES_MAX / 2);
     copies->sent_ms = self->now_ms;
-    copies->next_ms = self->now_ms + ANSWER_MS;
+    copies->next_ms = self->now_ms + RESPONSE_TIMEOUT_MS;
     copies->was_refused = false;
     begin_offers(self);
-    for (size_t i = 0; i < OFFERS_MAX && sent < copies->width; i++)
+    for (size_t i = 0; i < OFFERS_MAX && sent < copies->batch_size; i++)
         if (copies->offers[i].holding) {
             send_keep(self, &copies->offers[i]);
             sent++;
@@ -477,7 +478,7 @@ static void send_batch(struct mesh *self)
 
 /* ---- reports --------------------------------------------------------------------------------- */
 
-static struct mesh_scarce own_scarce(const struct copies *copies)
+static struct mesh_scarce list_local_scarce(const struct copies *copies)
 {
     struct mesh_scarce scarce = {.count = (uint32_t)copies->scarce_count};
     for (size_t i = 0; i < copies->count && scarce.count > 0; i++)
@@ -486,10 +487,10 @@ static struct mesh_scarce own_scarce(const struct copies *copies)
     return scarce;
 }
 
-static void report(struct mesh *self)
+static void send_reports(struct mesh *self)
 {
     struct copies *copies = self->copies;
-    struct mesh_scarce scarce = own_scarce(copies);
+    struct mesh_scarce scarce = list_local_scarce(copies);
     struct wire_msg msg = {
         .kind = WIRE_SCARCE,
         .scarce = {.count = scarce.count, .evals = scarce.evals, .eval_count = scarce.eval_count}};
@@ -507,7 +508,7 @@ static void report(struct mesh *self)
     }
 }
 
-void copies_hear_scarce(struct mesh *self, uint64_t peer, const struct wire_scarce *scarce)
+void copies_on_scarce(struct mesh *self, uint64_t peer, const struct wire_scarce *scarce)
 {
     struct peer *from = find_peer(self->copies, peer);
     if (!from)
@@ -521,7 +522,7 @@ struct mesh_scarce mesh_scarce(const struct mesh *self, uint64_t node)
 {
     const struct peer *peer = find_peer(self->copies, node);
     if (self->copies && node == self->self)
-        return own_scarce(self->copies);
+        return list_local_scarce(self->copies);
     return peer && mesh_speaks(self, node, 1) ? peer->scarce : (struct mesh_scarce){0};
 }
 
@@ -535,7 +536,7 @@ size_t mesh_unverified(const struct mesh *self)
     size_t count = 0;
     for (size_t i = 0; self->copies && i < self->copies->count; i++) {
         const struct holding *holding = self->copies->holdings[i];
-        count += holding->is_due && holding->kept.count == keepers_of(self, holding).count;
+        count += holding->is_due && holding->kept.count == choose_keepers(self, holding).count;
     }
     return count;
 }
@@ -552,11 +553,11 @@ static struct holding *new_holding(uint64_t id, bool is_final)
 static void add_stored(void *arg, const struct docs_info *info)
 {
     struct copies *copies = arg;
-    array_append(copies->holdings, copies->count, copies->room,
+    array_append(copies->holdings, copies->count, copies->capacity,
                  new_holding(info->id, info->is_final));
 }
 
-static int by_id(const void *a, const void *b)
+static int compare_ids(const void *a, const void *b)
 {
     uint64_t x = (*(struct holding *const *)a)->id, y = (*(struct holding *const *)b)->id;
     return u64_compare(x, y);
@@ -572,7 +573,7 @@ void copies_init(struct mesh *self)
     if (!takes_part(&self->config.self))
         return;
     struct copies *copies = self->copies = mem_new(sizeof *copies);
-    *copies = (struct copies){.width = 1,
+    *copies = (struct copies){.batch_size = 1,
                               .retry_ms = RETRY_MS,
                               .last_rid = (uint32_t)self->config.boot,
                               .next_ms = NEVER,
@@ -580,7 +581,7 @@ void copies_init(struct mesh *self)
                               .renew_ms = self->now_ms + COPIES_RENEW_MS};
     self->config.docs->each(self->config.docs->arg, add_stored, copies);
     if (copies->count > 0)
-        qsort(copies->holdings, copies->count, sizeof(struct holding *), by_id);
+        qsort(copies->holdings, copies->count, sizeof(struct holding *), compare_ids);
 }
 
 void copies_free(struct mesh *self)
@@ -608,7 +609,7 @@ void copies_link_down(struct mesh *self, uint64_t id, bool is_broken)
         return;
     if (is_broken && peer->was_reported) {
         peer->reported = NEVER;
-        report_soon(self);
+        schedule_report(self);
     }
     if (is_awaited(self->copies, id)) {
         peer->is_silent = true;
@@ -616,7 +617,7 @@ void copies_link_down(struct mesh *self, uint64_t id, bool is_broken)
     }
 }
 
-static enum peer_state state_of(const struct swim_view *view)
+static enum peer_state classify_peer(const struct swim_view *view)
 {
     const struct wire_member *member = &view->member;
     if (!takes_part(member) || !view->is_compatible || member->st == WIRE_STATE_LEFT)
@@ -624,7 +625,7 @@ static enum peer_state state_of(const struct swim_view *view)
     if (member->st == WIRE_STATE_DEAD)
         return PEER_DEAD;
     if (member->flags & WIRE_FLAG_FULL)
-        return PEER_FULL;
+        return PEER_DISK_FULL;
     return member->flags & WIRE_FLAG_DRAINING ? PEER_GONE : PEER_READY;
 }
 
@@ -640,11 +641,11 @@ static void replace_dead(struct copies *copies)
 
 static void keepers_changed(struct mesh *self, const struct peer *peer)
 {
-    if (peer->state < PEER_FULL || peer->is_cut)
+    if (peer->state < PEER_DISK_FULL || peer->is_cut)
         withdraw_offers(self, peer->id);
-    report_soon(self);
+    schedule_report(self);
     if (!OWN_BREAKS(self, OWN_NO_REPAIR))
-        judge_all(self);
+        assess_all_holdings(self);
 }
 
 static void watch_links(struct mesh *self)
@@ -659,7 +660,7 @@ static void watch_links(struct mesh *self)
 }
 
 /* A node may have lost files while it was down, so its new process confirms everything again. */
-static void doubt(struct mesh *self, uint64_t peer)
+static void expire_peer_confirmations(struct mesh *self, uint64_t peer)
 {
     withdraw_offers(self, peer);
     for (size_t i = 0; i < self->copies->count && !OWN_BREAKS(self, OWN_TRUST_RESTARTED); i++)
@@ -677,15 +678,15 @@ void copies_member(struct mesh *self, const struct swim_view *view)
         replace_dead(copies);
         peer = mem_new(sizeof *peer);
         peer->id = id;
-        copies->peers = byid_add(copies->peers, &copies->peer_count, &copies->peer_room, peer);
+        copies->peers = byid_add(copies->peers, &copies->peer_count, &copies->peer_capacity, peer);
     }
     if (peer->gen != view->member.gen) { /* a new process has neither sent nor got a report */
         *peer = (struct peer){.id = id, .gen = view->member.gen, .state = peer->state};
-        doubt(self, id);
-    } else if (peer->state == state_of(view)) {
+        expire_peer_confirmations(self, id);
+    } else if (peer->state == classify_peer(view)) {
         return;
     }
-    peer->state = state_of(view);
+    peer->state = classify_peer(view);
     keepers_changed(self, peer);
 }
 
@@ -694,9 +695,9 @@ void copies_got_files(struct mesh *self, uint64_t eval)
     struct holding *holding = byid_find(self->copies->holdings, self->copies->count, eval);
     if (!holding)
         return;
-    reset(self, holding);
-    (void)judge(self, holding);
-    wake(self);
+    reset_holding(self, holding);
+    (void)assess_holding(self, holding);
+    schedule_sweep(self);
 }
 
 void copies_submitted(struct mesh *self, uint64_t eval)
@@ -717,7 +718,7 @@ void copies_changed(struct mesh *self, uint64_t eval, unsigned changed)
     struct holding *holding = byid_find(copies->holdings, copies->count, eval);
     if (!holding) {
         holding = new_holding(eval, false);
-        copies->holdings = byid_add(copies->holdings, &copies->count, &copies->room, holding);
+        copies->holdings = byid_add(copies->holdings, &copies->count, &copies->capacity, holding);
     }
     if (!info.is_final ||
         !(changed & (DOC_CHANGED_SEAL | DOC_CHANGED_COM | DOC_CHANGED_PAST | DOC_CHANGED_BASE)))
@@ -726,17 +727,17 @@ void copies_changed(struct mesh *self, uint64_t eval, unsigned changed)
     copies_got_files(self, eval);
 }
 
-void copies_hear_kept(struct mesh *self, uint64_t peer, const struct wire_kept *kept)
+void copies_on_kept(struct mesh *self, uint64_t peer, const struct wire_kept *kept)
 {
     for (size_t i = 0; self->copies && i < OFFERS_MAX; i++)
         if (self->copies->offers[i].rid == kept->rid)
-            take_answer(self, &self->copies->offers[i], peer, kept->is_ok);
+            handle_response(self, &self->copies->offers[i], peer, kept->is_ok);
 }
 
 void copies_drain(struct mesh *self)
 {
     if (self->copies)
-        judge_all(self);
+        assess_all_holdings(self);
 }
 
 bool copies_finish(struct mesh *self)
@@ -745,11 +746,11 @@ bool copies_finish(struct mesh *self)
     if (!copies || OWN_BREAKS(self, OWN_LEAVE_WITH_FILES))
         return true;
     if (!copies->is_finishing)
-        judge_all(self);
+        assess_all_holdings(self);
     copies->is_finishing = true;
     if (copies->due_count == 0 && !copies->is_verifying) {
         copies->is_verifying = true;
-        renew(self);
+        expire_confirmations(self);
     }
     return copies->due_count == 0;
 }
@@ -761,9 +762,10 @@ void copies_tick(struct mesh *self)
         return;
     watch_links(self);
     if (copies->renew_ms <= self->now_ms && !OWN_BREAKS(self, OWN_TRUST_FOR_EVER))
-        renew(self); /* This needs no deadline: a node with peers ticks every second. */
+        expire_confirmations(
+            self); /* This needs no deadline: a node with peers ticks every second. */
     if (copies->report_ms <= self->now_ms)
-        report(self);
+        send_reports(self);
     if (copies->next_ms > self->now_ms)
         return;
     if (copies->awaited == 0) {

@@ -41,8 +41,8 @@ void copies_got_files(struct mesh *self, uint64_t eval);
  * have never had. */
 void copies_submitted(struct mesh *self, uint64_t eval);
 
-void copies_hear_kept(struct mesh *self, uint64_t peer, const struct wire_kept *kept);
-void copies_hear_scarce(struct mesh *self, uint64_t peer, const struct wire_scarce *scarce);
+void copies_on_kept(struct mesh *self, uint64_t peer, const struct wire_kept *kept);
+void copies_on_scarce(struct mesh *self, uint64_t peer, const struct wire_scarce *scarce);
 
 /* Call when `is_draining` has been set. */
 void copies_drain(struct mesh *self);

@@ -128,7 +128,7 @@ void edit_put_ok(struct mesh *self, uint64_t peer, const struct wire_put_ok *ok)
 /* ---- life ------------------------------------------------------------------------------------ */
 
 /* A NULL `reason` acknowledges the edit. */
-static void respond(struct mesh *self, const struct edit *edit, const char *reason)
+static void report_outcome(struct mesh *self, const struct edit *edit, const char *reason)
 {
     struct mesh_effect *effect = step_effect(self, MESH_NOTED);
     effect->token = edit->token;
@@ -139,23 +139,23 @@ static void respond(struct mesh *self, const struct edit *edit, const char *reas
         !reason && edit->is_removal && !edit->is_confirmed && own_has_peers(self->own);
 }
 
-static void append(struct mesh *self, struct edit *edit, const struct delta *delta)
+static void append_delta(struct mesh *self, struct edit *edit, const struct delta *delta)
 {
-    pending_append(self, PENDING_EDIT, delta)->inner = edit->token;
+    pending_append(self, PENDING_EDIT, delta)->caller_token = edit->token;
     edit->appends++;
 }
 
-static void store(struct mesh *self, struct edit *edit, const struct delta *delta)
+static void store_delta(struct mesh *self, struct edit *edit, const struct delta *delta)
 {
     assert(!delta->req && !(delta->past && delta->fact_count > 0));
     if (delta->past)
-        append(self, edit, delta);
+        append_delta(self, edit, delta);
     for (size_t at = 0; at < delta->fact_count; at += DOC_FACTS_MAX) {
         size_t left = delta->fact_count - at;
-        append(self, edit,
-               &(struct delta){.id = delta->id,
-                               .facts = delta->facts + at,
-                               .fact_count = left < DOC_FACTS_MAX ? left : DOC_FACTS_MAX});
+        append_delta(self, edit,
+                     &(struct delta){.id = delta->id,
+                                     .facts = delta->facts + at,
+                                     .fact_count = left < DOC_FACTS_MAX ? left : DOC_FACTS_MAX});
     }
 }
 
@@ -166,12 +166,12 @@ void edit_begin(struct mesh *self, uint64_t token, const struct mesh_edit *chang
     for (size_t i = 0; i < MESH_EDIT_DOCS; i++)
         edit.ids[i] = change->deltas[i].id;
     if (needs_peer(self, &edit) && !choose_peer(self, &edit)) {
-        respond(self, &edit, "too-few-replicas");
+        report_outcome(self, &edit, "too-few-replicas");
         return;
     }
     /* The subject comes last, so that its deletion can be repeated after a crash in between. */
     for (size_t i = MESH_EDIT_DOCS; i-- > 0;)
-        store(self, &edit, &change->deltas[i]);
+        store_delta(self, &edit, &change->deltas[i]);
     self->edits = mem_dup(&edit, sizeof edit);
 }
 
@@ -186,12 +186,12 @@ void edit_appended(struct mesh *self, uint64_t token, bool is_ok)
 }
 
 /* Returns whether the edit has ended. */
-static bool advance(struct mesh *self, struct edit *edit)
+static bool advance_edit(struct mesh *self, struct edit *edit)
 {
     if (edit->appends > 0)
         return false;
     if (edit->has_failed || edit->is_confirmed) {
-        respond(self, edit, edit->has_failed ? "store-not-writable" : NULL);
+        report_outcome(self, edit, edit->has_failed ? "store-not-writable" : NULL);
         return true;
     }
     if (self->now_ms < edit->next_ms)
@@ -201,7 +201,7 @@ static bool advance(struct mesh *self, struct edit *edit)
         begin_round(self, edit, peer);
         return false;
     }
-    respond(self, edit, needs_peer(self, edit) ? "edit-unconfirmed" : NULL);
+    report_outcome(self, edit, needs_peer(self, edit) ? "edit-unconfirmed" : NULL);
     return true;
 }
 
@@ -209,7 +209,7 @@ void edit_tick(struct mesh *self)
 {
     for (struct edit **at = &self->edits; *at;) {
         struct edit *edit = *at;
-        if (advance(self, edit)) {
+        if (advance_edit(self, edit)) {
             *at = edit->next;
             free(edit);
         } else {

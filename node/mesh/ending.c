@@ -2,7 +2,7 @@
 
 #include "node/mesh/step.h"
 
-void ending_tell(struct mesh *self, const struct work_ending *ending)
+void ending_notify_agent(struct mesh *self, const struct work_ending *ending)
 {
     step_agent(self, (struct agent_event){.kind = AGENT_ENDED, .ending = *ending});
 }

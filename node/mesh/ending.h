@@ -6,7 +6,7 @@
 
 /* To this node's agent, which tells the leader. What the attempt left is durable here, or shared
  * (share.h). */
-void ending_tell(struct mesh *self, const struct work_ending *ending);
+void ending_notify_agent(struct mesh *self, const struct work_ending *ending);
 
 /* As leader, when the record is durable or there is none: ends the attempt in the queue, and lets
  * its executor, which may be this node, forget it. */

@@ -2,7 +2,7 @@
 
 #include "node/store/ext.h"
 
-static void name(struct evidence *self, const struct hash *blob, const char *ext)
+static void add_blob(struct evidence *self, const struct hash *blob, const char *ext)
 {
     if (!doc_hash_is_set(blob))
         return;
@@ -14,11 +14,11 @@ struct evidence evidence_of(const struct delta *delta)
 {
     struct evidence evidence = {.count = 0};
     if (delta->res_count > 0) {
-        name(&evidence, &delta->res[0].cases, STORE_EXT_CASES);
-        name(&evidence, &delta->res[0].out, STORE_EXT_OUTPUT);
-        name(&evidence, &delta->res[0].files, STORE_EXT_FILES);
+        add_blob(&evidence, &delta->res[0].cases, STORE_EXT_CASES);
+        add_blob(&evidence, &delta->res[0].out, STORE_EXT_OUTPUT);
+        add_blob(&evidence, &delta->res[0].files, STORE_EXT_FILES);
     } else if (delta->plan_count > 0 && delta->plans[0].setup.outcome != OUTCOME_NONE) {
-        name(&evidence, &delta->plans[0].setup.log, STORE_EXT_SET_UP);
+        add_blob(&evidence, &delta->plans[0].setup.log, STORE_EXT_SET_UP);
     }
     return evidence;
 }

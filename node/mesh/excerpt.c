@@ -91,13 +91,13 @@ static uint64_t choose_full_node(const struct mesh *self)
     uint64_t draw = self->self ^ self->now_ms;
     uint64_t best = 0;
     for (size_t i = 0; i < count; i++)
-        if (mesh_is_full(self, alive[i]) &&
+        if (mesh_is_full_node(self, alive[i]) &&
             (!best || hash_weight(draw, alive[i]) > hash_weight(draw, best)))
             best = alive[i];
     return best;
 }
 
-static void ask_again(void *arg, const struct doc *doc)
+static void poll_document(void *arg, const struct doc *doc)
 {
     struct mesh *self = arg;
     step_own(self, (struct own_event){.kind = OWN_ASK,
@@ -119,7 +119,7 @@ void excerpt_tick(struct mesh *self)
         return;
     self->polled_ms = self->now_ms;
     self->is_poll_wanted = false;
-    self->config.docs->each_open(self->config.docs->arg, ask_again, self);
+    self->config.docs->each_open(self->config.docs->arg, poll_document, self);
 }
 
 void excerpt_poll_soon(struct mesh *self) { self->is_poll_wanted = true; }

@@ -11,16 +11,16 @@ struct failure *failure_find(const struct mesh *self, uint64_t eval, uint32_t p)
     return NULL;
 }
 
-void failure_keep(struct mesh *self, const struct work *chore, const struct delta *delta)
+void failure_keep(struct mesh *self, const struct work *preparation, const struct delta *delta)
 {
-    if (delta->id != chore->eval || delta->plan_count != 1 || delta->plans[0].p != chore->p ||
-        delta->plans[0].setup.outcome == OUTCOME_NONE)
+    if (delta->id != preparation->eval || delta->plan_count != 1 ||
+        delta->plans[0].p != preparation->p || delta->plans[0].setup.outcome == OUTCOME_NONE)
         return;
-    struct failure *failure = failure_find(self, chore->eval, chore->p);
+    struct failure *failure = failure_find(self, preparation->eval, preparation->p);
     if (!failure) {
         failure = mem_new(sizeof *failure);
-        failure->eval = chore->eval;
-        failure->p = chore->p;
+        failure->eval = preparation->eval;
+        failure->p = preparation->p;
         failure->next = self->failures;
         self->failures = failure;
     }

@@ -13,7 +13,7 @@ struct failure {
 };
 
 /* Keeps the last one; a delta that is no such plan is ignored. Copies. */
-void failure_keep(struct mesh *self, const struct work *chore, const struct delta *delta);
+void failure_keep(struct mesh *self, const struct work *preparation, const struct delta *delta);
 
 /* NULL: none is known. */
 struct failure *failure_find(const struct mesh *self, uint64_t eval, uint32_t p);

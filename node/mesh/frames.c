@@ -57,7 +57,7 @@ static void fini_deferred(void *what)
 static void take_frame(struct mesh *self, uint64_t peer, const void *bytes, size_t len,
                        bool is_deferred);
 
-void frames_undefer(struct mesh *self, uint64_t token)
+void frames_resume(struct mesh *self, uint64_t token)
 {
     struct deferred **at = &self->deferreds;
     while (*at && (*at)->token != token)
@@ -100,11 +100,11 @@ static void take_talk(struct mesh *self, uint64_t peer, const struct wire_msg *m
     case WIRE_READ:
         if (!(msg->read.rid & OWN_RID_SYNC) && /* somebody wants to know, and not a copy alone */
             docs_is_known_to(self->config.docs, msg->read.eid, msg->read.version))
-            running_tell(self, peer, msg->read.eid);
+            running_send(self, peer, msg->read.eid);
         to_own(self, peer, msg);
         break;
     case WIRE_LIVE:
-        view_hear(self, peer, &msg->live);
+        view_on_live(self, peer, &msg->live);
         break;
     case WIRE_SUBMIT:
         submit_hear(self, peer, &msg->submit);
@@ -193,25 +193,25 @@ static void take_work(struct mesh *self, uint64_t peer, const struct wire_msg *m
         step_queue(self, (struct queue_event){.kind = QUEUE_MESSAGE, .peer = peer, .msg = msg});
         break;
     case WIRE_REFUSE:
-        leader_hear_refuse(self, peer, msg);
+        leader_on_refuse(self, peer, msg);
         break;
     case WIRE_RESULT:
-        results_hear(self, peer, &msg->result);
+        results_receive(self, peer, &msg->result);
         break;
     case WIRE_RESULT_OK:
         assigned_confirmed(self, peer, &msg->result_ok);
         break;
     case WIRE_KEEP:
-        keeper_hear(self, peer, &msg->keep);
+        keeper_on_keep(self, peer, &msg->keep);
         break;
     case WIRE_KEPT:
-        copies_hear_kept(self, peer, &msg->kept);
+        copies_on_kept(self, peer, &msg->kept);
         break;
     case WIRE_SCARCE:
-        copies_hear_scarce(self, peer, &msg->scarce);
+        copies_on_scarce(self, peer, &msg->scarce);
         break;
     case WIRE_PROGRESS:
-        leader_hear_progress(self, peer, &msg->progress);
+        leader_on_progress(self, peer, &msg->progress);
         break;
     default:
         if (mesh_is_worker(self, self->self) || mesh_is_worker(self, peer))
@@ -227,7 +227,7 @@ static uint64_t take_message(struct mesh *self, uint64_t peer, const struct wire
                              bool can_wait)
 {
     if (msg->kind == WIRE_OFFER) {
-        leader_hear_ballot(self, msg->offer.eid, msg->offer.fence);
+        leader_on_ballot(self, msg->offer.eid, msg->offer.fence);
         return assigned_offer(self, peer, msg) ? 0 : msg->offer.eid;
     }
     if (msg->kind == WIRE_ASSIGN)
@@ -236,7 +236,7 @@ static uint64_t take_message(struct mesh *self, uint64_t peer, const struct wire
     return 0;
 }
 
-void frames_hear_self(struct mesh *self, const struct wire_msg *msg)
+void frames_receive_local(struct mesh *self, const struct wire_msg *msg)
 {
     (void)take_message(self, self->self, msg, false);
 }
@@ -263,7 +263,7 @@ static void take_frame(struct mesh *self, uint64_t peer, const void *bytes, size
         defer(self, peer, eval, bytes, len);
 }
 
-void frames_take(struct mesh *self, uint64_t peer, const void *bytes, size_t len)
+void frames_receive(struct mesh *self, uint64_t peer, const void *bytes, size_t len)
 {
     if (peer == self->self) /* there is no link to oneself that could carry an answer */
         self->counters.bad_frames++;

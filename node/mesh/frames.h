@@ -6,13 +6,13 @@
 #include "node/mesh/state.h"
 
 /* A frame of another node. */
-void frames_take(struct mesh *self, uint64_t peer, const void *bytes, size_t len);
+void frames_receive(struct mesh *self, uint64_t peer, const void *bytes, size_t len);
 
 /* A message of this node to itself. */
-void frames_hear_self(struct mesh *self, const struct wire_msg *msg);
+void frames_receive_local(struct mesh *self, const struct wire_msg *msg);
 
 /* A question of ours was answered: the frame that waited for it goes on. */
-void frames_undefer(struct mesh *self, uint64_t token);
+void frames_resume(struct mesh *self, uint64_t token);
 void frames_free(struct mesh *self);
 
 #endif

@@ -49,7 +49,7 @@ static void judge_known(struct mesh *self, struct submission *submission, const 
 static void offer(struct mesh *self, struct submission *submission)
 {
     submission->stage = SUBMISSION_OFFERED;
-    home_wait(self, submission);
+    home_reset_timeout(self, submission);
     step_own(self, (struct own_event){
                        .kind = OWN_SUBMIT, .id = submission->eval, .delta = &submission->delta});
 }
@@ -110,14 +110,14 @@ void home_fetched(struct mesh *self, const struct pending_fetch *fetch, bool is_
         at = at->next;
     if (!at)
         return;
-    home_wait(self, at);
+    home_reset_timeout(self, at);
     if (is_ok)
         ask(self, at); /* it may have come another way in the meantime */
     else
         submission_refuse(self, at, WIRE_SUBMITTED_TOO_LATE);
 }
 
-bool home_asked(struct mesh *self, uint64_t token)
+bool home_read_done(struct mesh *self, uint64_t token)
 {
     struct submission *at = self->submissions;
     while (at && (at->stage != SUBMISSION_ASKS || at->asked != token))
@@ -254,14 +254,14 @@ bool home_put_low(struct mesh *self, const struct wire_put_low *low)
 
 /* ---- its life -------------------------------------------------------------------------------- */
 
-void home_wait(struct mesh *self, struct submission *submission)
+void home_reset_timeout(struct mesh *self, struct submission *submission)
 {
     submission->until_ms = self->now_ms + GIVE_UP_MS;
 }
 
 void home_begin(struct mesh *self, struct submission *submission)
 {
-    home_wait(self, submission);
+    home_reset_timeout(self, submission);
     ask(self, submission);
 }
 

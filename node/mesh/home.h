@@ -13,12 +13,12 @@
 
 void home_begin(struct mesh *self, struct submission *submission);
 /* Starts anew the time after which it is refused. */
-void home_wait(struct mesh *self, struct submission *submission);
+void home_reset_timeout(struct mesh *self, struct submission *submission);
 void home_tick(struct mesh *self, struct submission *submission);
 
 /* What it has asked for. Each says whether it was a submission's. */
 void home_fetched(struct mesh *self, const struct pending_fetch *fetch, bool is_ok);
-bool home_asked(struct mesh *self, uint64_t token);
+bool home_read_done(struct mesh *self, uint64_t token);
 bool home_accepted(struct mesh *self, uint64_t eval, unsigned replicas);
 bool home_refused(struct mesh *self, uint64_t eval, enum own_why why);
 bool home_put_ok(struct mesh *self, uint64_t peer, const struct wire_put_ok *ok);

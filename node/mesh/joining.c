@@ -40,12 +40,12 @@ void joining_resolved(struct mesh *self, const struct mesh_event *event)
 
 /* ---- the answers of the addresses ------------------------------------------------------------ */
 
-static enum catch_up_joins worse(enum catch_up_joins a, enum catch_up_joins b)
+static enum catch_up_joins pick_worse_status(enum catch_up_joins a, enum catch_up_joins b)
 {
     return a > b ? a : b;
 }
 
-static enum catch_up_joins answer_at(const struct mesh *self, const struct wire_addr *addr)
+static enum catch_up_joins check_address(const struct mesh *self, const struct wire_addr *addr)
 {
     uint64_t node = swim_node_at(self->swim, addr);
     if (node == self->self)
@@ -54,44 +54,44 @@ static enum catch_up_joins answer_at(const struct mesh *self, const struct wire_
                                                      : CATCH_UP_JOINS_SILENT;
 }
 
-static enum catch_up_joins answer_in_family(const struct mesh *self, const struct join_name *name,
-                                            uint8_t family)
+static enum catch_up_joins check_family(const struct mesh *self, const struct join_name *name,
+                                        uint8_t family)
 {
-    enum catch_up_joins answer = CATCH_UP_JOINS_SELF;
+    enum catch_up_joins status = CATCH_UP_JOINS_SELF;
     size_t count = 0;
     for (size_t i = 0; i < name->count; i++) {
         if (name->addrs[i].family != family)
             continue;
-        answer = worse(answer, answer_at(self, &name->addrs[i]));
+        status = pick_worse_status(status, check_address(self, &name->addrs[i]));
         count++;
     }
-    return count > 0 ? answer : CATCH_UP_JOINS_SILENT;
+    return count > 0 ? status : CATCH_UP_JOINS_SILENT;
 }
 
 /* A name such as localhost has IPv4 and IPv6 addresses, and a node may listen on only one kind. */
-static enum catch_up_joins answer_of(const struct mesh *self, const struct join_name *name)
+static enum catch_up_joins check_name(const struct mesh *self, const struct join_name *name)
 {
-    enum catch_up_joins answer = answer_in_family(self, name, 4);
-    return answer == CATCH_UP_JOINS_SILENT ? answer_in_family(self, name, 6) : answer;
+    enum catch_up_joins status = check_family(self, name, 4);
+    return status == CATCH_UP_JOINS_SILENT ? check_family(self, name, 6) : status;
 }
 
-static enum catch_up_joins answer_of_all(const struct mesh *self)
+static enum catch_up_joins check_all_names(const struct mesh *self)
 {
-    enum catch_up_joins answer = CATCH_UP_JOINS_SELF;
+    enum catch_up_joins status = CATCH_UP_JOINS_SELF;
     for (size_t i = 0; i < self->config.join_count; i++)
-        answer = worse(answer, answer_of(self, &self->join_names[i]));
-    return answer;
+        status = pick_worse_status(status, check_name(self, &self->join_names[i]));
+    return status;
 }
 
 bool joining_is_unused(const struct mesh *self)
 {
     return swim_count(self->swim) == 1 && docs_root(self->config.docs, DOC_VERSION) == 0 &&
-           answer_of_all(self) == CATCH_UP_JOINS_SELF;
+           check_all_names(self) == CATCH_UP_JOINS_SELF;
 }
 
 /* ---- the machine ----------------------------------------------------------------------------- */
 
-static void retry(struct mesh *self)
+static void retry_peers(struct mesh *self)
 {
     size_t count;
     const uint64_t *alive = swim_alive(self->swim, &count);
@@ -101,14 +101,14 @@ static void retry(struct mesh *self)
             step_sync(self, (struct sync_event){.kind = SYNC_HURRY, .peer = alive[i]});
 }
 
-void joining_tell(struct mesh *self, struct catch_up_event event)
+void joining_step(struct mesh *self, struct catch_up_event event)
 {
     event.now_ms = self->now_ms;
     switch (catch_up_step(self->catch_up, &event)) {
     case CATCH_UP_NOTHING:
         break;
     case CATCH_UP_RETRY:
-        retry(self);
+        retry_peers(self);
         break;
     case CATCH_UP_CHANGED:
         step_effect(self, MESH_CATCH_UP);
@@ -120,6 +120,6 @@ void joining_tick(struct mesh *self)
 {
     if (catch_up_state(self->catch_up) == CATCH_UP_DONE)
         return;
-    joining_tell(self,
-                 (struct catch_up_event){.kind = CATCH_UP_TICK, .joins = answer_of_all(self)});
+    joining_step(self,
+                 (struct catch_up_event){.kind = CATCH_UP_TICK, .joins = check_all_names(self)});
 }

@@ -15,7 +15,7 @@ void joining_resolved(struct mesh *self, const struct mesh_event *event);
 bool joining_is_unused(const struct mesh *self);
 
 /* Steps the machine; the time is filled in. */
-void joining_tell(struct mesh *self, struct catch_up_event event);
+void joining_step(struct mesh *self, struct catch_up_event event);
 
 /* Lets the machine decide. The other machines must have no events left. */
 void joining_tick(struct mesh *self);

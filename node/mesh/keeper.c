@@ -18,14 +18,14 @@ static const char *const exts[WIRE_FILE_KINDS] = {[WIRE_FILE_BUNDLE] = STORE_EXT
 
 struct files {
     struct wire_file *list;
-    size_t count, room;
+    size_t count, capacity;
 };
 
-static void add(struct files *files, enum wire_file_kind kind, const struct hash *blob)
+static void add_file(struct files *files, enum wire_file_kind kind, const struct hash *blob)
 {
     if (!doc_hash_is_set(blob))
         return;
-    array_append(files->list, files->count, files->room,
+    array_append(files->list, files->count, files->capacity,
                  (struct wire_file){.kind = (uint8_t)kind, .hash = *blob});
 }
 
@@ -34,23 +34,23 @@ static void add_project(struct files *files, const struct doc *doc, uint32_t p)
     struct doc_project project;
     const struct doc_plan *plan = doc_plan(doc, p);
     doc_project(doc, p, &project);
-    add(files, WIRE_FILE_BUNDLE, &project.bundle);
-    add(files, WIRE_FILE_BUNDLE, &project.base.bundle);
+    add_file(files, WIRE_FILE_BUNDLE, &project.bundle);
+    add_file(files, WIRE_FILE_BUNDLE, &project.base.bundle);
     if (!plan)
         return;
-    add(files, WIRE_FILE_SET_UP, &plan->setup.log);
-    add(files, WIRE_FILE_SET_UP, &plan->recipe.ini);
+    add_file(files, WIRE_FILE_SET_UP, &plan->setup.log);
+    add_file(files, WIRE_FILE_SET_UP, &plan->recipe.ini);
     for (uint32_t m = 0; m < plan->module_count; m++) {
         const struct doc_rec *rec = doc_counted(doc, p, m);
         if (!rec)
             continue;
-        add(files, WIRE_FILE_CASES, &rec->cases);
-        add(files, WIRE_FILE_OUTPUT, &rec->out);
-        add(files, WIRE_FILE_RETURNED, &rec->files);
+        add_file(files, WIRE_FILE_CASES, &rec->cases);
+        add_file(files, WIRE_FILE_OUTPUT, &rec->out);
+        add_file(files, WIRE_FILE_RETURNED, &rec->files);
     }
 }
 
-static int by_kind_and_hash(const void *a, const void *b)
+static int compare_files(const void *a, const void *b)
 {
     const struct wire_file *x = a, *y = b;
     return x->kind != y->kind ? x->kind - y->kind : memcmp(&x->hash, &y->hash, sizeof x->hash);
@@ -61,13 +61,13 @@ size_t keeper_list_files(const struct doc *doc, struct wire_file **out_owned)
     struct files files = {0};
     size_t count = 0;
     if (doc->req)
-        add(&files, WIRE_FILE_BUNDLE, &doc->req->overlay);
+        add_file(&files, WIRE_FILE_BUNDLE, &doc->req->overlay);
     for (uint32_t p = 0; doc->req && p < doc->req->project_count; p++)
         add_project(&files, doc, p);
     if (files.count > 0)
-        qsort(files.list, files.count, sizeof *files.list, by_kind_and_hash);
+        qsort(files.list, files.count, sizeof *files.list, compare_files);
     for (size_t i = 0; i < files.count; i++)
-        if (count == 0 || by_kind_and_hash(&files.list[count - 1], &files.list[i]) != 0)
+        if (count == 0 || compare_files(&files.list[count - 1], &files.list[i]) != 0)
             files.list[count++] = files.list[i];
     *out_owned = files.list;
     return count;
@@ -88,7 +88,7 @@ struct pending_blobs keeper_blobs(struct mesh *self, uint64_t eval, const struct
 
 /* ---- an offer -------------------------------------------------------------------------------- */
 
-static void answer(struct mesh *self, uint64_t peer, uint32_t rid, bool is_ok)
+static void send_kept(struct mesh *self, uint64_t peer, uint32_t rid, bool is_ok)
 {
     step_send(self, peer,
               &(struct wire_msg){.kind = WIRE_KEPT, .kept = {.rid = rid, .is_ok = is_ok}});
@@ -113,17 +113,17 @@ static size_t count_fetches(const struct mesh *self)
 }
 
 /* The document must be here first: deleting an evaluation removes the files that it names. */
-void keeper_hear(struct mesh *self, uint64_t peer, const struct wire_keep *keep)
+void keeper_on_keep(struct mesh *self, uint64_t peer, const struct wire_keep *keep)
 {
     const struct docs *docs = self->config.docs;
     struct docs_info info;
     struct wire_file files[WIRE_KEEP_MAX];
     size_t count = 0, absent = 0;
     /* Others cannot see that a node with a full disk drains, and would wait for it. */
-    bool is_going = self->is_draining && !self->is_short;
-    if (!self->copies || is_going || !docs->info(docs->arg, keep->eid, &info) ||
+    bool is_leaving = self->is_draining && !self->is_short;
+    if (!self->copies || is_leaving || !docs->info(docs->arg, keep->eid, &info) ||
         (keep->is_final && !info.is_final) || count_fetches(self) >= KEEPER_FETCHES_MAX) {
-        answer(self, peer, keep->rid, false);
+        send_kept(self, peer, keep->rid, false);
         return;
     }
     size_t offered = keeper_is_unwanted(self, &info) ? 0 : keep->file_count;
@@ -137,18 +137,18 @@ void keeper_hear(struct mesh *self, uint64_t peer, const struct wire_keep *keep)
             files[count++] = *file;
     }
     if (count == 0) {
-        answer(self, peer, keep->rid, true);
+        send_kept(self, peer, keep->rid, true);
         return;
     }
     struct pending_blobs wanted = keeper_blobs(self, keep->eid, files, count);
     struct pending_fetch *fetch = pending_fetch(self, &wanted, &peer, 1);
     fetch->offerer = peer;
-    fetch->inner = keep->rid;
+    fetch->caller_token = keep->rid;
     fetch->brings_files = absent > 0;
     self->counters.copies += absent;
 }
 
 void keeper_fetched(struct mesh *self, const struct pending_fetch *fetch, bool is_ok)
 {
-    answer(self, fetch->offerer, (uint32_t)fetch->inner, is_ok);
+    send_kept(self, fetch->offerer, (uint32_t)fetch->caller_token, is_ok);
 }

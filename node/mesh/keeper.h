@@ -21,7 +21,7 @@ bool keeper_is_unwanted(const struct mesh *self, const struct docs_info *info);
 
 /* Fetches the offered files that are missing here, and answers KEPT. Files that this node would
  * only delete again are confirmed without being fetched. */
-void keeper_hear(struct mesh *self, uint64_t peer, const struct wire_keep *keep);
+void keeper_on_keep(struct mesh *self, uint64_t peer, const struct wire_keep *keep);
 void keeper_fetched(struct mesh *self, const struct pending_fetch *fetch, bool is_ok);
 
 #endif

@@ -8,7 +8,7 @@
 
 /* What an executor must know as this node does: the plan; or while there is none, what the
  * repository was found to hold. */
-static uint64_t known_by(const struct doc *doc, uint32_t p)
+static uint64_t get_project_hash(const struct doc *doc, uint32_t p)
 {
     const struct doc_plan *plan = doc_plan(doc, p);
     const struct doc_source *source = doc_source(doc, p);
@@ -16,7 +16,7 @@ static uint64_t known_by(const struct doc *doc, uint32_t p)
 }
 
 /* Each executor checks that it knows the same plan, or commit, before it begins. */
-static void assign(struct mesh *self, uint64_t peer, struct wire_msg *msg)
+static void send_assign(struct mesh *self, uint64_t peer, struct wire_msg *msg)
 {
     const struct wire_assign *assign = &msg->assign;
     const struct doc *doc = mesh_doc(self, assign->eid);
@@ -24,12 +24,12 @@ static void assign(struct mesh *self, uint64_t peer, struct wire_msg *msg)
         return;
     struct wire_job_ref *jobs =
         step_copy(self, assign->work, assign->work_count * sizeof *assign->work);
-    bool has_chore = false;
+    bool has_preparation = false;
     for (size_t i = 0; i < assign->work_count; i++) {
-        jobs[i].plan = known_by(doc, jobs[i].p);
-        has_chore = has_chore || jobs[i].m == WORK_CHORE;
+        jobs[i].plan = get_project_hash(doc, jobs[i].p);
+        has_preparation = has_preparation || jobs[i].m == WORK_CHORE;
     }
-    if (has_chore && doc->req->env.count > 0) {
+    if (has_preparation && doc->req->env.count > 0) {
         struct mesh_effect *effect = step_effect(self, MESH_SEND_ENV);
         effect->eval = assign->eid;
         effect->peer = peer;
@@ -40,19 +40,19 @@ static void assign(struct mesh *self, uint64_t peer, struct wire_msg *msg)
 }
 
 /* To others there is no such evaluation. */
-static void offer(struct mesh *self, uint64_t peer, const struct wire_msg *msg)
+static void send_offer(struct mesh *self, uint64_t peer, const struct wire_msg *msg)
 {
     if (mesh_speaks(self, peer, mesh_version_of(self, msg->offer.eid)))
         step_send(self, peer, msg);
 }
 
-static void tell_all(struct mesh *self, struct wire_msg *msg)
+static void gossip_work(struct mesh *self, struct wire_msg *msg)
 {
     msg->work.version = (uint8_t)mesh_version_of(self, msg->work.eid);
     step_swim(self, (struct swim_event){.kind = SWIM_NEWS, .msg = msg});
 }
 
-static void fini_queue_out(void *what) { queue_out_fini(what); }
+static void fini_queue_out(void *object) { queue_out_fini(object); }
 
 void leader_step(struct mesh *self, const struct queue_event *event)
 {
@@ -62,11 +62,11 @@ void leader_step(struct mesh *self, const struct queue_event *event)
     for (size_t i = 0; i < out->said.count; i++) {
         struct outbox_msg *at = &out->said.list[i];
         if (at->to == OUTBOX_ALL)
-            tell_all(self, &at->msg);
+            gossip_work(self, &at->msg);
         else if (at->msg.kind == WIRE_OFFER)
-            offer(self, at->to, &at->msg);
+            send_offer(self, at->to, &at->msg);
         else if (at->msg.kind == WIRE_ASSIGN)
-            assign(self, at->to, &at->msg);
+            send_assign(self, at->to, &at->msg);
         else
             step_send(self, at->to, &at->msg);
     }
@@ -74,18 +74,18 @@ void leader_step(struct mesh *self, const struct queue_event *event)
         give_up(self, &out->gave_up[i].work, out->gave_up[i].blame);
 }
 
-void leader_hear_ballot(struct mesh *self, uint64_t eval, struct ballot ballot)
+void leader_on_ballot(struct mesh *self, uint64_t eval, struct ballot ballot)
 {
     const struct led *led = led_find(self, eval);
     if (led && ballot_compare(ballot, led->ballot) > 0)
         step_own(self, (struct own_event){.kind = OWN_HEARD, .id = eval, .fence = ballot});
 }
 
-void leader_hear_refuse(struct mesh *self, uint64_t peer, const struct wire_msg *msg)
+void leader_on_refuse(struct mesh *self, uint64_t peer, const struct wire_msg *msg)
 {
     if (!led_find(self, msg->refuse.eid))
         return;
-    leader_hear_ballot(self, msg->refuse.eid, msg->refuse.fence);
+    leader_on_ballot(self, msg->refuse.eid, msg->refuse.fence);
     step_queue(self, (struct queue_event){.kind = QUEUE_MESSAGE, .peer = peer, .msg = msg});
 }
 
@@ -98,7 +98,7 @@ static bool can_progress(const struct mesh *self, const struct work *work)
     return plan && work->m < plan->module_count && !doc_result(doc, work->p, work->m);
 }
 
-void leader_hear_progress(struct mesh *self, uint64_t peer, const struct wire_progress *progress)
+void leader_on_progress(struct mesh *self, uint64_t peer, const struct wire_progress *progress)
 {
     struct doc_tally tally = {.passed = progress->passed,
                               .failed = progress->failed,
@@ -122,5 +122,5 @@ void leader_hear_progress(struct mesh *self, uint64_t peer, const struct wire_pr
     }
     progress_begun(self, peer, &progress->work);
     if (tally.passed + tally.failed + tally.errors + tally.skipped > 0)
-        progress_tell(self, peer, &progress->work, &tally);
+        progress_update(self, peer, &progress->work, &tally);
 }

@@ -49,7 +49,7 @@ static void feed_modules(struct mesh *self, const struct doc *doc, const struct 
 
 /* A project that comes again, in another version, finds its environment where it was: its home is
  * chosen by its name. */
-static uint64_t home_of(const struct mesh *self, const struct doc_project *project)
+static uint64_t choose_preferred_node(const struct mesh *self, const struct doc_project *project)
 {
     size_t count;
     const uint64_t *nodes = swim_alive(self->swim, &count);
@@ -93,18 +93,19 @@ void led_feed_project(struct mesh *self, const struct doc *doc, struct led *led,
     /* Larger projects are prepared first, and marks wait for the controls. */
     uint32_t estimate_ms = p >= doc_student_count(doc->req);
     if (!is_fed)
-        step_queue(self, (struct queue_event){.kind = QUEUE_ADD_PROJECT,
-                                              .eval = doc->id,
-                                              .p = p,
-                                              .has_plan = plan != NULL,
-                                              .estimate_ms = estimate_ms,
-                                              .needs = needs_find(self, doc, p),
-                                              .home = home_of(self, &doc->req->projects[p])});
+        step_queue(self, (struct queue_event){
+                             .kind = QUEUE_ADD_PROJECT,
+                             .eval = doc->id,
+                             .p = p,
+                             .has_plan = plan != NULL,
+                             .estimate_ms = estimate_ms,
+                             .needs = needs_find(self, doc, p),
+                             .home = choose_preferred_node(self, &doc->req->projects[p])});
     if (plan)
         feed_modules(self, doc, plan);
 }
 
-void led_tell_needs(struct mesh *self, uint64_t eval, uint32_t p)
+void led_update_needs(struct mesh *self, uint64_t eval, uint32_t p)
 {
     const struct doc *doc = led_find(self, eval) ? mesh_doc(self, eval) : NULL;
     if (!doc || !doc->req || doc->req->pythons.count == 0 || p >= doc->req->project_count)
@@ -119,7 +120,7 @@ void led_tell_needs(struct mesh *self, uint64_t eval, uint32_t p)
 }
 
 /* A request may shorten what the operator allows. */
-static uint32_t timeout_of(const struct mesh *self, const struct doc *doc)
+static uint32_t get_module_timeout(const struct mesh *self, const struct doc *doc)
 {
     uint32_t allowed_ms =
         self->config.module_timeout_ms ? self->config.module_timeout_ms : TIMEOUT_MS;
@@ -138,7 +139,7 @@ void led_begin(struct mesh *self, uint64_t eval, struct ballot ballot)
         led->eval = eval;
         led->fed = mem_new_array(doc->req->project_count + 1, sizeof *led->fed);
         led->fed_count = doc->req->project_count;
-        self->leds = byid_add(self->leds, &self->led_count, &self->led_room, led);
+        self->leds = byid_add(self->leds, &self->led_count, &self->led_capacity, led);
     }
     led->ballot = ballot;
     led->is_adopting = false;
@@ -151,12 +152,12 @@ void led_begin(struct mesh *self, uint64_t eval, struct ballot ballot)
                          .weight = (uint32_t)(WEIGHT_OF_PRIORITY_0 + doc->req->options.priority),
                          .submitter = doc->req->who,
                          .is_link = mesh_is_by_link(doc),
-                         .timeout_ms = timeout_of(self, doc),
+                         .timeout_ms = get_module_timeout(self, doc),
                          .is_adopted = ballot.epoch > 1});
     for (uint32_t p = 0; p < doc->req->project_count; p++)
         led_feed_project(self, doc, led, p);
     search_close(self, doc, led->ballot);
-    step_look(self, eval, WORK_CHORE);
+    step_recheck(self, eval, WORK_CHORE);
 }
 
 void led_end(struct mesh *self, uint64_t eval)
@@ -167,7 +168,7 @@ void led_end(struct mesh *self, uint64_t eval)
     byid_remove(self->leds, &self->led_count, eval);
     free(led->fed);
     free(led);
-    step_look(self, eval, WORK_CHORE);
+    step_recheck(self, eval, WORK_CHORE);
     progress_forget(self, eval, 0, WORK_CHORE);
     /* Who leads it next goes on with what runs, or counts it when it has ended. */
     const struct doc *doc = mesh_doc(self, eval);
@@ -183,8 +184,8 @@ void led_feed_changes(struct mesh *self, const struct delta *delta, unsigned cha
         return;
     for (size_t i = 0; (changed & DOC_CHANGED_PLAN) && i < delta->plan_count; i++) {
         led_feed_project(self, doc, led, delta->plans[i].p);
-        led_tell_needs(self, doc->id, delta->plans[i].p);
-        step_look(self, doc->id, delta->plans[i].p); /* what was complete need not be now */
+        led_update_needs(self, doc->id, delta->plans[i].p);
+        step_recheck(self, doc->id, delta->plans[i].p); /* what was complete need not be now */
     }
     if (!(changed & DOC_CHANGED_RES))
         return;

@@ -30,6 +30,6 @@ void led_free(struct mesh *self);
 
 /* Tells the queue the needs of project p, or of all projects where p decides for a class. To be
  * called when p gets a plan or a failure. Does nothing unless this node leads the evaluation. */
-void led_tell_needs(struct mesh *self, uint64_t eval, uint32_t p);
+void led_update_needs(struct mesh *self, uint64_t eval, uint32_t p);
 
 #endif

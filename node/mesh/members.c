@@ -32,9 +32,9 @@ static void tell_load(struct mesh *self, uint64_t peer, const struct swim_view *
     step_queue(self, (struct queue_event){.kind = QUEUE_PEER, .peer = peer, .load = known});
 }
 
-void members_tell_loads(struct mesh *self)
+void members_update_loads(struct mesh *self)
 {
-    self->loads_told_ms = self->now_ms;
+    self->loads_updated_ms = self->now_ms;
     self->is_load_due = false;
     for (size_t i = 0; i < swim_count(self->swim); i++) {
         struct swim_view view;
@@ -125,7 +125,7 @@ static void on_told(struct mesh *self, const struct wire_msg *msg)
     const struct doc *doc = mesh_doc(self, work->eid);
     size_t peers;
     (void)swim_alive(self->swim, &peers);
-    leader_hear_ballot(self, work->eid, work->fence);
+    leader_on_ballot(self, work->eid, work->fence);
     /* Who has not got the request yet hears of it by an OFFER. */
     if (doc && doc->req && !doc_is_final(doc) && !doc->cancel && work->fence.owner != self->self)
         step_agent(self, (struct agent_event){.kind = AGENT_MESSAGE,
@@ -232,7 +232,7 @@ void members_link_down(struct mesh *self, const struct mesh_event *event)
 
 /* ---- own load -------------------------------------------------------------------------------- */
 
-void members_tell_self(struct mesh *self)
+void members_announce_self(struct mesh *self)
 {
     struct wire_member *member = step_scratch(self, sizeof *member);
     struct swim_view view;
@@ -245,40 +245,40 @@ void members_tell_self(struct mesh *self)
     step_swim(self, (struct swim_event){.kind = SWIM_SELF, .member = member});
 }
 
-void members_tell_free(struct mesh *self, uint32_t free_mib)
+void members_announce_free(struct mesh *self, uint32_t free_mib)
 {
     uint32_t told = self->config.self.caps.free_mib;
     if ((free_mib > told ? free_mib - told : told - free_mib) <= told / 10)
         return;
     self->config.self.caps.free_mib = free_mib;
-    members_tell_self(self);
+    members_announce_self(self);
 }
 
-void members_tell_losses(struct mesh *self, uint32_t losses)
+void members_announce_losses(struct mesh *self, uint32_t losses)
 {
     if (losses == self->config.self.caps.losses)
         return;
     self->config.self.caps.losses = losses;
-    members_tell_self(self);
+    members_announce_self(self);
 }
 
 uint64_t members_deadline(const struct mesh *self)
 {
     uint32_t slots = agent_load(self->agent, self->now_ms).slots;
     bool is_told = slots == self->config.self.caps.slots;
-    return is_told ? UINT64_MAX : self->slots_told_ms + MEMBERS_SLOTS_MS;
+    return is_told ? UINT64_MAX : self->slots_announced_ms + MEMBERS_SLOTS_MS;
 }
 
 static void tell_own_slots(struct mesh *self, uint32_t slots)
 {
     if (members_deadline(self) > self->now_ms)
         return;
-    self->slots_told_ms = self->now_ms;
+    self->slots_announced_ms = self->now_ms;
     self->config.self.caps.slots = (uint16_t)slots;
-    members_tell_self(self);
+    members_announce_self(self);
 }
 
-void members_tell_own_load(struct mesh *self)
+void members_announce_load(struct mesh *self)
 {
     struct agent_load agent = agent_load(self->agent, self->now_ms);
     tell_own_slots(self, agent.slots);

@@ -10,24 +10,24 @@ void members_link_down(struct mesh *self, const struct mesh_event *event);
 /* Tells the queue of everybody's load: each MEMBERS_LOAD_MS while there is something to give out.
  */
 #define MEMBERS_LOAD_MS 1000
-void members_tell_loads(struct mesh *self);
+void members_update_loads(struct mesh *self);
 
 /* Tells the others of this node's, if it has changed; a new number of slots each MEMBERS_SLOTS_MS
  * at most, for it may follow the machine's load. */
 #define MEMBERS_SLOTS_MS 1000
-void members_tell_own_load(struct mesh *self);
+void members_announce_load(struct mesh *self);
 
 /* When it has a number of slots to tell; UINT64_MAX: it has none. */
 uint64_t members_deadline(const struct mesh *self);
 
 /* Tells the others what this node is now: its slots, and whether it drains. */
-void members_tell_self(struct mesh *self);
+void members_announce_self(struct mesh *self);
 
 /* Announces the free space of the disk if it differs from the announced one by more than a tenth:
  * each announcement is a rumor for the whole mesh. */
-void members_tell_free(struct mesh *self, uint32_t free_mib);
+void members_announce_free(struct mesh *self, uint32_t free_mib);
 
 /* Announces the number of losses if it has changed. */
-void members_tell_losses(struct mesh *self, uint32_t losses);
+void members_announce_losses(struct mesh *self, uint32_t losses);
 
 #endif

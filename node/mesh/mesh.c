@@ -21,7 +21,7 @@
 #include "node/mesh/submit.h"
 #include "node/mesh/tree.h"
 #include "node/mesh/view.h"
-#include "node/mesh/worker.h"
+#include "node/mesh/execution.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
@@ -57,7 +57,7 @@ static void set_fitness(struct mesh *self, bool is_short, bool is_sick)
     self->is_sick = is_sick;
     set_slots(self, self->slots, is_short);
     self->config.self.caps.slots = (uint16_t)usable_slots(self);
-    members_tell_self(self);
+    members_announce_self(self);
 }
 
 struct mesh *mesh_new(const struct mesh_config *config)
@@ -105,7 +105,7 @@ struct mesh *mesh_new(const struct mesh_config *config)
     refetch_init(self);
     set_slots(self, config->slots, false);
     config->docs->each_open(config->docs->arg, tell_owner, self);
-    members_tell_loads(self);
+    members_update_loads(self);
     if (wire_member_is_worker(&config->self)) /* it only reads: it never accepts or leads */
         step_own(self, (struct own_event){.kind = OWN_LEAVE});
     return self;
@@ -115,8 +115,8 @@ static void free_fetches(struct mesh *self)
 {
     for (struct pending_fetch *at = self->fetches, *next; at; at = next) {
         next = at->next;
-        if (at->taking)
-            results_free(at->taking);
+        if (at->incoming)
+            results_free(at->incoming);
         free(at);
     }
 }
@@ -164,8 +164,8 @@ static void tick(struct mesh *self)
     if (sync_deadline(self->sync) <= self->now_ms)
         step_sync(self, (struct sync_event){.kind = SYNC_TICK});
     if (self->is_load_due ||
-        (self->led_count > 0 && self->loads_told_ms + MEMBERS_LOAD_MS <= self->now_ms))
-        members_tell_loads(self);
+        (self->led_count > 0 && self->loads_updated_ms + MEMBERS_LOAD_MS <= self->now_ms))
+        members_update_loads(self);
     submit_tick(self);
     edit_tick(self);
     clone_tick(self);
@@ -179,7 +179,7 @@ static void drain(struct mesh *self)
     if (self->is_draining)
         return;
     self->is_draining = true;
-    members_tell_self(self);
+    members_announce_self(self);
     copies_drain(self);
     step_agent(self, (struct agent_event){.kind = AGENT_DRAIN});
     step_own(self, (struct own_event){.kind = OWN_LEAVE});
@@ -206,7 +206,7 @@ static void begin(struct mesh *self)
     self->is_begun = true;
     self->config.docs->each_open(self->config.docs->arg, add_id, &open);
     for (size_t i = 0; i < open.count; i++)
-        step_look(self, open.list[i], WORK_CHORE);
+        step_recheck(self, open.list[i], WORK_CHORE);
     free(open.list);
 }
 
@@ -231,7 +231,7 @@ static void take(struct mesh *self, const struct mesh_event *event)
         step_swim(self, (struct swim_event){.kind = SWIM_UNREACHABLE, .addr = event->addr});
         break;
     case MESH_FRAME:
-        frames_take(self, event->peer, event->bytes, event->len);
+        frames_receive(self, event->peer, event->bytes, event->len);
         break;
     case MESH_LINK_DOWN:
         members_link_down(self, event);
@@ -274,7 +274,7 @@ static void take(struct mesh *self, const struct mesh_event *event)
                  (struct own_event){.kind = OWN_ASK, .id = event->eval, .token = event->token});
         break;
     case MESH_NOTE:
-        pending_append(self, PENDING_NOTE, event->delta)->inner = event->token;
+        pending_append(self, PENDING_NOTE, event->delta)->caller_token = event->token;
         break;
     case MESH_EDIT:
         edit_begin(self, event->token, event->edit);
@@ -289,7 +289,7 @@ static void take(struct mesh *self, const struct mesh_event *event)
         step_agent(self, (struct agent_event){.kind = AGENT_WANTS_SLOT, .work = event->work});
         break;
     case MESH_BEGUN:
-        worker_begun(self, &event->work);
+        execution_begun(self, &event->work);
         break;
     case MESH_WAITS:
         step_agent(self, (struct agent_event){.kind = AGENT_WAITS, .work = event->work});
@@ -298,16 +298,16 @@ static void take(struct mesh *self, const struct mesh_event *event)
         step_agent(self, (struct agent_event){.kind = AGENT_FREED, .work = event->work});
         break;
     case MESH_ENDED:
-        worker_ended(self, &event->ending, event->delta);
+        execution_ended(self, &event->ending, event->delta);
         break;
     case MESH_PROGRESS:
-        progress_tell(self, 0, &event->work, &event->tally);
+        progress_update(self, 0, &event->work, &event->tally);
         break;
     case MESH_EXTENDED:
         progress_extend(self, &event->work, event->extra_ms);
         break;
     case MESH_STARTS:
-        progress_starts(self, &event->work, event->start_ms);
+        progress_report_startup(self, &event->work, event->start_ms);
         break;
     case MESH_SLOTS:
         set_slots(self, event->slots, self->is_short);
@@ -319,10 +319,10 @@ static void take(struct mesh *self, const struct mesh_event *event)
         set_fitness(self, self->is_short, !event->is_ok);
         break;
     case MESH_LOSSES:
-        members_tell_losses(self, event->losses);
+        members_announce_losses(self, event->losses);
         break;
     case MESH_FREE:
-        members_tell_free(self, event->free_mib);
+        members_announce_free(self, event->free_mib);
         break;
     case MESH_DRAIN:
         drain(self);
@@ -368,21 +368,21 @@ static void act(struct mesh *self, const struct step_event *event)
         leader_step(self, &event->queue);
         break;
     case STEP_AGENT:
-        worker_step(self, &event->agent);
+        execution_step(self, &event->agent);
         break;
     case STEP_SYNC:
         owning_step_sync(self, &event->sync);
         break;
     case STEP_MESSAGE:
-        frames_hear_self(self, event->msg);
+        frames_receive_local(self, event->msg);
         break;
     }
 }
 
-static void look(struct mesh *self, const struct step_look *look)
+static void look(struct mesh *self, const struct step_recheck *look)
 {
     if (doc_hash_is_set(&look->secret))
-        secret_look(self, look->eval, &look->secret);
+        secret_release(self, look->eval, &look->secret);
     else if (look->p == WORK_CHORE)
         clone_look(self, look->eval);
     else
@@ -393,11 +393,11 @@ static void look(struct mesh *self, const struct step_look *look)
 static void settle(struct mesh *self)
 {
     struct step_event event;
-    struct step_look at;
+    struct step_recheck at;
     for (;;) {
         if (step_next_event(self, &event))
             act(self, &event);
-        else if (step_next_look(self, &at))
+        else if (step_next_recheck(self, &at))
             look(self, &at);
         else
             return;
@@ -416,7 +416,7 @@ void mesh_step(struct mesh *self, const struct mesh_event *event, struct mesh_ou
     tell_store_digest(self);
     settle(self);
     joining_tick(self);
-    members_tell_own_load(self);
+    members_announce_load(self);
     settle(self);
     tell_drained(self);
 }
@@ -439,7 +439,7 @@ uint64_t mesh_deadline(const struct mesh *self)
     at = earlier(at, copies_deadline(self));
     at = earlier(at, refetch_deadline(self));
     if (self->led_count > 0)
-        at = earlier(at, self->loads_told_ms + MEMBERS_LOAD_MS);
+        at = earlier(at, self->loads_updated_ms + MEMBERS_LOAD_MS);
     return self->is_begun ? at : self->now_ms;
 }
 

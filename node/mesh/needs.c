@@ -3,7 +3,8 @@
 #include "node/mesh/failure.h"
 
 /* Returns the plan that names the project's needs, or NULL. */
-static const struct doc_plan *found_for(const struct mesh *self, const struct doc *doc, uint32_t p)
+static const struct doc_plan *find_deciding_plan(const struct mesh *self, const struct doc *doc,
+                                                 uint32_t p)
 {
     const struct doc_plan *plan = doc_plan(doc, p);
     const struct failure *failure = failure_find(self, doc->id, p);
@@ -14,7 +15,7 @@ static const struct doc_plan *found_for(const struct mesh *self, const struct do
                : NULL;
 }
 
-static uint8_t python_of(const struct doc_req *req, const struct doc_plan *plan)
+static uint8_t choose_python(const struct doc_req *req, const struct doc_plan *plan)
 {
     const char *version = req->options.python ? req->options.python : plan ? plan->python : NULL;
     for (size_t i = 0; i < req->pythons.count; i++)
@@ -26,11 +27,12 @@ static uint8_t python_of(const struct doc_req *req, const struct doc_plan *plan)
 struct queue_needs needs_find(const struct mesh *self, const struct doc *doc, uint32_t p)
 {
     const struct doc_req *req = doc->req;
-    uint32_t empty = (uint32_t)doc_student_count(req); /* a class has that control's needs */
-    const struct doc_plan *plan = found_for(self, doc, p);
-    if (!plan && empty < req->project_count)
-        plan = found_for(self, doc, empty);
+    uint32_t empty_control =
+        (uint32_t)doc_student_count(req); /* a class has that control's needs */
+    const struct doc_plan *plan = find_deciding_plan(self, doc, p);
+    if (!plan && empty_control < req->project_count)
+        plan = find_deciding_plan(self, doc, empty_control);
     uint32_t services = req->options.services | req->given_services | (plan ? plan->services : 0);
-    return (struct queue_needs){.python = python_of(req, plan),
+    return (struct queue_needs){.python = choose_python(req, plan),
                                 .services = services & req->services};
 }

@@ -11,7 +11,7 @@
 
 /* ---- own ------------------------------------------------------------------------------------- */
 
-static void refused(struct mesh *self, const struct own_effect *from)
+static void report_refusal(struct mesh *self, const struct own_effect *from)
 {
     static const char *const reasons[] = {[OWN_TOO_FEW] = "too-few-replicas",
                                           [OWN_TOO_LATE] = "replicas-too-late",
@@ -22,11 +22,11 @@ static void refused(struct mesh *self, const struct own_effect *from)
     effect->eval = from->id;
     effect->reason = reasons[from->why];
     effect->retry_s = from->retry_s;
-    step_look(self, from->id,
-              WORK_CHORE); /* it may have come with a secret that is not for this node */
+    step_recheck(self, from->id,
+                 WORK_CHORE); /* it may have come with a secret that is not for this node */
 }
 
-static void tell_fence(struct mesh *self, const struct own_effect *from)
+static void gossip_ballot(struct mesh *self, const struct own_effect *from)
 {
     struct wire_msg *msg = step_scratch(self, sizeof *msg);
     msg->kind = WIRE_FENCE;
@@ -37,11 +37,11 @@ static void tell_fence(struct mesh *self, const struct own_effect *from)
     step_swim(self, (struct swim_event){.kind = SWIM_NEWS, .msg = msg});
 }
 
-static void answer(struct mesh *self, const struct own_effect *from)
+static void finish_read(struct mesh *self, const struct own_effect *from)
 {
     if (from->token & MESH_OWN_TOKEN) {
-        if (!home_asked(self, from->token))
-            frames_undefer(self, from->token);
+        if (!home_read_done(self, from->token))
+            frames_resume(self, from->token);
         return;
     }
     struct mesh_effect *effect = step_effect(self, MESH_ANSWER);
@@ -63,15 +63,15 @@ static void fetch_for_own(struct mesh *self, const struct own_effect *effect)
     }
     struct pending_blobs wanted = {
         .blobs = effect->blobs, .count = effect->blob_count, .has_secret = effect->secret};
-    pending_fetch(self, &wanted, sources, count)->inner = effect->token;
+    pending_fetch(self, &wanted, sources, count)->caller_token = effect->token;
 }
 
-static void act_own(struct mesh *self, const struct own_effect *effect)
+static void apply_own_effect(struct mesh *self, const struct own_effect *effect)
 {
     struct mesh_effect *out;
     switch (effect->kind) {
     case OWN_APPEND:
-        pending_append(self, PENDING_OWN, effect->delta)->inner = effect->token;
+        pending_append(self, PENDING_OWN, effect->delta)->caller_token = effect->token;
         break;
     case OWN_SEND:
         step_send(self, effect->peer, &effect->msg);
@@ -88,7 +88,7 @@ static void act_own(struct mesh *self, const struct own_effect *effect)
         break;
     case OWN_REFUSED:
         if (!home_refused(self, effect->id, effect->why))
-            refused(self, effect);
+            report_refusal(self, effect);
         break;
     case OWN_ACTIVE:
         led_begin(self, effect->id, effect->fence);
@@ -97,11 +97,11 @@ static void act_own(struct mesh *self, const struct own_effect *effect)
         led_end(self, effect->id);
         break;
     case OWN_NEWS:
-        tell_fence(self, effect);
+        gossip_ballot(self, effect);
         break;
     case OWN_FINAL:
         led_end(self, effect->id);
-        step_look(self, effect->id, WORK_CHORE);
+        step_recheck(self, effect->id, WORK_CHORE);
         view_forget(self, effect->id);
         step_effect(self, MESH_FINAL)->eval = effect->id;
         break;
@@ -112,7 +112,7 @@ static void act_own(struct mesh *self, const struct own_effect *effect)
         out->is_ok = effect->is_ok;
         break;
     case OWN_ANSWER:
-        answer(self, effect);
+        finish_read(self, effect);
         break;
     case OWN_HANDED_OVER:
         self->is_handed_over = true;
@@ -120,7 +120,7 @@ static void act_own(struct mesh *self, const struct own_effect *effect)
     }
 }
 
-static void fini_own_out(void *what) { own_out_fini(what); }
+static void fini_own_out(void *object) { own_out_fini(object); }
 
 void owning_step(struct mesh *self, const struct own_event *event)
 {
@@ -128,7 +128,7 @@ void owning_step(struct mesh *self, const struct own_event *event)
     step_hold(self, out, fini_own_out);
     own_step(self->own, event, out);
     for (size_t i = 0; i < out->count; i++)
-        act_own(self, &out->effects[i]);
+        apply_own_effect(self, &out->effects[i]);
 }
 
 /* ---- sync ------------------------------------------------------------------------------------ */
@@ -140,21 +140,21 @@ static void send_sync(struct mesh *self, uint64_t peer, struct wire_msg msg)
     step_send(self, peer, &msg);
 }
 
-static void act_sync(struct mesh *self, const struct sync_effect *effect)
+static void apply_sync_effect(struct mesh *self, const struct sync_effect *effect)
 {
     switch (effect->kind) {
     case SYNC_APPEND:
-        pending_append(self, PENDING_SYNC, effect->delta)->inner = effect->token;
+        pending_append(self, PENDING_SYNC, effect->delta)->caller_token = effect->token;
         break;
     case SYNC_SEND:
         send_sync(self, effect->peer, effect->msg);
         break;
     case SYNC_COPIED:
-        joining_tell(self, (struct catch_up_event){.kind = CATCH_UP_COPIED, .peer = effect->peer});
+        joining_step(self, (struct catch_up_event){.kind = CATCH_UP_COPIED, .peer = effect->peer});
         break;
     case SYNC_SYNCED:
         step_own(self, (struct own_event){.kind = OWN_SYNCED, .peer = effect->peer});
-        joining_tell(self, (struct catch_up_event){.kind = CATCH_UP_ROUND,
+        joining_step(self, (struct catch_up_event){.kind = CATCH_UP_ROUND,
                                                    .peer = effect->peer,
                                                    .store = effect->store});
         break;
@@ -164,17 +164,17 @@ static void act_sync(struct mesh *self, const struct sync_effect *effect)
     }
 }
 
-static void fini_sync_out(void *what) { sync_out_fini(what); }
+static void fini_sync_out(void *object) { sync_out_fini(object); }
 
 void owning_step_sync(struct mesh *self, const struct sync_event *event)
 {
     struct sync_out *out = mem_new(sizeof *out);
     step_hold(self, out, fini_sync_out);
     if (event->kind == SYNC_MEMBER)
-        joining_tell(self, (struct catch_up_event){.kind = CATCH_UP_PEER,
+        joining_step(self, (struct catch_up_event){.kind = CATCH_UP_PEER,
                                                    .peer = event->peer,
                                                    .is_live = event->is_ok});
     sync_step(self->sync, event, out);
     for (size_t i = 0; i < out->count; i++)
-        act_sync(self, &out->effects[i]);
+        apply_sync_effect(self, &out->effects[i]);
 }

@@ -6,12 +6,12 @@
 
 /* ---- appends --------------------------------------------------------------------------------- */
 
-struct pending_append *pending_append(struct mesh *self, enum pending_for who,
+struct pending_append *pending_append(struct mesh *self, enum pending_purpose purpose,
                                       const struct delta *delta)
 {
     struct pending_append *append = mem_new(sizeof *append);
     append->token = ++self->last_token;
-    append->who = who;
+    append->purpose = purpose;
     delta_copy(delta, &append->delta);
     const struct doc *doc = delta->past ? mesh_doc(self, delta->id) : NULL;
     if (doc && doc->req)

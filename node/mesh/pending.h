@@ -5,7 +5,7 @@
 
 #include "node/mesh/state.h"
 
-enum pending_for {
+enum pending_purpose {
     PENDING_OWN,
     PENDING_SYNC,
     PENDING_RESULT, /* an executor's, to be confirmed */
@@ -20,29 +20,29 @@ enum pending_for {
 
 struct pending_append {
     uint64_t token;
-    enum pending_for who;
-    uint64_t inner;     /* OWN, SYNC: the machine's token; NOTE, EDIT: the event's */
-    struct delta delta; /* owned */
-    struct hash secret; /* of an evaluation that this deletes: its document will not say it */
-    uint64_t peer;      /* RESULT: who told it */
+    enum pending_purpose purpose;
+    uint64_t caller_token; /* OWN, SYNC: the machine's token; NOTE, EDIT: the event's */
+    struct delta delta;    /* owned */
+    struct hash secret;    /* of an evaluation that this deletes: its document will not say it */
+    uint64_t peer;         /* RESULT: who told it */
     struct work_ending ending; /* of the attempt that left it */
     struct pending_append *next;
 };
 
-struct results_taking;
+struct results_incoming;
 
 struct pending_fetch {
     uint64_t token;
-    uint64_t inner;    /* own's token, if nothing below is set */
-    struct work work;  /* of the chore that waits for its bundles */
-    uint64_t offerer;  /* who sent the KEEP, whose rid is `inner`; see keeper.h */
-    uint64_t kept_for; /* and its evaluation */
-    bool brings_files; /* some of the offered files were absent */
-    bool is_sought;    /* see refetch.h */
+    uint64_t caller_token; /* own's token, if nothing below is set */
+    struct work work;      /* of the chore that waits for its bundles */
+    uint64_t offerer;      /* who sent the KEEP, whose rid is `inner`; see keeper.h */
+    uint64_t kept_for;     /* and its evaluation */
+    bool brings_files;     /* some of the offered files were absent */
+    bool is_sought;        /* see refetch.h */
     bool is_unwanted;
-    bool is_submission;            /* see home.h */
-    bool is_clone;                 /* see clone.h */
-    struct results_taking *taking; /* owned; see results.h */
+    bool is_submission;                /* see home.h */
+    bool is_clone;                     /* see clone.h */
+    struct results_incoming *incoming; /* owned; see results.h */
     struct pending_fetch *next;
 };
 
@@ -56,7 +56,7 @@ struct pending_blobs {
 };
 
 /* Each adds the effect, and returns what to fill in. The delta is copied. */
-struct pending_append *pending_append(struct mesh *self, enum pending_for who,
+struct pending_append *pending_append(struct mesh *self, enum pending_purpose purpose,
                                       const struct delta *delta);
 struct pending_fetch *pending_fetch(struct mesh *self, const struct pending_blobs *wanted,
                                     const uint64_t *sources, size_t source_count);

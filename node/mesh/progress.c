@@ -3,16 +3,16 @@
 #include "node/mesh/step.h"
 #include "proto/base/mem.h"
 
-#define TELL_MS 500 /* between two words to the leader about one module */
+#define REPORT_INTERVAL_MS 500 /* between two words to the leader about one module */
 
 struct progress {
     struct work work;
     struct doc_tally tally;
-    uint64_t told_ms; /* to its leader */
+    uint64_t reported_ms; /* to its leader */
     struct progress *next;
 };
 
-static struct progress *find(const struct mesh *self, const struct work *work)
+static struct progress *find_progress(const struct mesh *self, const struct work *work)
 {
     for (struct progress *at = self->progress; at; at = at->next)
         if (work_is_same(&at->work, work))
@@ -22,7 +22,7 @@ static struct progress *find(const struct mesh *self, const struct work *work)
 
 struct doc_tally progress_tally(const struct mesh *self, const struct work *work)
 {
-    const struct progress *progress = find(self, work);
+    const struct progress *progress = find_progress(self, work);
     return progress ? progress->tally : (struct doc_tally){0};
 }
 
@@ -48,7 +48,7 @@ void progress_free(struct mesh *self)
     }
 }
 
-static void tell_leader(struct mesh *self, const struct work *work, const struct doc_tally *tally)
+static void send_progress(struct mesh *self, const struct work *work, const struct doc_tally *tally)
 {
     struct wire_msg msg = {.kind = WIRE_PROGRESS,
                            .progress = {.work = *work,
@@ -66,13 +66,13 @@ void progress_begun(struct mesh *self, uint64_t peer, const struct work *work)
                          .kind = QUEUE_BEGUN, .peer = peer ? peer : self->self, .work = *work});
     step_effect(self, MESH_RUNNING)->eval = work->eval;
     if (!peer)
-        tell_leader(self, work, &(struct doc_tally){0});
+        send_progress(self, work, &(struct doc_tally){0});
 }
 
-void progress_tell(struct mesh *self, uint64_t peer, const struct work *work,
-                   const struct doc_tally *tally)
+void progress_update(struct mesh *self, uint64_t peer, const struct work *work,
+                     const struct doc_tally *tally)
 {
-    struct progress *progress = find(self, work);
+    struct progress *progress = find_progress(self, work);
     if (!progress) {
         progress = mem_new(sizeof *progress);
         progress->work = *work;
@@ -81,9 +81,9 @@ void progress_tell(struct mesh *self, uint64_t peer, const struct work *work,
     }
     progress->tally = *tally;
     step_effect(self, MESH_RUNNING)->eval = work->eval;
-    if (!peer && progress->told_ms + TELL_MS <= self->now_ms) {
-        progress->told_ms = self->now_ms;
-        tell_leader(self, work, tally);
+    if (!peer && progress->reported_ms + REPORT_INTERVAL_MS <= self->now_ms) {
+        progress->reported_ms = self->now_ms;
+        send_progress(self, work, tally);
     }
 }
 
@@ -95,7 +95,7 @@ void progress_extend(struct mesh *self, const struct work *work, uint32_t extra_
         step_send(self, work->ballot.owner, &msg);
 }
 
-void progress_starts(struct mesh *self, const struct work *work, uint32_t start_ms)
+void progress_report_startup(struct mesh *self, const struct work *work, uint32_t start_ms)
 {
     struct wire_msg msg = {.kind = WIRE_PROGRESS,
                            .progress = {.work = *work, .start_ms = start_ms}};

@@ -10,8 +10,8 @@ void progress_begun(struct mesh *self, uint64_t peer, const struct work *work);
 
 /* From the runner (`peer` 0), or from an executor of an evaluation that is led here. The leader of
  * what runs here is told now and then. */
-void progress_tell(struct mesh *self, uint64_t peer, const struct work *work,
-                   const struct doc_tally *tally);
+void progress_update(struct mesh *self, uint64_t peer, const struct work *work,
+                     const struct doc_tally *tally);
 
 /* Zero where nothing was said. */
 struct doc_tally progress_tally(const struct mesh *self, const struct work *work);
@@ -22,7 +22,7 @@ void progress_forget(struct mesh *self, uint64_t eval, uint32_t p, uint32_t m);
 void progress_extend(struct mesh *self, const struct work *work, uint32_t extra_ms);
 
 /* The start of the session of a module that runs here has cost `start_ms`: tells its leader. */
-void progress_starts(struct mesh *self, const struct work *work, uint32_t start_ms);
+void progress_report_startup(struct mesh *self, const struct work *work, uint32_t start_ms);
 
 void progress_free(struct mesh *self);
 

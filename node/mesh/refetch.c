@@ -10,21 +10,21 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#define STEP_DOCS     32
-#define REST_MS       20   /* between steps, and one more for each FILES_PER_MS files */
-#define YIELD_MS      1000 /* instead, while copies are being confirmed and nothing is absent */
-#define FILES_PER_MS  16
-#define RETRY_MS      500 /* between passes; doubles */
-#define RETRY_MOST_MS 300000
+#define STEP_DOCS    32
+#define PAUSE_MS     20   /* between steps, and one more for each FILES_PER_MS files */
+#define YIELD_MS     1000 /* instead, while copies are being confirmed and nothing is absent */
+#define FILES_PER_MS 16
+#define RETRY_MS     500 /* between passes; doubles */
+#define RETRY_MAX_MS 300000
 
 struct evals {
     uint64_t *ids;
-    size_t count, room;
+    size_t count, capacity;
 };
 
 struct refetch {
     uint64_t **sought; /* hash_short() of the absent files; see byid.h */
-    size_t sought_count, sought_room;
+    size_t sought_count, sought_capacity;
     struct evals pass; /* still to be read, the last one first */
     struct evals next; /* the next pass */
     bool has_new_damage;
@@ -36,7 +36,7 @@ struct refetch {
 
 static void evals_add(struct evals *evals, uint64_t id)
 {
-    array_append(evals->ids, evals->count, evals->room, id);
+    array_append(evals->ids, evals->count, evals->capacity, id);
 }
 
 static uint64_t *find_sought(const struct refetch *refetch, const struct hash *blob)
@@ -44,18 +44,20 @@ static uint64_t *find_sought(const struct refetch *refetch, const struct hash *b
     return byid_find(refetch->sought, refetch->sought_count, hash_short(blob));
 }
 
-static void seek(struct refetch *refetch, const struct hash *blob)
+static void add_sought(struct refetch *refetch, const struct hash *blob)
 {
     if (find_sought(refetch, blob))
         return;
     uint64_t *id = mem_new(sizeof *id);
     *id = hash_short(blob);
-    refetch->sought = byid_add(refetch->sought, &refetch->sought_count, &refetch->sought_room, id);
+    refetch->sought =
+        byid_add(refetch->sought, &refetch->sought_count, &refetch->sought_capacity, id);
 }
 
 /* ---- one evaluation -------------------------------------------------------------------------- */
 
-static void fetch(struct mesh *self, uint64_t eval, const struct wire_file *files, size_t count)
+static void fetch_files(struct mesh *self, uint64_t eval, const struct wire_file *files,
+                        size_t count)
 {
     size_t alive_count, source_count = 0;
     const uint64_t *alive = swim_alive(self->swim, &alive_count);
@@ -73,7 +75,7 @@ static void fetch(struct mesh *self, uint64_t eval, const struct wire_file *file
 }
 
 /* Fetches the evaluation's absent files, if any. Returns the number of all its files. */
-static size_t look(struct mesh *self, uint64_t eval)
+static size_t repair_evaluation(struct mesh *self, uint64_t eval)
 {
     struct refetch *refetch = self->refetch;
     const struct docs *docs = self->config.docs;
@@ -89,7 +91,7 @@ static size_t look(struct mesh *self, uint64_t eval)
         const struct hash *blob = &files[i].hash;
         uint64_t *sought = find_sought(refetch, blob);
         if ((needs_all || sought) && !mesh_has_blob(self, blob)) {
-            seek(refetch, blob);
+            add_sought(refetch, blob);
             files[absent++] = files[i];
         } else if (sought) {
             byid_remove(refetch->sought, &refetch->sought_count, *sought);
@@ -98,7 +100,7 @@ static size_t look(struct mesh *self, uint64_t eval)
         }
     }
     if (absent > 0)
-        fetch(self, eval, files, absent);
+        fetch_files(self, eval, files, absent);
     return count;
 }
 
@@ -120,7 +122,7 @@ static void begin_pass(struct mesh *self)
         refetch->has_new_damage = false;
         refetch->renew_ms = self->now_ms + COPIES_RENEW_MS;
         refetch->retry_ms = RETRY_MS;
-    } else if (refetch->retry_ms * 2 <= RETRY_MOST_MS) {
+    } else if (refetch->retry_ms * 2 <= RETRY_MAX_MS) {
         refetch->retry_ms *= 2;
     }
     free(refetch->pass.ids);
@@ -149,13 +151,13 @@ void refetch_tick(struct mesh *self)
     if (refetch->pass.count == 0)
         begin_pass(self);
     for (size_t i = 0; i < STEP_DOCS && refetch->pass.count > 0; i++) {
-        files += look(self, refetch->pass.ids[--refetch->pass.count]);
+        files += repair_evaluation(self, refetch->pass.ids[--refetch->pass.count]);
         if (refetch->is_fetching || files >= KEEPER_STEP_FILES)
             break;
     }
     bool yields =
         refetch->pass.count > 0 && refetch->sought_count == 0 && mesh_unconfirmed(self) > 0;
-    refetch->next_ms = self->now_ms + (yields ? YIELD_MS : REST_MS) + files / FILES_PER_MS;
+    refetch->next_ms = self->now_ms + (yields ? YIELD_MS : PAUSE_MS) + files / FILES_PER_MS;
 }
 
 /* ---- events ---------------------------------------------------------------------------------- */
@@ -181,7 +183,7 @@ void refetch_damaged(struct mesh *self, const struct hash *blob)
 {
     if (!self->copies || OWN_BREAKS(self, OWN_NO_REFETCH))
         return;
-    seek(self->refetch, blob);
+    add_sought(self->refetch, blob);
     self->refetch->has_new_damage = true;
 }
 

@@ -20,17 +20,18 @@ static bool is_result_of(const struct delta *delta, uint64_t eval)
 }
 
 /* A chore of another commit than counts here has made nothing ready: it is tried again. */
-static void look_at_tree(struct mesh *self, const struct delta *delta, struct work_ending *ending)
+static void cancel_if_other_commit(struct mesh *self, const struct delta *delta,
+                                   struct work_ending *ending)
 {
     const struct work *work = &ending->work;
     const struct doc *doc = mesh_doc(self, work->eval);
     const struct doc_source *source =
         doc && work->m == WORK_CHORE ? doc_source(doc, work->p) : NULL;
-    bool is_judged = ending->end == WORK_DONE || ending->end == WORK_UNPREPARED;
+    bool has_outcome = ending->end == WORK_DONE || ending->end == WORK_UNPREPARED;
     bool is_same = delta->plan_count == 1 && source &&
                    memcmp(&delta->plans[0].tree, &source->tree, sizeof source->tree) == 0;
-    bool is_plain = ending->end == WORK_UNPREPARED && delta->plan_count == 0;
-    if (!source || !is_judged || is_same || is_plain || OWN_BREAKS(self, OWN_ANY_TREE))
+    bool failed_without_plan = ending->end == WORK_UNPREPARED && delta->plan_count == 0;
+    if (!source || !has_outcome || is_same || failed_without_plan || OWN_BREAKS(self, OWN_ANY_TREE))
         return;
     self->counters.other_trees++;
     ending->end = WORK_CANCELLED;
@@ -39,60 +40,60 @@ static void look_at_tree(struct mesh *self, const struct delta *delta, struct wo
 /* ---- taking a result ------------------------------------------------------------------------- */
 
 /* A result whose evidence is on its way here. */
-struct results_taking {
+struct results_incoming {
     struct delta delta; /* owned */
     uint64_t peer;      /* who told it */
     struct work_ending ending;
-    bool is_kept; /* for its leader, who sent it */
+    bool is_from_leader; /* for its leader, who sent it */
 };
 
-void results_free(struct results_taking *taking)
+void results_free(struct results_incoming *incoming)
 {
-    delta_fini(&taking->delta);
-    free(taking);
+    delta_fini(&incoming->delta);
+    free(incoming);
 }
 
 /* After a restart or a partition, a result can come before the news of its sender. */
-static bool may_be_from_worker(const struct mesh *self, const struct results_taking *taking)
+static bool may_be_from_worker(const struct mesh *self, const struct results_incoming *incoming)
 {
     struct swim_view view;
-    return !taking->is_kept &&
-           (!swim_member(self->swim, taking->peer, &view) || wire_member_is_worker(&view.member));
+    return !incoming->is_from_leader &&
+           (!swim_member(self->swim, incoming->peer, &view) || wire_member_is_worker(&view.member));
 }
 
 /* Whoever leads the evaluation confirms, or keeps it for who does: others write the record too, but
  * the executor must not think that its leader has it. */
-static void take(struct mesh *self, const struct results_taking *taking)
+static void accept_result(struct mesh *self, const struct results_incoming *incoming)
 {
-    const struct delta *delta = &taking->delta;
-    struct work_ending ending = taking->ending;
-    bool is_to_confirm = taking->is_kept || own_is_active(self->own, delta->id, NULL);
-    bool needs_copy = may_be_from_worker(self, taking) && evidence_of(delta).count > 0;
+    const struct delta *delta = &incoming->delta;
+    struct work_ending ending = incoming->ending;
+    bool must_confirm = incoming->is_from_leader || own_is_active(self->own, delta->id, NULL);
+    bool needs_copy = may_be_from_worker(self, incoming) && evidence_of(delta).count > 0;
     if (ending.end != WORK_UNPREPARED || ending.blame != BLAME_CLUSTER) {
-        look_at_tree(self, delta, &ending);
+        cancel_if_other_commit(self, delta, &ending);
         if (needs_copy) {
-            if (is_to_confirm) /* else the worker sends it to the next leader */
-                share_relay(self, taking->peer, delta, &ending);
+            if (must_confirm) /* else the worker sends it to the next leader */
+                share_relay(self, incoming->peer, delta, &ending);
             return;
         }
-        enum pending_for who = is_to_confirm ? PENDING_RESULT : PENDING_NOBODY;
-        struct pending_append *append = pending_append(self, who, delta);
-        append->peer = taking->peer;
+        enum pending_purpose purpose = must_confirm ? PENDING_RESULT : PENDING_NOBODY;
+        struct pending_append *append = pending_append(self, purpose, delta);
+        append->peer = incoming->peer;
         append->ending = ending;
-    } else if (is_to_confirm) { /* another node may do better */
+    } else if (must_confirm) { /* another node may do better */
         failure_keep(self, &ending.work, delta);
-        led_tell_needs(self, ending.work.eval, ending.work.p);
+        led_update_needs(self, ending.work.eval, ending.work.p);
         if (needs_copy && !OWN_BREAKS(self, OWN_KEEP_FAILURE_ALONE))
-            share_relay(self, taking->peer, delta, &ending);
+            share_relay(self, incoming->peer, delta, &ending);
         else
-            ending_confirm(self, taking->peer, &ending);
+            ending_confirm(self, incoming->peer, &ending);
     }
 }
 
-static bool is_being_taken(const struct mesh *self, const struct work *work)
+static bool is_being_fetched(const struct mesh *self, const struct work *work)
 {
     for (const struct pending_fetch *at = self->fetches; at; at = at->next)
-        if (at->taking && work_is_same(&at->taking->ending.work, work))
+        if (at->incoming && work_is_same(&at->incoming->ending.work, work))
             return true;
     return false;
 }
@@ -115,22 +116,22 @@ static bool is_written(const struct mesh *self, const struct doc *doc, const str
 }
 
 /* Who tells it has it; or has another attempt's, which was better: then others do. */
-static void fetch_from(struct mesh *self, const struct pending_blobs *wanted,
-                       struct results_taking *taking)
+static void start_fetch(struct mesh *self, const struct pending_blobs *wanted,
+                        struct results_incoming *incoming)
 {
-    const struct delta *delta = &taking->delta;
+    const struct delta *delta = &incoming->delta;
     const struct doc *doc = mesh_doc(self, delta->id);
-    uint64_t sources[WIRE_SOURCES_MAX + 2] = {taking->peer};
+    uint64_t sources[WIRE_SOURCES_MAX + 2] = {incoming->peer};
     size_t count = 1;
     if (delta->res_count > 0)
         sources[count++] = delta->res[0].node;
     if (doc)
         count += replicas_list(self, doc, &sources[count]);
-    pending_fetch(self, wanted, sources, count)->taking = taking;
+    pending_fetch(self, wanted, sources, count)->incoming = incoming;
 }
 
 /* Returns false when all of it is here, or the record was written before. */
-static bool fetch_evidence(struct mesh *self, const struct results_taking *from)
+static bool fetch_evidence(struct mesh *self, const struct results_incoming *from)
 {
     const struct delta *delta = &from->delta;
     const struct doc *doc = mesh_doc(self, delta->id);
@@ -146,43 +147,43 @@ static bool fetch_evidence(struct mesh *self, const struct results_taking *from)
     }
     if (missing.count == 0)
         return false;
-    if (is_being_taken(self, &from->ending.work)) /* it was sent again */
+    if (is_being_fetched(self, &from->ending.work)) /* it was sent again */
         return true;
-    struct results_taking *taking = mem_dup(from, sizeof *from);
-    delta_copy(delta, &taking->delta);
+    struct results_incoming *incoming = mem_dup(from, sizeof *from);
+    delta_copy(delta, &incoming->delta);
     struct pending_blobs wanted = {
         .blobs = missing.blobs, .exts = missing.exts, .count = missing.count};
-    fetch_from(self, &wanted, taking);
+    start_fetch(self, &wanted, incoming);
     return true;
 }
 
 /* What cannot be had is not taken: its executor sends it again, or is gone, and then it runs once
  * more. */
-void results_fetched(struct mesh *self, struct results_taking *taking, bool is_ok)
+void results_fetched(struct mesh *self, struct results_incoming *incoming, bool is_ok)
 {
     if (is_ok)
-        take(self, taking);
-    results_free(taking);
+        accept_result(self, incoming);
+    results_free(incoming);
 }
 
-void results_hear(struct mesh *self, uint64_t peer, const struct wire_result *result)
+void results_receive(struct mesh *self, uint64_t peer, const struct wire_result *result)
 {
     struct err err = ERR_INIT;
-    struct results_taking taking = {
-        .peer = peer, .ending = result->ending, .is_kept = result->keep};
+    struct results_incoming incoming = {
+        .peer = peer, .ending = result->ending, .is_from_leader = result->keep};
     uint64_t eval = result->ending.work.eval;
     if (result->ending.end < WORK_DONE || mesh_is_worker(self, self->self)) {
         self->counters.bad_frames++;
     } else if (result->delta.len == 0) {
-        look_at_tree(self, &taking.delta, &taking.ending);
+        cancel_if_other_commit(self, &incoming.delta, &incoming.ending);
         if (own_is_active(self->own, eval, NULL))
-            ending_confirm(self, peer, &taking.ending);
-    } else if (delta_decode((const char *)result->delta.data, result->delta.len, &taking.delta,
+            ending_confirm(self, peer, &incoming.ending);
+    } else if (delta_decode((const char *)result->delta.data, result->delta.len, &incoming.delta,
                             &err) ||
-               !is_result_of(&taking.delta, eval)) {
+               !is_result_of(&incoming.delta, eval)) {
         self->counters.refused_deltas++;
-    } else if (!fetch_evidence(self, &taking)) {
-        take(self, &taking);
+    } else if (!fetch_evidence(self, &incoming)) {
+        accept_result(self, &incoming);
     }
-    delta_fini(&taking.delta);
+    delta_fini(&incoming.delta);
 }

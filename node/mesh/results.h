@@ -6,10 +6,10 @@
 #include "node/mesh/state.h"
 
 /* A result whose evidence is on its way here. */
-struct results_taking;
+struct results_incoming;
 
-void results_hear(struct mesh *self, uint64_t peer, const struct wire_result *result);
-void results_fetched(struct mesh *self, struct results_taking *taking_owned, bool is_ok);
-void results_free(struct results_taking *taking_owned);
+void results_receive(struct mesh *self, uint64_t peer, const struct wire_result *result);
+void results_fetched(struct mesh *self, struct results_incoming *incoming_owned, bool is_ok);
+void results_free(struct results_incoming *incoming_owned);
 
 #endif

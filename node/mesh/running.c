@@ -7,14 +7,15 @@
 #include "node/mesh/view.h"
 #include "proto/base/mem.h"
 
-static size_t led_running(const struct mesh *self, uint64_t eval, struct mesh_running **out_owned)
+static size_t list_assigned_modules(const struct mesh *self, uint64_t eval,
+                                    struct mesh_running **out_owned)
 {
-    size_t room = queue_attempts(self->queue, eval, NULL, 0);
+    size_t attempt_total = queue_attempts(self->queue, eval, NULL, 0);
     size_t count = 0;
-    owned_mem struct queue_attempt *attempts = mem_new_array(room + 1, sizeof *attempts);
-    *out_owned = mem_new_array(room + 1, sizeof **out_owned);
-    queue_attempts(self->queue, eval, attempts, room);
-    for (size_t i = 0; i < room; i++)
+    owned_mem struct queue_attempt *attempts = mem_new_array(attempt_total + 1, sizeof *attempts);
+    *out_owned = mem_new_array(attempt_total + 1, sizeof **out_owned);
+    queue_attempts(self->queue, eval, attempts, attempt_total);
+    for (size_t i = 0; i < attempt_total; i++)
         if (attempts[i].work.m != WORK_CHORE && !attempts[i].is_waiting)
             (*out_owned)[count++] =
                 (struct mesh_running){.work = attempts[i].work,
@@ -25,7 +26,7 @@ static size_t led_running(const struct mesh *self, uint64_t eval, struct mesh_ru
 }
 
 /* What this node runs for others is known here without their word. */
-static size_t add_local(const struct mesh *self, uint64_t eval, struct mesh_running *list)
+static size_t list_local_modules(const struct mesh *self, uint64_t eval, struct mesh_running *list)
 {
     owned_mem struct wire_running *items = mem_new_array(AGENT_SLOTS_MAX, sizeof *items);
     size_t found = agent_items(self->agent, eval, self->now_ms, items, AGENT_SLOTS_MAX);
@@ -42,10 +43,10 @@ static size_t add_local(const struct mesh *self, uint64_t eval, struct mesh_runn
 size_t mesh_running(const struct mesh *self, uint64_t eval, struct mesh_running **out_owned)
 {
     if (led_find(self, eval))
-        return led_running(self, eval, out_owned);
+        return list_assigned_modules(self, eval, out_owned);
     const struct view *view = view_find(self, eval);
     *out_owned = mem_new_array(AGENT_SLOTS_MAX + (view ? view->count : 0) + 1, sizeof **out_owned);
-    size_t count = add_local(self, eval, *out_owned);
+    size_t count = list_local_modules(self, eval, *out_owned);
     for (size_t i = 0; view && i < view->count; i++)
         if (view->running[i].peer != self->self)
             (*out_owned)[count++] = view->running[i];
@@ -76,23 +77,23 @@ bool mesh_is_preparing(const struct mesh *self, uint64_t eval)
 /* ---- to other nodes -------------------------------------------------------------------------- */
 
 /* Returns owned. */
-static struct wire_clone *pack_clones(const struct mesh *self, uint64_t eval, size_t *count)
+static struct wire_clone *encode_clones(const struct mesh *self, uint64_t eval, size_t *count)
 {
     owned_mem struct mesh_clone *clones = NULL;
     *count = mesh_cloning(self, eval, &clones);
     *count = *count < WIRE_CLONES_MAX ? *count : WIRE_CLONES_MAX;
-    struct wire_clone *packed = mem_new_array(*count + 1, sizeof *packed);
+    struct wire_clone *encoded = mem_new_array(*count + 1, sizeof *encoded);
     for (size_t i = 0; i < *count; i++)
-        packed[i] = (struct wire_clone){
+        encoded[i] = (struct wire_clone){
             .p = clones[i].p,
             .phase = (uint8_t)clones[i].phase,
             .bytes = clones[i].bytes,
             .objects = clones[i].objects,
             .tries = (uint16_t)(clones[i].tries < UINT16_MAX ? clones[i].tries : UINT16_MAX)};
-    return packed;
+    return encoded;
 }
 
-void running_tell(struct mesh *self, uint64_t peer, uint64_t eval)
+void running_send(struct mesh *self, uint64_t peer, uint64_t eval)
 {
     const struct led *led = led_find(self, eval);
     if (!led || peer == self->self)
@@ -113,7 +114,7 @@ void running_tell(struct mesh *self, uint64_t peer, uint64_t eval)
                                   .errors = running[i].tally.errors,
                                   .skipped = running[i].tally.skipped};
     size_t clone_count;
-    owned_mem struct wire_clone *clones = pack_clones(self, eval, &clone_count);
+    owned_mem struct wire_clone *clones = encode_clones(self, eval, &clone_count);
     struct wire_msg msg = {.kind = WIRE_LIVE,
                            .live = {.eid = eval,
                                     .fence = led->ballot,

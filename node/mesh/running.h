@@ -5,6 +5,6 @@
 #include "node/mesh/state.h"
 
 /* Tells `peer`, who reads an evaluation, if this node leads it. */
-void running_tell(struct mesh *self, uint64_t peer, uint64_t eval);
+void running_send(struct mesh *self, uint64_t peer, uint64_t eval);
 
 #endif

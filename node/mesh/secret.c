@@ -5,7 +5,7 @@
 #include "node/mesh/step.h"
 #include "node/mesh/submission.h"
 
-void secret_look(struct mesh *self, uint64_t eval, const struct hash *secret)
+void secret_release(struct mesh *self, uint64_t eval, const struct hash *secret)
 {
     const struct doc *doc = mesh_doc(self, eval);
     bool is_its = doc && doc->req && mesh_is_same_hash(&doc->req->secret, secret);

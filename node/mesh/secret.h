@@ -6,6 +6,6 @@
 #include "node/mesh/state.h"
 
 /* Forgets a secret that this node needs no more; it is `eval`'s, or was meant to be. */
-void secret_look(struct mesh *self, uint64_t eval, const struct hash *secret);
+void secret_release(struct mesh *self, uint64_t eval, const struct hash *secret);
 
 #endif

@@ -12,7 +12,7 @@ struct share {
     struct delta delta; /* owned */
     struct work_ending ending;
     uint64_t since_ms;
-    uint64_t owner;  /* of the evaluation, when it was told last; 0: never */
+    uint64_t leader; /* of the evaluation, when it was told last; 0: never */
     uint64_t worker; /* that ran it; 0: this node did */
     uint32_t tries;
     bool is_writing;
@@ -22,15 +22,15 @@ struct share {
 
 /* ---- the list -------------------------------------------------------------------------------- */
 
-static struct share **place_of(struct mesh *self, const struct work *work)
+static struct share **find_link(struct mesh *self, const struct work *work)
 {
-    struct share **at = &self->shares[(work->p * 31 + work->m) % MESH_SHARE_PLACES];
+    struct share **at = &self->shares[(work->p * 31 + work->m) % MESH_SHARE_BUCKETS];
     while (*at && !work_is_same(&(*at)->ending.work, work))
         at = &(*at)->next;
     return at;
 }
 
-static void remove_at(struct share **at)
+static void remove_share(struct share **at)
 {
     struct share *share = *at;
     *at = share->next;
@@ -40,7 +40,7 @@ static void remove_at(struct share **at)
 
 void share_begin(struct mesh *self, const struct delta *delta, const struct work_ending *ending)
 {
-    struct share **at = place_of(self, &ending->work);
+    struct share **at = find_link(self, &ending->work);
     if (*at)
         return;
     *at = mem_new(sizeof **at);
@@ -48,21 +48,21 @@ void share_begin(struct mesh *self, const struct delta *delta, const struct work
     delta_copy(delta, &(*at)->delta);
 }
 
-void share_heard(struct mesh *self, const struct work *work)
+void share_drop_unsent(struct mesh *self, const struct work *work)
 {
-    struct share **at = place_of(self, work);
-    if (*at && !(*at)->owner)
-        remove_at(at);
+    struct share **at = find_link(self, work);
+    if (*at && !(*at)->leader)
+        remove_share(at);
 }
 
 void share_forget(struct mesh *self, uint64_t eval)
 {
-    for (size_t i = 0; i < MESH_SHARE_PLACES; i++)
+    for (size_t i = 0; i < MESH_SHARE_BUCKETS; i++)
         for (struct share **at = &self->shares[i]; *at;) {
             if (eval && (*at)->delta.id != eval)
                 at = &(*at)->next;
             else
-                remove_at(at);
+                remove_share(at);
         }
 }
 
@@ -77,8 +77,8 @@ static bool can_keep(const struct mesh *self, uint64_t node, uint64_t eval)
 }
 
 /* Who can keep it of a list, the next one at each try. Returns 0 when nobody can. */
-static uint64_t choose(const struct mesh *self, uint64_t eval, const uint64_t *nodes, size_t count,
-                       uint32_t turn)
+static uint64_t choose_node(const struct mesh *self, uint64_t eval, const uint64_t *nodes,
+                            size_t count, uint32_t turn)
 {
     for (size_t i = 0; i < count; i++)
         if (can_keep(self, nodes[(turn + i) % count], eval))
@@ -87,18 +87,18 @@ static uint64_t choose(const struct mesh *self, uint64_t eval, const uint64_t *n
 }
 
 /* A replica: it is to have the record anyway. Where there is none, whoever is there. */
-static uint64_t find_witness(const struct mesh *self, const struct share *share)
+static uint64_t choose_second_node(const struct mesh *self, const struct share *share)
 {
     uint64_t reps[WIRE_SOURCES_MAX];
     const struct doc *doc = mesh_doc(self, share->delta.id);
     size_t count = doc ? replicas_list(self, doc, reps) : 0;
     uint32_t turn = share->ending.work.m + share->tries;
-    uint64_t found = count > 1 ? choose(self, share->delta.id, reps + 1, count - 1, turn)
+    uint64_t found = count > 1 ? choose_node(self, share->delta.id, reps + 1, count - 1, turn)
                                : 0; /* [0]: this node */
     if (found)
         return found;
     const uint64_t *alive = swim_alive(self->swim, &count);
-    return choose(self, share->delta.id, alive, count, turn);
+    return choose_node(self, share->delta.id, alive, count, turn);
 }
 
 /* ---- writing --------------------------------------------------------------------------------- */
@@ -116,7 +116,7 @@ static bool is_outdated(const struct mesh *self, const struct share *share)
     return share->delta.res_count > 0 && (!plan || plan->hash != share->delta.res[0].plan);
 }
 
-static void put(struct mesh *self, struct share *share)
+static void write_result(struct mesh *self, struct share *share)
 {
     share->is_writing = true;
     if (is_failure(share)) /* another node may do better: it is no result yet */
@@ -125,24 +125,24 @@ static void put(struct mesh *self, struct share *share)
         pending_append(self, PENDING_SHARE, &share->delta)->ending = share->ending;
 }
 
-bool share_tell(struct mesh *self, uint64_t owner, const struct work *work)
+bool share_send(struct mesh *self, uint64_t leader, const struct work *work)
 {
-    struct share **at = place_of(self, work), *share = *at;
+    struct share **at = find_link(self, work), *share = *at;
     if (share && !share->worker && !share->is_writing && is_outdated(self, share)) {
-        remove_at(at);
+        remove_share(at);
         return false;
     }
     if (!share)
         return false;
-    share->owner = owner;
+    share->leader = leader;
     if (share->is_writing)
         return true;
-    bool is_led_here = owner == self->self;
-    uint64_t peer = is_led_here ? find_witness(self, share) : owner;
+    bool is_led_here = leader == self->self;
+    uint64_t peer = is_led_here ? choose_second_node(self, share) : leader;
     share->tries++;
     if (!peer || self->now_ms >= share->since_ms + SHARE_ALONE_MS ||
         OWN_BREAKS(self, OWN_TELL_ALONE)) {
-        put(self, share);
+        write_result(self, share);
         return true;
     }
     owned_buf delta = BUF_INIT;
@@ -155,30 +155,30 @@ void share_relay(struct mesh *self, uint64_t worker, const struct delta *delta,
                  const struct work_ending *ending)
 {
     share_begin(self, delta, ending);
-    (*place_of(self, &ending->work))->worker = worker;
-    (void)share_tell(self, self->self, &ending->work);
+    (*find_link(self, &ending->work))->worker = worker;
+    (void)share_send(self, self->self, &ending->work);
 }
 
 bool share_confirmed(struct mesh *self, uint64_t peer, const struct work *work)
 {
-    struct share *share = *place_of(self, work);
+    struct share *share = *find_link(self, work);
     if (!share)
         return false;
-    share->is_confirmed = share->is_confirmed || peer == share->owner;
+    share->is_confirmed = share->is_confirmed || peer == share->leader;
     if (!share->is_writing)
-        put(self, share);
+        write_result(self, share);
     return true;
 }
 
 /* An leader that did not confirm it hears of it again from the agent. */
 void share_written(struct mesh *self, const struct work_ending *ending)
 {
-    struct share **at = place_of(self, &ending->work);
+    struct share **at = find_link(self, &ending->work);
     if (!*at)
         return;
-    if ((*at)->owner == self->self)
+    if ((*at)->leader == self->self)
         ending_confirm(self, (*at)->worker ? (*at)->worker : self->self, ending);
     else if ((*at)->is_confirmed)
         step_agent(self, (struct agent_event){.kind = AGENT_ACKED, .work = ending->work});
-    remove_at(at); /* `ending` may be its own */
+    remove_share(at); /* `ending` may be its own */
 }

@@ -24,14 +24,14 @@
 void share_begin(struct mesh *self, const struct delta *delta, const struct work_ending *ending);
 
 /* The agent wants the leader to hear of an attempt. False: nothing is shared of it. */
-bool share_tell(struct mesh *self, uint64_t leader, const struct work *work);
+bool share_send(struct mesh *self, uint64_t leader, const struct work *work);
 
 /* On the leader: a worker has sent a result, perhaps again, and its evidence is here. Copies. */
 void share_relay(struct mesh *self, uint64_t worker, const struct delta *delta,
                  const struct work_ending *ending);
 
 /* The agent has heard of its end, and may not care: then nobody does. */
-void share_heard(struct mesh *self, const struct work *work);
+void share_drop_unsent(struct mesh *self, const struct work *work);
 
 /* `peer` has it. False: nothing is shared of it. */
 bool share_confirmed(struct mesh *self, uint64_t peer, const struct work *work);

@@ -29,7 +29,7 @@
 
 #include <string.h>
 
-#define MESH_SHARE_PLACES 256
+#define MESH_SHARE_BUCKETS 256
 
 /* Tokens that the mesh made itself, for questions of its own. */
 #define MESH_OWN_TOKEN (UINT64_C(1) << 63)
@@ -64,12 +64,12 @@ struct mesh {
     struct pending_append **appends_end;
     struct pending_fetch *fetches;
     struct led **leds; /* by id */
-    size_t led_count, led_room;
+    size_t led_count, led_capacity;
     struct deferred *deferreds; /* see frames.c, as the names of the next ones say where they are */
     size_t deferred_count;
     struct progress *progress;
     struct failure *failures;
-    struct share *shares[MESH_SHARE_PLACES]; /* by (p, m) */
+    struct share *shares[MESH_SHARE_BUCKETS]; /* by (p, m) */
     struct clone *clones;
     struct refetch *refetch;
     struct copies *copies;
@@ -79,8 +79,8 @@ struct mesh {
     struct submission *submissions;
     size_t submission_count;
     struct edit *edits;
-    uint64_t loads_told_ms;
-    uint64_t slots_told_ms;
+    uint64_t loads_updated_ms;
+    uint64_t slots_announced_ms;
     uint64_t polled_ms; /* see excerpt.h, also for the next one */
     bool is_poll_wanted;
     struct wire_load load;
@@ -126,7 +126,7 @@ static inline bool mesh_is_worker(const struct mesh *self, uint64_t node)
 }
 
 /* Says whether a node is there, is compatible and is no worker. */
-static inline bool mesh_is_full(const struct mesh *self, uint64_t node)
+static inline bool mesh_is_full_node(const struct mesh *self, uint64_t node)
 {
     return mesh_speaks(self, node, WIRE_VERSION_MIN) && !mesh_is_worker(self, node);
 }

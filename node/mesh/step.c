@@ -9,45 +9,45 @@
 #define EFFECT_ARENA_BYTES 4096
 
 struct hold {
-    void (*fini)(void *what);
-    void *what;
+    void (*fini)(void *object);
+    void *object;
 };
 
 struct step {
     struct mesh_out *out;
     struct step_event *events;
-    size_t event_next, event_count, event_room;
-    struct step_look *looks;
-    size_t look_next, look_count, look_room;
+    size_t event_next, event_count, event_capacity;
+    struct step_recheck *rechecks;
+    size_t recheck_next, recheck_count, recheck_capacity;
     struct hold *holds;
-    size_t hold_count, hold_room;
+    size_t hold_count, hold_capacity;
 };
 
 /* ---- what lives for a step ------------------------------------------------------------------- */
 
 struct step *step_new(void) { return mem_new(sizeof(struct step)); }
 
-static void release(struct step *self)
+static void release_held_objects(struct step *self)
 {
     for (size_t i = 0; i < self->hold_count; i++) {
-        self->holds[i].fini(self->holds[i].what);
-        free(self->holds[i].what);
+        self->holds[i].fini(self->holds[i].object);
+        free(self->holds[i].object);
     }
     self->hold_count = 0;
 }
 
 void step_free(struct step *self)
 {
-    release(self);
+    release_held_objects(self);
     free(self->events);
-    free(self->looks);
+    free(self->rechecks);
     free(self->holds);
     free(self);
 }
 
 void step_begin(struct mesh *self, struct mesh_out *out)
 {
-    release(self->step);
+    release_held_objects(self->step);
     if (out->arena)
         arena_free(out->arena);
     out->arena = arena_new(EFFECT_ARENA_BYTES);
@@ -55,11 +55,11 @@ void step_begin(struct mesh *self, struct mesh_out *out)
     self->step->out = out;
 }
 
-void step_hold(struct mesh *self, void *what, void (*fini)(void *what))
+void step_hold(struct mesh *self, void *object, void (*fini)(void *object))
 {
     struct step *step = self->step;
-    array_append(step->holds, step->hold_count, step->hold_room,
-                 (struct hold){.fini = fini, .what = what});
+    array_append(step->holds, step->hold_count, step->hold_capacity,
+                 (struct hold){.fini = fini, .object = object});
 }
 
 void *step_scratch(struct mesh *self, size_t bytes)
@@ -92,41 +92,41 @@ void mesh_out_fini(struct mesh_out *self)
 
 /* ---- events ---------------------------------------------------------------------------------- */
 
-static void add(struct mesh *self, struct step_event event)
+static void enqueue_event(struct mesh *self, struct step_event event)
 {
     struct step *step = self->step;
-    array_append(step->events, step->event_count, step->event_room, event);
+    array_append(step->events, step->event_count, step->event_capacity, event);
 }
 
 void step_own(struct mesh *self, struct own_event event)
 {
     event.now_ms = self->now_ms;
     event.wall_ms = self->wall_ms;
-    add(self, (struct step_event){.kind = STEP_OWN, .own = event});
+    enqueue_event(self, (struct step_event){.kind = STEP_OWN, .own = event});
 }
 
 void step_agent(struct mesh *self, struct agent_event event)
 {
     event.now_ms = self->now_ms;
-    add(self, (struct step_event){.kind = STEP_AGENT, .agent = event});
+    enqueue_event(self, (struct step_event){.kind = STEP_AGENT, .agent = event});
 }
 
 void step_queue(struct mesh *self, struct queue_event event)
 {
     event.now_ms = self->now_ms;
-    add(self, (struct step_event){.kind = STEP_QUEUE, .queue = event});
+    enqueue_event(self, (struct step_event){.kind = STEP_QUEUE, .queue = event});
 }
 
 void step_swim(struct mesh *self, struct swim_event event)
 {
     event.now_ms = self->now_ms;
-    add(self, (struct step_event){.kind = STEP_SWIM, .swim = event});
+    enqueue_event(self, (struct step_event){.kind = STEP_SWIM, .swim = event});
 }
 
 void step_sync(struct mesh *self, struct sync_event event)
 {
     event.now_ms = self->now_ms;
-    add(self, (struct step_event){.kind = STEP_SYNC, .sync = event});
+    enqueue_event(self, (struct step_event){.kind = STEP_SYNC, .sync = event});
 }
 
 bool step_next_event(struct mesh *self, struct step_event *out)
@@ -142,40 +142,40 @@ bool step_next_event(struct mesh *self, struct step_event *out)
 
 /* ---- looks ----------------------------------------------------------------------------------- */
 
-static bool is_one_look(const struct step_look *a, const struct step_look *b)
+static bool is_same_recheck(const struct step_recheck *a, const struct step_recheck *b)
 {
     return a->eval == b->eval && a->p == b->p &&
            memcmp(&a->secret, &b->secret, sizeof a->secret) == 0;
 }
 
-static void add_look(struct mesh *self, struct step_look look)
+static void enqueue_recheck(struct mesh *self, struct step_recheck recheck)
 {
     struct step *step = self->step;
-    for (size_t i = step->look_next; i < step->look_count; i++)
-        if (is_one_look(&step->looks[i], &look))
+    for (size_t i = step->recheck_next; i < step->recheck_count; i++)
+        if (is_same_recheck(&step->rechecks[i], &recheck))
             return;
-    array_append(step->looks, step->look_count, step->look_room, look);
+    array_append(step->rechecks, step->recheck_count, step->recheck_capacity, recheck);
 }
 
-void step_look(struct mesh *self, uint64_t eval, uint32_t p)
+void step_recheck(struct mesh *self, uint64_t eval, uint32_t p)
 {
-    add_look(self, (struct step_look){.eval = eval, .p = p});
+    enqueue_recheck(self, (struct step_recheck){.eval = eval, .p = p});
 }
 
-void step_look_secret(struct mesh *self, uint64_t eval, const struct hash *secret)
+void step_recheck_secret(struct mesh *self, uint64_t eval, const struct hash *secret)
 {
     if (doc_hash_is_set(secret))
-        add_look(self, (struct step_look){.eval = eval, .secret = *secret});
+        enqueue_recheck(self, (struct step_recheck){.eval = eval, .secret = *secret});
 }
 
-bool step_next_look(struct mesh *self, struct step_look *out)
+bool step_next_recheck(struct mesh *self, struct step_recheck *out)
 {
     struct step *step = self->step;
-    if (step->look_next == step->look_count) {
-        step->look_next = step->look_count = 0;
+    if (step->recheck_next == step->recheck_count) {
+        step->recheck_next = step->recheck_count = 0;
         return false;
     }
-    *out = step->looks[step->look_next++];
+    *out = step->rechecks[step->recheck_next++];
     return true;
 }
 
@@ -198,8 +198,8 @@ void step_send(struct mesh *self, uint64_t peer, const struct wire_msg *msg)
 {
     struct swim_view view;
     if (peer == self->self)
-        add(self,
-            (struct step_event){.kind = STEP_MESSAGE, .msg = step_copy(self, msg, sizeof *msg)});
+        enqueue_event(self, (struct step_event){.kind = STEP_MESSAGE,
+                                                .msg = step_copy(self, msg, sizeof *msg)});
     else if (swim_member(self->swim, peer, &view))
         step_send_to(self, peer, &view.member.addr, msg);
 }

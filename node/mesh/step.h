@@ -31,7 +31,7 @@ struct step_event {
 };
 
 /* Something of an evaluation to be looked at again, once the machines have nothing left to say. */
-struct step_look {
+struct step_recheck {
     uint64_t eval;
     uint32_t p;         /* a project, or WORK_CHORE for all of them */
     struct hash secret; /* if set: only whether this one is still needed */
@@ -44,7 +44,7 @@ void step_free(struct step *self_owned);
 void step_begin(struct mesh *self, struct mesh_out *out);
 
 /* Owns `what` until the next step, then calls `fini` and frees it. */
-void step_hold(struct mesh *self, void *what, void (*fini)(void *what));
+void step_hold(struct mesh *self, void *object, void (*fini)(void *object));
 
 /* Returns memory that lives until the next step. */
 void *step_scratch(struct mesh *self, size_t bytes);
@@ -69,11 +69,11 @@ void step_send_to(struct mesh *self, uint64_t peer, const struct wire_addr *addr
                   const struct wire_msg *msg);
 
 /* Has clones, bundles and secret of an evaluation, or of one project, looked at (clone.h). */
-void step_look(struct mesh *self, uint64_t eval, uint32_t p);
-void step_look_secret(struct mesh *self, uint64_t eval, const struct hash *secret);
+void step_recheck(struct mesh *self, uint64_t eval, uint32_t p);
+void step_recheck_secret(struct mesh *self, uint64_t eval, const struct hash *secret);
 
 /* Take out the oldest one; false: there is none. */
 bool step_next_event(struct mesh *self, struct step_event *out);
-bool step_next_look(struct mesh *self, struct step_look *out);
+bool step_next_recheck(struct mesh *self, struct step_recheck *out);
 
 #endif

@@ -20,9 +20,9 @@ bool submission_needs(const struct mesh *self, uint64_t eval, const struct hash 
     return at && memcmp(&at->delta.req->secret, secret, sizeof *secret) == 0;
 }
 
-static void fini_submission(void *what)
+static void fini_submission(void *object)
 {
-    struct submission *submission = what;
+    struct submission *submission = object;
     delta_fini(&submission->delta);
 }
 
@@ -35,7 +35,7 @@ static void remove_submission(struct mesh *self, struct submission *submission)
     *at = submission->next;
     self->submission_count--;
     step_hold(self, submission, fini_submission);
-    step_look_secret(self, submission->eval, &submission->delta.req->secret);
+    step_recheck_secret(self, submission->eval, &submission->delta.req->secret);
 }
 
 void submission_free(struct mesh *self)
@@ -61,31 +61,32 @@ static const char *const reasons[] = {[WIRE_SUBMITTED_TOO_FEW] = "too-few-replic
                                       [WIRE_SUBMITTED_LEAVING] = "draining",
                                       [WIRE_SUBMITTED_OTHER] = "idempotency-key-reused"};
 
-static void answer_one(struct mesh *self, const struct submission_wait *to,
-                       const struct wire_submitted *what)
+static void respond_to_waiter(struct mesh *self, const struct submission_waiter *to,
+                              const struct wire_submitted *response)
 {
     if (to->peer) {
-        struct wire_msg msg = {.kind = WIRE_SUBMITTED, .submitted = *what};
+        struct wire_msg msg = {.kind = WIRE_SUBMITTED, .submitted = *response};
         msg.submitted.rid = (uint32_t)to->token;
         step_send(self, to->peer, &msg);
         return;
     }
-    bool is_ok = what->why == WIRE_SUBMITTED_OK;
-    bool is_known = what->why < sizeof reasons / sizeof *reasons;
+    bool is_ok = response->why == WIRE_SUBMITTED_OK;
+    bool is_known = response->why < sizeof reasons / sizeof *reasons;
     struct mesh_effect *effect = step_effect(self, is_ok ? MESH_ACCEPTED : MESH_REFUSED);
-    effect->eval = what->eid;
+    effect->eval = response->eid;
     effect->token = to->token;
-    effect->replicas = what->replicas;
-    effect->retry_s = what->retry_s;
+    effect->replicas = response->replicas;
+    effect->retry_s = response->retry_s;
     if (!is_ok)
-        effect->reason = reasons[is_known ? what->why : WIRE_SUBMITTED_TOO_LATE];
+        effect->reason = reasons[is_known ? response->why : WIRE_SUBMITTED_TOO_LATE];
 }
 
-void submission_answer(struct mesh *self, struct submission *submission, struct wire_submitted what)
+void submission_respond(struct mesh *self, struct submission *submission,
+                        struct wire_submitted response)
 {
-    what.eid = submission->eval;
+    response.eid = submission->eval;
     for (size_t i = 0; i < submission->wait_count; i++)
-        answer_one(self, &submission->waits[i], &what);
+        respond_to_waiter(self, &submission->waits[i], &response);
     remove_submission(self, submission);
 }
 
@@ -95,21 +96,21 @@ void submission_refuse(struct mesh *self, struct submission *submission,
     uint16_t retry_s = why == WIRE_SUBMITTED_TAKEN || why == WIRE_SUBMITTED_OTHER
                            ? 0
                            : (uint16_t)SUBMISSION_RETRY_S;
-    submission_answer(self, submission,
-                      (struct wire_submitted){.why = (uint8_t)why, .retry_s = retry_s});
+    submission_respond(self, submission,
+                       (struct wire_submitted){.why = (uint8_t)why, .retry_s = retry_s});
 }
 
 void submission_accept(struct mesh *self, struct submission *submission, unsigned replicas)
 {
-    submission_answer(self, submission,
-                      (struct wire_submitted){
-                          .why = WIRE_SUBMITTED_OK,
-                          .replicas = (uint8_t)(replicas < UINT8_MAX ? replicas : UINT8_MAX)});
+    submission_respond(self, submission,
+                       (struct wire_submitted){
+                           .why = WIRE_SUBMITTED_OK,
+                           .replicas = (uint8_t)(replicas < UINT8_MAX ? replicas : UINT8_MAX)});
 }
 
 /* ---- what comes in --------------------------------------------------------------------------- */
 
-static bool add_wait(struct submission *submission, const struct submission_wait *waits)
+static bool add_waiter(struct submission *submission, const struct submission_waiter *waits)
 {
     if (submission->wait_count == SUBMISSION_WAITS_MAX)
         return false;
@@ -118,19 +119,19 @@ static bool add_wait(struct submission *submission, const struct submission_wait
 }
 
 struct submission *submission_add(struct mesh *self, const struct delta *delta,
-                                  const struct submission_wait *from)
+                                  const struct submission_waiter *from)
 {
-    struct wire_submitted no = {
+    struct wire_submitted refusal = {
         .eid = delta->id, .why = WIRE_SUBMITTED_TOO_LATE, .retry_s = SUBMISSION_RETRY_S};
     struct submission *present = submission_find(self, delta->id);
     if (present && !submission_has_body(present, delta->req)) {
-        no.why = WIRE_SUBMITTED_OTHER;
-        no.retry_s = 0;
-        answer_one(self, from, &no);
+        refusal.why = WIRE_SUBMITTED_OTHER;
+        refusal.retry_s = 0;
+        respond_to_waiter(self, from, &refusal);
         return NULL;
     }
-    if (present ? !add_wait(present, from) : self->submission_count >= SUBMISSIONS_MAX) {
-        answer_one(self, from, &no);
+    if (present ? !add_waiter(present, from) : self->submission_count >= SUBMISSIONS_MAX) {
+        respond_to_waiter(self, from, &refusal);
         return NULL;
     }
     if (present)
@@ -138,7 +139,7 @@ struct submission *submission_add(struct mesh *self, const struct delta *delta,
     struct submission *submission = mem_new(sizeof *submission);
     submission->eval = delta->id;
     delta_copy(delta, &submission->delta);
-    (void)add_wait(submission, from);
+    (void)add_waiter(submission, from);
     submission->next = self->submissions;
     self->submissions = submission;
     self->submission_count++;

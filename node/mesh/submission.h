@@ -17,7 +17,7 @@ enum submission_stage {
     SUBMISSION_SENT,
 };
 
-struct submission_wait { /* for the answer: a client here (no peer), or a node that has one */
+struct submission_waiter { /* for the answer: a client here (no peer), or a node that has one */
     uint64_t peer;
     uint64_t token; /* the client's, or the node's rid */
 };
@@ -26,7 +26,7 @@ struct submission {
     uint64_t eval;
     struct delta delta; /* owned: the request */
     enum submission_stage stage;
-    struct submission_wait waits[SUBMISSION_WAITS_MAX];
+    struct submission_waiter waits[SUBMISSION_WAITS_MAX];
     size_t wait_count;
     uint64_t asked;  /* token of the question or fetch that goes on */
     uint64_t ask_ms; /* KNOWN: ask again then; CONFIRMS: send again, or be content */
@@ -43,7 +43,7 @@ struct submission {
 /* Adds one who waits. Copies the delta. Returns NULL when there is nothing left to do: it was
  * answered, or waits with another one. */
 struct submission *submission_add(struct mesh *self, const struct delta *delta,
-                                  const struct submission_wait *from);
+                                  const struct submission_waiter *from);
 struct submission *submission_find(const struct mesh *self, uint64_t eval);
 bool submission_has_body(const struct submission *self, const struct doc_req *req);
 
@@ -51,8 +51,8 @@ bool submission_has_body(const struct submission *self, const struct doc_req *re
 bool submission_needs(const struct mesh *self, uint64_t eval, const struct hash *secret);
 
 /* Each answers all who wait, and ends it. */
-void submission_answer(struct mesh *self, struct submission *submission,
-                       struct wire_submitted what);
+void submission_respond(struct mesh *self, struct submission *submission,
+                        struct wire_submitted response);
 void submission_accept(struct mesh *self, struct submission *submission, unsigned replicas);
 void submission_refuse(struct mesh *self, struct submission *submission,
                        enum wire_why_submitted why);

@@ -79,7 +79,7 @@ void submit_hear_answer(struct mesh *self, uint64_t peer, const struct wire_subm
     if (told->why == WIRE_SUBMITTED_LEAVING || told->why == WIRE_SUBMITTED_NO_DISK)
         try_next(self, submission);
     else
-        submission_answer(self, submission, *told);
+        submission_respond(self, submission, *told);
 }
 
 /* The home may have taken it in before it went: the next one asks around first. */
@@ -106,7 +106,7 @@ void submit_take(struct mesh *self, const struct mesh_event *event)
         return;
     }
     struct submission *submission =
-        submission_add(self, event->delta, &(struct submission_wait){.token = event->token});
+        submission_add(self, event->delta, &(struct submission_waiter){.token = event->token});
     if (submission)
         send_on(self, submission);
 }
@@ -128,7 +128,7 @@ void submit_hear(struct mesh *self, uint64_t peer, const struct wire_submit *sub
                            .res_count = delta.res_count,
                            .arena = delta.arena};
     struct submission *submission =
-        submission_add(self, &delta, &(struct submission_wait){.peer = peer, .token = submit->rid});
+        submission_add(self, &delta, &(struct submission_waiter){.peer = peer, .token = submit->rid});
     if (submission) /* whoever sent it takes this node for its home */
         home_begin(self, submission);
 }
@@ -143,7 +143,7 @@ void submit_moves(struct mesh *self, uint64_t peer)
         if (at->stage == SUBMISSION_SENT && at->home == peer)
             at->until_ms = self->now_ms + SENT_MS + 2 * (self->now_ms - at->sent_ms);
         else if (at->stage == SUBMISSION_OFFERED || at->stage == SUBMISSION_CONFIRMS)
-            home_wait(self, at);
+            home_reset_timeout(self, at);
     }
 }
 

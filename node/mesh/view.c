@@ -4,8 +4,8 @@
 #include "node/mesh/step.h"
 #include "proto/base/mem.h"
 
-#define VIEWS_MAX    256
-#define VIEW_LIVE_MS 30000 /* what a leader said so long ago says nothing any more */
+#define VIEWS_MAX        256
+#define VIEW_LIFETIME_MS 30000 /* what a leader said so long ago says nothing any more */
 
 static void free_view(struct view *view)
 {
@@ -49,15 +49,15 @@ const struct view *view_find(const struct mesh *self, uint64_t eval)
     const struct doc *doc = mesh_doc(self, eval);
     for (const struct view *view = self->views; view; view = view->next)
         if (view->eval == eval)
-            return doc && doc->fence && view->heard_ms + VIEW_LIVE_MS > self->now_ms &&
+            return doc && doc->fence && view->received_ms + VIEW_LIFETIME_MS > self->now_ms &&
                            ballot_compare(view->ballot, doc->fence->ballot) == 0
                        ? view
                        : NULL;
     return NULL;
 }
 
-static struct mesh_running running_of(const struct mesh *self, const struct wire_live *live,
-                                      const struct wire_attempt *attempt)
+static struct mesh_running decode_attempt(const struct mesh *self, const struct wire_live *live,
+                                          const struct wire_attempt *attempt)
 {
     uint64_t age_ms = attempt->elapsed_ms < self->now_ms ? attempt->elapsed_ms : self->now_ms;
     return (struct mesh_running){.work = {.eval = live->eid,
@@ -87,7 +87,7 @@ static bool are_same_clones(const struct view *a, const struct view *b)
 }
 
 /* Clocks aside. */
-static bool is_same(const struct view *a, const struct view *b)
+static bool is_same_view(const struct view *a, const struct view *b)
 {
     if (a->count != b->count || !are_same_clones(a, b) || a->is_preparing != b->is_preparing ||
         ballot_compare(a->ballot, b->ballot) != 0)
@@ -101,7 +101,7 @@ static bool is_same(const struct view *a, const struct view *b)
 }
 
 /* A phase of a later version is the last one that is known here. */
-static struct mesh_clone clone_of(const struct wire_clone *clone)
+static struct mesh_clone decode_clone(const struct wire_clone *clone)
 {
     enum mesh_clone_phase phase = clone->phase < MESH_CLONE_PHASES
                                       ? (enum mesh_clone_phase)clone->phase
@@ -113,25 +113,25 @@ static struct mesh_clone clone_of(const struct wire_clone *clone)
                                .tries = clone->tries};
 }
 
-void view_hear(struct mesh *self, uint64_t peer, const struct wire_live *live)
+void view_on_live(struct mesh *self, uint64_t peer, const struct wire_live *live)
 {
     if (live->fence.owner != peer || led_find(self, live->eid))
         return;
     struct view *view = mem_new(sizeof *view);
     *view = (struct view){.eval = live->eid,
                           .ballot = live->fence,
-                          .heard_ms = self->now_ms,
+                          .received_ms = self->now_ms,
                           .is_preparing = live->preparing,
                           .running = mem_new_array(live->attempt_count + 1, sizeof *view->running),
                           .clones = mem_new_array(live->clone_count + 1, sizeof *view->clones)};
     for (size_t i = 0; i < live->attempt_count; i++)
-        view->running[view->count++] = running_of(self, live, &live->attempts[i]);
+        view->running[view->count++] = decode_attempt(self, live, &live->attempts[i]);
     for (size_t i = 0; i < live->clone_count; i++)
-        view->clones[view->clone_count++] = clone_of(&live->clones[i]);
+        view->clones[view->clone_count++] = decode_clone(&live->clones[i]);
     const struct view *old = self->views;
     while (old && old->eval != live->eid)
         old = old->next;
-    if (!old || !is_same(old, view))
+    if (!old || !is_same_view(old, view))
         step_effect(self, MESH_RUNNING)->eval = live->eid;
     view_forget(self, live->eid);
     add_view(self, view);

@@ -8,7 +8,7 @@
 struct view {
     uint64_t eval;
     struct ballot ballot;
-    uint64_t heard_ms;
+    uint64_t received_ms;
     bool is_preparing;
     struct mesh_running *running;
     size_t count;
@@ -17,7 +17,7 @@ struct view {
     struct view *next;
 };
 
-void view_hear(struct mesh *self, uint64_t peer, const struct wire_live *live);
+void view_on_live(struct mesh *self, uint64_t peer, const struct wire_live *live);
 
 /* What the leader under the present fence said lately, or NULL. */
 const struct view *view_find(const struct mesh *self, uint64_t eval);

@@ -6,17 +6,18 @@
 #include <string.h>
 #include <zstd.h>
 
-#define LEVEL 1
+#define COMPRESSION_LEVEL 1
 
-static const uint8_t magic[] = {0x28, 0xb5, 0x2f, 0xfd}; /* no JSON begins so */
+static const uint8_t zstd_magic[] = {0x28, 0xb5, 0x2f, 0xfd}; /* no JSON begins so */
 
 void packed_encode(const struct delta *delta, unsigned version, struct buf *out)
 {
     owned_buf text = BUF_INIT;
     delta_encode(delta, &text);
-    if (text.len > PACKED_FROM && text.len <= PACKED_MOST && version >= PACKED_VERSION) {
-        size_t room = ZSTD_compressBound(text.len);
-        size_t size = ZSTD_compress(buf_reserve(out, room), room, text.data, text.len, LEVEL);
+    if (text.len > PACKED_MIN_BYTES && text.len <= PACKED_MAX_BYTES && version >= PACKED_VERSION) {
+        size_t capacity = ZSTD_compressBound(text.len);
+        size_t size = ZSTD_compress(buf_reserve(out, capacity), capacity, text.data, text.len,
+                                    COMPRESSION_LEVEL);
         if (!ZSTD_isError(size)) {
             buf_added(out, size);
             return;
@@ -27,16 +28,17 @@ void packed_encode(const struct delta *delta, unsigned version, struct buf *out)
 
 int packed_decode(const struct wire_bytes *bytes, struct delta *out, struct err *err)
 {
-    if (bytes->len < sizeof magic || memcmp(bytes->data, magic, sizeof magic) != 0)
+    if (bytes->len < sizeof zstd_magic || memcmp(bytes->data, zstd_magic, sizeof zstd_magic) != 0)
         return delta_decode((const char *)bytes->data, bytes->len, out, err);
     unsigned long long size = ZSTD_getFrameContentSize(bytes->data, bytes->len);
-    if (size == ZSTD_CONTENTSIZE_UNKNOWN || size == ZSTD_CONTENTSIZE_ERROR || size > PACKED_MOST)
+    if (size == ZSTD_CONTENTSIZE_UNKNOWN || size == ZSTD_CONTENTSIZE_ERROR ||
+        size > PACKED_MAX_BYTES)
         return err_set(err, ERR_INVALID, "delta: a packed one of a wrong size");
     owned_buf text = BUF_INIT;
-    size_t got = ZSTD_decompress(buf_reserve(&text, (size_t)size + 1), (size_t)size, bytes->data,
-                                 bytes->len);
-    if (ZSTD_isError(got))
-        return err_set(err, ERR_INVALID, "delta: %s", ZSTD_getErrorName(got));
-    buf_added(&text, got);
+    size_t text_len = ZSTD_decompress(buf_reserve(&text, (size_t)size + 1), (size_t)size,
+                                      bytes->data, bytes->len);
+    if (ZSTD_isError(text_len))
+        return err_set(err, ERR_INVALID, "delta: %s", ZSTD_getErrorName(text_len));
+    buf_added(&text, text_len);
     return delta_decode(buf_str(&text), text.len, out, err);
 }

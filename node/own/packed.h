@@ -7,9 +7,9 @@
 #include "node/doc/doc.h"
 #include "proto/wire/message.h"
 
-#define PACKED_VERSION 3            /* the first version of the protocol that reads packed ones */
-#define PACKED_FROM    (4u << 20)   /* bytes; smaller ones are sent as they are */
-#define PACKED_MOST    (256u << 20) /* bytes of one that was packed: as of a line in the log */
+#define PACKED_VERSION   3            /* the first version of the protocol that reads packed ones */
+#define PACKED_MIN_BYTES (4u << 20)   /* bytes; smaller ones are sent as they are */
+#define PACKED_MAX_BYTES (256u << 20) /* bytes of one that was packed: as of a line in the log */
 
 /* Appends the delta as text, or packed if it is large and `version` reads that. */
 void packed_encode(const struct delta *delta, unsigned version, struct buf *out);

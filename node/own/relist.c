@@ -20,14 +20,14 @@ struct list {
     size_t count; /* 0: the list stays as it is */
 };
 
-static bool is_there(const struct own *self, const struct id_node *node)
+static bool is_reachable(const struct own *self, const struct id_node *node)
 {
     uint64_t id = id_node_short(node);
     return id == self->self || (peers_reachable(self, id) && !own_is_cut(self, id));
 }
 
 /* A dead replica keeps its place: it may be alive on the other side of a partition. */
-static bool is_going(const struct own *self, uint64_t id)
+static bool is_departing(const struct own *self, uint64_t id)
 {
     const struct peer *peer = peers_find(self, id);
     if (id == self->self)
@@ -35,16 +35,16 @@ static bool is_going(const struct own *self, uint64_t id)
     return peer && (peer->state == OWN_LEFT || (peer->state == OWN_ALIVE && peer->is_draining));
 }
 
-static bool is_majority_there(const struct own *self, const struct id_node *reps, size_t count)
+static bool is_majority_reachable(const struct own *self, const struct id_node *reps, size_t count)
 {
-    size_t there = 0;
+    size_t reachable = 0;
     for (size_t i = 0; i < count; i++)
-        there += is_there(self, &reps[i]);
-    return there > count / 2;
+        reachable += is_reachable(self, &reps[i]);
+    return reachable > count / 2;
 }
 
 /* Nodes of earlier releases may claim a ballot of a list that they do not know. */
-static bool is_possible(const struct own *self, const struct doc *doc)
+static bool can_change_list(const struct own *self, const struct doc *doc)
 {
     if (!self->config.can_relist || !doc->req || !doc->fence ||
         own_list_number(doc->fence->ballot) >= LIST_MAX)
@@ -54,45 +54,45 @@ static bool is_possible(const struct own *self, const struct doc *doc)
     for (size_t i = 0; i < self->peer_count; i++)
         if (self->peers[i]->state == OWN_ALIVE && !self->peers[i]->can_relist)
             return false;
-    return is_majority_there(self, doc->fence->reps, doc->fence->rep_count);
+    return is_majority_reachable(self, doc->fence->reps, doc->fence->rep_count);
 }
 
 /* The last node that goes is removed first, so the first node of the list goes last. */
-static struct list next_list(const struct own *self, const struct doc *doc)
+static struct list plan_next_list(const struct own *self, const struct doc *doc)
 {
     const struct doc_fence *fence = doc->fence;
-    struct keepsake what = {.id = doc->id, .version = doc_version(doc), .but = fence};
+    struct keepsake placement = {.id = doc->id, .version = doc_version(doc), .but = fence};
     struct list list = {.count = fence->rep_count};
     size_t staying = 0;
-    int going = -1, heir = -1;
+    int departing = -1, successor = -1;
     memcpy(list.reps, fence->reps, list.count * sizeof *list.reps);
     for (int i = 0; i < (int)list.count; i++) {
-        bool stays = !is_going(self, id_node_short(&list.reps[i]));
+        bool stays = !is_departing(self, id_node_short(&list.reps[i]));
         staying += stays;
-        going = stays ? going : i;
-        heir = heir < 0 && stays && is_there(self, &list.reps[i]) ? i : heir;
+        departing = stays ? departing : i;
+        successor = successor < 0 && stays && is_reachable(self, &list.reps[i]) ? i : successor;
     }
-    if ((going >= 0 || own_is_relisted(fence->ballot)) && staying < self->config.replicas &&
+    if ((departing >= 0 || own_is_relisted(fence->ballot)) && staying < self->config.replicas &&
         list.count <= self->config.replicas && list.count < DOC_REPS_MAX &&
-        peers_best(self, &what, &list.reps[list.count], 1) == 1 &&
-        is_there(self, &list.reps[list.count])) {
+        peers_best(self, &placement, &list.reps[list.count], 1) == 1 &&
+        is_reachable(self, &list.reps[list.count])) {
         list.count++;
         return list;
     }
-    if (going < 0 || heir < 0)
+    if (departing < 0 || successor < 0)
         return (struct list){0};
-    if (going == 0) {
-        list.reps[0] = list.reps[heir];
-        going = heir;
+    if (departing == 0) {
+        list.reps[0] = list.reps[successor];
+        departing = successor;
     }
-    list.reps[going] = list.reps[--list.count];
-    return is_majority_there(self, list.reps, list.count) ? list : (struct list){0};
+    list.reps[departing] = list.reps[--list.count];
+    return is_majority_reachable(self, list.reps, list.count) ? list : (struct list){0};
 }
 
 static bool is_changing(const struct own *self, const struct doc *doc)
 {
-    return is_possible(self, doc) && !doc->seal && !doc->cancel &&
-           is_there(self, &doc->fence->reps[0]) && next_list(self, doc).count > 0;
+    return can_change_list(self, doc) && !doc->seal && !doc->cancel &&
+           is_reachable(self, &doc->fence->reps[0]) && plan_next_list(self, doc).count > 0;
 }
 
 bool relist_is_due(const struct own *self, const struct doc *doc)
@@ -104,7 +104,7 @@ bool relist_is_due(const struct own *self, const struct doc *doc)
 static bool is_ending(const struct own *self, const struct doc *doc)
 {
     return (doc->seal || doc->cancel) && fence_index(doc->fence, self->self) >= 0 &&
-           is_possible(self, doc);
+           can_change_list(self, doc);
 }
 
 bool relist_may_lead(const struct own *self, const struct doc *doc)
@@ -124,7 +124,7 @@ static bool awaits_newcomer(struct own *self, struct eval *eval, const struct do
     size_t last = doc->fence->rep_count - 1;
     if (!eval->round.newcomer_rid)
         return false;
-    if (!(eval->round.acked >> last & 1) && is_there(self, &doc->fence->reps[last]) &&
+    if (!(eval->round.acked >> last & 1) && is_reachable(self, &doc->fence->reps[last]) &&
         peer_can_keep(peers_find(self, id_node_short(&doc->fence->reps[last])), doc_version(doc))) {
         round_go_on(self, eval, doc);
         return true;
@@ -139,7 +139,7 @@ void relist_look(struct own *self, struct eval *eval, const struct doc *doc)
     if (awaits_newcomer(self, eval, doc) || eval->is_refused || !relist_is_due(self, doc) ||
         OWN_BREAKS(self, OWN_LEAVE_WITH_ROLE))
         return;
-    struct list list = next_list(self, doc);
+    struct list list = plan_next_list(self, doc);
     uint32_t number = own_list_number(eval->mine) + 1;
     number = number < OWN_RELISTED_FIRST ? OWN_RELISTED_FIRST : number;
     struct doc_fence fence = {

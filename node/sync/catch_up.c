@@ -23,7 +23,7 @@ struct catch_up {
     enum catch_up_joins joins;
     bool has_source;     /* a finished round has shown the data of the mesh, or none is needed */
     struct peer **peers; /* by id */
-    size_t peer_count, peer_room;
+    size_t peer_count, peer_capacity;
     uint64_t started_ms;
     uint64_t progress_ms;
     uint64_t retry_ms;
@@ -116,7 +116,7 @@ static bool has_waited_enough(const struct catch_up *self, const struct census *
 
 /* ---- events ---------------------------------------------------------------------------------- */
 
-static enum catch_up_effect tick(struct catch_up *self, uint64_t now_ms)
+static enum catch_up_effect handle_tick(struct catch_up *self, uint64_t now_ms)
 {
     const struct census peers = count_peers(self);
     enum catch_up_state before = self->state;
@@ -135,14 +135,14 @@ static enum catch_up_effect tick(struct catch_up *self, uint64_t now_ms)
 }
 
 /* A new peer counts as progress. One that comes and goes does not, or it could block the node. */
-static struct peer *peer_of(struct catch_up *self, const struct catch_up_event *event)
+static struct peer *get_peer(struct catch_up *self, const struct catch_up_event *event)
 {
     struct peer *peer = byid_find(self->peers, self->peer_count, event->peer);
     if (peer)
         return peer;
     peer = mem_new(sizeof *peer);
     peer->id = event->peer;
-    self->peers = byid_add(self->peers, &self->peer_count, &self->peer_room, peer);
+    self->peers = byid_add(self->peers, &self->peer_count, &self->peer_capacity, peer);
     self->progress_ms = event->now_ms;
     retry_soon(self, event->now_ms);
     return peer;
@@ -164,16 +164,16 @@ enum catch_up_effect catch_up_step(struct catch_up *self, const struct catch_up_
     switch (event->kind) {
     case CATCH_UP_TICK:
         self->joins = event->joins;
-        return tick(self, event->now_ms);
+        return handle_tick(self, event->now_ms);
     case CATCH_UP_PEER:
-        peer_of(self, event)->is_live = event->is_live;
+        get_peer(self, event)->is_live = event->is_live;
         break;
     case CATCH_UP_COPIED:
-        if (!peer_of(self, event)->has_round)
+        if (!get_peer(self, event)->has_round)
             self->progress_ms = event->now_ms;
         break;
     case CATCH_UP_ROUND:
-        finish_round(self, peer_of(self, event), event->store);
+        finish_round(self, get_peer(self, event), event->store);
         break;
     }
     return CATCH_UP_NOTHING;

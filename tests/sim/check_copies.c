@@ -22,7 +22,8 @@ static bool is_other_request(const struct doc *doc, const struct doc *final)
 }
 
 /* A node on which the evaluation has expired counts: its copy is not restored. */
-static bool has_enough(const struct sim *self, const struct doc *final, const struct hash *blob)
+static bool has_enough_copies(const struct sim *self, const struct doc *final,
+                              const struct hash *blob)
 {
     size_t nodes = 0, copies = 0;
     for (unsigned i = 0; i < self->node_count; i++) {
@@ -41,7 +42,8 @@ static bool are_copied(const struct sim *self, const struct sim_node *node, cons
     owned_mem struct wire_file *files = NULL;
     size_t count = doc_is_final(doc) ? keeper_list_files(doc, &files) : 0;
     for (size_t i = 0; i < count; i++)
-        if (disk_has_blob(&node->disk, &files[i].hash) && !has_enough(self, doc, &files[i].hash))
+        if (disk_has_blob(&node->disk, &files[i].hash) &&
+            !has_enough_copies(self, doc, &files[i].hash))
             return false;
     return true;
 }

@@ -10,7 +10,7 @@
 
 #define ALONE_US (29 * SIM_S) /* 30 s by a clock that may be a little fast */
 
-static struct check_evidence *find(struct check *check, const struct hash *blob)
+static struct check_evidence *find_evidence(struct check *check, const struct hash *blob)
 {
     for (size_t i = 0; i < check->evidence_count; i++)
         if (memcmp(&check->evidence[i].blob, blob, sizeof *blob) == 0)
@@ -21,13 +21,13 @@ static struct check_evidence *find(struct check *check, const struct hash *blob)
 void check_evidence_made(struct sim *self, const struct sim_node *node, const struct hash *blob)
 {
     struct check *check = self->check;
-    if (!find(check, blob))
+    if (!find_evidence(check, blob))
         CHECK_ADD(
             check, evidence, evidence_count, evidence_room,
             (struct check_evidence){.blob = *blob, .node = node->id, .made_us = self->now_us});
 }
 
-static size_t holders(const struct sim *self, const struct hash *blob)
+static size_t count_holders(const struct sim *self, const struct hash *blob)
 {
     size_t count = 0;
     for (unsigned i = 0; i < self->node_count; i++)
@@ -52,12 +52,13 @@ static bool may_be_alone(const struct sim *self, const struct sim_node *node,
 static void check_shown(struct sim *self, const struct sim_node *node, uint64_t eval,
                         const struct hash *blob)
 {
-    struct check_evidence *evidence = doc_hash_is_set(blob) ? find(self->check, blob) : NULL;
+    struct check_evidence *evidence =
+        doc_hash_is_set(blob) ? find_evidence(self->check, blob) : NULL;
     if (!evidence || evidence->is_shown)
         return;
     const struct sim_node *maker = node_by_id(self, evidence->node);
     evidence->is_shown = true;
-    if (holders(self, blob) >= 2) {
+    if (count_holders(self, blob) >= 2) {
         evidence->is_safe = true;
         SOMETIMES(EVIDENCE_SHARED);
     } else if (may_be_alone(self, node, evidence)) {
@@ -80,7 +81,7 @@ void check_append(struct sim *self, const struct sim_node *node, const struct de
  */
 static void note_relay(struct sim *self, const struct sim_node *leader, const struct hash *blob)
 {
-    struct check_evidence *evidence = find(self->check, blob);
+    struct check_evidence *evidence = find_evidence(self->check, blob);
     if (evidence && disk_has_blob(&leader->disk, blob))
         evidence->node = leader->id;
 }
@@ -103,9 +104,10 @@ void check_told(struct sim *self, const struct sim_node *node, const struct wire
 void check_evidence_end(struct sim *self, const struct sim_node *node, const struct doc *doc)
 {
     for (size_t i = 0; doc->seal && i < doc->seal->vec_count; i++) {
-        const struct check_evidence *evidence = find(self->check, &doc->seal->vec[i].cases);
+        const struct check_evidence *evidence =
+            find_evidence(self->check, &doc->seal->vec[i].cases);
         if (evidence && evidence->is_safe && self->gone + self->disks_lost < 2 &&
-            holders(self, &evidence->blob) == 0)
+            count_holders(self, &evidence->blob) == 0)
             check_violation(self, "I20", "%s: %" PRIu64 " p%u m%u: nobody has its tests any more",
                             node->label, doc->id, doc->seal->vec[i].p, doc->seal->vec[i].m);
     }

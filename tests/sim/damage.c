@@ -67,7 +67,7 @@ void damage_blob(struct sim *self, struct sim_node *node, uint64_t eval, const s
 
 /* ---- by chance ------------------------------------------------------------------------------- */
 
-static bool has_same(const struct sim_node *node, const struct doc *doc)
+static bool has_same_doc(const struct sim_node *node, const struct doc *doc)
 {
     const struct doc *own = disk_find(&node->disk, doc->id);
     return own && own->digest == doc->digest && !own->past;
@@ -77,7 +77,7 @@ static bool has_same(const struct sim_node *node, const struct doc *doc)
 static void strike_node(struct sim *self, struct sim_node *node, const struct doc *doc,
                         const struct hash *blob)
 {
-    if (!has_same(node, doc) || (blob && !disk_has_blob(&node->disk, blob)))
+    if (!has_same_doc(node, doc) || (blob && !disk_has_blob(&node->disk, blob)))
         return;
     if (node->is_up && (!doc_is_final(doc) || node->paused_until_us > self->now_us ||
                         sim_chance(&self->fault_rand, 300000))) {
@@ -86,7 +86,7 @@ static void strike_node(struct sim *self, struct sim_node *node, const struct do
     }
     if (blob)
         damage_blob(self, node, doc->id, blob, node->is_up);
-    else if (has_same(node, doc)) /* The crash may have left further records. */
+    else if (has_same_doc(node, doc)) /* The crash may have left further records. */
         damage_records(self, node, doc->id);
 }
 
@@ -126,7 +126,7 @@ static bool is_offered(const struct sim_node *node, const struct check_loss *los
     return false;
 }
 
-static bool has_ended(const struct sim *self, const struct check_loss *loss)
+static bool is_loss_repaired(const struct sim *self, const struct check_loss *loss)
 {
     const struct sim_node *node = &self->nodes[loss->node];
     const struct doc *doc = disk_find(&node->disk, loss->eval);
@@ -145,7 +145,7 @@ bool damage_is_repaired(struct sim *self, struct buf *why)
 {
     for (size_t i = 0; i < self->check->loss_count; i++) {
         const struct check_loss *loss = &self->check->losses[i];
-        if (has_ended(self, loss))
+        if (is_loss_repaired(self, loss))
             continue;
         buf_printf(why, "%s has not got %s of %" PRIu64 " back", self->nodes[loss->node].label,
                    doc_hash_is_set(&loss->blob) ? "a file" : "the result", loss->eval);

@@ -36,16 +36,16 @@ struct node {
 };
 
 /* An event for a node. The letters of one millisecond are delivered in their order. */
-struct letter {
+struct delivery {
     struct node *to;
     struct mesh_event event; /* owns `bytes` */
     struct delta delta;      /* owned; of an append */
     uint64_t at_ms;
 };
 
-struct letters {
-    struct letter *list;
-    size_t count, room;
+struct deliveries {
+    struct delivery *list;
+    size_t count, capacity;
 };
 
 struct world {
@@ -54,19 +54,19 @@ struct world {
     size_t count;
     size_t project_count;
     uint64_t now_ms;
-    struct letters next; /* due in 1 ms */
-    struct letters work; /* of the runners */
-    uint64_t work_ms;    /* none of it is due before */
+    struct deliveries next; /* due in 1 ms */
+    struct deliveries work; /* of the runners */
+    uint64_t work_ms;       /* none of it is due before */
     struct mesh_out out;
     uint64_t gossip_bytes, document_bytes, work_bytes;
 };
 
-static void add(struct letters *self, struct letter letter)
+static void add_delivery(struct deliveries *self, struct delivery delivery)
 {
-    array_append(self->list, self->count, self->room, letter);
+    array_append(self->list, self->count, self->capacity, delivery);
 }
 
-static uint64_t cpu_ns(void)
+static uint64_t read_cpu_ns(void)
 {
     struct timespec now;
     clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
@@ -92,24 +92,24 @@ static void count_bytes(struct world *self, struct node *from, const struct mesh
         self->document_bytes += len;
 }
 
-static void post(struct world *self, struct node *from, const struct mesh_effect *effect)
+static void send_message(struct world *self, struct node *from, const struct mesh_effect *effect)
 {
     count_bytes(self, from, effect);
-    add(&self->next,
-        (struct letter){
-            .to = &self->nodes[effect->addr.port - 1],
-            .event = {.kind = effect->kind == MESH_SEND_FRAME ? MESH_FRAME : MESH_DATAGRAM,
-                      .addr = from->member.addr,
-                      .peer = from->id,
-                      .boot = from->id,
-                      .bytes = mem_dup(effect->bytes, effect->len),
-                      .len = effect->len}});
+    add_delivery(&self->next,
+                 (struct delivery){
+                     .to = &self->nodes[effect->addr.port - 1],
+                     .event = {.kind = effect->kind == MESH_SEND_FRAME ? MESH_FRAME : MESH_DATAGRAM,
+                               .addr = from->member.addr,
+                               .peer = from->id,
+                               .boot = from->id,
+                               .bytes = mem_dup(effect->bytes, effect->len),
+                               .len = effect->len}});
 }
 
 /* The modules of a session run one after the other. */
-static void run(struct world *self, struct node *node, const struct mesh_effect *effect)
+static void start_work(struct world *self, struct node *node, const struct mesh_effect *effect)
 {
-    struct letter end = {
+    struct delivery end = {
         .to = node,
         .event = {.kind = MESH_ENDED,
                   .ending = {.work = effect->work, .end = WORK_DONE, .took_ms = PREPARE_MS}},
@@ -118,52 +118,53 @@ static void run(struct world *self, struct node *node, const struct mesh_effect 
         uint64_t start_ms = u64_max(node->slot_free_ms, self->now_ms);
         end.at_ms = node->slot_free_ms = start_ms + MODULE_MS;
         end.event.ending.took_ms = MODULE_MS;
-        add(&self->work, (struct letter){.to = node,
-                                         .event = {.kind = MESH_BEGUN, .work = effect->work},
-                                         .at_ms = start_ms + 1});
+        add_delivery(&self->work,
+                     (struct delivery){.to = node,
+                                       .event = {.kind = MESH_BEGUN, .work = effect->work},
+                                       .at_ms = start_ms + 1});
     }
-    add(&self->work, end);
+    add_delivery(&self->work, end);
     self->work_ms = 0;
 }
 
 /* Only modules that wait in a session are ever stopped here, and the last ones first. */
-static void stop(struct world *self, struct node *node, const struct work *work)
+static void stop_work(struct world *self, struct node *node, const struct work *work)
 {
     for (size_t i = 0; i < self->work.count; i++) {
-        struct letter *letter = &self->work.list[i];
-        if (letter->to != node)
+        struct delivery *delivery = &self->work.list[i];
+        if (delivery->to != node)
             continue;
-        if (letter->event.kind == MESH_BEGUN && work_is_same(&letter->event.work, work)) {
-            letter->event.kind = MESH_TICK;
-        } else if (work_is_same(&letter->event.ending.work, work)) {
-            letter->event.ending.end = WORK_CANCELLED;
-            letter->at_ms = self->work_ms = self->now_ms + 1;
+        if (delivery->event.kind == MESH_BEGUN && work_is_same(&delivery->event.work, work)) {
+            delivery->event.kind = MESH_TICK;
+        } else if (work_is_same(&delivery->event.ending.work, work)) {
+            delivery->event.ending.end = WORK_CANCELLED;
+            delivery->at_ms = self->work_ms = self->now_ms + 1;
             node->slot_free_ms -= work->m == WORK_CHORE ? 0 : MODULE_MS;
         }
     }
 }
 
-static void tell(struct world *self, struct node *node, struct mesh_event event)
+static void step_node(struct world *self, struct node *node, struct mesh_event event)
 {
     bool is_timed = node < &self->nodes[FULL_NODES];
-    uint64_t began_ns = is_timed ? cpu_ns() : 0;
+    uint64_t began_ns = is_timed ? read_cpu_ns() : 0;
     event.now_ms = event.wall_ms = self->now_ms;
     mesh_step(node->mesh, &event, &self->out);
     self->due_ms[node - self->nodes] = mesh_deadline(node->mesh);
-    node->cpu_ns += is_timed ? cpu_ns() - began_ns : 0;
+    node->cpu_ns += is_timed ? read_cpu_ns() - began_ns : 0;
     for (size_t i = 0; i < self->out.count; i++) {
         const struct mesh_effect *effect = &self->out.effects[i];
         if (effect->kind == MESH_SEND_DATAGRAM || effect->kind == MESH_SEND_FRAME) {
-            post(self, node, effect);
+            send_message(self, node, effect);
         } else if (effect->kind == MESH_PREPARE || effect->kind == MESH_START) {
-            run(self, node, effect);
+            start_work(self, node, effect);
         } else if (effect->kind == MESH_STOP) {
-            stop(self, node, &effect->work);
+            stop_work(self, node, &effect->work);
         } else if (effect->kind == MESH_APPEND) {
-            struct letter done = {.to = node,
-                                  .event = {.kind = MESH_APPENDED, .token = effect->token}};
+            struct delivery done = {.to = node,
+                                    .event = {.kind = MESH_APPENDED, .token = effect->token}};
             delta_copy(effect->delta, &done.delta);
-            add(&self->next, done);
+            add_delivery(&self->next, done);
         }
     }
 }
@@ -187,7 +188,7 @@ static void end_preparation(struct world *self, struct node *node, struct mesh_e
         .p = work->p, .ballot = work->ballot, .modules = modules, .module_count = count};
     struct delta delta = {.id = EVAL, .plans = &plan, .plan_count = 1};
     event.delta = known ? NULL : &delta;
-    tell(self, node, event);
+    step_node(self, node, event);
 }
 
 static void end_module(struct world *self, struct node *node, struct mesh_event event)
@@ -207,59 +208,59 @@ static void end_module(struct world *self, struct node *node, struct mesh_event 
                           .tally = {.passed = 1},
                           .cases = hash_of(work, sizeof *work)};
     event.delta = &(struct delta){.id = EVAL, .res = &rec, .res_count = 1};
-    tell(self, node, event);
+    step_node(self, node, event);
 }
 
-static void deliver(struct world *self, struct letter *letter)
+static void deliver_event(struct world *self, struct delivery *delivery)
 {
-    struct mesh_event event = letter->event;
+    struct mesh_event event = delivery->event;
     if (event.kind == MESH_APPENDED)
-        event.is_ok = fake_apply(&letter->to->docs, &letter->delta, &event.changed) == ERR_NONE;
+        event.is_ok = fake_apply(&delivery->to->docs, &delivery->delta, &event.changed) == ERR_NONE;
     if (event.kind != MESH_ENDED || event.ending.end != WORK_DONE)
-        tell(self, letter->to, event);
+        step_node(self, delivery->to, event);
     else if (event.ending.work.m == WORK_CHORE)
-        end_preparation(self, letter->to, event);
+        end_preparation(self, delivery->to, event);
     else
-        end_module(self, letter->to, event);
+        end_module(self, delivery->to, event);
     free((void *)(uintptr_t)event.bytes);
-    delta_fini(&letter->delta);
+    delta_fini(&delivery->delta);
 }
 
-static void take_work(struct world *self, struct letters *due)
+static void take_work(struct world *self, struct deliveries *due)
 {
     size_t kept = 0;
     self->work_ms = UINT64_MAX;
     for (size_t i = 0; i < self->work.count; i++) {
-        const struct letter *letter = &self->work.list[i];
-        if (letter->at_ms <= self->now_ms) {
-            add(due, *letter);
+        const struct delivery *delivery = &self->work.list[i];
+        if (delivery->at_ms <= self->now_ms) {
+            add_delivery(due, *delivery);
             continue;
         }
-        self->work_ms = u64_min(letter->at_ms, self->work_ms);
+        self->work_ms = u64_min(delivery->at_ms, self->work_ms);
         if (kept++ != i)
-            self->work.list[kept - 1] = *letter;
+            self->work.list[kept - 1] = *delivery;
     }
     self->work.count = kept;
 }
 
-static void pass_ms(struct world *self)
+static void simulate_one_ms(struct world *self)
 {
-    struct letters due = self->next;
-    self->next = (struct letters){0};
+    struct deliveries due = self->next;
+    self->next = (struct deliveries){0};
     if (++self->now_ms >= self->work_ms)
         take_work(self, &due);
     for (size_t i = 0; i < due.count; i++)
-        deliver(self, &due.list[i]);
+        deliver_event(self, &due.list[i]);
     free(due.list);
     for (size_t i = 0; i < self->count; i++)
         if (self->due_ms[i] <= self->now_ms)
-            tell(self, &self->nodes[i], (struct mesh_event){.kind = MESH_TICK});
+            step_node(self, &self->nodes[i], (struct mesh_event){.kind = MESH_TICK});
 }
 
-static void pass(struct world *self, unsigned ms)
+static void simulate_period(struct world *self, unsigned ms)
 {
     while (ms-- > 0)
-        pass_ms(self);
+        simulate_one_ms(self);
 }
 
 /* ---- the run --------------------------------------------------------------------------------- */
@@ -272,7 +273,7 @@ static uint32_t estimate(void *arg, const struct doc *doc, uint32_t p, uint32_t 
     return MODULE_MS;
 }
 
-static void start(struct world *self, size_t index)
+static void start_node(struct world *self, size_t index)
 {
     struct node *node = &self->nodes[index];
     bool is_worker = index >= FULL_NODES;
@@ -300,7 +301,7 @@ static void start(struct world *self, size_t index)
 }
 
 /* Gives each node the whole table at once: the rumors of N joins would cost N * N messages. */
-static void introduce(struct world *self)
+static void introduce_members(struct world *self)
 {
     owned_mem struct wire_member *members = mem_new_array(self->count, sizeof *members);
     owned_buf frame = BUF_INIT;
@@ -318,16 +319,16 @@ static void introduce(struct world *self)
         event.kind = MESH_DATAGRAM;
         event.bytes = packet.body.data;
         event.len = packet.body.len;
-        tell(self, &self->nodes[i], event);
+        step_node(self, &self->nodes[i], event);
         event.kind = MESH_FRAME;
         event.bytes = frame.data;
         event.len = frame.len;
-        tell(self, &self->nodes[i], event);
+        step_node(self, &self->nodes[i], event);
         wire_packet_fini(&packet);
     }
 }
 
-static void submit(struct world *self)
+static void submit_evaluation(struct world *self)
 {
     owned_mem struct doc_project *projects = mem_new_array(self->project_count, sizeof *projects);
     owned_mem char *names = mem_new_array(self->project_count, NAME_BYTES);
@@ -343,12 +344,13 @@ static void submit(struct world *self)
                           .project_count = self->project_count};
     self->gossip_bytes = self->document_bytes = self->work_bytes = 0;
     self->nodes[0].cpu_ns = self->nodes[0].sent_bytes = 0;
-    tell(self, &self->nodes[0],
-         (struct mesh_event){
-             .kind = MESH_SUBMIT, .eval = EVAL, .delta = &(struct delta){.id = EVAL, .req = &req}});
+    step_node(self, &self->nodes[0],
+              (struct mesh_event){.kind = MESH_SUBMIT,
+                                  .eval = EVAL,
+                                  .delta = &(struct delta){.id = EVAL, .req = &req}});
 }
 
-static void report(const struct world *self, uint64_t took_ms)
+static void print_report(const struct world *self, uint64_t took_ms)
 {
     size_t workers = self->count - FULL_NODES;
     double per_module = 1e-3 / (double)(workers * MODULES);
@@ -401,15 +403,15 @@ int main(int argc, char **argv)
     world.nodes = mem_new_array(world.count, sizeof *world.nodes);
     world.due_ms = mem_new_array(world.count, sizeof *world.due_ms);
     for (size_t i = 0; i < world.count; i++)
-        start(&world, i);
-    introduce(&world);
-    pass(&world, SETTLE_MS);
+        start_node(&world, i);
+    introduce_members(&world);
+    simulate_period(&world, SETTLE_MS);
     uint64_t began_ms = world.now_ms;
-    submit(&world);
-    for (const struct doc *doc = NULL; !doc || !doc_is_final(doc); pass_ms(&world)) {
+    submit_evaluation(&world);
+    for (const struct doc *doc = NULL; !doc || !doc_is_final(doc); simulate_one_ms(&world)) {
         doc = fake_find(&world.nodes[0].docs, EVAL);
         assert(world.now_ms - began_ms < (uint64_t)10 * MODULES * MODULE_MS);
     }
-    report(&world, world.now_ms - began_ms);
+    print_report(&world, world.now_ms - began_ms);
     return 0;
 }

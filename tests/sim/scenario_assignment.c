@@ -18,21 +18,21 @@
 #define POINT      100000
 
 /* An assignment as one node has it durable. */
-struct seen {
+struct snapshot {
     struct assignment assignment;
     struct ledger ledger; /* zero if the assignment is not there */
 };
 
-static void seen_fini(struct seen *self)
+static void snapshot_fini(struct snapshot *self)
 {
     ledger_fini(&self->ledger);
     assignment_fini(&self->assignment);
 }
-#define owned_seen __attribute__((cleanup(seen_fini))) struct seen
+#define owned_snapshot __attribute__((cleanup(snapshot_fini))) struct snapshot
 
-static bool see(struct seen *out, const struct sim_node *node)
+static bool read_snapshot(struct snapshot *out, const struct sim_node *node)
 {
-    *out = (struct seen){0};
+    *out = (struct snapshot){0};
     if (!assignment_read(&out->assignment, disk_find(&node->disk, ASSIGNMENT)))
         return false;
     owned_mem struct marking *runs = mem_new_array(node->disk.doc_count, sizeof *runs);
@@ -47,8 +47,8 @@ static bool see(struct seen *out, const struct sim_node *node)
 
 /* ---- what people do -------------------------------------------------------------------------- */
 
-static void note(struct sim *sim, unsigned at, uint64_t id, const struct doc_fact *facts,
-                 size_t count)
+static void store_facts(struct sim *sim, unsigned at, uint64_t id, const struct doc_fact *facts,
+                        size_t count)
 {
     node_step(sim, &sim->nodes[at],
               &(struct mesh_event){
@@ -59,7 +59,7 @@ static void note(struct sim *sim, unsigned at, uint64_t id, const struct doc_fac
 }
 
 /* Without a roster, it changes the assignment that is there. */
-static void edit(struct sim *sim, unsigned at, const char *changes, const char *names)
+static void edit_assignment(struct sim *sim, unsigned at, const char *changes, const char *names)
 {
     struct err err = ERR_INIT;
     struct settings settings = SETTINGS_DEFAULT;
@@ -75,34 +75,34 @@ static void edit(struct sim *sim, unsigned at, const char *changes, const char *
         edits_create(&edits, NULL);
         edits_set_tests(&edits, doc, TESTS, &(struct doc_grading){0}, false);
     }
-    note(sim, at, ASSIGNMENT, edits.facts, edits.count);
+    store_facts(sim, at, ASSIGNMENT, edits.facts, edits.count);
 }
 
-static void adjust(struct sim *sim, unsigned at, uint32_t points)
+static void adjust_mark(struct sim *sim, unsigned at, uint32_t points)
 {
     char comment[] = "by hand";
     owned_review_change change = {0};
     review_adjust(disk_find(&sim->nodes[at].disk, review_id(ASSIGNMENT)), "Ana",
                   &(struct adjustment){.mark_e5 = points * POINT, .scale = 20, .comment = comment},
                   node_wall_ms(sim, &sim->nodes[at]), &change);
-    note(sim, at, review_id(ASSIGNMENT), change.facts, change.count);
+    store_facts(sim, at, review_id(ASSIGNMENT), change.facts, change.count);
 }
 
 /* Discards the first attempt of Rui that the node knows, and returns its evaluation. */
-static uint64_t discard(struct sim *sim, unsigned at)
+static uint64_t discard_attempt(struct sim *sim, unsigned at)
 {
     struct err err = ERR_INIT;
-    owned_seen seen;
+    owned_snapshot snapshot;
     owned_edits edits = {.now_ms = node_wall_ms(sim, &sim->nodes[at])};
     owned_json *change = json_pack("{s:i}", "discard", 1);
-    if (!see(&seen, &sim->nodes[at]) ||
+    if (!read_snapshot(&snapshot, &sim->nodes[at]) ||
         edits_change_student(&edits, disk_find(&sim->nodes[at].disk, ASSIGNMENT),
-                             &seen.ledger.rows[1], change, &err)) {
+                             &snapshot.ledger.rows[1], change, &err)) {
         check_violation(sim, "scenario", "no attempt was discarded: %s", err.text);
         return 0;
     }
-    note(sim, at, ASSIGNMENT, edits.facts, edits.count);
-    return seen.ledger.rows[1].attempts[0].files->id;
+    store_facts(sim, at, ASSIGNMENT, edits.facts, edits.count);
+    return snapshot.ledger.rows[1].attempts[0].files->id;
 }
 
 static bool is_answered(struct sim *sim, void *eval)
@@ -114,13 +114,13 @@ static bool is_answered(struct sim *sim, void *eval)
 /* Returns the evaluation; 0 unless the node admitted it, and the mesh accepted it. */
 static uint64_t hand_in(struct sim *sim, unsigned at, size_t student)
 {
-    owned_seen seen;
+    owned_snapshot snapshot;
     uint64_t now_ms = node_wall_ms(sim, &sim->nodes[at]);
-    if (!see(&seen, &sim->nodes[at]) ||
-        ledger_admit(&seen.ledger, &seen.ledger.rows[student], now_ms, NULL))
+    if (!read_snapshot(&snapshot, &sim->nodes[at]) ||
+        ledger_admit(&snapshot.ledger, &snapshot.ledger.rows[student], now_ms, NULL))
         return 0;
     struct ledger_place place =
-        ledger_next_place(&seen.ledger, &seen.ledger.rows[student], now_ms, false);
+        ledger_next_place(&snapshot.ledger, &snapshot.ledger.rows[student], now_ms, false);
     struct sim_eval *eval = load_make(sim, 1);
     struct doc_project *project = arena_take(eval->arena, sizeof *project);
     *project = (struct doc_project){
@@ -128,7 +128,7 @@ static uint64_t hand_in(struct sim *sim, unsigned at, size_t student)
     eval->is_keyed = true; /* a refusal is repeated as the same evaluation */
     eval->req.projects = project;
     eval->req.hand_in = (struct doc_hand_in){.assignment = ASSIGNMENT,
-                                             .student = seen.assignment.students[student].id,
+                                             .student = snapshot.assignment.students[student].id,
                                              .at_ms = place.at_ms,
                                              .order_ms = place.order_ms,
                                              .tests = TESTS};
@@ -141,12 +141,12 @@ static uint64_t hand_in(struct sim *sim, unsigned at, size_t student)
 
 /* ---- what must hold -------------------------------------------------------------------------- */
 
-static void put_marks(const struct sim_node *node, const struct seen *seen, struct buf *to)
+static void put_marks(const struct sim_node *node, const struct snapshot *snapshot, struct buf *to)
 {
-    buf_printf(to, "published %d best %d", seen->assignment.settings.is_published,
-               seen->assignment.settings.counts_best);
-    for (size_t i = 0; i < seen->assignment.student_count; i++) {
-        const struct ledger_row *row = &seen->ledger.rows[i];
+    buf_printf(to, "published %d best %d", snapshot->assignment.settings.is_published,
+               snapshot->assignment.settings.counts_best);
+    for (size_t i = 0; i < snapshot->assignment.student_count; i++) {
+        const struct ledger_row *row = &snapshot->ledger.rows[i];
         owned_adjustment adjustment = {0};
         (void)review_find(disk_find(&node->disk, review_id(ASSIGNMENT)), row->student->project, 20,
                           &adjustment);
@@ -165,25 +165,26 @@ static void check_agreement(struct sim *sim, uint64_t oldest, uint64_t discarded
     owned_buf first = BUF_INIT;
     for (unsigned n = 0; n < sim->node_count; n++) {
         const struct sim_node *node = &sim->nodes[n];
-        owned_seen seen;
+        owned_snapshot snapshot;
         owned_buf text = BUF_INIT;
         owned_adjustment adjustment = {0};
-        if (!see(&seen, node)) {
+        if (!read_snapshot(&snapshot, node)) {
             check_violation(sim, "A1", "%s lacks the assignment", node->label);
             continue;
         }
-        put_marks(node, &seen, n == 0 ? &first : &text);
+        put_marks(node, &snapshot, n == 0 ? &first : &text);
         if (n > 0 && strcmp(buf_str(&first), buf_str(&text)) != 0)
             check_violation(sim, "A1", "%s has %s, not %s", node->label, buf_str(&text),
                             buf_str(&first));
-        const struct ledger_row *ana = &seen.ledger.rows[0];
+        const struct ledger_row *ana = &snapshot.ledger.rows[0];
         if (ana->attempt_count != LIMIT + 1 || ana->permitted != LIMIT || !ana->counted ||
-            !ana->counted->is_permitted || seen.ledger.handed_in != 2 ||
-            !seen.assignment.settings.is_published || !seen.assignment.settings.counts_best ||
+            !ana->counted->is_permitted || snapshot.ledger.handed_in != 2 ||
+            !snapshot.assignment.settings.is_published ||
+            !snapshot.assignment.settings.counts_best ||
             !review_find(disk_find(&node->disk, review_id(ASSIGNMENT)), "Ana", 20, &adjustment))
             check_violation(sim, "A2", "%s has %s", node->label, buf_str(&first));
-        else if (ana->attempts[0].files->id != oldest || seen.ledger.discarded != 1 ||
-                 seen.ledger.rows[1].counted->files->id == discarded)
+        else if (ana->attempts[0].files->id != oldest || snapshot.ledger.discarded != 1 ||
+                 snapshot.ledger.rows[1].counted->files->id == discarded)
             check_violation(sim, "A3", "%s has %s", node->label, buf_str(&first));
     }
 }
@@ -192,8 +193,8 @@ static bool knows_first_attempt(struct sim *sim, void *unused)
 {
     (void)unused;
     for (unsigned n = 0; n < sim->node_count; n++) {
-        owned_seen seen;
-        if (!see(&seen, &sim->nodes[n]) || seen.ledger.rows[0].used != 1)
+        owned_snapshot snapshot;
+        if (!read_snapshot(&snapshot, &sim->nodes[n]) || snapshot.ledger.rows[0].used != 1)
             return false;
     }
     return true;
@@ -203,7 +204,7 @@ void play_assignment(struct sim *sim)
 {
     unsigned left = (unsigned)rand_below(&sim->user_rand, 2), right = 2 + left;
     scenario_wait(sim, 3 * SIM_S);
-    edit(sim, left, "{\"attempts\": 2}", "Ana\nRui\n");
+    edit_assignment(sim, left, "{\"attempts\": 2}", "Ana\nRui\n");
     uint64_t oldest = hand_in(sim, left, 0);
     if (!oldest ||
         !scenario_until(sim, knows_first_attempt, NULL, 30 * SIM_S, "all know the first attempt"))
@@ -216,11 +217,11 @@ void play_assignment(struct sim *sim)
         check_violation(sim, "scenario", "a side of the partition refused an attempt");
     if (hand_in(sim, right, 0))
         check_violation(sim, "A2", "one node accepted more attempts than the limit");
-    uint64_t discarded = discard(sim, right);
-    adjust(sim, left, 12);
-    adjust(sim, right, 14);
-    edit(sim, left, "{\"published\": true}", NULL);
-    edit(sim, right, "{\"counts\": \"best\"}", NULL);
+    uint64_t discarded = discard_attempt(sim, right);
+    adjust_mark(sim, left, 12);
+    adjust_mark(sim, right, 14);
+    edit_assignment(sim, left, "{\"published\": true}", NULL);
+    edit_assignment(sim, right, "{\"counts\": \"best\"}", NULL);
     node_crash(sim, rand_below(&sim->user_rand, 2) ? left : right, NODE_POWER);
     scenario_wait(sim, sim_draw(&sim->user_rand, 0, 10 * SIM_S));
     scenario_end(sim);

@@ -14,7 +14,7 @@ static bool is_confirmed(struct sim *sim, void *eval)
 }
 
 /* Returns NULL after a violation. */
-static struct sim_eval *begin(struct sim *sim)
+static struct sim_eval *run_until_confirmed(struct sim *sim)
 {
     struct sim_eval *eval = scenario_begin(sim, 0);
     return scenario_until(sim, is_confirmed, eval, 180 * SIM_S, "all is confirmed") ? eval : NULL;
@@ -22,14 +22,14 @@ static struct sim_eval *begin(struct sim *sim)
 
 static void lose_sources(struct sim *sim, bool is_noticed)
 {
-    const struct sim_eval *eval = begin(sim);
+    const struct sim_eval *eval = run_until_confirmed(sim);
     for (unsigned n = 1; eval && n < sim->node_count; n++)
         damage_blob(sim, &sim->nodes[n], eval->id, &eval->req.projects[0].bundle, is_noticed);
 }
 
 void play_lost_result(struct sim *sim)
 {
-    const struct sim_eval *eval = begin(sim);
+    const struct sim_eval *eval = run_until_confirmed(sim);
     for (unsigned n = 1; eval && n < sim->node_count; n++)
         damage_records(sim, &sim->nodes[n], eval->id);
     scenario_end(sim);
@@ -38,7 +38,7 @@ void play_lost_result(struct sim *sim)
 /* The request is repeated while the only node with its result is down (I6). */
 void play_lost_and_repeated(struct sim *sim)
 {
-    struct sim_eval *eval = begin(sim);
+    struct sim_eval *eval = run_until_confirmed(sim);
     if (!eval)
         return;
     for (unsigned n = 0; n < sim->node_count; n++)
@@ -77,13 +77,13 @@ void play_vanished_up(struct sim *sim)
 
 /* ---- batches --------------------------------------------------------------------------------- */
 
-#define MANY 100
+#define EVALUATION_COUNT 100
 
 static bool is_offering(struct sim *sim, void *arg)
 {
     (void)arg;
     size_t count = sim->nodes[0].is_up ? mesh_unconfirmed(sim->nodes[0].mesh) : 0;
-    return count > 0 && count < MANY;
+    return count > 0 && count < EVALUATION_COUNT;
 }
 
 /* After a restart, one evaluation in each batch would take two seconds. */
@@ -91,7 +91,7 @@ void play_batches(struct sim *sim)
 {
     struct sim_eval *eval = NULL;
     scenario_wait(sim, 3 * SIM_S);
-    for (unsigned i = 0; i < MANY; i++) {
+    for (unsigned i = 0; i < EVALUATION_COUNT; i++) {
         eval = load_make(sim, 1);
         load_submit(sim, eval, 0);
         if (!scenario_until(sim, is_confirmed, eval, 180 * SIM_S, "all is confirmed"))

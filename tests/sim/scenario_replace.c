@@ -71,7 +71,7 @@ static void find_file(void *arg, const struct hash *blob)
 }
 
 /* I28: every accepted evaluation has its result, its sources and its details. */
-static void check_whole(struct sim *sim, unsigned at, bool may_be_degraded)
+static void check_nothing_lost(struct sim *sim, unsigned at, bool may_be_degraded)
 {
     if (!scenario_until(sim, all_are_final, NULL, LIMIT_US, "all evaluations are final"))
         return;
@@ -92,7 +92,7 @@ static void check_whole(struct sim *sim, unsigned at, bool may_be_degraded)
     }
 }
 
-static bool submit(struct sim *sim, unsigned at)
+static bool submit_evaluation(struct sim *sim, unsigned at)
 {
     unsigned projects = (unsigned)sim_draw(&sim->user_rand, 1, 4);
     struct sim_eval *eval = sim->swarm.has_git && sim_chance(&sim->user_rand, 500000)
@@ -102,20 +102,20 @@ static bool submit(struct sim *sim, unsigned at)
     return scenario_until(sim, is_answered, eval, LIMIT_US, "it is accepted");
 }
 
-static bool renew(struct sim *sim, unsigned n)
+static bool replace_node(struct sim *sim, unsigned n)
 {
     node_lose_disk(sim, n);
     node_boot(sim, n);
     return scenario_until(sim, has_joined, &sim->nodes[n], LIMIT_US, "the new node has joined");
 }
 
-static bool leave(struct sim *sim, unsigned n)
+static bool stop_node(struct sim *sim, unsigned n)
 {
     node_leave(sim, n);
     return scenario_until(sim, is_down, &sim->nodes[n], LIMIT_US, "the node has left");
 }
 
-static unsigned any_node(struct sim *sim)
+static unsigned draw_node(struct sim *sim)
 {
     return (unsigned)rand_below(&sim->user_rand, sim->node_count);
 }
@@ -124,38 +124,38 @@ static unsigned any_node(struct sim *sim)
 void play_rolling(struct sim *sim)
 {
     scenario_wait(sim, 3 * SIM_S);
-    if (!submit(sim, any_node(sim)))
+    if (!submit_evaluation(sim, draw_node(sim)))
         return;
-    check_whole(sim, 0, false);
+    check_nothing_lost(sim, 0, false);
     for (unsigned n = 0; n < sim->node_count; n++) {
-        if (!submit(sim, any_node(sim)))
+        if (!submit_evaluation(sim, draw_node(sim)))
             return;
         scenario_wait(sim, sim_draw(&sim->user_rand, 0, 300 * SIM_MS));
-        if (!leave(sim, n) || !renew(sim, n))
+        if (!stop_node(sim, n) || !replace_node(sim, n))
             return;
     }
-    check_whole(sim, 0, false);
+    check_nothing_lost(sim, 0, false);
     scenario_end(sim);
 }
 
 void play_repair(struct sim *sim)
 {
     scenario_wait(sim, 3 * SIM_S);
-    if (!submit(sim, any_node(sim)))
+    if (!submit_evaluation(sim, draw_node(sim)))
         return;
-    check_whole(sim, 0, false);
+    check_nothing_lost(sim, 0, false);
     for (unsigned n = 0; n < sim->node_count; n++) {
-        if (!submit(sim, any_node(sim)))
+        if (!submit_evaluation(sim, draw_node(sim)))
             return;
         scenario_wait(sim, sim_draw(&sim->user_rand, 0, 3 * SIM_S));
         node_crash(sim, n, NODE_KILLED);
-        if (!renew(sim, n))
+        if (!replace_node(sim, n))
             return;
         scenario_wait(sim, 15 * SIM_S); /* the death is noticed */
         if (!scenario_until(sim, is_repaired, NULL, LIMIT_US, "the copies are restored"))
             return;
     }
-    check_whole(sim, 0, true);
+    check_nothing_lost(sim, 0, true);
     scenario_end(sim);
 }
 
@@ -168,15 +168,15 @@ static void leave_two(struct sim *sim)
     for (unsigned n = 0; n < 2; n++)
         sim->nodes[n].is_gone = true; /* so that it does not start again */
     sim->gone = 2;
-    if (leave(sim, 0) && leave(sim, 1))
-        check_whole(sim, 2, false);
+    if (stop_node(sim, 0) && stop_node(sim, 1))
+        check_nothing_lost(sim, 2, false);
 }
 
 /* Two of three replicas leave while the evaluation runs. */
 void play_two_leave(struct sim *sim)
 {
     scenario_wait(sim, 3 * SIM_S);
-    if (submit(sim, any_node(sim)))
+    if (submit_evaluation(sim, draw_node(sim)))
         leave_two(sim);
 }
 
@@ -184,11 +184,11 @@ void play_two_leave(struct sim *sim)
 void play_heir(struct sim *sim)
 {
     scenario_wait(sim, 3 * SIM_S);
-    if (!submit(sim, 0))
+    if (!submit_evaluation(sim, 0))
         return;
-    check_whole(sim, 0, false);
+    check_nothing_lost(sim, 0, false);
     node_crash(sim, 2, NODE_KILLED);
-    if (renew(sim, 2))
+    if (replace_node(sim, 2))
         leave_two(sim);
 }
 
@@ -197,12 +197,12 @@ void play_heir(struct sim *sim)
 void play_same_address(struct sim *sim)
 {
     scenario_wait(sim, 3 * SIM_S);
-    if (!submit(sim, 0))
+    if (!submit_evaluation(sim, 0))
         return;
     node_crash(sim, 1, NODE_KILLED);
-    if (!renew(sim, 1) || !leave(sim, 2) || !renew(sim, 2))
+    if (!replace_node(sim, 1) || !stop_node(sim, 2) || !replace_node(sim, 2))
         return;
-    check_whole(sim, 0, true);
+    check_nothing_lost(sim, 0, true);
     scenario_end(sim);
 }
 
@@ -232,13 +232,13 @@ void play_broken_link(struct sim *sim)
         return;
     faults_heal(sim);
     if (!scenario_until(sim, is_reached_by_first, last, LIMIT_US, "the link is whole") ||
-        !cut_from_first(sim, &sim->nodes[3]) || !submit(sim, 0))
+        !cut_from_first(sim, &sim->nodes[3]) || !submit_evaluation(sim, 0))
         return;
     node_leave(sim, 0);
     if (!scenario_until(sim, is_down, &sim->nodes[0], 19 * SIM_S, "n0 has left in time"))
         return;
     faults_heal(sim);
-    check_whole(sim, 1, false);
+    check_nothing_lost(sim, 1, false);
     scenario_end(sim);
 }
 
@@ -246,9 +246,9 @@ void play_broken_link(struct sim *sim)
 void play_expired(struct sim *sim)
 {
     scenario_wait(sim, 3 * SIM_S);
-    if (!submit(sim, 0))
+    if (!submit_evaluation(sim, 0))
         return;
-    check_whole(sim, 0, false);
+    check_nothing_lost(sim, 0, false);
     scenario_wait(sim, 10 * SIM_S);
     struct sim_eval *eval = &sim->evals[sim->eval_count - 1];
     for (unsigned n = 1; n < sim->node_count; n++) {
@@ -256,7 +256,8 @@ void play_expired(struct sim *sim)
         disk_let_go(sim, &sim->nodes[n], disk_find(&sim->nodes[n].disk, eval->id));
     }
     node_crash(sim, 1, NODE_KILLED);
-    if (!renew(sim, 1) || !scenario_until(sim, all_are_final, NULL, LIMIT_US, "it has synced"))
+    if (!replace_node(sim, 1) ||
+        !scenario_until(sim, all_are_final, NULL, LIMIT_US, "it has synced"))
         return;
     if (doc_is_gone(scenario_doc(sim, 1, eval)))
         check_violation(sim, "I24", "n1 has dropped %" PRIu64 ", which n0 still has", eval->id);

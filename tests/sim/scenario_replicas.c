@@ -7,30 +7,30 @@ struct copy {
     unsigned node;
 };
 
-static const struct doc *doc_of(const struct sim *sim, const struct copy *copy)
+static const struct doc *find_copy(const struct sim *sim, const struct copy *copy)
 {
     return scenario_doc(sim, copy->node, copy->eval);
 }
 
 static bool has_request(struct sim *sim, void *arg)
 {
-    const struct doc *doc = doc_of(sim, arg);
+    const struct doc *doc = find_copy(sim, arg);
     return doc && doc->req && doc->fence;
 }
 
 /* The node at a place of n0's list of replicas. n0 itself is at place 0. */
-static unsigned replica(struct sim *sim, const struct sim_eval *eval, size_t place)
+static unsigned find_replica(struct sim *sim, const struct sim_eval *eval, size_t place)
 {
     return node_by_id(sim, id_node_short(&scenario_doc(sim, 0, eval)->fence->reps[place]))->index;
 }
 
 /* The one of four nodes that is not in that list. */
-static unsigned outsider(struct sim *sim, const struct sim_eval *eval)
+static unsigned find_outsider(struct sim *sim, const struct sim_eval *eval)
 {
-    return 1 + 2 + 3 - replica(sim, eval, 1) - replica(sim, eval, 2);
+    return 1 + 2 + 3 - find_replica(sim, eval, 1) - find_replica(sim, eval, 2);
 }
 
-static bool until_request(struct sim *sim, struct sim_eval *eval, unsigned node)
+static bool wait_for_request(struct sim *sim, struct sim_eval *eval, unsigned node)
 {
     return scenario_until(sim, has_request, &(struct copy){eval, node}, 20 * SIM_S,
                           "a node stores the request");
@@ -52,12 +52,12 @@ void play_reader(struct sim *sim)
     struct sim_filter filter = {drops_puts, &reader};
     sim->filter = &filter;
     struct sim_eval *eval = scenario_begin(sim, 0);
-    if (!until_request(sim, eval, 0))
+    if (!wait_for_request(sim, eval, 0))
         return;
     const struct doc *doc = scenario_doc(sim, 0, eval);
     scenario_bring(sim, reader, 0,
                    &(struct delta){.id = doc->id, .req = doc->req, .fence = doc->fence});
-    if (until_request(sim, eval, reader))
+    if (wait_for_request(sim, eval, reader))
         scenario_end(sim);
 }
 
@@ -105,7 +105,7 @@ static bool is_seen_dead(struct sim *sim, void *node)
 void play_successor(struct sim *sim)
 {
     struct sim_eval *eval = scenario_begin(sim, 0);
-    if (!until_request(sim, eval, 1) || !until_request(sim, eval, 2))
+    if (!wait_for_request(sim, eval, 1) || !wait_for_request(sim, eval, 2))
         return;
     scenario_wait(sim, 20 * SIM_MS);
     node_crash(sim, 2, NODE_KILLED);
@@ -127,7 +127,7 @@ void play_successor(struct sim *sim)
 
 static bool is_final(struct sim *sim, void *arg)
 {
-    const struct doc *doc = doc_of(sim, arg);
+    const struct doc *doc = find_copy(sim, arg);
     return doc && doc_is_final(doc);
 }
 
@@ -136,12 +136,12 @@ static bool is_final(struct sim *sim, void *arg)
  * list. `first` gets the replica that is in both lists. */
 static bool split_lists(struct sim *sim, struct copy *first)
 {
-    if (!until_request(sim, first->eval, 0))
+    if (!wait_for_request(sim, first->eval, 0))
         return false;
-    unsigned silent = replica(sim, first->eval, 2), other = outsider(sim, first->eval);
-    first->node = replica(sim, first->eval, 1);
+    unsigned silent = find_replica(sim, first->eval, 2), other = find_outsider(sim, first->eval);
+    first->node = find_replica(sim, first->eval, 1);
     faults_cut(sim, 0, silent, true);
-    if (!until_request(sim, first->eval, first->node))
+    if (!wait_for_request(sim, first->eval, first->node))
         return false;
     scenario_wait(sim, 20 * SIM_MS);
     faults_cut(sim, 0, first->node, true);
@@ -190,10 +190,10 @@ void play_borrowed(struct sim *sim)
     scenario_wait(sim, 3 * SIM_S);
     struct sim_eval *eval = scenario_make_git(sim);
     load_submit(sim, eval, 0);
-    if (!until_request(sim, eval, 0))
+    if (!wait_for_request(sim, eval, 0))
         return;
-    unsigned other = outsider(sim, eval);
-    if (!until_request(sim, eval, other))
+    unsigned other = find_outsider(sim, eval);
+    if (!wait_for_request(sim, eval, other))
         return;
     scenario_cut_off(sim, other);
     disk_add_blob(&sim->nodes[other].disk, &eval->req.secret);
@@ -208,17 +208,17 @@ void play_borrowed(struct sim *sim)
 
 /* n0 stores a submission and is lost before it has answered. Only the node that is no replica gets
  * the document, and no node gets the sources. */
-static bool abandon(struct sim *sim, struct sim_eval *eval)
+static bool abandon_submission(struct sim *sim, struct sim_eval *eval)
 {
     owned_delta work = {0};
     scenario_cut_off(sim, 0);
-    if (!until_request(sim, eval, 0))
+    if (!wait_for_request(sim, eval, 0))
         return false;
     const struct doc *doc = scenario_doc(sim, 0, eval);
     doc_work(doc, &work);
     work.req = doc->req;
     work.fence = doc->fence;
-    scenario_bring(sim, outsider(sim, eval), 0, &work);
+    scenario_bring(sim, find_outsider(sim, eval), 0, &work);
     node_crash(sim, 0, NODE_POWER);
     sim->nodes[0].is_gone = true;
     sim->gone++;
@@ -234,10 +234,10 @@ void play_orphan(struct sim *sim)
     while (eval->kept.plan_count == 0 || eval->kept.res_count < eval->kept.plans[0].module_count)
         eval = load_make_again(sim, 1);
     load_submit(sim, eval, 0);
-    if (!abandon(sim, eval))
+    if (!abandon_submission(sim, eval))
         return;
     for (size_t place = 1; place <= 2; place++) {
-        unsigned node = replica(sim, eval, place);
+        unsigned node = find_replica(sim, eval, place);
         node_crash(sim, node, NODE_POWER);
         node_lose_disk(sim, node);
     }
@@ -249,7 +249,7 @@ void play_orphan(struct sim *sim)
 void play_late_upload(struct sim *sim)
 {
     struct sim_eval *eval = scenario_begin(sim, 0);
-    if (!abandon(sim, eval) ||
+    if (!abandon_submission(sim, eval) ||
         !scenario_until(sim, is_final, &(struct copy){eval, 1}, 180 * SIM_S, "it is final"))
         return;
     scenario_wait(sim, 10 * SIM_S);

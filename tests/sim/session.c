@@ -11,7 +11,7 @@
 
 enum fate { PASSES, FAILS, ERRORS, SKIPS, HANGS, FLAKES, LOSES_RUNNER, KILLS_NODE };
 
-static enum fate fate_of(const struct sim *self, const struct work *work)
+static enum fate draw_fate(const struct sim *self, const struct work *work)
 {
     const struct sim_swarm *swarm = &self->swarm;
     unsigned chance = (unsigned)(job_module_hash(self, work) % 100);
@@ -30,13 +30,13 @@ static enum fate fate_of(const struct sim *self, const struct work *work)
 
 bool session_must_fail(const struct sim *self, const struct work *work)
 {
-    return fate_of(self, work) == FAILS;
+    return draw_fate(self, work) == FAILS;
 }
 
-static uint32_t duration_ms(const struct sim *self, const struct sim_node *node,
-                            const struct work *work)
+static uint32_t draw_duration_ms(const struct sim *self, const struct sim_node *node,
+                                 const struct work *work)
 {
-    if (fate_of(self, work) == HANGS)
+    if (draw_fate(self, work) == HANGS)
         return TIMEOUT_MS;
     uint64_t usual = 40 + job_module_hash(self, work) / 128 % 1000;
     if (job_module_hash(self, work) % 7 == 0)
@@ -44,10 +44,10 @@ static uint32_t duration_ms(const struct sim *self, const struct sim_node *node,
     return (uint32_t)(usual + job_hash(self, node, work) % (usual / 2 + 1));
 }
 
-static enum outcome outcome_of(const struct sim *self, const struct sim_node *node,
-                               const struct work *work)
+static enum outcome draw_outcome(const struct sim *self, const struct sim_node *node,
+                                 const struct work *work)
 {
-    switch (fate_of(self, work)) {
+    switch (draw_fate(self, work)) {
     case FAILS:
         return OUTCOME_FAILED;
     case ERRORS:
@@ -67,7 +67,7 @@ static enum outcome outcome_of(const struct sim *self, const struct sim_node *no
 }
 
 /* How many executions of such a module end so, before one goes well. */
-static unsigned bad_runs(const struct sim *self, const struct work *work)
+static unsigned count_bad_runs(const struct sim *self, const struct work *work)
 {
     return 1 + (unsigned)(job_module_hash(self, work) / 1024 % 2);
 }
@@ -75,7 +75,7 @@ static unsigned bad_runs(const struct sim *self, const struct work *work)
 /* ---- sessions -------------------------------------------------------------------------------- */
 
 /* The modules that one step started in one slot. */
-static bool is_in(const struct sim_job *job, unsigned slot, uint64_t step)
+static bool is_in_session(const struct sim_job *job, unsigned slot, uint64_t step)
 {
     return job->has_slot && job->work.m != WORK_CHORE && job->slot == slot && job->step == step;
 }
@@ -87,12 +87,12 @@ static bool is_before(const struct sim_job *a, const struct sim_job *b)
 }
 
 /* Its next module, in the plan's order; NULL: none, or one runs. */
-static struct sim_job *next_of(struct sim_node *node, unsigned slot, uint64_t step)
+static struct sim_job *find_next_module(struct sim_node *node, unsigned slot, uint64_t step)
 {
     struct sim_job *next = NULL;
     for (size_t i = 0; i < node->job_count; i++) {
         struct sim_job *job = &node->jobs[i];
-        if (!is_in(job, slot, step))
+        if (!is_in_session(job, slot, step))
             continue;
         if (job->kind == SIM_JOB_MODULE || job->is_starting)
             return NULL;
@@ -102,23 +102,24 @@ static struct sim_job *next_of(struct sim_node *node, unsigned slot, uint64_t st
     return next;
 }
 
-static bool has_others(const struct sim_node *node, const struct sim_job *job)
+static bool shares_session(const struct sim_node *node, const struct sim_job *job)
 {
     for (size_t i = 0; i < node->job_count; i++)
-        if (&node->jobs[i] != job && is_in(&node->jobs[i], job->slot, job->step))
+        if (&node->jobs[i] != job && is_in_session(&node->jobs[i], job->slot, job->step))
             return true;
     return false;
 }
 
 void session_leave_out(const struct sim_node *node, struct sim_job *job)
 {
-    if (job->kind != SIM_JOB_SITS || job->is_starting || job->has_waited || !has_others(node, job))
+    if (job->kind != SIM_JOB_SITS || job->is_starting || job->has_waited ||
+        !shares_session(node, job))
         return;
     SOMETIMES(MODULE_LEFT_OUT);
     job->has_slot = false;
 }
 
-static void begin(struct sim *self, struct sim_node *node, struct sim_job *job)
+static void begin_module(struct sim *self, struct sim_node *node, struct sim_job *job)
 {
     struct work work = job->work;
     bool was_starting = job->is_starting;
@@ -129,7 +130,7 @@ static void begin(struct sim *self, struct sim_node *node, struct sim_job *job)
               work.n, work.eval, job->slot);
     check_begun(self, &work);
     uint32_t start_ms = was_starting ? (uint32_t)(job_hash(self, node, &work) % 400) : 0;
-    uint64_t takes = duration_ms(self, node, &work) * SIM_MS;
+    uint64_t takes = draw_duration_ms(self, node, &work) * SIM_MS;
     job_schedule(self, node, job, SIM_WORKED, takes);
     job_schedule(self, node, job, SIM_PROGRESS, takes / 2);
     node_step(self, node, &(struct mesh_event){.kind = MESH_BEGUN, .work = work});
@@ -139,13 +140,13 @@ static void begin(struct sim *self, struct sim_node *node, struct sim_job *job)
 }
 
 /* A session lasts until its slot is wanted, or ends early by chance. What is to run again stays. */
-static void go_on(struct sim *self, struct sim_node *node, const struct sim_job *last)
+static void continue_session(struct sim *self, struct sim_node *node, const struct sim_job *last)
 {
-    struct sim_job *next = next_of(node, last->slot, last->step);
+    struct sim_job *next = find_next_module(node, last->slot, last->step);
     bool is_old = next && self->now_us - next->began_us >= LIMIT_US;
-    bool makes_way = is_old && mesh_is_slot_wanted(node->mesh, last->slot);
-    bool is_over = makes_way || (next && sim_chance(&node->rand, 50000));
-    if (makes_way)
+    bool yields_slot = is_old && mesh_is_slot_wanted(node->mesh, last->slot);
+    bool is_over = yields_slot || (next && sim_chance(&node->rand, 50000));
+    if (yields_slot)
         SOMETIMES(SESSION_MADE_WAY);
     else if (is_old)
         SOMETIMES(SESSION_LONG);
@@ -153,10 +154,10 @@ static void go_on(struct sim *self, struct sim_node *node, const struct sim_job 
         SOMETIMES(MODULE_LEFT);
         struct sim_job taken = job_take(node, next);
         job_end(self, node, &taken, &(struct mesh_event){.ending = {.end = WORK_LEFT}});
-        next = next_of(node, last->slot, last->step);
+        next = find_next_module(node, last->slot, last->step);
     }
     if (next)
-        begin(self, node, next);
+        begin_module(self, node, next);
 }
 
 void runner_start(struct sim *self, struct sim_node *node, const struct mesh_effect *effect)
@@ -184,7 +185,7 @@ void runner_start(struct sim *self, struct sim_node *node, const struct mesh_eff
     divided_start(job, plan);
     job->python = ready->python;
     check_started(self, node, job);
-    job->is_starting = !has_others(node, job);
+    job->is_starting = !shares_session(node, job);
     if (job->is_starting)
         job_schedule(self, node, job, SIM_WORKED, sim_draw(&node->rand, SIM_MS, 100 * SIM_MS));
     else
@@ -196,7 +197,7 @@ void runner_start(struct sim *self, struct sim_node *node, const struct mesh_eff
 static void end_with_record(struct sim *self, struct sim_node *node, const struct sim_job *job)
 {
     uint64_t sum = job_hash(self, node, &job->work);
-    enum outcome outcome = outcome_of(self, node, &job->work);
+    enum outcome outcome = draw_outcome(self, node, &job->work);
     struct doc_rec rec = {
         .p = job->work.p,
         .plan = job->plan,
@@ -247,11 +248,11 @@ static void kill_node(struct sim *self, struct sim_node *node)
                                        .node = node->index});
 }
 
-static void worked(struct sim *self, struct sim_node *node, struct sim_job *job)
+static void finish_module(struct sim *self, struct sim_node *node, struct sim_job *job)
 {
-    enum fate fate = fate_of(self, &job->work);
+    enum fate fate = draw_fate(self, &job->work);
     bool is_bad = (fate == LOSES_RUNNER || fate == KILLS_NODE) &&
-                  check_runs(self, &job->work) <= bad_runs(self, &job->work);
+                  check_runs(self, &job->work) <= count_bad_runs(self, &job->work);
     if (is_bad && fate == KILLS_NODE) {
         kill_node(self, node);
         return;
@@ -261,7 +262,7 @@ static void worked(struct sim *self, struct sim_node *node, struct sim_job *job)
         job->has_slot = false; /* its output is still to be written */
         job_schedule(self, node, job, SIM_WORKED, sim_draw(&node->rand, SIM_MS, 40 * SIM_MS));
         node_step(self, node, &(struct mesh_event){.kind = MESH_FREED, .work = last.work});
-        go_on(self, node, &last);
+        continue_session(self, node, &last);
         return;
     }
     struct sim_job taken = job_take(node, job);
@@ -273,24 +274,24 @@ static void worked(struct sim *self, struct sim_node *node, struct sim_job *job)
     } else if (!job_pass_on(self, node, &taken)) {
         end_with_record(self, node, &taken);
     }
-    go_on(self, node, &taken);
+    continue_session(self, node, &taken);
 }
 
 /* What did not pass among others runs once more, alone. */
-static bool must_wait(const struct sim *self, const struct sim_node *node,
-                      const struct sim_job *job)
+static bool must_run_again(const struct sim *self, const struct sim_node *node,
+                           const struct sim_job *job)
 {
-    return has_others(node, job) && !job->has_waited && fate_of(self, &job->work) == FAILS;
+    return shares_session(node, job) && !job->has_waited && draw_fate(self, &job->work) == FAILS;
 }
 
-static void wait_again(struct sim *self, struct sim_node *node, struct sim_job *job)
+static void requeue_module(struct sim *self, struct sim_node *node, struct sim_job *job)
 {
     struct sim_job last = *job;
     SOMETIMES(MODULE_RAN_AGAIN);
     job->kind = SIM_JOB_SITS;
     job->has_waited = true;
     node_step(self, node, &(struct mesh_event){.kind = MESH_WAITS, .work = last.work});
-    go_on(self, node, &last);
+    continue_session(self, node, &last);
 }
 
 /* Half of the modules that fail are taken to have lacked those before them. */
@@ -299,16 +300,16 @@ static bool must_defer(const struct sim *self, const struct sim_node *node,
 {
     const struct doc *doc = disk_find(&node->disk, job->work.eval);
     return job->work.order == WORK_MAY_DEFER && job->has_slot && doc && doc->req &&
-           !doc->req->search && fate_of(self, &job->work) == FAILS &&
+           !doc->req->search && draw_fate(self, &job->work) == FAILS &&
            job_module_hash(self, &job->work) / 4096 % 2 == 0;
 }
 
-static void defer(struct sim *self, struct sim_node *node, struct sim_job *job)
+static void defer_module(struct sim *self, struct sim_node *node, struct sim_job *job)
 {
     SOMETIMES(MODULE_DEFERRED);
     struct sim_job taken = job_take(node, job);
     job_end(self, node, &taken, &(struct mesh_event){.ending = {.end = WORK_DEFERRED}});
-    go_on(self, node, &taken);
+    continue_session(self, node, &taken);
 }
 
 void session_event(struct sim *self, struct sim_node *node, struct sim_job *job,
@@ -322,16 +323,16 @@ void session_event(struct sim *self, struct sim_node *node, struct sim_job *job,
         struct sim_job taken = job_take(node, job);
         enum work_end end = taken.is_stopped ? WORK_CANCELLED : WORK_REFUSED;
         job_end(self, node, &taken, &(struct mesh_event){.ending = {.end = end}});
-        go_on(self, node, &taken);
+        continue_session(self, node, &taken);
     } else if (event->b != (uint64_t)job->kind) {
         return;
     } else if (job->kind == SIM_JOB_SITS) {
-        begin(self, node, job);
+        begin_module(self, node, job);
     } else if (job->kind == SIM_JOB_MODULE && must_defer(self, node, job)) {
-        defer(self, node, job);
-    } else if (job->kind == SIM_JOB_MODULE && must_wait(self, node, job)) {
-        wait_again(self, node, job);
+        defer_module(self, node, job);
+    } else if (job->kind == SIM_JOB_MODULE && must_run_again(self, node, job)) {
+        requeue_module(self, node, job);
     } else if (job->kind == SIM_JOB_MODULE) {
-        worked(self, node, job);
+        finish_module(self, node, job);
     }
 }

@@ -66,8 +66,8 @@ static void an_idle_slot_starts_only_if_that_saves_time(void **unused)
 static void the_nearer_end_is_taken(void **unused)
 {
     (void)unused;
-    assert_true(session_has_room(900, 200, 1000));
-    assert_false(session_has_room(900, 201, 1000));
+    assert_true(session_fits_module(900, 200, 1000));
+    assert_false(session_fits_module(900, 201, 1000));
 }
 
 /* ---- what a claim gets ----------------------------------------------------------------------- */

@@ -1,4 +1,4 @@
-#include "node/mesh/worker.h"
+#include "node/mesh/execution.h"
 
 #include "node/doc/doc_json.h"
 #include "node/mesh/ending.h"
@@ -18,22 +18,23 @@
 
 /* ---- the agent's effects --------------------------------------------------------------------- */
 
-static void end_chore(struct mesh *self, const struct work *work, enum work_end end)
+static void end_preparation(struct mesh *self, const struct work *work, enum work_end end)
 {
     tree_ended(self, work, end);
-    ending_tell(self, &(struct work_ending){.work = *work, .end = end, .blame = BLAME_CLUSTER});
+    ending_notify_agent(self,
+                        &(struct work_ending){.work = *work, .end = end, .blame = BLAME_CLUSTER});
 }
 
 /* The bundles come first. */
-static void prepare(struct mesh *self, const struct work *work)
+static void start_preparation(struct mesh *self, const struct work *work)
 {
     const struct doc *doc = mesh_doc(self, work->eval);
     if (!doc || !doc->req || work->p >= doc->req->project_count) {
-        end_chore(self, work, WORK_UNPREPARED);
+        end_preparation(self, work, WORK_UNPREPARED);
         return;
     }
     if (tree_is_old(self, work, NULL)) {
-        end_chore(self, work, WORK_CANCELLED);
+        end_preparation(self, work, WORK_CANCELLED);
         return;
     }
     struct doc_project project;
@@ -55,12 +56,12 @@ static void prepare(struct mesh *self, const struct work *work)
         ->work = *work;
 }
 
-void worker_fetched(struct mesh *self, const struct pending_fetch *fetch, bool is_ok)
+void execution_fetched(struct mesh *self, const struct pending_fetch *fetch, bool is_ok)
 {
     if (fetch->is_unwanted || tree_is_old(self, &fetch->work, NULL))
-        end_chore(self, &fetch->work, WORK_CANCELLED);
+        end_preparation(self, &fetch->work, WORK_CANCELLED);
     else if (!is_ok)
-        end_chore(self, &fetch->work, WORK_UNPREPARED);
+        end_preparation(self, &fetch->work, WORK_UNPREPARED);
     else
         step_effect(self, MESH_PREPARE)->work = fetch->work;
 }
@@ -81,28 +82,29 @@ static void encode_result(const struct mesh *self, const struct work *work, stru
 
 /* What was done of a plan, or a commit, that does not count any more has left nothing that its
  * leader waits for: it is to be done again. */
-static enum work_end end_of(const struct mesh *self, const struct work_ending *ending)
+static enum work_end revalidate_end(const struct mesh *self, const struct work_ending *ending)
 {
     const struct work *work = &ending->work;
     const struct doc *doc = mesh_doc(self, work->eval);
     if (ending->end != WORK_DONE || !doc || doc->seal || mesh_is_over(doc))
         return ending->end;
-    bool has_left = work->m == WORK_CHORE ? doc_plan(doc, work->p) && !tree_is_old(self, work, NULL)
-                                          : doc_result(doc, work->p, work->m) != NULL;
-    return has_left || OWN_BREAKS(self, OWN_OLD_PLAN_DONE) ? WORK_DONE : WORK_CANCELLED;
+    bool has_result = work->m == WORK_CHORE
+                          ? doc_plan(doc, work->p) && !tree_is_old(self, work, NULL)
+                          : doc_result(doc, work->p, work->m) != NULL;
+    return has_result || OWN_BREAKS(self, OWN_OLD_PLAN_DONE) ? WORK_DONE : WORK_CANCELLED;
 }
 
-static void tell_result(struct mesh *self, const struct agent_effect *effect)
+static void report_result(struct mesh *self, const struct agent_effect *effect)
 {
     const struct work *work = &effect->ending.work;
     bool is_led_here = effect->owner == self->self;
     if (effect->is_repeat)
         excerpt_poll_soon(self);
     if ((effect->is_repeat && OWN_BREAKS(self, OWN_NO_RESEND) && !is_led_here) ||
-        share_tell(self, effect->owner, work))
+        share_send(self, effect->owner, work))
         return;
     struct work_ending ending = effect->ending;
-    ending.end = end_of(self, &ending);
+    ending.end = revalidate_end(self, &ending);
     if (is_led_here) {
         ending_confirm(self, self->self, &ending);
         return;
@@ -118,16 +120,17 @@ static void tell_result(struct mesh *self, const struct agent_effect *effect)
     ending_send(self, effect->owner, &ending, &delta, false);
 }
 
-static void act_agent(struct mesh *self, const struct agent_effect *effect)
+static void apply_agent_effect(struct mesh *self, const struct agent_effect *effect)
 {
     struct mesh_effect *to;
     switch (effect->kind) {
     case AGENT_PREPARE:
-        prepare(self, &effect->work);
+        start_preparation(self, &effect->work);
         break;
     case AGENT_START:
         if (tree_is_other(self, &effect->work)) { /* to be got ready again */
-            ending_tell(self, &(struct work_ending){.work = effect->work, .end = WORK_REFUSED});
+            ending_notify_agent(self,
+                                &(struct work_ending){.work = effect->work, .end = WORK_REFUSED});
             break;
         }
         __attribute__((fallthrough));
@@ -141,7 +144,7 @@ static void act_agent(struct mesh *self, const struct agent_effect *effect)
         pending_stop(self, &effect->work);
         break;
     case AGENT_RESULT:
-        tell_result(self, effect);
+        report_result(self, effect);
         break;
     case AGENT_DRAINED:
         self->is_agent_drained = true;
@@ -149,19 +152,19 @@ static void act_agent(struct mesh *self, const struct agent_effect *effect)
     }
 }
 
-static void fini_agent_out(void *what) { agent_out_fini(what); }
+static void fini_agent_out(void *object) { agent_out_fini(object); }
 
-void worker_step(struct mesh *self, const struct agent_event *event)
+void execution_step(struct mesh *self, const struct agent_event *event)
 {
     struct agent_out *out = mem_new(sizeof *out);
     step_hold(self, out, fini_agent_out);
     agent_step(self->agent, event, out);
     for (size_t i = 0; i < out->count; i++)
-        act_agent(self, &out->effects[i]);
+        apply_agent_effect(self, &out->effects[i]);
     for (size_t i = 0; i < out->said.count; i++)
         step_send(self, out->said.list[i].to, &out->said.list[i].msg);
     if (event->kind == AGENT_ENDED)
-        share_heard(self, &event->ending.work);
+        share_drop_unsent(self, &event->ending.work);
 }
 
 /* ---- the runner's events --------------------------------------------------------------------- */
@@ -183,7 +186,7 @@ static void append_end(struct mesh *self, const struct delta *delta,
 }
 
 /* Nothing could be done with it: what the project gets is why. */
-static void append_why_not(struct mesh *self, const struct delta *delta, const struct work *work)
+static void reject_large_plan(struct mesh *self, const struct delta *delta, const struct work *work)
 {
     struct doc_plan plan = {
         .p = work->p,
@@ -198,42 +201,42 @@ static void append_why_not(struct mesh *self, const struct delta *delta, const s
         &(struct work_ending){.work = *work, .end = WORK_UNPREPARED, .blame = BLAME_PROJECT});
 }
 
-void worker_begun(struct mesh *self, const struct work *work)
+void execution_begun(struct mesh *self, const struct work *work)
 {
     step_agent(self, (struct agent_event){.kind = AGENT_BEGUN, .work = *work});
     progress_begun(self, 0, work);
 }
 
-void worker_ended(struct mesh *self, const struct work_ending *ending, const struct delta *delta)
+void execution_ended(struct mesh *self, const struct work_ending *ending, const struct delta *delta)
 {
     const struct work *work = &ending->work;
-    bool is_chore = work->m == WORK_CHORE;
+    bool is_preparation = work->m == WORK_CHORE;
     bool is_failure = ending->end == WORK_UNPREPARED && ending->blame == BLAME_CLUSTER;
     if (ending->end == WORK_LEFT && OWN_BREAKS(self, OWN_LOSE_LEFT))
         return;
-    if (!is_chore)
+    if (!is_preparation)
         progress_forget(self, work->eval, work->p, work->m);
-    if (is_chore &&
+    if (is_preparation &&
         tree_is_old(self, work, delta && delta->plan_count == 1 ? &delta->plans[0] : NULL)) {
         self->counters.other_trees++;
-        end_chore(self, work, WORK_CANCELLED);
+        end_preparation(self, work, WORK_CANCELLED);
         return;
     }
-    if (is_chore)
+    if (is_preparation)
         tree_ended(self, work, ending->end);
     if (delta && is_failure) {
         failure_keep(self, work, delta);
-        led_tell_needs(self, work->eval, work->p);
+        led_update_needs(self, work->eval, work->p);
     }
-    if (delta && is_chore && !is_failure && is_too_large(delta)) {
-        append_why_not(self, delta, work);
+    if (delta && is_preparation && !is_failure && is_too_large(delta)) {
+        reject_large_plan(self, delta, work);
         return;
     }
-    if (delta && (!is_chore || evidence_of(delta).count > 0)) {
+    if (delta && (!is_preparation || evidence_of(delta).count > 0)) {
         share_begin(self, delta, ending);
     } else if (delta && !is_failure) {
         append_end(self, delta, ending);
         return;
     }
-    ending_tell(self, ending);
+    ending_notify_agent(self, ending);
 }
