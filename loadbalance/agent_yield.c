@@ -1,4 +1,10 @@
-/* Sessions that give up their slot after a timeout, and when they resume. agent.h has the rules. */
+/* Lets a session (the modules that share a slot) yield its slot after a test has timed out, so that
+ * endless loops do not hold up other submitters.
+ *
+ * The session is parked in a "place": an entry of `slots` from AGENT_SLOTS_MAX on. Parked sessions
+ * resume in the order of their submitters' shares of the slots, and then by age. New work may go
+ * first, but only for `patience_ms`, a multiple of the time for which the session last held its
+ * slot. */
 #include "loadbalance/agent_inner.h"
 
 #include "proto/base/u64.h"
@@ -7,7 +13,8 @@
 
 #define PATIENCE_MAX_MS 600000
 
-/* The modules arrive as waiting ones. Leaders do not time those. */
+/* Moves all modules of a session. They then count as waiting, so their leader does not time
+ * them. */
 static void move_session(struct agent *self, uint32_t from, uint32_t to)
 {
     assert(self->slots[from].count > 0 && self->slots[to].count == 0);
@@ -38,7 +45,7 @@ void agent_yield(struct agent *self, const struct agent_entry *entry, struct age
     move_session(self, slot, place);
     self->expects_hand_ins = false;
     self->slots[place].patience_ms = u64_min(patience_ms, PATIENCE_MAX_MS);
-    /* The beat restarts the leader's clock, whether or not the session has to wait. */
+    /* The heartbeat restarts the leader's timeout, whether or not the session has to wait. */
     agent_beat(self, entry->eval->ballot.owner, self->now_ms, out);
     if (self->yielded > AGENT_YIELDED_MAX)
         resume_session(self, place, slot, out);
@@ -50,7 +57,7 @@ static bool resumes_before(const struct agent_slot *a, const struct agent_slot *
     return order != 0 ? order < 0 : a->since_ms < b->since_ms;
 }
 
-/* The place of the session that resumes next. */
+/* Returns the place of the parked session that resumes next. */
 static uint32_t find_next_session(const struct agent *self)
 {
     uint32_t best = 0;
@@ -62,7 +69,9 @@ static uint32_t find_next_session(const struct agent *self)
     return best;
 }
 
-/* Counts from the last resumption, so that many endless loops delay new work no more than one. */
+/* Returns whether the session has waited too long while its submitter (`party`) has no slot. The
+ * wait counts from the last resumption of any session, so that many endless loops delay new work no
+ * more than one does. */
 static bool is_overdue(const struct agent *self, const struct agent_slot *session)
 {
     uint64_t from_ms = u64_max(session->since_ms, self->resumed_ms);

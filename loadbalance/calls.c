@@ -1,3 +1,7 @@
+/* Schedules calls, which are runs of single scripts. All calls are in one array in the order of
+ * their arrival. After each event, the queued calls get a local slot or else a peer, until one
+ * finds neither. Peers do not report their load: this node counts the calls that it has sent to
+ * each, and backs off from a peer that was busy or lost. */
 #include "loadbalance/calls.h"
 
 #include "proto/base/array.h"
@@ -10,22 +14,23 @@ enum location { QUEUED, LOCAL, REMOTE };
 struct calls_entry {
     uint64_t id;
     enum location location;
-    unsigned slot;   /* HERE */
-    uint64_t peer;   /* AWAY: where; HERE: for whom, 0 for a client of ours */
-    uint64_t due_ms; /* AWAY: it is taken to be lost then */
+    unsigned slot; /* LOCAL: the slot in which it runs. */
+    /* REMOTE: the node that runs it. LOCAL: the requesting peer, or 0 for a client. */
+    uint64_t peer;
+    uint64_t due_ms; /* REMOTE: when the call counts as lost. */
     uint32_t limit_ms;
     bool was_lost;
 };
 
-/* What is known of a peer. */
+/* This node's estimate of a peer's load. */
 struct calls_peer_load {
     uint64_t node;
-    unsigned count;            /* calls of ours there */
-    uint64_t backoff_until_ms; /* it was full: asked again then, or when a call of ours ends there;
-                                  0: no */
+    unsigned count; /* The number of this node's calls that run there. */
+    /* The peer gets no call until then, or until it finishes one; 0 without a backoff. */
+    uint64_t backoff_until_ms;
 };
 
-/* ---- what there is --------------------------------------------------------------------------- */
+/* ---- the tables of calls and peers ----------------------------------------------------------- */
 
 static void add_effect(struct calls_out *out, struct calls_effect effect)
 {
@@ -69,7 +74,7 @@ static struct calls_entry *add_call(struct calls *self, const struct calls_event
     return entry;
 }
 
-/* Gives back what it holds, here or at a peer. */
+/* Frees the slot that the call occupies, here or at a peer. */
 static void release_slot(struct calls *self, const struct calls_entry *entry)
 {
     if (entry->location == LOCAL)
@@ -104,7 +109,7 @@ static unsigned count_calls(const struct calls *self, enum location location)
 unsigned calls_running(const struct calls *self) { return count_calls(self, LOCAL); }
 unsigned calls_waiting(const struct calls *self) { return count_calls(self, QUEUED); }
 
-/* ---- who gets the next one ------------------------------------------------------------------- */
+/* ---- placing calls --------------------------------------------------------------------------- */
 
 static bool run_here(struct calls *self, struct calls_entry *entry, struct calls_out *out)
 {
@@ -127,9 +132,10 @@ static bool may_have_free_slot(const struct calls *self, const struct calls_peer
     return !load || (load->count < peer->slots && now_ms >= load->backoff_until_ms);
 }
 
-/* Two at random, and of those the one with fewer calls of ours: nearly as even as asking all, and
- * nodes that choose at once do not all choose the same (Mitzenmacher: "The power of two choices in
- * randomized load balancing", 2001). */
+/* Draws two peers at random, and returns the one with fewer of this node's calls, or 0 if all are
+ * full. That balances nearly as well as comparing all peers, and nodes that choose at the same time
+ * do not all pick the same one (Mitzenmacher: "The power of two choices in randomized load
+ * balancing", 2001). */
 static uint64_t choose_peer(struct calls *self, const struct calls_event *event)
 {
     uint64_t chosen = 0;
@@ -205,7 +211,8 @@ static void handle_peer_call(struct calls *self, const struct calls_event *event
     remove_call(self, entry);
 }
 
-/* Returns false when it is no more. */
+/* Queues a lost call again. After its second loss, it fails and removes the call, and returns
+ * false. */
 static bool retry_or_fail_call(struct calls *self, struct calls_entry *entry, struct calls_out *out)
 {
     if (entry->was_lost) {
@@ -242,7 +249,7 @@ static void handle_abandoned(struct calls *self, const struct calls_event *event
     struct calls_entry *entry = find_call(self, event->id);
     if (!entry)
         return;
-    /* What runs here holds its slot until it has ended. */
+    /* A local call keeps its slot until CALLS_ENDED arrives. */
     if (entry->location != QUEUED)
         add_effect(out, (struct calls_effect){.kind = CALLS_STOP,
                                               .id = entry->id,
@@ -279,7 +286,7 @@ static void time_out_calls(struct calls *self, const struct calls_event *event,
     }
 }
 
-/* Forgets who was busy, and whoever there is nothing more to know of. */
+/* Ends the backoffs that have expired, and removes peers with neither a backoff nor calls. */
 static void expire_backoffs(struct calls *self, uint64_t now_ms)
 {
     for (size_t i = 0; i < self->load_count;) {
@@ -335,7 +342,7 @@ uint64_t calls_deadline(const struct calls *self)
     return deadline;
 }
 
-/* ---- life ------------------------------------------------------------------------------------ */
+/* ---- creation and destruction ---------------------------------------------------------------- */
 
 void calls_init(struct calls *self, unsigned slots, unsigned waiting_max, uint64_t seed)
 {

@@ -1,14 +1,14 @@
-/* calls: where each script runs that somebody waits for.
+/* calls: decides on which node each call runs. A call is one run of a script for a waiting client.
  *
- *                ┌ a slot is free here ──> RUN ── ENDED
- *   NEW ─ waits ─┤ a peer may have one ──> SEND ── RETURNED: it ended, or was busy: it waits again
- *                └ neither: in order; each end starts the next one
+ * A new call runs in a free local slot, or is sent to a peer that may have one, or else waits in a
+ * FIFO queue. A busy peer returns the call, which then waits again. A call from a peer runs at once
+ * or is refused; it is never forwarded.
  *
- * A script leaves nothing behind, so it may run again: one whose node is lost, or has failed it,
- * does so once. (It may be what the node died of.) What a peer asks for runs at once or not at all:
- * nothing is sent on.
+ * A script has no lasting effects, so it is retried if its node fails. There is only one retry,
+ * because the script may have caused the failure.
  *
- * Calls are named by numbers of the caller's. Pure: time comes with the events. */
+ * This is a state machine without I/O. The daemon's code for scripts chooses the ids of calls,
+ * passes events with the time, and carries out the effects. */
 #ifndef LOADBALANCE_CALLS_H
 #define LOADBALANCE_CALLS_H
 
@@ -18,27 +18,27 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define CALLS_BUSY_MS  200   /* a peer that is full is asked again after so long, if nothing ends */
-#define CALLS_LOST_MS  10000 /* one that was lost, unless it is known to be dead before */
-#define CALLS_SLACK_MS 10000 /* what a peer may need beside a call's own time */
+#define CALLS_BUSY_MS  200   /* The backoff from a busy peer, unless it finishes a call earlier. */
+#define CALLS_LOST_MS  10000 /* The backoff from a peer after CALLS_LOST. */
+#define CALLS_SLACK_MS 10000 /* Added to a call's time limit before a peer counts as late. */
 
 enum calls_event_kind {
-    CALLS_NEW,      /* id, limit_ms: a client of ours waits for it */
-    CALLS_ASKED,    /* id, peer: a peer wants it */
-    CALLS_ENDED,    /* id, how: here */
-    CALLS_RETURNED, /* id, how: at its peer */
-    CALLS_GONE,     /* id: nobody waits for it any more */
-    CALLS_LOST,     /* peer: what was under way between us may be lost */
-    CALLS_TICK,     /* time has passed, or other peers are there */
+    CALLS_NEW,      /* id, limit_ms: a local client submits a call. */
+    CALLS_ASKED,    /* id, peer: a peer asks this node to run a call. */
+    CALLS_ENDED,    /* id, how: a call has ended on this node. */
+    CALLS_RETURNED, /* id, how: the peer has responded to a call. */
+    CALLS_GONE,     /* id: the requester no longer waits. */
+    CALLS_LOST,     /* peer: messages to or from this peer may have been lost. */
+    CALLS_TICK,     /* The deadline has come, or the list of peers has changed. */
 };
 
 enum calls_how {
     CALLS_DONE,
-    CALLS_BUSY,   /* no slot was free there */
-    CALLS_FAILED, /* by the node's fault */
+    CALLS_BUSY,   /* The peer had no free slot. */
+    CALLS_FAILED, /* The node failed, not the script. */
 };
 
-/* A member that may take calls; `slots`: as many as it may have, by what is known. */
+/* A peer that accepts calls, and the number of calls that it is assumed to run at a time. */
 struct calls_peer {
     uint64_t node;
     unsigned slots;
@@ -51,16 +51,16 @@ struct calls_event {
     uint64_t peer;
     uint32_t limit_ms;
     enum calls_how how;
-    const struct calls_peer *peers; /* all that there are now; borrowed */
+    const struct calls_peer *peers; /* All current peers; borrowed. */
     size_t peer_count;
 };
 
 enum calls_effect_kind {
-    CALLS_RUN,    /* id, slot: here */
-    CALLS_SEND,   /* id, peer */
-    CALLS_STOP,   /* id; peer: there, 0: here. Nothing follows of it */
-    CALLS_REFUSE, /* id: too many wait; of a peer's: no slot is free */
-    CALLS_FAIL,   /* id: it had its second chance */
+    CALLS_RUN,    /* id, slot: run the call on this node. */
+    CALLS_SEND,   /* id, peer: send the call to the peer. */
+    CALLS_STOP,   /* id, peer: stop the call at the peer, or here if `peer` is 0. */
+    CALLS_REFUSE, /* id: the queue is full or, for a peer's call, no slot is free. */
+    CALLS_FAIL,   /* id: the retry was lost too. */
 };
 
 struct calls_effect {
@@ -81,27 +81,28 @@ struct calls_peer_load;
 
 struct calls {
     struct rand rand;
-    unsigned slots; /* here */
+    unsigned slots; /* The number of local slots. */
     unsigned waiting_max;
-    struct calls_entry *entries; /* in the order in which they came */
+    struct calls_entry *entries; /* In the order of their arrival. */
     size_t count;
     size_t capacity;
-    struct calls_peer_load *loads; /* peers that have calls of ours, or were busy */
+    struct calls_peer_load *loads; /* The peers that run this node's calls or have a backoff. */
     size_t load_count;
     size_t load_capacity;
-    bool *busy; /* slots */
+    bool *busy; /* For each slot, whether it is taken. */
 };
 
 void calls_init(struct calls *self, unsigned slots, unsigned waiting_max, uint64_t seed);
 void calls_fini(struct calls *self);
 
-/* Takes one event and appends what is to be done. Numbers that are not known are ignored. */
+/* Handles one event, and appends its effects to `out`. Unknown ids are ignored. */
 void calls_step(struct calls *self, const struct calls_event *event, struct calls_out *out);
 
-/* Returns when it wants its next CALLS_TICK; UINT64_MAX: never. */
+/* Returns the time of the next CALLS_TICK in ms, or UINT64_MAX if none is needed. */
 uint64_t calls_deadline(const struct calls *self);
 
-/* Calls that run here, for whomever, and that wait. */
+/* Return the number of calls that run here, including those of peers, and the number in the
+ * queue. */
 unsigned calls_running(const struct calls *self);
 unsigned calls_waiting(const struct calls *self);
 

@@ -1,17 +1,23 @@
-/* faults: mistakes that the simulator switches on, to see that its checks find them. */
+/* faults: deliberate bugs in the scheduler. The simulator switches them on one at a time, to prove
+ * that its checks detect them. BALANCE_SOUND selects none. */
 #ifndef LOADBALANCE_FAULTS_H
 #define LOADBALANCE_FAULTS_H
 
 enum balance_fault {
     BALANCE_SOUND,
-    BALANCE_ASK_IN_VAIN,   /* asks again at once for work that is offered to others */
-    BALANCE_LOSS_TWICE,    /* takes the repeated end of an attempt for the end of the next one */
-    BALANCE_KEEP_OLD_PLAN, /* does not repeat the modules that ended under a replaced plan */
-    BALANCE_STAY_GIVEN_UP, /* never prepares a project whose plan came after it was given up */
-    BALANCE_STAY_DEFERRED, /* forgets deferred modules when the last other one gets its result */
+    BALANCE_ASK_IN_VAIN, /* The agent repeats a claim at once although it got no work. */
+    /* The queue takes a repeated report of a loss for a loss of the next attempt. */
+    BALANCE_LOSS_TWICE,
+    /* Modules are not run again when their project's list of modules (plan) is replaced. */
+    BALANCE_KEEP_OLD_PLAN,
+    /* A project that was given up is not prepared when its plan arrives later. */
+    BALANCE_STAY_GIVEN_UP,
+    /* Deferred modules are forgotten when the last other module gets its result. */
+    BALANCE_STAY_DEFERRED,
 };
 
-/* Whether `self`, a queue or an agent, is to make the mistake: never in a release. */
+/* True if `self`, a queue or an agent, has the bug `which` switched on. Always false in a
+ * release. */
 #ifdef TESTMESH_FAULTS
 #define BALANCE_BREAKS(self, which) ((self)->config.fault == (which))
 #else

@@ -1,8 +1,10 @@
-/* longest_first: what one slot gets of modules whose times are known.
+/* longest_first: chooses the modules for one free slot when all their durations are known. The
+ * leader's queue uses it for the last project of an evaluation.
  *
- * The longest goes to the slot that is free first, then the next one, and so on (LPT; Graham,
- * "Bounds on multiprocessing timing anomalies", 1969). All that comes to a slot can run in one
- * session, which starts once. Pure; all times are predicted. */
+ * It simulates a schedule in which the longest remaining module always goes to the slot that is
+ * free first (LPT; Graham, "Bounds on multiprocessing timing anomalies", 1969). The free slot gets
+ * its whole part of that schedule at once, so pytest starts only once. All times are
+ * predictions. */
 #ifndef LOADBALANCE_LONGEST_FIRST_H
 #define LOADBALANCE_LONGEST_FIRST_H
 
@@ -10,19 +12,20 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* A module's index `m` and its duration. */
 struct longest_first {
     uint32_t m;
     uint32_t ms;
-    bool is_mine; /* out */
+    bool is_mine; /* Output: the free slot gets this module. */
 };
 
-/* Sorts `modules` by their time and marks those that a slot gets that is free now: at least the
- * longest. `others` says in how many ms each other slot is free; it is used up. Returns the sum of
- * what is marked, in ms. */
+/* Sorts `modules` by falling duration, and marks the modules for the free slot, which always
+ * include the longest. `others` holds the ms until each other slot is free, and is overwritten.
+ * Returns the total duration of the marked modules in ms. */
 uint64_t longest_first(struct longest_first *modules, size_t count, uint64_t *others,
                        size_t other_count);
 
-/* The slot that is free first; NULL: there is none. */
+/* Returns the smallest item of `others`, the slot that is free first, or NULL if `count` is 0. */
 uint64_t *longest_first_free(uint64_t *others, size_t count);
 
 #endif

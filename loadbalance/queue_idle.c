@@ -1,7 +1,13 @@
-/* Work that full nodes hold, while others have nothing to do. */
+/* Detects work that is tied to busy nodes while other nodes are idle.
+ *
+ * Modules run only on nodes that have prepared their project. A project is stuck if all these nodes
+ * are full and it has waited for as long as a preparation takes; the queue then lets an idle node
+ * prepare it too. A full node would be hoarding if it took a new project although idle nodes could
+ * take all unprepared ones. */
 #include "loadbalance/queue_inner.h"
 
-/* By the sessions that this leader gave it. Those of other leaders show only in its load. */
+/* Counts from the sessions that this leader has assigned to the peer. Sessions of other leaders
+ * show only in the load that the peer announces. */
 static uint32_t count_free_slots(const struct queue_peer *peer)
 {
     uint32_t busy = 0;
@@ -25,7 +31,8 @@ uint32_t queue_free_for(const struct queue_eval *eval, const struct queue_projec
     return slots;
 }
 
-/* A chore that was passed on must not return to its first node by way of help. */
+/* A project whose preparation (`chore`) was passed on to a second node is not stuck, or the first
+ * node could get it back as a helper. */
 bool queue_is_stuck(const struct queue_eval *eval, const struct queue_project *project,
                     uint64_t now_ms)
 {

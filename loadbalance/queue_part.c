@@ -1,4 +1,9 @@
-/* What one slot gets of the last project, when the time of each of its modules is known. */
+/* Divides the last project of an evaluation among the slots, if all its modules have measured
+ * times.
+ *
+ * The evaluation ends when its slowest slot does. So this file predicts when each slot of the mesh
+ * becomes free, schedules the waiting modules longest first, and gives the claiming slot its part
+ * as one session of pytest. `pace` is the ratio of actual to predicted times so far. */
 #include "loadbalance/longest_first.h"
 #include "loadbalance/queue_inner.h"
 #include "loadbalance/session.h"
@@ -6,9 +11,11 @@
 
 #include <stdlib.h>
 
-#define PART_MS 10000 /* of a longer part with a cheap start, up to half waits for later */
+/* If sessions start cheaply, a longer part is cut to half its time, but not below this. */
+#define PART_MS 10000
 
-/* Nothing else waits, or will: others have no better use for their slots. */
+/* Returns whether no other project has or will have waiting modules, so that all slots are
+ * available for this one, and whether its modules can be scheduled here. */
 static bool is_last_project(const struct queue_eval *eval, const struct queue_project *project)
 {
     if (eval->waiting != project->waiting || project->waiting != project->heap_count ||
@@ -22,7 +29,8 @@ static bool is_last_project(const struct queue_eval *eval, const struct queue_pr
     return true;
 }
 
-/* In how many ms a session ends, from `run` on, which becomes its last one. */
+/* Returns the ms until the session that begins at `*run` ends, and moves `*run` to its last
+ * attempt. */
 static uint64_t predict_session_end(const struct queue_run **run, double pace, uint64_t now_ms)
 {
     uint64_t sum_ms = 0;
@@ -36,8 +44,8 @@ static uint64_t predict_session_end(const struct queue_run **run, double pace, u
     }
 }
 
-/* Adds when `slots` of a node are free. A session whose end is on its way has a slot in the books
- * that another one may have already: those that take longest count. */
+/* Fills `free_ms` with the ms until each slot of a peer is free. The queue may list more sessions
+ * than slots while the report of an end is under way; the longest sessions count then. */
 static void predict_free_times(const struct queue_peer *peer, size_t slots, double pace,
                                uint64_t now_ms, uint64_t *free_ms)
 {
@@ -59,7 +67,8 @@ static int compare_indexes(const void *a, const void *b)
     return (*x > *y) - (*x < *y);
 }
 
-/* The longest first, up to `most_ms`. */
+/* Writes the indexes of the claiming slot's modules to `modules` in ascending order, and returns
+ * the count. It takes the longest modules that fit into `max_ms`, and at least one. */
 static size_t select_modules(const struct longest_first *list, size_t count, uint64_t max_ms,
                              uint32_t *modules)
 {
@@ -75,7 +84,7 @@ static size_t select_modules(const struct longest_first *list, size_t count, uin
     return taken;
 }
 
-/* Returns 0 where one was never measured, or was lost. */
+/* Lists the waiting modules. Returns 0 if one of them was never measured or has lost an attempt. */
 static size_t list_modules(struct queue_project *project, double pace, struct longest_first *list)
 {
     size_t count = 0;
@@ -88,7 +97,7 @@ static size_t list_modules(struct queue_project *project, double pace, struct lo
     return count;
 }
 
-/* All slots but the one that is to get something. Returns false where there are too many. */
+/* Predicts when each slot except the claiming one is free. Returns false if there are too many. */
 static bool list_other_slots(const struct queue *self, const struct queue_peer *claimant,
                              double pace, uint64_t now_ms, uint64_t *free_ms, size_t *count)
 {

@@ -1,4 +1,9 @@
-/* What running sessions have not begun, and what of it a slot may have that has nothing to do. */
+/* Work stealing: finds modules that an idle slot can take from a running session.
+ *
+ * A session runs its modules one after the other, so a wrong estimate can leave it with a long
+ * backlog while other slots are idle. Estimates are first scaled by the project's pace, the ratio
+ * of actual time (`spent_ms`) to predicted time (`thought_ms`). The longest backlog is then split
+ * so that both parts end at about the same time, and the idle slot gets the tail. */
 #include "loadbalance/queue_inner.h"
 #include "loadbalance/session.h"
 
@@ -14,7 +19,8 @@ double queue_pace(const struct queue *self, const struct queue_project *project,
                 continue;
             uint64_t elapsed_ms = now_ms - run->since_ms;
             uint32_t estimate_ms = project->modules[run->work.m].estimate_ms;
-            if (elapsed_ms > estimate_ms + QUEUE_GRACE_MS) { /* its end may be on its way */
+            /* The grace period allows for a report of the end that is still under way. */
+            if (elapsed_ms > estimate_ms + QUEUE_GRACE_MS) {
                 spent_ms += elapsed_ms;
                 thought_ms += estimate_ms;
             }
@@ -58,11 +64,11 @@ void queue_run_wait(struct queue_run *run, bool is_waiting)
 
 /* ---- tails ----------------------------------------------------------------------------------- */
 
-/* What a session has left: the runs from `first` on. */
+/* The attempts of a session that have not begun, from `first` on. */
 struct backlog {
     struct queue_run *first;
     size_t count;
-    uint64_t ms; /* as it was predicted */
+    uint64_t ms; /* Their predicted duration, not scaled by `pace`. */
     double pace;
 };
 
@@ -78,7 +84,8 @@ static struct backlog measure_backlog(struct queue_run *first)
     return backlog;
 }
 
-/* Leaves the larger part where it is: that session need not start for it. */
+/* The running session keeps the larger part, because the tail must also pay for starting a
+ * session. */
 static struct queue_tail split_tail(const struct backlog *backlog)
 {
     const struct queue_project *project = &backlog->first->eval->projects[backlog->first->work.p];

@@ -1,9 +1,12 @@
+/* The formulas that size a session of pytest. Each weighs the work in a session against its
+ * start-up time, `start_ms`, which is 0 until it has been measured. */
 #include "loadbalance/session.h"
 
 #include "proto/base/u64.h"
 
-#define MIN_WORK_PER_START    10 /* that a session is worth at least */
-#define COSTLY_WORK_PER_START 50 /* a start is costly beside work of so many starts, or fewer */
+#define MIN_WORK_PER_START 10 /* A session should work for at least this many start-up times. */
+/* A start is costly if the work takes at most this many start-up times. */
+#define COSTLY_WORK_PER_START 50
 
 uint32_t session_least_ms(uint32_t start_ms)
 {
@@ -27,7 +30,7 @@ uint64_t session_spare_ms(uint32_t start_ms)
     return u64_min(session_least_ms(start_ms), (uint64_t)start_ms + session_gain_ms(start_ms));
 }
 
-/* Equal parts of the project, so that no crumb is left at its end. */
+/* The project is cut into equal parts, so that no tiny session is left at its end. */
 uint32_t session_share_ms(const struct session_state *state)
 {
     uint64_t slots = u64_max(state->slots, 1);

@@ -1,48 +1,51 @@
-/* session: how much of a project one slot gets at a time.
+/* session: computes how much of a project the leader's queue gives to one slot at a time.
  *
- * Modules of one project run in a slot one after the other, in one session of pytest. Each session
- * pays for its start: collection, and the fixtures that all modules share. Where that is costly, or
- * nothing is known, a slot gets its even share of what is left at once. Where it is cheap, the slot
+ * The modules run one after the other in one session of pytest. Each session pays for its start:
+ * collection, and the fixtures that all modules share. If the start is costly or no times are
+ * known, a slot gets its even share of the remaining work at once. If the start is cheap, the slot
  * gets half of that, so that wrong estimates even out (guided self-scheduling; Polychronopoulos and
- * Kuck, 1987). Slots that have nothing to do take over what a session has not begun.
+ * Kuck, 1987). Idle slots later take over modules that a session has not begun.
  *
- * Pure; all times are predicted. */
+ * All times are predictions in ms. `start_ms` is the measured start-up time, or 0 if it is
+ * unknown. */
 #ifndef LOADBALANCE_SESSION_H
 #define LOADBALANCE_SESSION_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-#define SESSION_START_MS     150 /* of one start, while none was measured */
-#define SESSION_START_MIN_MS 50  /* none is taken for less */
+#define SESSION_START_MS     150 /* The assumed start-up time before one is measured. */
+#define SESSION_START_MIN_MS 50  /* Shorter start-up times are rounded up to this. */
 
-/* The least that is worth a session, in ms: its start, as measured, or 0, is a tenth of it. */
+/* Returns the minimum work that justifies a session: ten times its start-up time. */
 uint32_t session_least_ms(uint32_t start_ms);
 
-/* The same for a slot that would be idle otherwise: less, where the start is long. */
+/* Returns the minimum work for a slot that would otherwise be idle. It is below session_least_ms()
+ * if the start is slow. */
 uint32_t session_gain_ms(uint32_t start_ms);
 
-/* Is it better to hand out `work_ms` in one session than to keep a part for whichever slot is free
- * first? `start_ms` as above. */
+/* Returns whether the start is so costly that `work_ms` should be handed out in one session,
+ * instead of keeping a part for the next free slot. */
 bool session_is_costly(uint32_t start_ms, uint64_t work_ms);
 
-/* The least that a session must have left for an idle slot to take a part of it, in ms: so much
- * that the project ends earlier although that slot has to start first. */
+/* Returns the minimum backlog of a session from which an idle slot may take modules. With that
+ * much, the project ends earlier although the idle slot must start a session first. */
 uint64_t session_spare_ms(uint32_t start_ms);
 
-/* What the next session of a project is to get, in ms. */
+/* The input of session_share_ms(), which returns the amount of work for a project's next
+ * session. */
 struct session_state {
-    uint64_t project_ms; /* of the project, not handed out */
-    uint64_t left_ms;    /* the same of everything that the slots below may get */
-    uint64_t running_ms; /* what they have, and have not done */
-    uint64_t slots;      /* of the mesh */
-    uint32_t least_ms;   /* no session is to be shorter */
-    uint32_t start_ms;   /* 0: not measured */
-    bool is_guess;       /* nothing of the project was ever measured */
+    uint64_t project_ms; /* The project's work that is not handed out yet. */
+    uint64_t left_ms;    /* The waiting work of all projects that compete for the slots. */
+    uint64_t running_ms; /* The work that is handed out and not yet done. */
+    uint64_t slots;      /* The number of slots in the mesh. */
+    uint32_t least_ms;   /* The minimum length of a session; not 0. */
+    uint32_t start_ms;
+    bool is_guess; /* No module of the project has a measured time. */
 };
 uint32_t session_share_ms(const struct session_state *state);
 
-/* Is a session of `sum_ms` nearer to its share with one more module than without? */
+/* Returns whether adding a module brings a session of `sum_ms` at least as close to `share_ms`. */
 bool session_fits_module(uint64_t sum_ms, uint32_t module_ms, uint32_t share_ms);
 
 #endif

@@ -1,3 +1,6 @@
+/* Dispatches finished appends and fetches. An append is first reported to the part that requested
+ * it. If it changed the document, on_changed() then informs every part that depends on documents,
+ * and replication (sync) passes the change on to other nodes. */
 #include "node/mesh/changes.h"
 
 #include "node/doc/doc_copy.h"
@@ -51,7 +54,7 @@ static void notify_requester(struct mesh *self, const struct pending_append *app
         break;
     case PENDING_SHARE:
     case PENDING_END:
-        if (!is_ok) { /* what could not be written has not happened */
+        if (!is_ok) { /* A result that could not be stored counts as a lost attempt. */
             ending.end = WORK_LOST;
             ending.blame = BLAME_CLUSTER;
         } else if (tree_is_old(self, &ending.work, NULL)) {
@@ -80,8 +83,9 @@ static void notify_requester(struct mesh *self, const struct pending_append *app
     }
 }
 
-/* ---- what follows from a change -------------------------------------------------------------- */
+/* ---- reactions to a changed document --------------------------------------------------------- */
 
+/* Stops the local work of a finished or cancelled evaluation, and frees its temporary state. */
 static void drop_evaluation(struct mesh *self, uint64_t eval)
 {
     step_agent(self, (struct agent_event){.kind = AGENT_DROP, .eval = eval});
@@ -91,6 +95,7 @@ static void drop_evaluation(struct mesh *self, uint64_t eval)
     step_effect(self, MESH_DROP)->eval = eval;
 }
 
+/* These changes may start or stop a clone, or make the token of the repositories unnecessary. */
 #define RECHECKED_CHANGES                                                                          \
     (DOC_CHANGED_REQ | DOC_CHANGED_FENCE | DOC_CHANGED_CANCEL | DOC_CHANGED_SEAL |                 \
      DOC_CHANGED_COM | DOC_CHANGED_PAST)
@@ -100,7 +105,7 @@ static void on_changed(struct mesh *self, const struct delta *delta, unsigned ch
     copies_changed(self, delta->id, changed);
     refetch_changed(self, delta->id, changed);
     if (changed == DOC_CHANGED_FACT)
-        return; /* no evaluation */
+        return; /* Facts (key-value data such as accounts) affect neither leadership nor work. */
     const struct doc *doc = mesh_doc(self, delta->id);
     step_own(self, (struct own_event){.kind = OWN_CHANGED, .id = delta->id, .changed = changed});
     if (!doc)
@@ -127,7 +132,8 @@ void changes_appended(struct mesh *self, const struct mesh_event *event)
     if (!append)
         return;
     step_hold(self, append, append_fini);
-    if (append->purpose == PENDING_OWN) /* which may have been the last that needed its secret */
+    /* The token of the repositories may have been kept only for this append. */
+    if (append->purpose == PENDING_OWN)
         step_recheck(self, append->delta.id, WORK_CHORE);
     notify_requester(self, append, event);
     if (!event->is_ok || !event->changed)
@@ -147,7 +153,7 @@ void changes_fetched(struct mesh *self, const struct mesh_event *event)
     owned_mem struct pending_fetch *fetch = pending_take_fetch(self, event->token);
     if (!fetch)
         return;
-    if (fetch->brings_files) /* A fetch that failed may have brought some. */
+    if (fetch->brings_files) /* Even a failed fetch may have brought some files. */
         copies_got_files(self, fetch->kept_for);
     if (fetch->incoming)
         results_fetched(self, fetch->incoming, event->is_ok);

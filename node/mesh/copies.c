@@ -1,3 +1,13 @@
+/* Keeps three copies of the files of each evaluation, on nodes that are called its keepers.
+ *
+ * For each stored document, a `struct holding` records which keepers have confirmed that they have
+ * this node's files. A holding is due while a confirmation is missing, and scarce while fewer
+ * copies are known than the mesh should have. A sweep walks the due holdings in the order of their
+ * ids, and offers their files in batches of KEEP messages. Sweeps repeat, with exponential backoff
+ * after failures, until no holding is due. Scarce holdings are reported to all peers (SCARCE), so
+ * that any node can show them to the operator.
+ *
+ * Confirmations are not stored, so a restarted node offers all its files again. */
 #include "node/mesh/copies.h"
 
 #include "node/mesh/keeper.h"
@@ -12,32 +22,38 @@
 
 #define NEVER UINT64_MAX
 
-#define GRACE_MS            2000 /* before a sweep: replicas are still copying, or a node restarts */
-#define PAUSE_MIN_MS        5
-#define PAUSE_MAX_MS        10000
-#define RESPONSE_TIMEOUT_MS 30000 /* a longer fetch goes on, and the next offer joins it */
-#define RETRY_MS            250   /* after a sweep with failures; doubles unless the node leaves */
-#define RETRY_MAX_MS        300000
-#define REPORT_MS           500
-#define QUICK_MS            100 /* a batch that takes longer makes the next one smaller */
+/* The delay of a sweep: replicas may still be copying, or a node may be restarting. */
+#define GRACE_MS     2000
+#define PAUSE_MIN_MS 5
+#define PAUSE_MAX_MS 10000
+/* A longer fetch continues at the keeper, and the next offer joins it. */
+#define RESPONSE_TIMEOUT_MS 30000
+/* The delay between sweeps. Failures double it, unless this node drains. */
+#define RETRY_MS     250
+#define RETRY_MAX_MS 300000
+#define REPORT_MS    500
+#define QUICK_MS     100 /* A batch that takes longer makes the next one smaller. */
 
-#define OFFERS_MAX       64 /* in a batch */
-#define CACHED_FILES_MAX 12 /* files of an evaluation whose list stays in memory */
+#define OFFERS_MAX       64 /* Evaluations in one batch. */
+#define CACHED_FILES_MAX 12 /* Longer lists of files are not cached. */
 
-#define BUNDLE_WEIGHT 16 /* in a KEEP; bundles are large, and uploads wait behind them */
+/* A bundle (a project's sources) counts as this many files of a KEEP, because bundles are large and
+ * uploads wait behind them. */
+#define BUNDLE_WEIGHT 16
 #define REPLICAS_MAX  (COPIES_WANTED + 1)
 
 enum peer_state { PEER_GONE /* or draining */, PEER_DEAD, PEER_DISK_FULL, PEER_READY };
 
 struct peer {
-    uint64_t id; /* first: see byid.h */
+    uint64_t id; /* Must be first: the key for byid_find(). */
     uint64_t gen;
     enum peer_state state;
-    bool is_cut;               /* own_is_cut(), as of the last step */
-    bool was_reported;         /* has been sent a SCARCE */
-    bool is_silent;            /* has not answered: skipped for the rest of the sweep */
-    uint64_t reported;         /* digest of the last SCARCE that it was sent; 0: none is scarce */
-    struct mesh_scarce scarce; /* its own report */
+    bool is_cut;       /* The link to the peer was broken at the last step. */
+    bool was_reported; /* The peer has been sent a SCARCE. */
+    bool is_silent;    /* The peer did not respond, and is skipped for the rest of the sweep. */
+    /* The digest of the last SCARCE that the peer was sent; 0 for an empty report. */
+    uint64_t reported;
+    struct mesh_scarce scarce; /* The last report that the peer sent. */
 };
 
 struct nodes {
@@ -47,49 +63,51 @@ struct nodes {
 
 /* This node's record of the copies of one document's files. */
 struct holding {
-    uint64_t id; /* first: see byid.h */
+    uint64_t id; /* The document's id. Must be first: the key for byid_find(). */
     struct nodes replicas;
-    struct wire_file *files; /* owned; or NULL */
+    struct wire_file *files; /* The cached list of files (owned), or NULL. */
     size_t file_count;
-    uint64_t listed_digest; /* of the document that `files` is from */
-    struct nodes kept;      /* keepers that have confirmed */
-    struct nodes fresh;     /* the part of `kept` that need not confirm again */
+    uint64_t listed_digest; /* The document's digest when `files` was listed. */
+    struct nodes kept;      /* The keepers that have confirmed. */
+    struct nodes fresh;     /* The subset of `kept` whose confirmation has not expired. */
     bool is_final;
-    bool is_read; /* `replicas` and `has_files` are known */
+    bool is_read; /* The document was read, so `replicas` and `has_files` are valid. */
     bool has_files;
     bool is_due;
     bool is_scarce;
 };
 
-/* The offer of one evaluation. It has one KEEP in a batch. */
+/* The running offer of one evaluation's files. Each batch sends one KEEP with the files from index
+ * `next` on. */
 struct offer {
-    struct holding *holding; /* NULL: there is none */
+    struct holding *holding; /* NULL if this entry is unused. */
     struct wire_file *files; /* owned */
     size_t count, next;
     bool has_files;
-    struct nodes recipients; /* keepers that have confirmed all batches so far */
-    struct nodes waiting;    /* for the answer to the current batch */
+    struct nodes recipients; /* The keepers that have confirmed every KEEP so far. */
+    /* The keepers that have yet to respond to the KEEP with request id `rid`. */
+    struct nodes waiting;
     uint32_t rid;
 };
 
 struct copies {
-    struct peer **peers; /* by id */
+    struct peer **peers; /* Sorted by id. */
     size_t peer_count, peer_capacity;
-    struct holding **holdings; /* by id */
+    struct holding **holdings; /* Sorted by id. */
     size_t count, capacity;
     size_t due_count, scarce_count;
     struct offer offers[OFFERS_MAX];
-    size_t batch_size; /* the most offers in the next batch */
-    size_t awaited;    /* answers to the current batch */
+    size_t batch_size; /* The maximum number of offers in the next batch. */
+    size_t awaited;    /* The number of responses that the current batch still awaits. */
     uint64_t sent_ms;
-    bool was_refused; /* a KEEP of the current batch */
-    uint64_t cursor;  /* the sweep goes on at this id */
-    bool has_failed;  /* in this sweep */
+    bool was_refused; /* A KEEP of the current batch has failed. */
+    uint64_t cursor;  /* The id at which the sweep continues. */
+    bool has_failed;  /* An offer of this sweep has remained unconfirmed. */
     bool is_finishing;
-    bool is_verifying; /* the last stage of a drain: the keepers hash their copies */
+    bool is_verifying; /* The last stage of a drain, in which the keepers hash their copies. */
     uint32_t retry_ms;
     uint32_t last_rid;
-    uint64_t next_ms; /* of the next batch; while answers are awaited, of giving up */
+    uint64_t next_ms; /* When the next batch starts, or when the current batch times out. */
     uint64_t report_ms;
     uint64_t renew_ms;
 };
@@ -120,7 +138,7 @@ static struct peer *find_peer(const struct copies *copies, uint64_t id)
     return copies ? byid_find(copies->peers, copies->peer_count, id) : NULL;
 }
 
-/* ---- who keeps an evaluation ----------------------------------------------------------------- */
+/* ---- choosing the keepers -------------------------------------------------------------------- */
 
 static bool reaches_any_peer(const struct copies *copies)
 {
@@ -186,7 +204,8 @@ bool copies_is_keeper(const struct mesh *self, const struct doc *doc)
     return nodes_has(&keepers, self->self);
 }
 
-/* A mesh of two is not short of a third copy, unless its third node has died. */
+/* Returns how many copies this mesh should have. Dead nodes count: a mesh of two is not short of a
+ * third copy, unless its third node has died. */
 static size_t count_wanted_copies(const struct mesh *self)
 {
     size_t count = !self->is_draining;
@@ -195,7 +214,7 @@ static size_t count_wanted_copies(const struct mesh *self)
     return count;
 }
 
-/* ---- what is due ----------------------------------------------------------------------------- */
+/* ---- missing confirmations ------------------------------------------------------------------- */
 
 static void schedule_sweep(struct mesh *self)
 {
@@ -211,7 +230,7 @@ static void schedule_report(struct mesh *self)
         self->copies->report_ms = self->now_ms + REPORT_MS;
 }
 
-/* Compares the keepers with the confirmations. Returns the keepers that are still to be asked. */
+/* Recomputes whether a holding is due or scarce. Returns the keepers that have yet to confirm. */
 static struct nodes assess_holding(struct mesh *self, struct holding *holding)
 {
     struct copies *copies = self->copies;
@@ -247,7 +266,7 @@ static void drop_offer(struct mesh *self, struct offer *offer)
     *offer = (struct offer){0};
 }
 
-/* This node has other files than those that were confirmed. */
+/* Discards the confirmations and the running offer, because the set of files may have changed. */
 static void reset_holding(struct mesh *self, struct holding *holding)
 {
     for (size_t i = 0; i < OFFERS_MAX; i++)
@@ -257,8 +276,8 @@ static void reset_holding(struct mesh *self, struct holding *holding)
     holding->is_read = holding->has_files = false;
 }
 
-/* Until an evaluation is final its replicas copy its files as they come, so it is offered only
- * here: when the keepers may have changed. */
+/* Reassesses every holding after the keepers may have changed. Unfinished evaluations are offered
+ * only on this occasion, because their replicas copy new files as they appear. */
 static void assess_all_holdings(struct mesh *self)
 {
     struct copies *copies = self->copies;
@@ -271,7 +290,7 @@ static void assess_all_holdings(struct mesh *self)
     schedule_sweep(self);
 }
 
-/* Has all keepers confirm again. Their copies count until they fail to. */
+/* Makes all keepers confirm again. Their copies still count until an offer fails. */
 static void expire_confirmations(struct mesh *self)
 {
     struct copies *copies = self->copies;
@@ -350,7 +369,8 @@ static void withdraw_offers(struct mesh *self, uint64_t peer)
     }
 }
 
-/* A KEEP may be empty: its confirmation still says that the keeper has the document. */
+/* Sends the next files of an offer. Even an empty KEEP is sent, because its confirmation shows that
+ * the keeper has the document. */
 static void send_keep(struct mesh *self, struct offer *offer)
 {
     struct copies *copies = self->copies;
@@ -377,8 +397,8 @@ static void send_keep(struct mesh *self, struct offer *offer)
     try_end_offer(self, offer);
 }
 
-/* Returns false if the document is damaged or empty. Decoding it is most of an offer's cost, and
- * every restart of a peer repeats the offer, so short lists are remembered. */
+/* Fills `offer->files`. Returns false if the document is damaged or empty. Decoding it is most of
+ * an offer's cost, and every restart of a peer repeats the offer, so short lists are cached. */
 static bool list_files(struct mesh *self, struct offer *offer)
 {
     struct holding *holding = offer->holding;
@@ -406,7 +426,8 @@ static bool list_files(struct mesh *self, struct offer *offer)
 static void begin_offer(struct mesh *self, struct offer *offer, struct holding *holding)
 {
     *offer = (struct offer){.holding = holding};
-    if (!list_files(self, offer)) /* No keeper could get it from here. */
+    /* Without a readable document there is nothing to offer, so the holding counts as confirmed. */
+    if (!list_files(self, offer))
         holding->fresh = choose_keepers(self, holding);
     struct nodes missing = assess_holding(self, holding);
     for (size_t i = 0; i < missing.count; i++)
@@ -428,7 +449,7 @@ static void end_sweep(struct mesh *self)
         copies->peers[i]->is_silent = false;
 }
 
-/* Moves the cursor past the next holding that is due, and returns it. NULL: there is none. */
+/* Returns the next due holding and moves the cursor past it, or returns NULL at the end. */
 static struct holding *take_next_due(struct copies *copies)
 {
     size_t at = byid_place(copies->holdings, copies->count, copies->cursor);
@@ -459,7 +480,8 @@ static void send_batch(struct mesh *self)
     struct copies *copies = self->copies;
     size_t sent = 0;
     assert(copies->awaited == 0);
-    if (copies->is_verifying) /* Every KEEP then takes one of the keeper's fetches. */
+    /* While verifying, every KEEP occupies one of the keeper's limited fetches. */
+    if (copies->is_verifying)
         copies->batch_size = clamp(copies->batch_size, 1, KEEPER_FETCHES_MAX / 2);
     copies->sent_ms = self->now_ms;
     copies->next_ms = self->now_ms + RESPONSE_TIMEOUT_MS;
@@ -629,7 +651,7 @@ static enum peer_state classify_peer(const struct swim_view *view)
     return member->flags & WIRE_FLAG_DRAINING ? PEER_GONE : PEER_READY;
 }
 
-/* A new node takes the place of a dead one, which count_wanted() then misses no more. */
+/* A new node replaces a dead one, which then no longer raises the wanted number of copies. */
 static void replace_dead(struct copies *copies)
 {
     for (size_t i = 0; i < copies->peer_count; i++)
@@ -680,7 +702,8 @@ void copies_member(struct mesh *self, const struct swim_view *view)
         peer->id = id;
         copies->peers = byid_add(copies->peers, &copies->peer_count, &copies->peer_capacity, peer);
     }
-    if (peer->gen != view->member.gen) { /* a new process has neither sent nor got a report */
+    /* The peer has restarted, so the reports in both directions start afresh. */
+    if (peer->gen != view->member.gen) {
         *peer = (struct peer){.id = id, .gen = view->member.gen, .state = peer->state};
         expire_peer_confirmations(self, id);
     } else if (peer->state == classify_peer(view)) {

@@ -1,14 +1,15 @@
-/* copies: keeps the files of every evaluation on COPIES_WANTED nodes.
+/* copies: keeps the files of every evaluation on COPIES_WANTED nodes, its keepers. This is the
+ * sending side, which the mesh informs of changes of members and documents; keeper.h receives.
  *
- * The keepers of an evaluation are its living replicas, then other full nodes by rendezvous
- * hashing. Every node offers the files that it has to the keepers (KEEP), which fetch the missing
- * ones and confirm (KEPT, see keeper.h). It does so when an evaluation becomes final, when its
- * keepers change, and once after the start. A node that leaves is no keeper, so the same rule hands
- * its files over. A confirmation lasts for COPIES_RENEW_MS, or until the keeper restarts.
+ * The keepers are the evaluation's live replicas, then other full nodes (not workers) by rendezvous
+ * hashing. Every node offers its files to the keepers (KEEP), which fetch the missing ones and
+ * confirm (KEPT). It does so when an evaluation becomes final, when its keepers change, and once
+ * after the start. A draining node is no keeper, so the same rule hands its files over. A
+ * confirmation lasts for COPIES_RENEW_MS, or until the keeper restarts.
  *
  * One batch is under way at a time, with a KEEP for each of several evaluations. Unless the node
- * leaves, it then rests for as long as the batch took, or for an eighth of that if batches are wide
- * and quick. Workers, and nodes without WIRE_FEATURE_COPIES, take no part. */
+ * drains, it then pauses for as long as the batch took, or for an eighth of that if batches are
+ * large and quick. Workers, and nodes without WIRE_FEATURE_COPIES, take no part. */
 #ifndef NODE_MESH_COPIES_H
 #define NODE_MESH_COPIES_H
 
@@ -27,24 +28,26 @@ bool copies_is_keeper(const struct mesh *self, const struct doc *doc);
 /* Call when a full node other than this one has come, gone or changed. */
 void copies_member(struct mesh *self, const struct swim_view *view);
 
-/* `is_broken`: the link did not end in order, so the last frames may be lost. */
+/* Call when the link to `peer` has closed; its open offers fail. `is_broken` means that the link
+ * was not closed in order, so the last messages may be lost. */
 void copies_link_down(struct mesh *self, uint64_t peer, bool is_broken);
 
-/* Call when a document has changed; `changed` is of enum doc_change. */
+/* Call when a document has changed. `changed` is a mask of enum doc_change. */
 void copies_changed(struct mesh *self, uint64_t eval, unsigned changed);
 
-/* Call when offered files have come. They are offered on, because their sender may die, or may not
- * reach the other keepers. */
+/* Call when files of an evaluation have arrived. This node offers them in turn, because their
+ * sender may die, or may not reach the other keepers. */
 void copies_got_files(struct mesh *self, uint64_t eval);
 
 /* Call for each submission. A repeated one may bring sources of a final evaluation that the keepers
  * have never had. */
 void copies_submitted(struct mesh *self, uint64_t eval);
 
+/* Handle a keeper's response, and a peer's report of evaluations with too few copies. */
 void copies_on_kept(struct mesh *self, uint64_t peer, const struct wire_kept *kept);
 void copies_on_scarce(struct mesh *self, uint64_t peer, const struct wire_scarce *scarce);
 
-/* Call when `is_draining` has been set. */
+/* Call when this node has begun to drain, and so has stopped being a keeper. */
 void copies_drain(struct mesh *self);
 
 /* For a draining node that will store no more results. The first call offers the unfinished
@@ -52,6 +55,8 @@ void copies_drain(struct mesh *self);
  * files. Returns whether they have confirmed that, too. */
 bool copies_finish(struct mesh *self);
 
+/* The tick sends the batches and reports that are due; it runs in every step. The deadline is the
+ * time of the next of these in monotonic ms, or UINT64_MAX. */
 void copies_tick(struct mesh *self);
 uint64_t copies_deadline(const struct mesh *self);
 

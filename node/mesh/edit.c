@@ -1,3 +1,9 @@
+/* Makes a user's edit durable on two nodes. An edit changes facts (the key-value data of a
+ * document) or deletes a document by writing its tombstone (`past`).
+ *
+ * The edit is first appended locally. Then each round sends the documents, in pieces, to one peer.
+ * The edit succeeds as soon as the peer of any round has confirmed all pieces. A removal succeeds
+ * even without a confirmation. */
 #include "node/mesh/edit.h"
 
 #include "node/doc/doc_json.h"
@@ -7,10 +13,11 @@
 
 #include <assert.h>
 
-#define ROUND_MS    1000
-#define ROUNDS      10   /* together less than the 15 s that nginx waits for a PUT */
-#define PIECE_FACTS 64   /* a peer appends a whole piece if one fact in it is new */
-#define PIECE_BYTES 8192 /* of values; the last fact of a piece may exceed it */
+#define ROUND_MS 1000
+#define ROUNDS   10 /* All rounds must fit into the 15 s that nginx waits for an HTTP PUT. */
+/* Pieces are small because a peer appends a whole piece if one fact in it is new. */
+#define PIECE_FACTS 64
+#define PIECE_BYTES 8192 /* Bytes of values in a piece; its last fact may exceed the limit. */
 
 static_assert(DOC_VERSION_FACTS == DOC_VERSION_PAST, "one version decides who can store an edit");
 
@@ -25,7 +32,7 @@ struct edit {
     uint64_t token;
     uint64_t ids[MESH_EDIT_DOCS];
     bool is_removal;
-    size_t appends; /* that have not ended */
+    size_t appends; /* The number of local appends that are still running. */
     bool has_failed;
     bool is_confirmed;
     struct transfer transfers[ROUNDS];
@@ -125,9 +132,9 @@ void edit_put_ok(struct mesh *self, uint64_t peer, const struct wire_put_ok *ok)
     }
 }
 
-/* ---- life ------------------------------------------------------------------------------------ */
+/* ---- the life cycle of an edit --------------------------------------------------------------- */
 
-/* A NULL `reason` acknowledges the edit. */
+/* Emits the outcome for the client. `reason` names the error, or is NULL on success. */
 static void report_outcome(struct mesh *self, const struct edit *edit, const char *reason)
 {
     struct mesh_effect *effect = step_effect(self, MESH_NOTED);
@@ -169,7 +176,8 @@ void edit_begin(struct mesh *self, uint64_t token, const struct mesh_edit *chang
         report_outcome(self, &edit, "too-few-replicas");
         return;
     }
-    /* The subject comes last, so that its deletion can be repeated after a crash in between. */
+    /* The main document (index 0) is written after the dependent one, so that its deletion can be
+     * repeated after a crash in between. */
     for (size_t i = MESH_EDIT_DOCS; i-- > 0;)
         store_delta(self, &edit, &change->deltas[i]);
     self->edits = mem_dup(&edit, sizeof edit);
@@ -185,7 +193,8 @@ void edit_appended(struct mesh *self, uint64_t token, bool is_ok)
     edit->has_failed |= !is_ok;
 }
 
-/* Returns whether the edit has ended. */
+/* Starts the next round if it is due, or reports the outcome. Returns whether the edit has
+ * ended. */
 static bool advance_edit(struct mesh *self, struct edit *edit)
 {
     if (edit->appends > 0)

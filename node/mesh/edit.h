@@ -1,20 +1,23 @@
-/* edit: stores a user's change of facts, or a deletion, here and on a second full node.
+/* edit: stores a user's change on this node and on a second full node before it is acknowledged. A
+ * change sets facts (key-value data, such as an assignment's settings) or deletes a document.
  *
- * When the change is durable here, one peer gets its documents with PUT data, which every release
- * confirms from its disk. They are sent whole, because an edit may repeat or build on an earlier
- * one that was never confirmed. Each second without a confirmation, another peer gets them. */
+ * When the change is durable here, one peer gets its documents in PUT messages, which every release
+ * confirms only once they are on its disk. The documents are sent whole, because an edit may repeat
+ * or build on an earlier one that was never confirmed. After each second without a confirmation,
+ * another peer gets them. */
 #ifndef NODE_MESH_EDIT_H
 #define NODE_MESH_EDIT_H
 
 #include "node/mesh/state.h"
 
-/* Takes MESH_EDIT. Exactly one MESH_NOTED with `token` follows. Copies `change`. */
+/* Handles MESH_EDIT, and copies `change`. Exactly one MESH_NOTED with `token` reports the
+ * outcome. */
 void edit_begin(struct mesh *self, uint64_t token, const struct mesh_edit *change);
 
-/* An append of the edit with this token has ended. */
+/* Call when a local append of the edit with this token has ended. */
 void edit_appended(struct mesh *self, uint64_t token, bool is_ok);
 
-/* Ignores a response that no edit waits for. */
+/* Handles a peer's confirmation of a PUT. Ignores it if no edit waits for it. */
 void edit_put_ok(struct mesh *self, uint64_t peer, const struct wire_put_ok *ok);
 
 /* Must run in every step, after the functions above: it sends the copies and ends the edits. */

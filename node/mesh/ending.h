@@ -1,19 +1,21 @@
-/* ending: how an attempt ended, told to whom it concerns. */
+/* ending: reports the end of an attempt, which is one run of a module or of a preparation. The
+ * report travels from the agent of the executor (the node that ran it) to the evaluation's leader,
+ * which confirms it. Each function performs one of these steps. */
 #ifndef NODE_MESH_ENDING_H
 #define NODE_MESH_ENDING_H
 
 #include "node/mesh/state.h"
 
-/* To this node's agent, which tells the leader. What the attempt left is durable here, or shared
- * (share.h). */
+/* Passes the end to this node's agent, which reports it until the leader confirms. The attempt's
+ * result, if any, must be durable here or have been given to share_begin(). */
 void ending_notify_agent(struct mesh *self, const struct work_ending *ending);
 
-/* As leader, when the record is durable or there is none: ends the attempt in the queue, and lets
- * its executor, which may be this node, forget it. */
+/* Sends RESULT_OK to the executor, which may be this node, and ends the attempt in the leader's
+ * queue. Call when the result is durable, or if there is none. */
 void ending_confirm(struct mesh *self, uint64_t executor, const struct work_ending *ending);
 
-/* To another node, with the record or plan that the attempt left, encoded. `keep`: this node leads,
- * and wants `to` to have it, too. */
+/* Sends RESULT to node `to`. `delta` is the encoded result or plan, and may be empty. `keep` means
+ * that this node is the leader, and asks `to` to store the second copy. */
 void ending_send(struct mesh *self, uint64_t to, const struct work_ending *ending,
                  const struct buf *delta, bool keep);
 

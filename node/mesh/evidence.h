@@ -1,5 +1,6 @@
-/* evidence: the blobs that a result names: what its tests said, what was printed, the files that
- * they returned, what a set-up said. */
+/* evidence: lists the blobs that hold the details of a result: the outcomes of its tests, their
+ * output and returned files, or the log of a failed preparation. A node that receives a result
+ * fetches these blobs before it stores the result. */
 #ifndef NODE_MESH_EVIDENCE_H
 #define NODE_MESH_EVIDENCE_H
 
@@ -7,11 +8,11 @@
 
 struct evidence {
     struct hash blobs[3];
-    const char *exts[3]; /* node/store/ext.h */
+    const char *exts[3]; /* The file extension of each blob (STORE_EXT_*). */
     size_t count;
 };
 
-/* Those of the only record, or plan, of a delta. */
+/* Returns the blobs of the single module result or plan in `delta`. */
 struct evidence evidence_of(const struct delta *delta);
 
 #endif

@@ -1,3 +1,7 @@
+/* Both sides of a worker's read of a document. The worker sends a sketch, which summarises the
+ * records that it has. The full node sends each missing piece that the worker's projects need as a
+ * DOC message, and ends with an empty piece. Workers get no replication, so they poll to learn that
+ * an evaluation has ended. */
 #include "node/mesh/excerpt.h"
 
 #include "node/doc/doc_sketch.h"
@@ -11,7 +15,7 @@ struct response {
     struct mesh *mesh;
     uint64_t worker;
     const struct wire_read *read;
-    bool *is_assigned; /* by project */
+    bool *is_assigned; /* For each project, whether the worker has an attempt of it. */
     size_t project_count;
     uint32_t seq;
 };
@@ -83,7 +87,8 @@ void excerpt_send(struct mesh *self, uint64_t worker, const struct wire_read *re
 
 /* ---- a worker asks --------------------------------------------------------------------------- */
 
-/* Every full node learns of every end, so workers spread their questions over all of them. */
+/* Picks a pseudo-random full node, or 0. Every full node learns when an evaluation ends, so workers
+ * spread their polls over all of them. */
 static uint64_t choose_full_node(const struct mesh *self)
 {
     size_t count;

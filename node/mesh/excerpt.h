@@ -12,8 +12,9 @@
 
 #include "node/mesh/state.h"
 
-#define EXCERPT_POLL_MS 15000 /* between a worker's questions about its open documents */
-#define EXCERPT_SOON_MS 2000  /* the same while a result is not confirmed */
+#define EXCERPT_POLL_MS 15000 /* The interval at which a worker rereads its unfinished documents.  \
+                               */
+#define EXCERPT_SOON_MS 2000  /* The interval while one of its results is unconfirmed. */
 
 /* On a full node: responds to a worker's READ. */
 void excerpt_send(struct mesh *self, uint64_t worker, const struct wire_read *read);
@@ -22,7 +23,8 @@ void excerpt_send(struct mesh *self, uint64_t worker, const struct wire_read *re
 void excerpt_tick(struct mesh *self);
 uint64_t excerpt_deadline(const struct mesh *self);
 
-/* A result had to be sent again: its evaluation may be over, or have another leader. */
+/* Brings the next poll forward. Call when a result had to be sent again, because its evaluation may
+ * have ended or have another leader. */
 void excerpt_poll_soon(struct mesh *self);
 
 #endif

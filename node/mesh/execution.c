@@ -1,3 +1,9 @@
+/* Connects the agent, which decides what runs in this node's slots, with the runner.
+ *
+ * The first half turns the agent's effects into effects for the host, and fetches a project's files
+ * before its preparation. The second half handles the end of an attempt. The result of a module, or
+ * a failed preparation with a log, goes to a second node before it is stored (share.h). The plan
+ * (list of modules) from a successful preparation is stored here first, and then reported. */
 #include "node/mesh/execution.h"
 
 #include "node/doc/doc_json.h"
@@ -14,7 +20,8 @@
 #include "node/mesh/tree.h"
 #include "proto/base/mem.h"
 
-#define PLAN_MAX (8u << 20) /* bytes of a plan as it is sent; the words below name it */
+/* Bytes of an encoded plan. The message in reject_large_plan() repeats this number. */
+#define PLAN_MAX (8u << 20)
 
 /* ---- the agent's effects --------------------------------------------------------------------- */
 
@@ -25,7 +32,8 @@ static void end_preparation(struct mesh *self, const struct work *work, enum wor
                         &(struct work_ending){.work = *work, .end = end, .blame = BLAME_CLUSTER});
 }
 
-/* The bundles come first. */
+/* Starts the preparation, or first fetches the missing archives of the project and the instructor's
+ * tests. */
 static void start_preparation(struct mesh *self, const struct work *work)
 {
     const struct doc *doc = mesh_doc(self, work->eval);
@@ -66,7 +74,7 @@ void execution_fetched(struct mesh *self, const struct pending_fetch *fetch, boo
         step_effect(self, MESH_PREPARE)->work = fetch->work;
 }
 
-/* What an attempt left, read from the document, where it is durable. */
+/* Encodes the stored result of a module or the plan of a preparation, if the document has it. */
 static void encode_result(const struct mesh *self, const struct work *work, struct buf *out)
 {
     const struct doc *doc = mesh_doc(self, work->eval);
@@ -80,8 +88,8 @@ static void encode_result(const struct mesh *self, const struct work *work, stru
         delta_encode(&(struct delta){.id = work->eval, .res = rec, .res_count = 1}, out);
 }
 
-/* What was done of a plan, or a commit, that does not count any more has left nothing that its
- * leader waits for: it is to be done again. */
+/* Returns the end to report. A finished attempt counts as cancelled if its plan or commit has been
+ * replaced since, so that the leader repeats it. */
 static enum work_end revalidate_end(const struct mesh *self, const struct work_ending *ending)
 {
     const struct work *work = &ending->work;
@@ -128,7 +136,8 @@ static void apply_agent_effect(struct mesh *self, const struct agent_effect *eff
         start_preparation(self, &effect->work);
         break;
     case AGENT_START:
-        if (tree_is_other(self, &effect->work)) { /* to be got ready again */
+        /* The project must be prepared again, for another commit. */
+        if (tree_is_other(self, &effect->work)) {
             ending_notify_agent(self,
                                 &(struct work_ending){.work = effect->work, .end = WORK_REFUSED});
             break;
@@ -169,7 +178,7 @@ void execution_step(struct mesh *self, const struct agent_event *event)
 
 /* ---- the runner's events --------------------------------------------------------------------- */
 
-/* Every node that works on it gets the plan in one message, and in the seal once more. */
+/* A plan must fit into one message, and is sent again as a part of the final result. */
 static bool is_too_large(const struct delta *plan)
 {
     owned_buf text = BUF_INIT;
@@ -177,7 +186,7 @@ static bool is_too_large(const struct delta *plan)
     return text.len > PLAN_MAX;
 }
 
-/* The slot is free at once; the end is told when it is durable. */
+/* Frees the slot at once. The end is reported to the agent when `delta` is durable. */
 static void append_end(struct mesh *self, const struct delta *delta,
                        const struct work_ending *ending)
 {
@@ -185,7 +194,7 @@ static void append_end(struct mesh *self, const struct delta *delta,
     pending_append(self, PENDING_END, delta)->ending = *ending;
 }
 
-/* Nothing could be done with it: what the project gets is why. */
+/* Stores a failed preparation in place of a plan that is too large to send. */
 static void reject_large_plan(struct mesh *self, const struct delta *delta, const struct work *work)
 {
     struct doc_plan plan = {

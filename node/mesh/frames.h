@@ -1,17 +1,19 @@
-/* frames: messages, to the part that they are for. What a node says of work may be about a document
- * that this node has not got yet: then it is read first. */
+/* frames: decodes the messages that arrive over links between nodes, and routes each to its part of
+ * the mesh. A message about work may refer to a document that this node lacks. It is then deferred
+ * until the document has been read. */
 #ifndef NODE_MESH_FRAMES_H
 #define NODE_MESH_FRAMES_H
 
 #include "node/mesh/state.h"
 
-/* A frame of another node. */
+/* Handles MESH_FRAME: one encoded message from `peer`. An invalid frame is counted and ignored. */
 void frames_receive(struct mesh *self, uint64_t peer, const void *bytes, size_t len);
 
-/* A message of this node to itself. */
+/* Routes a message that this node has sent to itself. */
 void frames_receive_local(struct mesh *self, const struct wire_msg *msg);
 
-/* A question of ours was answered: the frame that waited for it goes on. */
+/* Call when the read of a document with this token has ended. Handles the frame that waited for
+ * it. */
 void frames_resume(struct mesh *self, uint64_t token);
 void frames_free(struct mesh *self);
 

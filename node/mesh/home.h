@@ -1,22 +1,28 @@
-/* home: a submission at the home of its id: see submit.h.
+/* home: decides on a submission that has an Idempotency-Key. The key determines the evaluation's
+ * id, and the id determines one node, its home, to which submit.c forwards all such requests. The
+ * home first asks its peers whether the evaluation exists:
  *
- *   ASKS - unknown -> FETCHES -> OFFERED (own: accept) --------------> answered
- *     +- known -> KNOWN: until it is seen to be led -> CONFIRMS ----------+
+ *   ASKS -+- new ----> FETCHES the sources -> OFFERED to the replicas --+-> response
+ *         +- exists -> KNOWN, until it has a leader -> CONFIRMS --------+
  *
- * Who leads what was never acknowledged was promised it by a majority, which need not have the
- * bundles: they are put there (CONFIRMS) before a repeat is answered. */
+ * An evaluation that was never acknowledged can still get a leader, from a majority of replicas
+ * that may lack its sources. CONFIRMS copies the sources to the replicas before the repeated
+ * request is accepted. */
 #ifndef NODE_MESH_HOME_H
 #define NODE_MESH_HOME_H
 
 #include "node/mesh/pending.h"
 #include "node/mesh/submission.h"
 
+/* Starts the stages above for a submission whose home is this node. */
 void home_begin(struct mesh *self, struct submission *submission);
-/* Starts anew the time after which it is refused. */
+/* Restarts the timeout after which the submission is refused. */
 void home_reset_timeout(struct mesh *self, struct submission *submission);
 void home_tick(struct mesh *self, struct submission *submission);
 
-/* What it has asked for. Each says whether it was a submission's. */
+/* These functions deliver the outcomes of operations that a submission may have started: a fetch, a
+ * read, the acceptance by node/own, and a PUT that a replica stored (ok) or rejected (low). They
+ * return false if no submission waited for the outcome. */
 void home_fetched(struct mesh *self, const struct pending_fetch *fetch, bool is_ok);
 bool home_read_done(struct mesh *self, uint64_t token);
 bool home_accepted(struct mesh *self, uint64_t eval, unsigned replicas);

@@ -1,3 +1,6 @@
+/* Feeds the catch-up machine, which decides when a starting node may serve clients. On each tick,
+ * the addresses of --join are compared with the table of members and reduced to their worst status:
+ * this node itself, a live member, or silent. */
 #include "node/mesh/joining.h"
 
 #include "node/mesh/step.h"
@@ -5,7 +8,7 @@
 
 #include <assert.h>
 
-/* One value of --join, with the addresses that it had last. */
+/* One value of --join, with the addresses to which it last resolved. */
 struct join_name {
     struct wire_addr *addrs;
     size_t count;
@@ -38,7 +41,7 @@ void joining_resolved(struct mesh *self, const struct mesh_event *event)
     name->count = event->addr_count;
 }
 
-/* ---- the answers of the addresses ------------------------------------------------------------ */
+/* ---- the status of the join addresses -------------------------------------------------------- */
 
 static enum catch_up_joins pick_worse_status(enum catch_up_joins a, enum catch_up_joins b)
 {
@@ -89,7 +92,7 @@ bool joining_is_unused(const struct mesh *self)
            check_all_names(self) == CATCH_UP_JOINS_SELF;
 }
 
-/* ---- the machine ----------------------------------------------------------------------------- */
+/* ---- the catch-up machine -------------------------------------------------------------------- */
 
 static void retry_peers(struct mesh *self)
 {

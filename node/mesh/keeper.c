@@ -1,3 +1,6 @@
+/* Lists the files of an evaluation, and responds to offers of copies. A keeper is one of the three
+ * nodes that should have these files. It responds to an offer (KEEP) with KEPT: at once if it
+ * refuses or needs no file, and otherwise when its fetch from the sender has ended. */
 #include "node/mesh/keeper.h"
 
 #include "node/mesh/step.h"
@@ -14,7 +17,7 @@ static const char *const exts[WIRE_FILE_KINDS] = {[WIRE_FILE_BUNDLE] = STORE_EXT
                                                   [WIRE_FILE_RETURNED] = STORE_EXT_FILES,
                                                   [WIRE_FILE_SET_UP] = STORE_EXT_SET_UP};
 
-/* ---- the list -------------------------------------------------------------------------------- */
+/* ---- listing the files of an evaluation ------------------------------------------------------ */
 
 struct files {
     struct wire_file *list;
@@ -86,7 +89,7 @@ struct pending_blobs keeper_blobs(struct mesh *self, uint64_t eval, const struct
     return (struct pending_blobs){.blobs = blobs, .exts = kinds, .count = count, .kept_for = eval};
 }
 
-/* ---- an offer -------------------------------------------------------------------------------- */
+/* ---- receiving an offer ---------------------------------------------------------------------- */
 
 static void send_kept(struct mesh *self, uint64_t peer, uint32_t rid, bool is_ok)
 {
@@ -94,7 +97,8 @@ static void send_kept(struct mesh *self, uint64_t peer, uint32_t rid, bool is_ok
               &(struct wire_msg){.kind = WIRE_KEPT, .kept = {.rid = rid, .is_ok = is_ok}});
 }
 
-/* Files are evicted in the order of their last use, so one date says which were. */
+/* Files are evicted in the order of their last use, so the store's eviction time tells which
+ * evaluations have lost theirs. */
 bool keeper_is_unwanted(const struct mesh *self, const struct docs_info *info)
 {
     const struct docs *docs = self->config.docs;
@@ -112,14 +116,16 @@ static size_t count_fetches(const struct mesh *self)
     return count;
 }
 
-/* The document must be here first: deleting an evaluation removes the files that it names. */
+/* An offer is refused until the document is here, because files are deleted through the document
+ * that names them. */
 void keeper_on_keep(struct mesh *self, uint64_t peer, const struct wire_keep *keep)
 {
     const struct docs *docs = self->config.docs;
     struct docs_info info;
     struct wire_file files[WIRE_KEEP_MAX];
     size_t count = 0, absent = 0;
-    /* Others cannot see that a node with a full disk drains, and would wait for it. */
+    /* A draining node refuses, unless its disk is full (`is_short`): peers cannot see that such a
+     * node drains, and would wait for it. */
     bool is_leaving = self->is_draining && !self->is_short;
     if (!self->copies || is_leaving || !docs->info(docs->arg, keep->eid, &info) ||
         (keep->is_final && !info.is_final) || count_fetches(self) >= KEEPER_FETCHES_MAX) {

@@ -1,27 +1,33 @@
-/* keeper: the files of an evaluation as KEEP lists them, and the node that is offered them
- * (copies.h). */
+/* keeper: the receiving side of the replication of files. A keeper is one of the three nodes that
+ * should have an evaluation's files. Other nodes offer them with KEEP (copies.h), and the keeper
+ * fetches the missing ones. Both sides list the files with keeper_list_files(). */
 #ifndef NODE_MESH_KEEPER_H
 #define NODE_MESH_KEEPER_H
 
 #include "node/mesh/pending.h"
 
-#define KEEPER_FETCHES_MAX 16   /* offers at a time; the sender of another one tries again */
-#define KEEPER_STEP_FILES  1024 /* a step that has listed so many files reads no more documents */
+/* Offers that are fetched at a time. Further offers are refused, and their senders retry. */
+#define KEEPER_FETCHES_MAX 16
+/* A step that has listed this many files reads no more documents. */
+#define KEEPER_STEP_FILES 1024
 
-/* Lists the files that count in a document, each once, sources first. Never the secret. Returns
- * their number; `*out_owned` is for free(). */
+/* Lists the sources of a document and the files of its counted results, each once, sources first.
+ * The access token of repositories is never listed. Returns the count; the caller frees
+ * `*out_owned`. */
 size_t keeper_list_files(const struct doc *doc, struct wire_file **out_owned);
 
 /* Describes files of an evaluation for pending_fetch(). The result lives until the next step. */
 struct pending_blobs keeper_blobs(struct mesh *self, uint64_t eval, const struct wire_file *files,
                                   size_t count);
 
-/* Says whether this node would only delete the files of an evaluation again. */
+/* Returns whether this node would only delete the evaluation's files again: its disk is full, or
+ * the evaluation is deleted or old enough to be evicted. */
 bool keeper_is_unwanted(const struct mesh *self, const struct docs_info *info);
 
 /* Fetches the offered files that are missing here, and answers KEPT. Files that this node would
  * only delete again are confirmed without being fetched. */
 void keeper_on_keep(struct mesh *self, uint64_t peer, const struct wire_keep *keep);
+/* Sends KEPT when the fetch for an offer has ended. */
 void keeper_fetched(struct mesh *self, const struct pending_fetch *fetch, bool is_ok);
 
 #endif

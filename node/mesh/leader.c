@@ -1,3 +1,6 @@
+/* Connects the leader's queue with the mesh. The queue knows nothing of documents, so its messages
+ * are completed here: an assignment gets the hash of the project's plan (its list of modules), and
+ * an offer goes only to nodes that can read the document. */
 #include "node/mesh/leader.h"
 
 #include "node/mesh/give_up.h"
@@ -6,8 +9,8 @@
 #include "node/mesh/step.h"
 #include "proto/base/mem.h"
 
-/* What an executor must know as this node does: the plan; or while there is none, what the
- * repository was found to hold. */
+/* Returns the hash on which leader and executor must agree: that of project `p`'s plan or, before
+ * there is one, that of its cloned commit. Returns 0 if there is neither. */
 static uint64_t get_project_hash(const struct doc *doc, uint32_t p)
 {
     const struct doc_plan *plan = doc_plan(doc, p);
@@ -15,7 +18,8 @@ static uint64_t get_project_hash(const struct doc *doc, uint32_t p)
     return plan ? plan->hash : source ? source->hash : 0;
 }
 
-/* Each executor checks that it knows the same plan, or commit, before it begins. */
+/* Sends ASSIGN with the hash of each project, which the executor checks before it begins. A
+ * preparation is preceded by the values of the request's environment variables. */
 static void send_assign(struct mesh *self, uint64_t peer, struct wire_msg *msg)
 {
     const struct wire_assign *assign = &msg->assign;
@@ -39,7 +43,7 @@ static void send_assign(struct mesh *self, uint64_t peer, struct wire_msg *msg)
     step_send(self, peer, msg);
 }
 
-/* To others there is no such evaluation. */
+/* Skips a peer whose protocol version is too old to read the evaluation's document. */
 static void send_offer(struct mesh *self, uint64_t peer, const struct wire_msg *msg)
 {
     if (mesh_speaks(self, peer, mesh_version_of(self, msg->offer.eid)))
@@ -89,8 +93,8 @@ void leader_on_refuse(struct mesh *self, uint64_t peer, const struct wire_msg *m
     step_queue(self, (struct queue_event){.kind = QUEUE_MESSAGE, .peer = peer, .msg = msg});
 }
 
-/* A module that has its record, or never was, makes no progress: what is kept of one ends with its
- * record, and would stay. */
+/* Returns whether the module exists and has no result yet. Progress is freed when the result
+ * arrives, so progress for any other module would stay in memory. */
 static bool can_progress(const struct mesh *self, const struct work *work)
 {
     const struct doc *doc = led_find(self, work->eval) ? mesh_doc(self, work->eval) : NULL;

@@ -1,3 +1,7 @@
+/* Feeds the leader's queue from the document. When this node becomes the leader, it adds every
+ * unfinished project, and every module of a plan (a project's list of modules) that has no result.
+ * Later plans and results are passed on as they become durable. The queue is thus derived from the
+ * document, and a new leader can rebuild it. */
 #include "node/mesh/led.h"
 
 #include "node/doc/first.h"
@@ -36,7 +40,8 @@ static void feed_modules(struct mesh *self, const struct doc *doc, const struct 
     uint32_t start_ms = self->config.recall_start
                             ? self->config.recall_start(self->config.estimate_arg, doc, plan->p)
                             : 0;
-    /* Each slot that got a module of a complete run would run all of it. */
+    /* If the instructor's tests run as a whole, the project is not divided: each slot that got one
+     * module would run them all. */
     bool has_runs = doc->req->grading && doc->req->grading->runs;
     step_queue(self, (struct queue_event){.kind = QUEUE_ADD_MODULES,
                                           .eval = doc->id,
@@ -47,8 +52,8 @@ static void feed_modules(struct mesh *self, const struct doc *doc, const struct 
                                           .start_ms = start_ms});
 }
 
-/* A project that comes again, in another version, finds its environment where it was: its home is
- * chosen by its name. */
+/* Chooses the node that should prepare a project first. Rendezvous hashing of the name sends a
+ * later version of the project to the node that already has its environment. */
 static uint64_t choose_preferred_node(const struct mesh *self, const struct doc_project *project)
 {
     size_t count;
@@ -63,8 +68,9 @@ static uint64_t choose_preferred_node(const struct mesh *self, const struct doc_
     return home;
 }
 
-/* A repository's project is fed when its bundle is here, under a source that nobody's may take the
- * place of while this node leads; or when nothing of it is left to do. */
+/* Returns whether project `p` may enter the queue. Uploads and complete projects may. A repository
+ * may when its files are here and its commit is recorded under this leader's ballot, so that an
+ * earlier leader's clone cannot replace it. */
 static bool is_settled(const struct mesh *self, const struct doc *doc, const struct led *led,
                        uint32_t p)
 {
@@ -90,7 +96,9 @@ void led_feed_project(struct mesh *self, const struct doc *doc, struct led *led,
         step_queue(self, (struct queue_event){.kind = QUEUE_PROJECT_OVER, .eval = doc->id, .p = p});
         return;
     }
-    /* Larger projects are prepared first, and marks wait for the controls. */
+    /* The queue prepares projects with larger estimates first. Control runs (the empty project and
+     * the model solution) follow the students' projects and get 1, because all marks wait for
+     * them. */
     uint32_t estimate_ms = p >= doc_student_count(doc->req);
     if (!is_fed)
         step_queue(self, (struct queue_event){
@@ -119,7 +127,7 @@ void led_update_needs(struct mesh *self, uint64_t eval, uint32_t p)
                                               .needs = needs_find(self, doc, each)});
 }
 
-/* A request may shorten what the operator allows. */
+/* Returns the timeout in ms. A request may shorten the operator's limit, but not extend it. */
 static uint32_t get_module_timeout(const struct mesh *self, const struct doc *doc)
 {
     uint32_t allowed_ms =
@@ -144,7 +152,7 @@ void led_begin(struct mesh *self, uint64_t eval, struct ballot ballot)
     led->ballot = ballot;
     led->is_adopting = false;
     memset(led->fed, 0, led->fed_count * sizeof *led->fed);
-    self->is_load_due = true; /* the queue must know who is there */
+    self->is_load_due = true; /* The queue needs the current members and their loads. */
     step_queue(self, (struct queue_event){
                          .kind = QUEUE_ADD_EVAL,
                          .eval = eval,
@@ -170,7 +178,7 @@ void led_end(struct mesh *self, uint64_t eval)
     free(led);
     step_recheck(self, eval, WORK_CHORE);
     progress_forget(self, eval, 0, WORK_CHORE);
-    /* Who leads it next goes on with what runs, or counts it when it has ended. */
+    /* Running attempts of an unfinished evaluation continue; the next leader adopts them. */
     const struct doc *doc = mesh_doc(self, eval);
     bool is_over = !doc || doc->cancel || doc_is_final(doc);
     step_queue(self, (struct queue_event){.kind = QUEUE_DROP, .eval = eval, .is_kept = !is_over});
@@ -185,17 +193,19 @@ void led_feed_changes(struct mesh *self, const struct delta *delta, unsigned cha
     for (size_t i = 0; (changed & DOC_CHANGED_PLAN) && i < delta->plan_count; i++) {
         led_feed_project(self, doc, led, delta->plans[i].p);
         led_update_needs(self, doc->id, delta->plans[i].p);
-        step_recheck(self, doc->id, delta->plans[i].p); /* what was complete need not be now */
+        /* A new plan can make a complete project incomplete, so its clone may be needed again. */
+        step_recheck(self, doc->id, delta->plans[i].p);
     }
     if (!(changed & DOC_CHANGED_RES))
         return;
     for (size_t i = 0; i < delta->res_count; i++) {
         const struct doc_rec *rec = &delta->res[i];
-        if (!doc_result(doc, rec->p, rec->m)) /* of another plan */
+        /* The result belongs to a plan that does not count. */
+        if (!doc_result(doc, rec->p, rec->m))
             continue;
         progress_forget(self, doc->id, rec->p, rec->m);
         if (!led->fed[rec->p] && !OWN_BREAKS(self, OWN_FEED_UNSETTLED))
-            continue; /* Its commit may yet be replaced. */
+            continue; /* The project's commit may still be replaced. */
         step_queue(self, (struct queue_event){.kind = QUEUE_MODULE_OVER,
                                               .eval = doc->id,
                                               .p = rec->p,

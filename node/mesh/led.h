@@ -1,35 +1,42 @@
-/* led: the evaluations that this node leads, and what its queue is fed of them. */
+/* led: the table of the evaluations that this node leads. Its functions feed the queue, which hands
+ * out work, with the projects and modules that their documents show as unfinished. owning.c calls
+ * them when leadership changes, and changes.c when a document does. */
 #ifndef NODE_MESH_LED_H
 #define NODE_MESH_LED_H
 
 #include "node/mesh/state.h"
 
 struct led {
-    uint64_t eval; /* first: see byid.h */
+    uint64_t eval; /* The evaluation's id. Must be first: the key for byid_find(). */
     struct ballot ballot;
-    bool *fed;        /* owned: the projects that the queue was told to run */
-    size_t fed_count; /* of all projects */
-    bool is_adopting; /* see clone.c */
+    bool *fed;        /* Owned. For each project, whether it was added to the queue. */
+    size_t fed_count; /* The length of `fed`: the number of projects. */
+    bool is_adopting; /* An append is recording an earlier leader's clones under `ballot`. */
 };
 
-/* NULL: this node does not lead it. */
+/* Returns the entry (borrowed), or NULL if this node does not lead the evaluation. */
 struct led *led_find(const struct mesh *self, uint64_t eval);
 
-/* When own says that a majority has promised `ballot`; again with a higher one. */
+/* Starts to hand out work under `ballot`, the term that this node has won. May be called again with
+ * a higher ballot. */
 void led_begin(struct mesh *self, uint64_t eval, struct ballot ballot);
 
-/* When somebody else leads it, or nobody has to: what runs goes on unless it is over. */
+/* Removes the evaluation from the queue. Running attempts are stopped only if it is cancelled or
+ * final. Does nothing if this node does not lead it. */
 void led_end(struct mesh *self, uint64_t eval);
 
-/* After a source or a bundle of a project came: feeds the project, if it is cloned and settled. */
+/* Adds project `p` to the queue, unless its clone is missing or may still be replaced. Call when
+ * its commit or its files have arrived. */
 void led_feed_project(struct mesh *self, const struct doc *doc, struct led *led, uint32_t p);
 
-/* After the append of plans or records, whoever made them: what is over, and what is new. */
+/* Passes new plans (lists of modules) and results to the queue. Call after `delta` was appended;
+ * `changed` is a mask of enum doc_change. */
 void led_feed_changes(struct mesh *self, const struct delta *delta, unsigned changed);
 void led_free(struct mesh *self);
 
-/* Tells the queue the needs of project p, or of all projects where p decides for a class. To be
- * called when p gets a plan or a failure. Does nothing unless this node leads the evaluation. */
+/* Updates the Python version and the services that the queue requires for project `p`. If `p` is
+ * the empty control project, whose needs are the default of a class, all projects are updated. Call
+ * when `p` gets a plan or fails to prepare. Does nothing unless this node leads the evaluation. */
 void led_update_needs(struct mesh *self, uint64_t eval, uint32_t p);
 
 #endif

@@ -1,3 +1,5 @@
+/* Derives the Python version and the services that a project needs. The sources are the request and
+ * the project's plan, which is the outcome of a successful or failed preparation. */
 #include "node/mesh/needs.h"
 
 #include "node/mesh/failure.h"
@@ -15,6 +17,8 @@ static const struct doc_plan *find_deciding_plan(const struct mesh *self, const 
                : NULL;
 }
 
+/* Returns the minor version. It is the request's first version if none is asked for, and 0 if the
+ * request does not list the wanted one. */
 static uint8_t choose_python(const struct doc_req *req, const struct doc_plan *plan)
 {
     const char *version = req->options.python ? req->options.python : plan ? plan->python : NULL;
@@ -28,7 +32,9 @@ struct queue_needs needs_find(const struct mesh *self, const struct doc *doc, ui
 {
     const struct doc_req *req = doc->req;
     uint32_t empty_control =
-        (uint32_t)doc_student_count(req); /* a class has that control's needs */
+        /* The first project after the students' is the empty control project, which has only the
+         * instructor's tests. Its needs are the default for the class. */
+        (uint32_t)doc_student_count(req);
     const struct doc_plan *plan = find_deciding_plan(self, doc, p);
     if (!plan && empty_control < req->project_count)
         plan = find_deciding_plan(self, doc, empty_control);

@@ -1,3 +1,6 @@
+/* Applies the effects of two state machines: own, which elects leaders and decides final results,
+ * and sync, which replicates documents. Each effect becomes an effect for the host, a pending
+ * append or fetch, or an event for another machine. */
 #include "node/mesh/owning.h"
 
 #include "node/mesh/frames.h"
@@ -9,7 +12,7 @@
 #include "node/mesh/view.h"
 #include "proto/base/mem.h"
 
-/* ---- own ------------------------------------------------------------------------------------- */
+/* ---- leadership (own) ------------------------------------------------------------------------ */
 
 static void report_refusal(struct mesh *self, const struct own_effect *from)
 {
@@ -23,7 +26,7 @@ static void report_refusal(struct mesh *self, const struct own_effect *from)
     effect->reason = reasons[from->why];
     effect->retry_s = from->retry_s;
     step_recheck(self, from->id,
-                 WORK_CHORE); /* it may have come with a secret that is not for this node */
+                 WORK_CHORE); /* Releases a repository token that came with the refused request. */
 }
 
 static void gossip_ballot(struct mesh *self, const struct own_effect *from)
@@ -37,6 +40,8 @@ static void gossip_ballot(struct mesh *self, const struct own_effect *from)
     step_swim(self, (struct swim_event){.kind = SWIM_NEWS, .msg = msg});
 }
 
+/* Reports the end of a read of a document: to the part of the mesh that started it, or to the
+ * host. */
 static void finish_read(struct mesh *self, const struct own_effect *from)
 {
     if (from->token & MESH_OWN_TOKEN) {
@@ -51,7 +56,9 @@ static void finish_read(struct mesh *self, const struct own_effect *from)
     effect->stale_ms = from->stale_ms;
 }
 
-/* Who asks for a promise has the bundles; the secret only as long as he may need it himself. */
+/* Fetches the sources that a replica needs before it responds to a PUT. The sender has the bundles,
+ * but may have deleted the repositories' token (the secret), so the other replicas are asked
+ * too. */
 static void fetch_for_own(struct mesh *self, const struct own_effect *effect)
 {
     uint64_t sources[1 + DOC_REPS_MAX] = {effect->peer};
@@ -131,7 +138,7 @@ void owning_step(struct mesh *self, const struct own_event *event)
         apply_own_effect(self, &out->effects[i]);
 }
 
-/* ---- sync ------------------------------------------------------------------------------------ */
+/* ---- replication (sync) ---------------------------------------------------------------------- */
 
 static void send_sync(struct mesh *self, uint64_t peer, struct wire_msg msg)
 {

@@ -1,3 +1,5 @@
+/* Keeps the running appends and fetches in two linked lists. Appends finish in order, so new ones
+ * go to the tail and a lookup normally stops at the head. */
 #include "node/mesh/pending.h"
 
 #include "node/doc/doc_copy.h"

@@ -1,14 +1,16 @@
+/* Keeps the latest test counts of each running module in a list. A node records its own modules,
+ * and a leader also those that other nodes report with PROGRESS. */
 #include "node/mesh/progress.h"
 
 #include "node/mesh/step.h"
 #include "proto/base/mem.h"
 
-#define REPORT_INTERVAL_MS 500 /* between two words to the leader about one module */
+#define REPORT_INTERVAL_MS 500 /* The minimum time between two reports of a module's counts. */
 
 struct progress {
     struct work work;
     struct doc_tally tally;
-    uint64_t reported_ms; /* to its leader */
+    uint64_t reported_ms; /* When the counts were last sent to the leader. */
     struct progress *next;
 };
 

@@ -1,27 +1,29 @@
-/* progress: how far modules have got, as their executors said last. */
+/* progress: tracks how many tests of each running module have finished, for live status, and
+ * reports the progress of local modules to their leader. The counts are kept only in memory. */
 #ifndef NODE_MESH_PROGRESS_H
 #define NODE_MESH_PROGRESS_H
 
 #include "node/mesh/state.h"
 
-/* The tests of a module have begun: told by the runner (`peer` 0), or by an executor. The leader
- * hears it at once: what may have ended a node depends on it. */
+/* Records that the tests of a module have begun on `peer`, or on this node if `peer` is 0. The
+ * leader is informed at once, because it must know which modules were running if the node dies. */
 void progress_begun(struct mesh *self, uint64_t peer, const struct work *work);
 
-/* From the runner (`peer` 0), or from an executor of an evaluation that is led here. The leader of
- * what runs here is told now and then. */
+/* Records a module's test counts from `peer`, or from the local runner if `peer` is 0. Local counts
+ * are sent to the leader at most twice a second. */
 void progress_update(struct mesh *self, uint64_t peer, const struct work *work,
                      const struct doc_tally *tally);
 
-/* Zero where nothing was said. */
+/* Returns the latest counts of an attempt, or zeros if none were reported. */
 struct doc_tally progress_tally(const struct mesh *self, const struct work *work);
 
-/* Of a module that has ended, or (m: WORK_CHORE) of a whole evaluation. */
+/* Frees the counts of module `m` of project `p`, or of the whole evaluation if `m` is
+ * WORK_CHORE. */
 void progress_forget(struct mesh *self, uint64_t eval, uint32_t p, uint32_t m);
-/* A module that runs here may outlast its deadline by `extra_ms`: tells its leader. */
+/* Informs the leader that a local module may exceed its deadline by `extra_ms`. */
 void progress_extend(struct mesh *self, const struct work *work, uint32_t extra_ms);
 
-/* The start of the session of a module that runs here has cost `start_ms`: tells its leader. */
+/* Informs the leader that the pytest session of a local module took `start_ms` to start. */
 void progress_report_startup(struct mesh *self, const struct work *work, uint32_t start_ms);
 
 void progress_free(struct mesh *self);

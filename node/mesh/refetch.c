@@ -1,3 +1,10 @@
+/* Restores damaged and missing files from peers.
+ *
+ * A damaged file is known only by its hash, so a pass reads the stored documents to find the
+ * evaluations that name it. Each step reads a few documents and then pauses, to keep the event loop
+ * responsive. An evaluation with absent files starts a fetch and is put on the list of the next
+ * pass, which checks whether they have arrived. Passes repeat with exponential backoff until that
+ * list is empty. */
 #include "node/mesh/refetch.h"
 
 #include "node/mesh/copies.h"
@@ -10,11 +17,12 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#define STEP_DOCS    32
-#define PAUSE_MS     20   /* between steps, and one more for each FILES_PER_MS files */
-#define YIELD_MS     1000 /* instead, while copies are being confirmed and nothing is absent */
+#define STEP_DOCS 32
+#define PAUSE_MS  20 /* The pause between steps, plus 1 ms for every FILES_PER_MS files. */
+/* The pause while no file is absent and this node is still offering copies to peers. */
+#define YIELD_MS     1000
 #define FILES_PER_MS 16
-#define RETRY_MS     500 /* between passes; doubles */
+#define RETRY_MS     500 /* The first delay between passes; it doubles. */
 #define RETRY_MAX_MS 300000
 
 struct evals {
@@ -23,15 +31,15 @@ struct evals {
 };
 
 struct refetch {
-    uint64_t **sought; /* hash_short() of the absent files; see byid.h */
+    uint64_t **sought; /* The short hashes of the absent files, sorted. */
     size_t sought_count, sought_capacity;
-    struct evals pass; /* still to be read, the last one first */
-    struct evals next; /* the next pass */
+    struct evals pass; /* The evaluations that this pass has yet to read, from the end. */
+    struct evals next; /* The evaluations of the next pass. */
     bool has_new_damage;
     bool is_fetching;
     uint32_t retry_ms;
-    uint64_t next_ms;  /* of the next step */
-    uint64_t renew_ms; /* of the next pass over all assignments */
+    uint64_t next_ms;  /* The time of the next step. */
+    uint64_t renew_ms; /* The time of the next daily pass over all assignments. */
 };
 
 static void evals_add(struct evals *evals, uint64_t id)
@@ -187,7 +195,8 @@ void refetch_damaged(struct mesh *self, const struct hash *blob)
     self->refetch->has_new_damage = true;
 }
 
-/* The document that names a sought file may have been damaged, too, and come back later. */
+/* The document that names an absent file may have been damaged too, so it is read when its final
+ * result comes back. */
 void refetch_changed(struct mesh *self, uint64_t eval, unsigned changed)
 {
     if (self->refetch->sought_count > 0 && (changed & DOC_CHANGED_COM))

@@ -1,3 +1,7 @@
+/* Receives a RESULT in three steps: it validates the delta, fetches the missing evidence (the blobs
+ * with the details of the tests), and appends the delta. The sender gets its confirmation only
+ * after the append, and repeats the message until then, so a failure at any step needs no response.
+ * A worker's disk does not count as a copy, so its result first goes to a second full node. */
 #include "node/mesh/results.h"
 
 #include "node/doc/doc_copy.h"
@@ -19,7 +23,8 @@ static bool is_result_of(const struct delta *delta, uint64_t eval)
            delta->res_count + delta->plan_count <= 1;
 }
 
-/* A chore of another commit than counts here has made nothing ready: it is tried again. */
+/* Treats a preparation as cancelled if it used a different commit than the document now names, so
+ * that the queue repeats it. */
 static void cancel_if_other_commit(struct mesh *self, const struct delta *delta,
                                    struct work_ending *ending)
 {
@@ -37,14 +42,14 @@ static void cancel_if_other_commit(struct mesh *self, const struct delta *delta,
     ending->end = WORK_CANCELLED;
 }
 
-/* ---- taking a result ------------------------------------------------------------------------- */
+/* ---- accepting a result ---------------------------------------------------------------------- */
 
-/* A result whose evidence is on its way here. */
+/* A received result. It is kept on the heap while its evidence is fetched. */
 struct results_incoming {
     struct delta delta; /* owned */
-    uint64_t peer;      /* who told it */
+    uint64_t peer;      /* The sender. */
     struct work_ending ending;
-    bool is_from_leader; /* for its leader, who sent it */
+    bool is_from_leader; /* The leader asks this node to store the second copy. */
 };
 
 void results_free(struct results_incoming *incoming)
@@ -53,7 +58,8 @@ void results_free(struct results_incoming *incoming)
     free(incoming);
 }
 
-/* After a restart or a partition, a result can come before the news of its sender. */
+/* An unknown sender may be a worker: after a restart or a partition, a result can arrive before the
+ * gossip about its sender. */
 static bool may_be_from_worker(const struct mesh *self, const struct results_incoming *incoming)
 {
     struct swim_view view;
@@ -61,8 +67,9 @@ static bool may_be_from_worker(const struct mesh *self, const struct results_inc
            (!swim_member(self->swim, incoming->peer, &view) || wire_member_is_worker(&view.member));
 }
 
-/* Whoever leads the evaluation confirms, or keeps it for who does: others write the record too, but
- * the executor must not think that its leader has it. */
+/* Stores a result whose evidence is here. Only the leader confirms it, or a node that the leader
+ * has asked for a copy. Other nodes stay silent, or the sender would assume that its leader has
+ * it. */
 static void accept_result(struct mesh *self, const struct results_incoming *incoming)
 {
     const struct delta *delta = &incoming->delta;
@@ -72,7 +79,7 @@ static void accept_result(struct mesh *self, const struct results_incoming *inco
     if (ending.end != WORK_UNPREPARED || ending.blame != BLAME_CLUSTER) {
         cancel_if_other_commit(self, delta, &ending);
         if (needs_copy) {
-            if (must_confirm) /* else the worker sends it to the next leader */
+            if (must_confirm) /* Otherwise the worker sends it again to the next leader. */
                 share_relay(self, incoming->peer, delta, &ending);
             return;
         }
@@ -80,7 +87,7 @@ static void accept_result(struct mesh *self, const struct results_incoming *inco
         struct pending_append *append = pending_append(self, purpose, delta);
         append->peer = incoming->peer;
         append->ending = ending;
-    } else if (must_confirm) { /* another node may do better */
+    } else if (must_confirm) { /* The node failed, not the project: do not store this yet. */
         failure_keep(self, &ending.work, delta);
         led_update_needs(self, ending.work.eval, ending.work.p);
         if (needs_copy && !OWN_BREAKS(self, OWN_KEEP_FAILURE_ALONE))
@@ -98,8 +105,8 @@ static bool is_being_fetched(const struct mesh *self, const struct work *work)
     return false;
 }
 
-/* Says whether that very record, or plan, is in the document. Another one may be, that beats it, or
- * one that says of the same attempt that nobody needs its result. */
+/* Returns whether exactly this result or plan is in the document. The document may instead have one
+ * that takes precedence, or a record that marks the same attempt as skipped. */
 static bool is_written(const struct mesh *self, const struct doc *doc, const struct delta *delta)
 {
     (void)self; /* only for OWN_BREAKS() */
@@ -115,7 +122,8 @@ static bool is_written(const struct mesh *self, const struct doc *doc, const str
             OWN_BREAKS(self, OWN_SAME_ATTEMPT));
 }
 
-/* Who tells it has it; or has another attempt's, which was better: then others do. */
+/* The sender normally has the evidence. If it forwards the better result of another attempt, the
+ * node that ran that attempt or the replicas have it. */
 static void start_fetch(struct mesh *self, const struct pending_blobs *wanted,
                         struct results_incoming *incoming)
 {
@@ -130,7 +138,8 @@ static void start_fetch(struct mesh *self, const struct pending_blobs *wanted,
     pending_fetch(self, wanted, sources, count)->incoming = incoming;
 }
 
-/* Returns false when all of it is here, or the record was written before. */
+/* Returns true if the result must wait for a fetch, and false if all its evidence is here or the
+ * result is already stored. */
 static bool fetch_evidence(struct mesh *self, const struct results_incoming *from)
 {
     const struct delta *delta = &from->delta;
@@ -147,7 +156,7 @@ static bool fetch_evidence(struct mesh *self, const struct results_incoming *fro
     }
     if (missing.count == 0)
         return false;
-    if (is_being_fetched(self, &from->ending.work)) /* it was sent again */
+    if (is_being_fetched(self, &from->ending.work)) /* The message is a repetition. */
         return true;
     struct results_incoming *incoming = mem_dup(from, sizeof *from);
     delta_copy(delta, &incoming->delta);
@@ -157,8 +166,8 @@ static bool fetch_evidence(struct mesh *self, const struct results_incoming *fro
     return true;
 }
 
-/* What cannot be had is not taken: its executor sends it again, or is gone, and then it runs once
- * more. */
+/* A result whose evidence cannot be fetched is dropped. Its sender repeats it or, if the sender has
+ * died, the module runs again. */
 void results_fetched(struct mesh *self, struct results_incoming *incoming, bool is_ok)
 {
     if (is_ok)

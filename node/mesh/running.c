@@ -1,3 +1,6 @@
+/* Reports which modules and clones of an evaluation are running. The leader reads that from its
+ * queue. Any other node combines its own attempts with the leader's last report, which is cached as
+ * a `struct view`. */
 #include "node/mesh/running.h"
 
 #include "node/mesh/clone.h"
@@ -25,7 +28,8 @@ static size_t list_assigned_modules(const struct mesh *self, uint64_t eval,
     return count;
 }
 
-/* What this node runs for others is known here without their word. */
+/* Lists the modules that run on this node; the local agent knows them without the leader's
+ * report. */
 static size_t list_local_modules(const struct mesh *self, uint64_t eval, struct mesh_running *list)
 {
     owned_mem struct wire_running *items = mem_new_array(AGENT_SLOTS_MAX, sizeof *items);
@@ -74,9 +78,9 @@ bool mesh_is_preparing(const struct mesh *self, uint64_t eval)
     return view && view->is_preparing;
 }
 
-/* ---- to other nodes -------------------------------------------------------------------------- */
+/* ---- reports to other nodes ------------------------------------------------------------------ */
 
-/* Returns owned. */
+/* Returns the progress of the clones as an owned array for a LIVE message. */
 static struct wire_clone *encode_clones(const struct mesh *self, uint64_t eval, size_t *count)
 {
     owned_mem struct mesh_clone *clones = NULL;

@@ -1,10 +1,11 @@
-/* running: what runs of an evaluation, and where: for this node's API, and for other nodes. */
+/* running: reports which modules of an evaluation run on which nodes. The local API uses
+ * mesh_running() and its neighbours in mesh.h; other nodes get a LIVE message. */
 #ifndef NODE_MESH_RUNNING_H
 #define NODE_MESH_RUNNING_H
 
 #include "node/mesh/state.h"
 
-/* Tells `peer`, who reads an evaluation, if this node leads it. */
+/* Sends LIVE to `peer`, which is reading the evaluation. Does nothing unless this node leads it. */
 void running_send(struct mesh *self, uint64_t peer, uint64_t eval);
 
 #endif

@@ -1,13 +1,14 @@
-/* search: ends a search at its first failure. */
+/* search: ends a stress test (a "search") at its first failure. A stress test compares two programs
+ * on generated inputs, in batches of seeds that are scheduled like modules. The leader calls this
+ * when it takes over and after each new result. */
 #ifndef NODE_MESH_SEARCH_H
 #define NODE_MESH_SEARCH_H
 
 #include "node/mesh/state.h"
 
-/* Once a failure is durable, all later batches of a search that this node leads are skipped, and
- * what runs of them is stopped. Earlier ones go on: so every lower seed has passed in the end,
- * wherever the batches ran. `ballot` is the one that this node leads with. Harmless for other
- * evaluations, and when nothing is left to skip. */
+/* If a failure is stored, records all later batches as skipped, which also stops the running ones.
+ * Earlier batches continue, so the lowest failing seed is found wherever the batches ran. `ballot`
+ * is this leader's. Does nothing for other kinds of evaluations. */
 void search_close(struct mesh *self, const struct doc *doc, struct ballot ballot);
 
 #endif

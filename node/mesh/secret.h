@@ -1,11 +1,13 @@
-/* secret: what opens an evaluation's repositories is on its replicas, and nowhere else, for as long
- * as they might have to clone. Each node forgets it for itself. */
+/* secret: deletes the access token of an evaluation's private repositories as early as possible.
+ * Only the replicas keep the token, and only while they might have to clone. Each node decides this
+ * for itself, after changes of the document. */
 #ifndef NODE_MESH_SECRET_H
 #define NODE_MESH_SECRET_H
 
 #include "node/mesh/state.h"
 
-/* Forgets a secret that this node needs no more; it is `eval`'s, or was meant to be. */
+/* Emits MESH_FORGET_SECRET unless this node still needs the token with this hash. The token belongs
+ * to `eval`, or came with a submission under that id. */
 void secret_release(struct mesh *self, uint64_t eval, const struct hash *secret);
 
 #endif

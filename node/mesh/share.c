@@ -1,3 +1,6 @@
+/* Holds results in memory until a second node has stored them, and then appends them locally. A
+ * `struct share` is one such result. This file has no timer: the agent, or the worker that ran the
+ * module, repeats its report every second, and each repetition calls share_send(). */
 #include "node/mesh/share.h"
 
 #include "node/doc/doc_copy.h"
@@ -12,15 +15,15 @@ struct share {
     struct delta delta; /* owned */
     struct work_ending ending;
     uint64_t since_ms;
-    uint64_t leader; /* of the evaluation, when it was told last; 0: never */
-    uint64_t worker; /* that ran it; 0: this node did */
+    uint64_t leader; /* The leader at the last share_send(); 0 before the first. */
+    uint64_t worker; /* The worker that ran the attempt, or 0 for this node. */
     uint32_t tries;
     bool is_writing;
-    bool is_confirmed; /* by its leader */
+    bool is_confirmed; /* The leader itself has confirmed the result. */
     struct share *next;
 };
 
-/* ---- the list -------------------------------------------------------------------------------- */
+/* ---- the hash table -------------------------------------------------------------------------- */
 
 static struct share **find_link(struct mesh *self, const struct work *work)
 {
@@ -66,9 +69,10 @@ void share_forget(struct mesh *self, uint64_t eval)
         }
 }
 
-/* ---- whom to tell ---------------------------------------------------------------------------- */
+/* ---- choosing the second node ---------------------------------------------------------------- */
 
-/* Says whether a node knows the evaluation, and what it is asked to do. */
+/* Returns whether `node` is a live full peer whose protocol version supports both the request for a
+ * copy and the evaluation's document. */
 static bool can_keep(const struct mesh *self, uint64_t node, uint64_t eval)
 {
     return node != self->self && !mesh_is_worker(self, node) &&
@@ -76,7 +80,8 @@ static bool can_keep(const struct mesh *self, uint64_t node, uint64_t eval)
            mesh_speaks(self, node, mesh_version_of(self, eval));
 }
 
-/* Who can keep it of a list, the next one at each try. Returns 0 when nobody can. */
+/* Returns the first suitable node from index `turn` on, so that retries rotate, or 0 if there is
+ * none. */
 static uint64_t choose_node(const struct mesh *self, uint64_t eval, const uint64_t *nodes,
                             size_t count, uint32_t turn)
 {
@@ -86,7 +91,7 @@ static uint64_t choose_node(const struct mesh *self, uint64_t eval, const uint64
     return 0;
 }
 
-/* A replica: it is to have the record anyway. Where there is none, whoever is there. */
+/* Prefers a replica, which needs the result anyway, and falls back to any live full node. */
 static uint64_t choose_second_node(const struct mesh *self, const struct share *share)
 {
     uint64_t reps[WIRE_SOURCES_MAX];
@@ -94,7 +99,7 @@ static uint64_t choose_second_node(const struct mesh *self, const struct share *
     size_t count = doc ? replicas_list(self, doc, reps) : 0;
     uint32_t turn = share->ending.work.m + share->tries;
     uint64_t found = count > 1 ? choose_node(self, share->delta.id, reps + 1, count - 1, turn)
-                               : 0; /* [0]: this node */
+                               : 0; /* reps[0] is this node. */
     if (found)
         return found;
     const uint64_t *alive = swim_alive(self->swim, &count);
@@ -108,7 +113,7 @@ static bool is_failure(const struct share *share)
     return share->ending.end == WORK_UNPREPARED && share->ending.blame == BLAME_CLUSTER;
 }
 
-/* Another plan counts by now: nobody waits for a module of the old one. */
+/* Returns whether the result belongs to a plan (a list of modules) that has since been replaced. */
 static bool is_outdated(const struct mesh *self, const struct share *share)
 {
     const struct doc *doc = mesh_doc(self, share->delta.id);
@@ -119,7 +124,9 @@ static bool is_outdated(const struct mesh *self, const struct share *share)
 static void write_result(struct mesh *self, struct share *share)
 {
     share->is_writing = true;
-    if (is_failure(share)) /* another node may do better: it is no result yet */
+    /* A preparation that failed through its node is not stored, because another node may
+     * succeed. */
+    if (is_failure(share))
         share_written(self, &share->ending);
     else
         pending_append(self, PENDING_SHARE, &share->delta)->ending = share->ending;
@@ -170,7 +177,7 @@ bool share_confirmed(struct mesh *self, uint64_t peer, const struct work *work)
     return true;
 }
 
-/* An leader that did not confirm it hears of it again from the agent. */
+/* If the leader has not confirmed the result, the agent goes on reporting it. */
 void share_written(struct mesh *self, const struct work_ending *ending)
 {
     struct share **at = find_link(self, &ending->work);
@@ -180,5 +187,5 @@ void share_written(struct mesh *self, const struct work_ending *ending)
         ending_confirm(self, (*at)->worker ? (*at)->worker : self->self, ending);
     else if ((*at)->is_confirmed)
         step_agent(self, (struct agent_event){.kind = AGENT_ACKED, .work = ending->work});
-    remove_share(at); /* `ending` may be its own */
+    remove_share(at); /* This comes last, because `ending` may point into the share. */
 }

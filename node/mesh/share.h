@@ -1,18 +1,18 @@
-/* share: what ended on this node is on another one, too, before it is written here.
+/* share: copies the result of a local attempt to a second node before it is stored here.
  *
- *   ended here -> SHARED - RESULT -> its leader; where this node leads, another replica:
- *                  ^                   fetches the evidence (what the tests said, what was printed,
- *                  | each second,      the set-up's log), appends the record
- *                  | a new leader <- RESULT_OK
- *                  +- (the agent)  then it is appended here
+ *   1. This node sends RESULT to the leader or, if it leads itself, to another replica. The agent,
+ *      which manages the local attempts, repeats that every second and for each new leader.
+ *   2. The receiver fetches the details (test outcomes, output, logs), appends the result to its
+ *      document, and responds with RESULT_OK.
+ *   3. This node appends the result.
  *
- * A record is seen by readers once it is in a document, and goes from there to all nodes. So
- * whatever is seen has its evidence on two nodes, and outlives either of them; and what was on one
- * node alone was never seen: when that node dies the module runs again. A node that sees no other
- * one writes at once; so does one that finds nobody for SHARE_ALONE_MS.
+ * Clients see a result once it is in a document. So every visible result has its details on two
+ * nodes, and survives the loss of either. If a node dies earlier, its result was never visible and
+ * the module runs again. A node without peers appends at once, and any node does so after
+ * SHARE_ALONE_MS without a confirmation.
  *
- * A worker is no such node. The leader shares a worker's result as if it had run the module itself,
- * and confirms it to the worker after that. */
+ * A worker does not count as a copy. The leader shares a worker's result as if it had run the
+ * module itself, and confirms it to the worker after that. */
 #ifndef NODE_MESH_SHARE_H
 #define NODE_MESH_SHARE_H
 
@@ -20,24 +20,29 @@
 
 #define SHARE_ALONE_MS 30000
 
-/* Keeps a result, of one record or plan, until the agent's next words about it. Copies. */
+/* Copies `delta`, which holds one result or plan, and keeps it for share_send(). */
 void share_begin(struct mesh *self, const struct delta *delta, const struct work_ending *ending);
 
-/* The agent wants the leader to hear of an attempt. False: nothing is shared of it. */
+/* Sends or resends the result of `work`, when the agent reports it. Returns false if no result is
+ * held for it, or only an outdated one. */
 bool share_send(struct mesh *self, uint64_t leader, const struct work *work);
 
-/* On the leader: a worker has sent a result, perhaps again, and its evidence is here. Copies. */
+/* On the leader: shares a worker's result, whose details must be here. Copies the arguments, and
+ * may be called again for the same result. */
 void share_relay(struct mesh *self, uint64_t worker, const struct delta *delta,
                  const struct work_ending *ending);
 
-/* The agent has heard of its end, and may not care: then nobody does. */
+/* Call after the agent has handled the end of `work`. Frees the result if the agent did not report
+ * it, which means that it is no longer wanted. */
 void share_drop_unsent(struct mesh *self, const struct work *work);
 
-/* `peer` has it. False: nothing is shared of it. */
+/* Handles RESULT_OK from `peer`, and starts the local append. Returns false if no result is
+ * held. */
 bool share_confirmed(struct mesh *self, uint64_t peer, const struct work *work);
 
-/* It is written here, too; or could not be, as its end says. */
+/* Call when the local append has ended; `ending` says WORK_LOST if it failed. Frees the result. */
 void share_written(struct mesh *self, const struct work_ending *ending);
-void share_forget(struct mesh *self, uint64_t eval); /* 0: of all */
+/* Frees the held results of an evaluation, or all of them if `eval` is 0. */
+void share_forget(struct mesh *self, uint64_t eval);
 
 #endif

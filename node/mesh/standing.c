@@ -1,9 +1,11 @@
+/* Infers whether an evaluation was accepted, for a client that repeats its request. The acceptance
+ * itself is not stored, so it is deduced from the leader's ballot and from traces of work. */
 #include "node/mesh/standing.h"
 
 #include "node/mesh/led.h"
 #include "node/mesh/view.h"
 
-/* What came with the submission, kept from an earlier run, is nobody's work. */
+/* Returns whether a module has run. Results that were reused from an earlier run do not count. */
 static bool has_work(const struct doc *doc)
 {
     owned_delta work = {0};
@@ -26,8 +28,8 @@ bool standing_was_led(const struct mesh *self, const struct doc *doc)
     return doc_is_final(doc) && !doc->cancel;
 }
 
-/* Whoever leads it under the fence that it was submitted with got it acknowledged by all its
- * replicas. Who claimed it later was promised it by a majority, which may lack its bundles. */
+/* A node leads under the ballot of the submission only after all replicas have stored it. A later
+ * leader has only the promises of a majority, which may lack the sources. */
 static bool is_acknowledged(const struct mesh *self, const struct doc *doc)
 {
     uint32_t epoch = doc->fence ? doc->fence->ballot.epoch : 0;

@@ -1,10 +1,11 @@
-/* standing: whether an evaluation that is submitted again was acknowledged: see mesh_standing(). */
+/* standing: determines whether an evaluation that is submitted again was accepted before. Its main
+ * function, mesh_standing(), is declared in mesh.h. */
 #ifndef NODE_MESH_STANDING_H
 #define NODE_MESH_STANDING_H
 
 #include "node/mesh/state.h"
 
-/* Says whether somebody leads an evaluation, or did. */
+/* Returns whether the evaluation has or had a leader, as far as this node can tell. */
 bool standing_was_led(const struct mesh *self, const struct doc *doc);
 
 #endif

@@ -1,23 +1,26 @@
-/* state: what the parts of the mesh share. Each part has a header of its own, and uses only parts
- * below it, which tests/check_layers.py holds:
+/* state: `struct mesh`, which is private to node/mesh/, and small queries on it.
  *
- *   mesh                          takes an event, then what follows from it until nothing does
- *   owning, members, frames       what own, sync and swim want done; messages
- *   changes                       what an append or a fetch was for, and what it makes true
- *   submit, home, submission      requests under an Idempotency-Key
- *   edit                          a user's change, on two disks
- *   running, standing, view       what people ask about an evaluation
- *   copies, keeper                three copies of every file
- *   clone, clone_get, secret      repositories
- *   leader, led, give_up          what this node leads
- *   worker, assigned              what it executes
- *   excerpt                       the part of a document that a worker gets
- *   share, results, ending        how results get to two nodes
- *   joining                       whether this node has caught up
- *   search                        where a search ends
- *   tree, failure, progress       notes that are kept beside the documents
- *   pending, step                 what the disk and others were asked for; what lives for one step
- *   replicas, evidence, counters */
+ * The mesh combines five state machines: swim (membership), own (leadership), sync (replication),
+ * queue (the work that this node hands out) and agent (this node's slots). The files below connect
+ * them. They call each other without cycles, roughly from the top down:
+ *
+ *   mesh                          handles an event, and all events that follow from it
+ *   owning, members, frames       apply the effects of own, sync and swim; route messages
+ *   changes                       reacts to finished appends and fetches
+ *   submit, home, submission      handle requests with an Idempotency-Key
+ *   edit                          stores a user's change on two nodes
+ *   running, standing, view       report the status of an evaluation
+ *   refetch, copies, keeper       keep three copies of every file
+ *   clone, clone_get, secret      obtain repositories, and delete their access tokens
+ *   leader, led, give_up, needs   drive the queue
+ *   execution, assigned           drive the agent
+ *   excerpt                       sends a worker its part of a document
+ *   results, share, ending        bring each result to two nodes
+ *   joining                       decides whether this node has caught up
+ *   search                        ends a stress test at its first failure
+ *   tree, failure, progress       keep temporary state beside the documents
+ *   pending, step                 track running I/O, and the events of one step
+ *   replicas, evidence, counters  are small helpers */
 #ifndef NODE_MESH_STATE_H
 #define NODE_MESH_STATE_H
 
@@ -31,20 +34,20 @@
 
 #define MESH_SHARE_BUCKETS 256
 
-/* Tokens that the mesh made itself, for questions of its own. */
+/* This bit marks the token of a read that the mesh started itself, not for a client. */
 #define MESH_OWN_TOKEN (UINT64_C(1) << 63)
 
-/* What was not understood or refused, by reason, since the start. */
+/* Counts of rejected input and of other events since the start, for monitoring. */
 struct mesh_counters {
     uint64_t bad_frames;
     uint64_t unknown_messages;
     uint64_t refused_deltas;
-    uint64_t clones;      /* of repositories, begun */
-    uint64_t clone_stops; /* of them, not wanted any more */
-    uint64_t bundles;     /* fetched, to keep or to lead on from */
-    uint64_t copies;      /* files that were offered, and missing here */
-    uint64_t secrets;     /* forgotten */
-    uint64_t other_trees; /* work that was about another commit than counts now */
+    uint64_t clones;      /* Clones of repositories that were started. */
+    uint64_t clone_stops; /* Clones that were stopped as unnecessary. */
+    uint64_t bundles;     /* Cloned projects that were fetched from peers. */
+    uint64_t copies;      /* Offered files that were missing here. */
+    uint64_t secrets;     /* Access tokens that were deleted. */
+    uint64_t other_trees; /* Attempts that used a commit that has been replaced. */
 };
 
 struct mesh {
@@ -56,23 +59,25 @@ struct mesh {
     struct agent *agent;
     struct sync *sync;
     struct catch_up *catch_up;
-    struct join_name *join_names; /* config.join_count; see joining.c */
+    struct join_name *join_names; /* One for each value of --join. */
     uint64_t now_ms;
     uint64_t wall_ms;
     uint64_t last_token;
-    struct pending_append *appends; /* in the order of their tokens */
+    struct pending_append *appends; /* In the order of their tokens. */
     struct pending_append **appends_end;
     struct pending_fetch *fetches;
-    struct led **leds; /* by id */
+    struct led **leds; /* The evaluations that this node leads, sorted by id. */
     size_t led_count, led_capacity;
-    struct deferred *deferreds; /* see frames.c, as the names of the next ones say where they are */
+    struct deferred *deferreds; /* Messages that wait for their document. */
     size_t deferred_count;
     struct progress *progress;
     struct failure *failures;
-    struct share *shares[MESH_SHARE_BUCKETS]; /* by (p, m) */
+    /* Results that wait for a second copy, hashed by project and module. */
+    struct share *shares[MESH_SHARE_BUCKETS];
     struct clone *clones;
     struct refetch *refetch;
     struct copies *copies;
+    /* The commit for which each git project is prepared here. */
     struct treed *treed;
     struct view *views;
     size_t view_count;
@@ -81,21 +86,21 @@ struct mesh {
     struct edit *edits;
     uint64_t loads_updated_ms;
     uint64_t slots_announced_ms;
-    uint64_t polled_ms; /* see excerpt.h, also for the next one */
+    uint64_t polled_ms; /* When this worker last reread its unfinished documents. */
     bool is_poll_wanted;
     struct wire_load load;
-    uint32_t shash[DOC_VERSION]; /* as in struct swim_event */
+    uint32_t shash[DOC_VERSION]; /* The store's digest for each version, as last given to swim. */
     bool is_load_due;
-    bool is_begun; /* the documents were looked at once */
-    bool is_short; /* of room on the disk */
+    bool is_begun; /* The first step has checked the unfinished documents. */
+    bool is_short; /* The disk is short of space. */
     bool is_sick;
-    unsigned slots; /* whatever it is short of */
+    unsigned slots; /* The number of slots, even while `is_short` or `is_sick` disables them. */
     bool is_draining;
     bool is_agent_drained;
     bool is_handed_over;
     bool is_drained;
     struct mesh_counters counters;
-    struct step *step; /* the one that goes on */
+    struct step *step; /* The events and memory of the current step. */
 };
 
 static inline const struct doc *mesh_doc(const struct mesh *self, uint64_t eval)
@@ -103,7 +108,8 @@ static inline const struct doc *mesh_doc(const struct mesh *self, uint64_t eval)
     return self->config.docs->find(self->config.docs->arg, eval);
 }
 
-/* See doc_version(). */
+/* Returns the protocol version that a node needs to read the document; the latest if it is
+ * unknown. */
 static inline unsigned mesh_version_of(const struct mesh *self, uint64_t eval)
 {
     struct docs_info info;
@@ -111,7 +117,7 @@ static inline unsigned mesh_version_of(const struct mesh *self, uint64_t eval)
                                                                         : DOC_VERSION;
 }
 
-/* Says whether a node is there and speaks at least this version of the protocol. */
+/* Returns whether a node is alive or suspected, and speaks at least this protocol version. */
 static inline bool mesh_speaks(const struct mesh *self, uint64_t node, unsigned version)
 {
     struct swim_view view;
@@ -125,13 +131,13 @@ static inline bool mesh_is_worker(const struct mesh *self, uint64_t node)
     return swim_member(self->swim, node, &view) && wire_member_is_worker(&view.member);
 }
 
-/* Says whether a node is there, is compatible and is no worker. */
+/* Returns whether a node is live, compatible and not a worker. */
 static inline bool mesh_is_full_node(const struct mesh *self, uint64_t node)
 {
     return mesh_speaks(self, node, WIRE_VERSION_MIN) && !mesh_is_worker(self, node);
 }
 
-/* Also where there is none to be had. */
+/* Returns whether the blob is stored here. An unset hash names no blob, and counts as present. */
 static inline bool mesh_has_blob(const struct mesh *self, const struct hash *blob)
 {
     const struct docs *docs = self->config.docs;
@@ -145,7 +151,8 @@ static inline bool mesh_is_git(const struct doc *doc)
 
 static inline bool mesh_is_over(const struct doc *doc) { return doc->cancel || doc_is_final(doc); }
 
-/* Whether a student's link sent it. The submitter of downloads and retries is the assignment. */
+/* Returns whether a student handed the evaluation in through a personal link. For downloads and
+ * retries, the submitter (`who`) is the assignment itself. */
 static inline bool mesh_is_by_link(const struct doc *doc)
 {
     return doc->req->hand_in.student != 0 && doc->req->who != doc->req->hand_in.assignment;

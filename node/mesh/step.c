@@ -1,3 +1,6 @@
+/* The working memory of one mesh_step(): a FIFO queue of events for the state machines, a second
+ * one of rechecks, and the objects that events and effects borrow. Those objects are freed only
+ * when the next step begins, because the host reads the effects after the step has returned. */
 #include "node/mesh/step.h"
 
 #include "proto/base/array.h"
@@ -23,7 +26,7 @@ struct step {
     size_t hold_count, hold_capacity;
 };
 
-/* ---- what lives for a step ------------------------------------------------------------------- */
+/* ---- memory and effects ---------------------------------------------------------------------- */
 
 struct step *step_new(void) { return mem_new(sizeof(struct step)); }
 
@@ -140,7 +143,7 @@ bool step_next_event(struct mesh *self, struct step_event *out)
     return true;
 }
 
-/* ---- looks ----------------------------------------------------------------------------------- */
+/* ---- rechecks -------------------------------------------------------------------------------- */
 
 static bool is_same_recheck(const struct step_recheck *a, const struct step_recheck *b)
 {

@@ -1,3 +1,6 @@
+/* The list of the undecided submissions that have an Idempotency-Key. Concurrent requests with the
+ * same key and body share one entry, and all get the same response: a local client as an effect,
+ * and a forwarding node as a SUBMITTED message. */
 #include "node/mesh/submission.h"
 
 #include "node/doc/doc_copy.h"
@@ -26,7 +29,7 @@ static void fini_submission(void *object)
     delta_fini(&submission->delta);
 }
 
-/* Notes may borrow from it until the step's end. */
+/* The memory is held until the end of the step, because queued events may borrow from it. */
 static void remove_submission(struct mesh *self, struct submission *submission)
 {
     struct submission **at = &self->submissions;
@@ -52,7 +55,7 @@ bool submission_has_body(const struct submission *self, const struct doc_req *re
     return memcmp(&self->delta.req->body, &req->body, sizeof req->body) == 0;
 }
 
-/* ---- answers --------------------------------------------------------------------------------- */
+/* ---- responses ------------------------------------------------------------------------------- */
 
 static const char *const reasons[] = {[WIRE_SUBMITTED_TOO_FEW] = "too-few-replicas",
                                       [WIRE_SUBMITTED_TOO_LATE] = "replicas-too-late",
@@ -108,7 +111,7 @@ void submission_accept(struct mesh *self, struct submission *submission, unsigne
                            .replicas = (uint8_t)(replicas < UINT8_MAX ? replicas : UINT8_MAX)});
 }
 
-/* ---- what comes in --------------------------------------------------------------------------- */
+/* ---- new requests ---------------------------------------------------------------------------- */
 
 static bool add_waiter(struct submission *submission, const struct submission_waiter *waits)
 {

@@ -1,3 +1,5 @@
+/* A bounded cache of the leaders' LIVE reports, with one view for each evaluation. A report
+ * replaces the previous view, and wakes the watching clients (MESH_RUNNING) only if it differs. */
 #include "node/mesh/view.h"
 
 #include "node/mesh/led.h"
@@ -5,7 +7,7 @@
 #include "proto/base/mem.h"
 
 #define VIEWS_MAX        256
-#define VIEW_LIFETIME_MS 30000 /* what a leader said so long ago says nothing any more */
+#define VIEW_LIFETIME_MS 30000 /* Older reports are ignored. */
 
 static void free_view(struct view *view)
 {
@@ -28,7 +30,7 @@ void view_forget(struct mesh *self, uint64_t eval)
     }
 }
 
-/* Newest first; the oldest makes room. */
+/* Inserts at the head of the list, and evicts the oldest view if the cache is full. */
 static void add_view(struct mesh *self, struct view *view)
 {
     view->next = self->views;
@@ -43,7 +45,6 @@ static void add_view(struct mesh *self, struct view *view)
     self->view_count--;
 }
 
-/* What the leader under the present fence said lately, or NULL. */
 const struct view *view_find(const struct mesh *self, uint64_t eval)
 {
     const struct doc *doc = mesh_doc(self, eval);
@@ -86,7 +87,7 @@ static bool are_same_clones(const struct view *a, const struct view *b)
     return true;
 }
 
-/* Clocks aside. */
+/* Compares all members except the times. */
 static bool is_same_view(const struct view *a, const struct view *b)
 {
     if (a->count != b->count || !are_same_clones(a, b) || a->is_preparing != b->is_preparing ||
@@ -100,7 +101,7 @@ static bool is_same_view(const struct view *a, const struct view *b)
     return true;
 }
 
-/* A phase of a later version is the last one that is known here. */
+/* An unknown phase, from a later release, is shown as the last known phase. */
 static struct mesh_clone decode_clone(const struct wire_clone *clone)
 {
     enum mesh_clone_phase phase = clone->phase < MESH_CLONE_PHASES

@@ -1,5 +1,6 @@
-/* view: what runs of evaluations that others lead. It is in no document: the leader tells whoever
- * reads one (LIVE), and that is kept here for as long as it may be true. */
+/* view: caches the running modules and clones of evaluations that other nodes lead. Documents do
+ * not contain this state. The leader sends it in a LIVE message to each node that reads the
+ * evaluation, and running.c serves it to the API. */
 #ifndef NODE_MESH_VIEW_H
 #define NODE_MESH_VIEW_H
 
@@ -17,10 +18,13 @@ struct view {
     struct view *next;
 };
 
+/* Stores a report, unless `peer` is not the leader that it names or this node leads the
+ * evaluation. */
 void view_on_live(struct mesh *self, uint64_t peer, const struct wire_live *live);
 
-/* What the leader under the present fence said lately, or NULL. */
+/* Returns the current leader's report (borrowed), or NULL if there is none from the last 30 s. */
 const struct view *view_find(const struct mesh *self, uint64_t eval);
-void view_forget(struct mesh *self, uint64_t eval); /* 0: of all */
+/* Frees the view of an evaluation, or all views if `eval` is 0. */
+void view_forget(struct mesh *self, uint64_t eval);
 
 #endif

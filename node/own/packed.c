@@ -8,7 +8,8 @@
 
 #define COMPRESSION_LEVEL 1
 
-static const uint8_t zstd_magic[] = {0x28, 0xb5, 0x2f, 0xfd}; /* no JSON begins so */
+/* The first bytes of a zstd frame. No JSON text begins with them. */
+static const uint8_t zstd_magic[] = {0x28, 0xb5, 0x2f, 0xfd};
 
 void packed_encode(const struct delta *delta, unsigned version, struct buf *out)
 {

@@ -1,20 +1,25 @@
-/* packed: deltas as they are sent between nodes. A message has at most WIRE_DELTA_MAX bytes of one,
- * and the final result of some ten thousand modules has more: the records in it are much alike, so
- * that a tenth is left when they are packed. Pure. */
+/* packed: encodes deltas (changes of a document) for messages between nodes, as JSON that is
+ * compressed with zstd if it is large. Leadership and replication both use it.
+ *
+ * The final result of tens of thousands of modules exceeds the limit of a message, WIRE_DELTA_MAX.
+ * Its records are similar, so compression reduces it to about a tenth. */
 #ifndef NODE_OWN_PACKED_H
 #define NODE_OWN_PACKED_H
 
 #include "node/doc/doc.h"
 #include "proto/wire/message.h"
 
-#define PACKED_VERSION   3            /* the first version of the protocol that reads packed ones */
-#define PACKED_MIN_BYTES (4u << 20)   /* bytes; smaller ones are sent as they are */
-#define PACKED_MAX_BYTES (256u << 20) /* bytes of one that was packed: as of a line in the log */
+#define PACKED_VERSION   3          /* The first protocol version that reads compressed deltas. */
+#define PACKED_MIN_BYTES (4u << 20) /* Deltas up to this size are not compressed. */
+/* The limit of the uncompressed size, as for a line of the store's log. */
+#define PACKED_MAX_BYTES (256u << 20)
 
-/* Appends the delta as text, or packed if it is large and `version` reads that. */
+/* Appends the delta to `out`. It is compressed if it is large and `version`, the receiver's
+ * protocol version, allows that. */
 void packed_encode(const struct delta *delta, unsigned version, struct buf *out);
 
-/* Reads what was sent, packed or not. `out` as in delta_decode(). Errors: as there, ERR_INVALID. */
+/* Decodes a plain or compressed delta; the caller releases `out` with delta_fini(). Fails with
+ * ERR_INVALID for bad compressed data, or with an error of delta_decode(). */
 int packed_decode(const struct wire_bytes *bytes, struct delta *out, struct err *err) ERR_CHECKED;
 
 #endif

@@ -1,11 +1,12 @@
-/* A replica that leaves hands its role over: the list of replicas changes.
+/* Changes the list of an evaluation's replicas when one of them leaves the mesh.
  *
- * Three rules keep one result for each evaluation:
+ * The list is stored with the leader's ballot (`fence`), and a majority of it decides on the
+ * proposed final result (`seal`). Three rules prevent two lists from deciding differently:
  *
- * 1. The upper half of an epoch numbers the list, so a replica that knows a list refuses every
- *    ballot of the earlier ones.
+ * 1. The upper half of a ballot's epoch numbers the list, so a replica that knows a list refuses
+ *    every ballot of the earlier ones.
  * 2. Only the first node of a list makes the next one, so each number has one list. That node must
- *    lead with a majority and know no seal, so no earlier list has decided or still can.
+ *    lead with a majority and know no proposal, so no earlier list has decided or still can.
  * 3. A step adds or removes one node, so majorities of neighbouring lists have a common member.
  *
  * A successor is added before the leaving node is removed. */
@@ -43,7 +44,8 @@ static bool is_majority_reachable(const struct own *self, const struct id_node *
     return reachable > count / 2;
 }
 
-/* Nodes of earlier releases may claim a ballot of a list that they do not know. */
+/* A change needs a reachable majority, and the support of all live peers: nodes of earlier releases
+ * may claim a ballot of a list that they do not know. */
 static bool can_change_list(const struct own *self, const struct doc *doc)
 {
     if (!self->config.can_relist || !doc->req || !doc->fence ||
@@ -57,7 +59,9 @@ static bool can_change_list(const struct own *self, const struct doc *doc)
     return is_majority_reachable(self, doc->fence->reps, doc->fence->rep_count);
 }
 
-/* The last node that goes is removed first, so the first node of the list goes last. */
+/* Returns the list after one step: with a new replica if one is needed and available, or else
+ * without a departing one. Removal starts at the end, so the first node, which makes the lists,
+ * leaves last. */
 static struct list plan_next_list(const struct own *self, const struct doc *doc)
 {
     const struct doc_fence *fence = doc->fence;
@@ -100,7 +104,8 @@ bool relist_is_due(const struct own *self, const struct doc *doc)
     return fence_index(doc->fence, self->self) == 0 && is_changing(self, doc);
 }
 
-/* The list stays as it is now, so its replicas finish the evaluation before they leave. */
+/* After a proposal or a cancellation the list no longer changes, so its replicas finish the
+ * evaluation before they leave. */
 static bool is_ending(const struct own *self, const struct doc *doc)
 {
     return (doc->seal || doc->cancel) && fence_index(doc->fence, self->self) >= 0 &&

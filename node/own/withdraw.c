@@ -1,8 +1,13 @@
-/* Ends a request that cannot go on, because another request under its id holds the ballots. */
+/* Ends an evaluation that is blocked because two different requests were stored under its id.
+ *
+ * The replicas of the other request hold the ballots, so this node's request can never get a
+ * leader. After the time for which a leader would wait for a majority (`solo_ms`), the node stores
+ * a provisional result that marks its request as cancelled. */
 #include "node/own/own_inner.h"
 
-/* A ballot that was heard and never arrives belongs to the other request. As long as the leader of
- * the stored ballot is in reach, the decision is left to it. */
+/* A higher ballot that was announced (`heard`) but never reaches the document belongs to the other
+ * request. While the leader of the stored ballot is reachable, the decision is left to that
+ * leader. */
 static bool is_blocked(const struct own *self, const struct eval *eval, const struct doc *doc)
 {
     if (!(doc->conflicts & DOC_TWO_REQUESTS) || !doc->req || !doc->req->is_lasting || !doc->fence ||
@@ -29,7 +34,8 @@ void withdraw_look(struct own *self, struct eval *eval, const struct doc *doc)
     const struct ballot last = {.epoch = OWN_EPOCH_MAX, .owner = self->self};
     doc_make_seal(doc, last, self->config.gen, self->wall_ms, &proposal);
     struct doc_seal seal = *proposal.seal;
-    seal.state = DOC_PROVISIONAL; /* With the last ballot, any other result replaces it. */
+    /* A provisional result with the highest possible ballot is replaced by any other result. */
+    seal.state = DOC_PROVISIONAL;
     seal.cancelled = true;
     self->stats.degraded++;
     own_append(self, APPEND_OTHER, &(struct delta){.id = eval->id, .cancel = true, .seal = &seal});

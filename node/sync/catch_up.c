@@ -1,3 +1,7 @@
+/* Decides when a starting node has caught up. Events only record which peers are live, and with
+ * which of them a round (a full comparison and copy of the stores) has finished. Each tick then
+ * counts the peers and decides. Until the node has caught up, it asks for retries with exponential
+ * backoff. */
 #include "node/sync/catch_up.h"
 
 #include "proto/base/byid.h"
@@ -6,15 +10,16 @@
 
 #include <assert.h>
 
-#define RETRY_FIRST_MS   25
-#define RETRY_WAITING_MS 1000 /* the longest pauses in the two states */
+#define RETRY_FIRST_MS 25
+/* The longest pauses between retries in the states WAITING and STALE. */
+#define RETRY_WAITING_MS 1000
 #define RETRY_STALE_MS   10000
 
 struct peer {
-    uint64_t id; /* first: see byid.h */
+    uint64_t id; /* Must be first: the key for byid_find(). */
     bool is_live;
     bool has_round;
-    enum wire_store store; /* in its last round */
+    enum wire_store store; /* How the peer described its store in the last round. */
 };
 
 struct catch_up {
@@ -22,12 +27,12 @@ struct catch_up {
     enum catch_up_state state;
     enum catch_up_joins joins;
     bool has_source;     /* a finished round has shown the data of the mesh, or none is needed */
-    struct peer **peers; /* by id */
+    struct peer **peers; /* Sorted by id. */
     size_t peer_count, peer_capacity;
     uint64_t started_ms;
     uint64_t progress_ms;
     uint64_t retry_ms;
-    uint64_t pause_ms; /* before `retry_ms` */
+    uint64_t pause_ms; /* The current backoff, which ends at `retry_ms`. */
 };
 
 static void retry_soon(struct catch_up *self, uint64_t now_ms)
@@ -62,9 +67,9 @@ void catch_up_free(struct catch_up *self)
 
 struct census {
     size_t unfinished; /* live peers without a finished round */
-    size_t lost;       /* peers that went before their round finished */
+    size_t lost;       /* peers that died or left before their round finished */
     size_t finished;   /* live peers with a finished round */
-    size_t searching;  /* the finished ones that miss a node */
+    size_t searching;  /* finished peers that are not ready to found a new mesh */
 };
 
 static struct census count_peers(const struct catch_up *self)
@@ -134,7 +139,8 @@ static enum catch_up_effect handle_tick(struct catch_up *self, uint64_t now_ms)
     return CATCH_UP_RETRY;
 }
 
-/* A new peer counts as progress. One that comes and goes does not, or it could block the node. */
+/* Finds or adds the event's peer. Only a new peer counts as progress; a flapping one could
+ * otherwise keep this node waiting. */
 static struct peer *get_peer(struct catch_up *self, const struct catch_up_event *event)
 {
     struct peer *peer = byid_find(self->peers, self->peer_count, event->peer);
@@ -179,7 +185,7 @@ enum catch_up_effect catch_up_step(struct catch_up *self, const struct catch_up_
     return CATCH_UP_NOTHING;
 }
 
-/* ---- questions ------------------------------------------------------------------------------- */
+/* ---- queries --------------------------------------------------------------------------------- */
 
 uint64_t catch_up_deadline(const struct catch_up *self)
 {

@@ -1,34 +1,38 @@
-/* catch_up: decides when a node that has started knows enough to respond to clients. Pure.
+/* catch_up: decides when a starting node has copied enough documents to respond to clients. It is a
+ * state machine without I/O, which node/mesh/joining.c drives. A round is one comparison of the
+ * store with a peer's, including the copying of missing records.
  *
- *   WAITING ──> DONE    a round of sync has finished with every live full peer
+ *   WAITING ──> DONE    a round has finished with every live full peer
  *      │         ^
  *      └──> STALE       nothing has arrived for a while; the node serves with a warning
  *
  * A round with an empty peer proves nothing to an empty node: both may be waiting for a third node
- * that has the data. They found a new mesh only when neither of them misses a join address.
- * docs/operators/storage.md has the rules as a table. */
+ * that has the data. They found a new mesh only when all join addresses of both have responded. */
 #ifndef NODE_SYNC_CATCH_UP_H
 #define NODE_SYNC_CATCH_UP_H
 
 #include "proto/wire/message.h"
 
-#define CATCH_UP_GRACE_MS 250   /* after the start, for peers that are slower than the first one */
-#define CATCH_UP_ALONE_MS 10000 /* without progress, until a node with data serves */
-#define CATCH_UP_EMPTY_MS 30000 /* without progress, until empty nodes release each other */
+/* How long after the start the node waits for peers that are slower than the first. */
+#define CATCH_UP_GRACE_MS 250
+/* After this time without progress, a node that has data serves as STALE. */
+#define CATCH_UP_ALONE_MS 10000
+/* The same timeout for an empty node that has reached only empty peers. */
+#define CATCH_UP_EMPTY_MS 30000
 
 /* The state only moves down this list. */
 enum catch_up_state { CATCH_UP_WAITING, CATCH_UP_STALE, CATCH_UP_DONE };
 
-/* The answers from the addresses of --join. A later value outweighs an earlier one. */
+/* The status of the addresses of --join. If they differ, the highest value counts. */
 enum catch_up_joins {
     CATCH_UP_JOINS_SELF,     /* there is no address, or only this node's own */
     CATCH_UP_JOINS_ANSWERED, /* each address belongs to a live member */
-    CATCH_UP_JOINS_SILENT,   /* some address does not, or a name has no address */
+    CATCH_UP_JOINS_SILENT,   /* an address has no live member, or a name does not resolve */
 };
 
 struct catch_up_config {
     bool is_empty;        /* the node was told to join, and has not finished its first copy */
-    bool remembers_peers; /* from before its start */
+    bool remembers_peers; /* the node knew other nodes before this start */
     bool allow_single;    /* it waits only for peers that it reaches; excludes `is_empty` */
 };
 
@@ -62,6 +66,8 @@ struct catch_up;
 struct catch_up *catch_up_new(const struct catch_up_config *config, uint64_t now_ms);
 void catch_up_free(struct catch_up *self_owned);
 
+/* Handles one event, and returns what the caller must do. Ignores all events after
+ * CATCH_UP_DONE. */
 enum catch_up_effect catch_up_step(struct catch_up *self, const struct catch_up_event *event);
 
 /* Returns the time of the next tick; UINT64_MAX when the node has caught up. */

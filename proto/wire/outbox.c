@@ -1,10 +1,12 @@
+/* The lists of all messages share one buffer, which may move as it grows. So a message records only
+ * the offset of its list, and outbox_close() turns the offsets into pointers. */
 #include "proto/wire/outbox.h"
 
 #include "proto/base/mem.h"
 
 #include <stdlib.h>
 
-#define ALIGN 8 /* of what is in a list */
+#define ALIGN 8 /* The alignment of each list in the buffer, in bytes. */
 
 void outbox_fini(struct outbox *self)
 {

@@ -1,10 +1,11 @@
-/* work: what nodes give out, run and report.
+/* work: the types that identify a unit of work and its outcome. The scheduler, the runner and the
+ * messages between nodes share them.
  *
- * A MODULE is a file of tests to run. A CHORE gets one project ready on one node (its bundle, tree,
- * environment and byte code) and finds its modules where nobody has yet. Both are an attempt of
- * something: (evaluation, project, module, ballot, n) names one attempt in the whole mesh, for
- * ever. The leader is in the ballot, since two nodes that claim an evaluation at the same time can
- * choose the same epoch. */
+ * A module is a file of tests. A chore is the preparation of one project on one node: its files,
+ * environment and byte code and, if it is not known yet, its plan (the list of its modules). Each
+ * run of either is an attempt, which (evaluation, project, module, ballot, n) identifies uniquely.
+ * The ballot is the leader's term number (epoch) and its id, because two nodes that claim an
+ * evaluation at the same time can choose the same epoch. */
 #ifndef WIRE_WORK_H
 #define WIRE_WORK_H
 
@@ -15,40 +16,41 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* A module's index that stands for "the project's chore". */
+/* The module index that stands for the preparation of the project. */
 #define WORK_CHORE UINT32_MAX
 
-/* What is dispatched at all: a larger index is ignored and counted. */
+/* The limits of scheduling. Work with a larger index is ignored and counted. */
 #define WORK_PROJECTS_MAX 4096
 #define WORK_MODULES_MAX  100000 /* of one project */
 
-/* A node that doubts its own result (its machine disturbed a module, its index lacks a package) may
- * pass the work on to another node, once. */
+/* A node that doubts its own result may pass the work on to another node, once. For example, its
+ * machine has disturbed the module, or its package index lacks a package. */
 enum work_turn {
     WORK_ONLY,   /* no other node could take it: this result counts */
     WORK_FIRST,  /* it may be passed on */
     WORK_SECOND, /* it was passed on: this result counts */
 };
 
-/* A module that fails in a part of its project may need the modules before it. The leader gathers
- * such modules, so that one run from the project's start serves all of them. */
+/* A module that fails when only a part of its project runs may depend on the modules before it. The
+ * leader gathers such modules, so that one ordered run from the project's start serves all of
+ * them. */
 enum work_order {
-    WORK_UNORDERED,  /* the session starts such a run itself */
+    WORK_UNORDERED,  /* the session starts the ordered run itself */
     WORK_MAY_DEFER,  /* the session gives the module back (WORK_DEFERRED) */
-    WORK_FROM_START, /* this is that run */
+    WORK_FROM_START, /* this attempt is part of the ordered run */
 };
 
 struct work {
     uint64_t eval;
     uint32_t p;    /* project */
     uint32_t m;    /* module, or WORK_CHORE */
-    uint16_t n;    /* attempt, from 1 inside a ballot */
-    uint8_t turn;  /* enum work_turn; only in what the executor is given */
-    uint8_t order; /* enum work_order; likewise */
+    uint16_t n;    /* the number of the attempt, from 1 under each ballot */
+    uint8_t turn;  /* enum work_turn; set only on the node that runs the attempt */
+    uint8_t order; /* enum work_order; set only on that node, too */
     struct ballot ballot;
 };
 
-/* How far an attempt is, on the node that has it. */
+/* The phase of an attempt on the node to which it is assigned. */
 enum work_phase {
     WORK_WAITING,   /* assigned; has not begun */
     WORK_PREPARING, /* a chore, without or with a slot */
@@ -57,37 +59,39 @@ enum work_phase {
 };
 
 enum work_end {
-    WORK_DONE = 1,   /* a module has its record; a chore has its plan */
-    WORK_LOST,       /* the runner went away under it (blame tests), or it could not be started and
-                        the module has no part in that (blame cluster) */
+    WORK_DONE = 1, /* a module has produced its result, or a chore its plan */
+    /* the runner died during the attempt (blame tests), or could not be started through no fault of
+     * the module (blame cluster) */
+    WORK_LOST,
     WORK_CANCELLED,  /* stopped because it was not wanted any more */
     WORK_UNPREPARED, /* a chore that failed; blame project: the failure is recorded in the plan;
                         blame cluster: another node may do better */
     WORK_REFUSED,    /* the node gave it back before it started; never in a RESULT */
-    WORK_LEFT,       /* its session was over before its turn; never in a RESULT */
+    WORK_LEFT,       /* its session ended before it began; never in a RESULT */
     WORK_DEFERRED,   /* it failed without the modules before it; never in a RESULT */
 };
 
+/* The reasons for which a node gives assigned work back to the leader. */
 enum work_refusal {
     WORK_FULL = 1, /* no slot for it */
-    WORK_DRAINING, /* the node is going */
+    WORK_DRAINING, /* the node accepts no more work */
     WORK_DISK,     /* its store cannot keep a result */
     WORK_FENCED,   /* the node knows a higher ballot */
     WORK_UNREADY,  /* the project is not (or no longer) ready there */
     WORK_UNKNOWN,  /* the node does not know the evaluation, or saw its end */
-    WORK_LACKS,    /* after WORK_DEFERRED: it is to run behind the modules before it */
+    WORK_LACKS,    /* after WORK_DEFERRED: the module must run after the modules before it */
 };
 
-/* How an attempt ended. What it left, if anything, is a delta beside it. */
+/* How an attempt ended. Its result or plan, if any, is passed separately as a delta. */
 struct work_ending {
     struct work work;
     enum work_end end;
     enum blame blame;
-    uint32_t took_ms;  /* a chore; 0: not measured */
-    bool is_passed_on; /* with WORK_CANCELLED, in its first turn */
+    uint32_t took_ms;  /* the duration of a chore; 0 if it was not measured */
+    bool is_passed_on; /* with WORK_CANCELLED and WORK_FIRST: another node should repeat it */
 };
 
-/* Are they the same attempt? */
+/* Returns whether `a` and `b` identify the same attempt. */
 static inline bool work_is_same(const struct work *a, const struct work *b)
 {
     return a->eval == b->eval && a->p == b->p && a->m == b->m && a->n == b->n &&

@@ -1,5 +1,8 @@
-/* L8: a node that has caught up has every document that its live peers had at its start, and their
- * final results. In the calm, no node keeps waiting. */
+/* Checks rule L8: a node that has caught up has every document and final result that its live peers
+ * had at its start, and no node keeps waiting after the faults have ended.
+ *
+ * When a node starts, each document of each peer is recorded as a debt. The debts are checked when
+ * the node declares that it has caught up. */
 #include "tests/sim/check_inner.h"
 
 #include "proto/base/mem.h"
@@ -24,7 +27,7 @@ void check_catch_up_begins(struct sim *self, const struct sim_node *node)
     }
 }
 
-/* L7 is the rule for a result that a disk has lost. */
+/* A result that a disk has lost is exempt here; damage.c checks its repair. */
 static bool was_damaged(const struct sim *self, const struct check_debt *debt)
 {
     for (size_t i = 0; i < self->check->loss_count; i++) {

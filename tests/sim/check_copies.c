@@ -1,4 +1,5 @@
-/* L6: the files of a final evaluation come to be on three nodes. */
+/* Checks rule L6 after the faults have ended: every file of a final evaluation is on three nodes,
+ * or on all nodes that can keep it. */
 #include "tests/sim/check_inner.h"
 
 #include "node/mesh/copies.h"

@@ -1,5 +1,6 @@
-/* I20: what a result says of its tests is on two nodes when the first one shows it; so it is there
- * as long as one of them is. */
+/* Checks rule I20: the evidence of a result (the blob with the details of its tests) is on two
+ * nodes when the result is first appended to a document, and so survives the loss of one disk. The
+ * simulated runner registers each such blob, and every append is checked against the disks. */
 #include "tests/sim/check_inner.h"
 
 #include "node/doc/doc_json.h"
@@ -35,7 +36,7 @@ static size_t count_holders(const struct sim *self, const struct hash *blob)
     return count;
 }
 
-/* Who sees nobody may write alone, and who has found nobody for long. */
+/* A node may store the only copy if it knows no live full peer, or has tried for 30 s. */
 static bool may_be_alone(const struct sim *self, const struct sim_node *node,
                          const struct check_evidence *evidence)
 {
@@ -77,8 +78,8 @@ void check_append(struct sim *self, const struct sim_node *node, const struct de
         check_shown(self, node, delta->id, &delta->plans[i].setup.log);
 }
 
-/* A leader that passes a worker's result on is its first copy, and may lose its disk like a maker.
- */
+/* A leader that relays a worker's result holds its first copy, so it counts as the node that made
+ * it. */
 static void note_relay(struct sim *self, const struct sim_node *leader, const struct hash *blob)
 {
     struct check_evidence *evidence = find_evidence(self->check, blob);
@@ -86,6 +87,7 @@ static void note_relay(struct sim *self, const struct sim_node *leader, const st
         evidence->node = leader->id;
 }
 
+/* Checks rule I4 for a RESULT that `node` sends: the node must have the evidence. */
 void check_told(struct sim *self, const struct sim_node *node, const struct wire_result *result)
 {
     owned_delta delta = {0};

@@ -1,3 +1,5 @@
+"""Gives the simulator tests the shared helpers of tests/lib, and the plugin that selects tests by size."""
+
 import pathlib
 import sys
 

@@ -1,3 +1,6 @@
+/* Destroys stored data in the simulator, and checks rule L7: every loss is repaired. Random damage
+ * always spares one node that has the data. Each lost result or file is recorded, and must be back
+ * after the faults have ended, unless the node no longer needs it or no node can supply it. */
 #include "tests/sim/damage.h"
 
 #include "node/mesh/copies.h"
@@ -65,7 +68,7 @@ void damage_blob(struct sim *self, struct sim_node *node, uint64_t eval, const s
         node_step(self, node, &(struct mesh_event){.kind = MESH_DAMAGED, .blob = *blob});
 }
 
-/* ---- by chance ------------------------------------------------------------------------------- */
+/* ---- random damage --------------------------------------------------------------------------- */
 
 static bool has_same_doc(const struct sim_node *node, const struct doc *doc)
 {
@@ -73,7 +76,8 @@ static bool has_same_doc(const struct sim_node *node, const struct doc *doc)
     return own && own->digest == doc->digest && !own->past;
 }
 
-/* `doc` is another node's. `blob` is NULL to strike the records. */
+/* Makes `node` lose `blob` or, if that is NULL, its records of `doc`, which is the spared node's
+ * copy. */
 static void strike_node(struct sim *self, struct sim_node *node, const struct doc *doc,
                         const struct hash *blob)
 {
@@ -104,7 +108,8 @@ void damage_strike(struct sim *self)
         blob = NULL;
     if (doc->past)
         return;
-    if (!doc_is_final(doc) && sim_chance(rand, 900000)) /* Too many restarts would let none end. */
+    /* Damage to an unfinished document needs a restart; too many would let no evaluation end. */
+    if (!doc_is_final(doc) && sim_chance(rand, 900000))
         return;
     uint32_t ppm = sim_chance(rand, 500000) ? 1000000 : 300000;
     for (unsigned i = 0; i < self->node_count; i++)
@@ -112,7 +117,7 @@ void damage_strike(struct sim *self)
             strike_node(self, &self->nodes[i], doc, blob);
 }
 
-/* ---- L7 -------------------------------------------------------------------------------------- */
+/* ---- checking the repair --------------------------------------------------------------------- */
 
 /* A file is not offered when its evaluation has expired, or has got another result. */
 static bool is_offered(const struct sim_node *node, const struct check_loss *loss)

@@ -1,4 +1,5 @@
-/* damage: disks lose records and blobs that they had synced. One copy always stays. */
+/* damage: makes simulated disks lose records and blobs that they had synced. Random faults and
+ * scenarios use it to test the mesh's repairs, and always leave one copy. */
 #ifndef TESTS_SIM_DAMAGE_H
 #define TESTS_SIM_DAMAGE_H
 
@@ -14,11 +15,12 @@ void damage_records(struct sim *self, struct sim_node *node, uint64_t eval);
 /* A node that is down loses a document with its votes, and does not know that it had it. */
 void damage_log(struct sim *self, struct sim_node *node, uint64_t eval);
 
-/* The node loses a file of a final evaluation. With `is_noticed` it must be up, and is told. */
+/* The node loses a file of a final evaluation. With `is_noticed` it must be up, and gets
+ * MESH_DAMAGED. */
 void damage_blob(struct sim *self, struct sim_node *node, uint64_t eval, const struct hash *blob,
                  bool is_noticed);
 
-/* L7. Returns false, and says why, while a node lacks something that it has lost. */
+/* Checks rule L7. Returns false, with a description in `why`, while a loss is not repaired. */
 bool damage_is_repaired(struct sim *self, struct buf *why);
 
 #endif

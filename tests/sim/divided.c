@@ -1,5 +1,6 @@
-/* Evaluations whose files run in parts, in a third of the seeds. Each node cuts by its own times.
- */
+/* Simulates long test files that run in parts, in a third of the seeds. A file's tests are spread
+ * over 64 slices, and a part is a range of slices. Each node cuts a file differently, as it would
+ * with its own measured times, and the final result must still count every test once. */
 #include "tests/sim/jobs.h"
 
 #include "node/score/summary.h"
@@ -8,7 +9,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define TESTS_MAX 200 /* of a file */
+#define TESTS_MAX 200 /* tests in one file */
 
 void divided_request(const struct sim *self, struct doc_req *req)
 {
@@ -68,7 +69,7 @@ void divided_record(const struct sim_job *job, struct doc_rec *rec)
     }
 }
 
-/* I26: a file is one entry, which counts each of its tests once. */
+/* Checks rule I26 on a final result: a file has one entry, which counts each of its tests once. */
 void divided_check_seal(struct sim *self, const struct sim_node *node, const struct doc *doc)
 {
     if (!doc->req || doc->req->options.dist != DOC_DIST_LOAD)

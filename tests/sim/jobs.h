@@ -1,44 +1,48 @@
-/* jobs: what runner.c and session.c share: everything that runs on a node. */
+/* jobs: the interface between the two halves of the simulated runner. A job is one attempt on a
+ * node. runner.c keeps the jobs and simulates preparations; session.c simulates modules. */
 #ifndef TESTS_SIM_JOBS_H
 #define TESTS_SIM_JOBS_H
 
 #include "tests/sim/sim.h"
 
-/* The truth of a module, and of one attempt at it. */
+/* Return the pseudo-random numbers that determine how work behaves. The first is the same for all
+ * attempts of a module, and the second differs by attempt and node. */
 uint64_t job_module_hash(const struct sim *self, const struct work *work);
 uint64_t job_hash(const struct sim *self, const struct sim_node *node, const struct work *work);
 
-/* Each is valid until the next one is added or taken. */
+/* Find, add and remove a job. Pointers to jobs are valid until the next addition or removal. */
 struct sim_job *job_find(struct sim_node *node, const struct work *work);
 struct sim_job *job_add(struct sim *self, struct sim_node *node, const struct mesh_effect *effect,
                         enum sim_job_kind kind);
 struct sim_job job_take(struct sim_node *node, struct sim_job *job);
 
-/* The event comes with the kind that the job has now. */
+/* Schedules an event for the job. It carries the job's current kind, so a stale event can be
+ * ignored. */
 void job_schedule(struct sim *self, struct sim_node *node, const struct sim_job *job,
                   enum sim_kind kind, uint64_t after_us);
 
 uint32_t job_took_ms(const struct sim *self, const struct sim_job *job);
 
-/* Tells the mesh that a job, which was taken, has ended as `event` says. */
+/* Reports to the mesh that a job has ended as `event` says. Call after job_take(). */
 void job_end(struct sim *self, struct sim_node *node, const struct sim_job *job,
              struct mesh_event *event);
 
-/* What a chore got ready; NULL: nothing, or it went away. */
+/* Returns the prepared project of `work` on this node, or NULL if there is none. */
 struct sim_ready *job_ready(const struct sim_node *node, const struct work *work);
 bool job_is_same_tree(const struct hash *a, const struct hash *b);
 
-/* Whether a module fails however often it runs: a batch of a search has found something. */
+/* Returns whether a module fails in every attempt. In a stress test, that is a batch with a
+ * finding. */
 bool session_must_fail(const struct sim *self, const struct work *work);
 
-/* A module that sits behind others is out of its session when it is stopped. */
+/* Call when a job is stopped. A module that still waits behind others leaves its session's slot. */
 void session_leave_out(const struct sim_node *node, struct sim_job *job);
 
 void session_event(struct sim *self, struct sim_node *node, struct sim_job *job,
                    const struct sim_event *event);
 
-/* Now and then ends a job that was taken by passing it on, if its turn allows that. Says whether it
- * did. */
+/* At random, ends a removed job by passing it on to another node, if the leader has allowed that.
+ * Returns whether it did. */
 bool job_pass_on(struct sim *self, struct sim_node *node, const struct sim_job *job);
 
 #endif

@@ -1,4 +1,6 @@
-/* Nodes with different Pythons, in a quarter of the seeds. */
+/* Gives the simulated nodes different versions of Python, in a quarter of the seeds, so that a
+ * project can run on only some of them. Also checks rule I25: all final results of a project come
+ * from one version. */
 #include "tests/sim/jobs.h"
 
 #include "proto/base/mem.h"
@@ -68,7 +70,8 @@ const char *pythons_choose(const struct sim *self, const struct sim_node *node,
     if (plan && plan->python)
         version = strcmp(plan->python, versions[0]) != 0;
     else if (has_version(self, node, 0) && job_hash(self, node, chore) % 3 == 0)
-        version = 0; /* as where a package cannot be had for the version that the project names */
+        /* Simulates the fallback when a package is unavailable for the project's version. */
+        version = 0;
     *is_here = has_version(self, node, version);
     return versions[version];
 }

@@ -22,7 +22,7 @@
 #define PREPARE_MS     1000
 #define SETTLE_MS      20000 /* from the start to the submission */
 #define EVAL           1
-#define DATAGRAM_BYTES 40 /* of the encryption, as is the next */
+#define DATAGRAM_BYTES 40 /* The overhead of encryption for a datagram and for a frame. */
 #define FRAME_BYTES    22
 #define SQUEEZE_FROM   4096
 
@@ -35,11 +35,12 @@ struct node {
     uint64_t cpu_ns, sent_bytes;
 };
 
-/* An event for a node. The letters of one millisecond are delivered in their order. */
+/* An event for a node. The events of one millisecond are delivered in the order of their
+ * creation. */
 struct delivery {
     struct node *to;
     struct mesh_event event; /* owns `bytes` */
-    struct delta delta;      /* owned; of an append */
+    struct delta delta;      /* owned; the change that a MESH_APPENDED applies */
     uint64_t at_ms;
 };
 
@@ -50,13 +51,14 @@ struct deliveries {
 
 struct world {
     struct node *nodes;
-    uint64_t *due_ms; /* of each node: an array of its own, because each millisecond reads it */
+    /* The deadline of each node. It is a separate array because it is scanned every millisecond. */
+    uint64_t *due_ms;
     size_t count;
     size_t project_count;
     uint64_t now_ms;
     struct deliveries next; /* due in 1 ms */
-    struct deliveries work; /* of the runners */
-    uint64_t work_ms;       /* none of it is due before */
+    struct deliveries work; /* future events of the runners */
+    uint64_t work_ms;       /* no event in `work` is due before this time */
     struct mesh_out out;
     uint64_t gossip_bytes, document_bytes, work_bytes;
 };

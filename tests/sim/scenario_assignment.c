@@ -17,7 +17,7 @@
 #define LIMIT      2
 #define POINT      100000
 
-/* An assignment as one node has it durable. */
+/* An assignment and its ledger of attempts, as read from one node's disk. */
 struct snapshot {
     struct assignment assignment;
     struct ledger ledger; /* zero if the assignment is not there */
@@ -45,7 +45,7 @@ static bool read_snapshot(struct snapshot *out, const struct sim_node *node)
     return true;
 }
 
-/* ---- what people do -------------------------------------------------------------------------- */
+/* ---- actions of the instructor and the students ---------------------------------------------- */
 
 static void store_facts(struct sim *sim, unsigned at, uint64_t id, const struct doc_fact *facts,
                         size_t count)
@@ -58,7 +58,8 @@ static void store_facts(struct sim *sim, unsigned at, uint64_t id, const struct 
     scenario_wait(sim, sim_draw(&sim->user_rand, SIM_S, 2 * SIM_S));
 }
 
-/* Without a roster, it changes the assignment that is there. */
+/* Applies the JSON settings `changes` at node `at`. With a roster in `names`, it creates the
+ * assignment. */
 static void edit_assignment(struct sim *sim, unsigned at, const char *changes, const char *names)
 {
     struct err err = ERR_INIT;
@@ -139,7 +140,7 @@ static uint64_t hand_in(struct sim *sim, unsigned at, size_t student)
                : 0;
 }
 
-/* ---- what must hold -------------------------------------------------------------------------- */
+/* ---- checks ---------------------------------------------------------------------------------- */
 
 static void put_marks(const struct sim_node *node, const struct snapshot *snapshot, struct buf *to)
 {

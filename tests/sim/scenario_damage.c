@@ -1,4 +1,5 @@
-/* Scenarios about confirmed copies. In most, two of three nodes lose theirs (L7). */
+/* Simulator scenarios that begin when all copies of an evaluation's files are confirmed. In most,
+ * two of three nodes then lose their copy, and the mesh must restore it (rule L7). */
 #include "node/mesh/copies.h"
 #include "tests/sim/damage.h"
 #include "tests/sim/scenario.h"
@@ -13,7 +14,7 @@ static bool is_confirmed(struct sim *sim, void *eval)
     return true;
 }
 
-/* Returns NULL after a violation. */
+/* Runs an evaluation until it is final and fully copied. Returns NULL if that times out. */
 static struct sim_eval *run_until_confirmed(struct sim *sim)
 {
     struct sim_eval *eval = scenario_begin(sim, 0);
@@ -86,7 +87,8 @@ static bool is_offering(struct sim *sim, void *arg)
     return count > 0 && count < EVALUATION_COUNT;
 }
 
-/* After a restart, one evaluation in each batch would take two seconds. */
+/* A restarted node must offer its files in large batches. With one evaluation in each batch, the
+ * confirmations would take two seconds. */
 void play_batches(struct sim *sim)
 {
     struct sim_eval *eval = NULL;

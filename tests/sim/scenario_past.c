@@ -1,4 +1,5 @@
-/* A scenario of what is deleted: a node that was away when that happened still has all of it. */
+/* A simulator scenario for deletions: a node is down while an evaluation is deleted, and returns
+ * with a complete copy. The evaluation must end up deleted on all nodes. */
 #include "tests/sim/scenario.h"
 
 static bool all_are_done(struct sim *sim, void *arg)

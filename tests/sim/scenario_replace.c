@@ -1,4 +1,6 @@
-/* Scenarios in which nodes are replaced by new ones with empty disks. */
+/* Simulator scenarios in which nodes leave or die, and are replaced by new ones with empty disks.
+ * No accepted evaluation may lose its result or its files (rule I28). n0, n1, ... name the
+ * nodes. */
 #include "tests/sim/scenario.h"
 
 #include "proto/base/mem.h"
@@ -120,7 +122,7 @@ static unsigned draw_node(struct sim *sim)
     return (unsigned)rand_below(&sim->user_rand, sim->node_count);
 }
 
-/* Without a pause, and while evaluations run. */
+/* Each node in turn leaves in order and is replaced, without a pause and while evaluations run. */
 void play_rolling(struct sim *sim)
 {
     scenario_wait(sim, 3 * SIM_S);
@@ -138,6 +140,7 @@ void play_rolling(struct sim *sim)
     scenario_end(sim);
 }
 
+/* Each node in turn is killed and replaced, with time to restore the copies in between. */
 void play_repair(struct sim *sim)
 {
     scenario_wait(sim, 3 * SIM_S);

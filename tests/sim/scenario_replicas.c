@@ -1,4 +1,7 @@
-/* Scenarios in which the replicas of an evaluation are not the nodes that they seem to be. */
+/* Simulator scenarios in which nodes disagree about the replicas of an evaluation, because a
+ * replica was replaced, has restarted or is lost. n0, n1, ... name the nodes, and a code such as I1
+ * names the rule that the simulator would report. The "secret" is the access token of a private
+ * repository. */
 #include "tests/sim/check_inner.h"
 #include "tests/sim/scenario.h"
 
@@ -18,13 +21,13 @@ static bool has_request(struct sim *sim, void *arg)
     return doc && doc->req && doc->fence;
 }
 
-/* The node at a place of n0's list of replicas. n0 itself is at place 0. */
+/* Returns the index of the node at `place` in n0's list of replicas. n0 itself is at place 0. */
 static unsigned find_replica(struct sim *sim, const struct sim_eval *eval, size_t place)
 {
     return node_by_id(sim, id_node_short(&scenario_doc(sim, 0, eval)->fence->reps[place]))->index;
 }
 
-/* The one of four nodes that is not in that list. */
+/* Returns the index of the only one of four nodes that is not a replica. */
 static unsigned find_outsider(struct sim *sim, const struct sim_eval *eval)
 {
     return 1 + 2 + 3 - find_replica(sim, eval, 1) - find_replica(sim, eval, 2);

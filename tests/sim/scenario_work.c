@@ -1,4 +1,7 @@
-/* Scenarios of handing out work: messages and plans that come late, twice or in vain. */
+/* Simulator scenarios for scheduling, in which messages and plans (the lists of a project's
+ * modules) are late, repeated or lost. n0, n1, ... name the nodes, and a code such as I4 names the
+ * rule that the simulator would report. A "search" is a stress test, which ends at its first
+ * failing batch. */
 #include "tests/sim/jobs.h"
 #include "tests/sim/scenario.h"
 
@@ -134,8 +137,8 @@ static bool counts_refusals(void *arg, struct sim *sim, unsigned from, unsigned 
     return false;
 }
 
-/* n0 keeps offering work that n1 cannot prepare. Each question of n1 holds its slots for a while,
- * so it must ask seldom, or they are never free for other evaluations (L4). */
+/* n0 keeps offering work that n1 cannot prepare. Each claim reserves n1's slots for a while, so it
+ * must claim seldom, or they are never free for other evaluations (L4). */
 void play_vain(struct sim *sim)
 {
     enum { EVALS = 30, SECONDS = 10 };

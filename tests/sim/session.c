@@ -1,13 +1,15 @@
-/* The modules of one slot: they run one after the other, and what a session does not get to comes
- * back. */
+/* Simulates sessions: the modules that share a slot and run one after the other. The seed
+ * determines each module's fate and duration. Like the real runner, a session may end early and
+ * give its remaining modules back, run a failed module again, or defer it to a run of the whole
+ * project. */
 #include "tests/sim/jobs.h"
 
 #include <inttypes.h>
 
-#define TIMEOUT_MS 8000        /* of a module that hangs */
-#define LIMIT_US   (4 * SIM_S) /* of a session whose slot is wanted */
+#define TIMEOUT_MS 8000        /* A hanging module ends after this time. */
+#define LIMIT_US   (4 * SIM_S) /* An older session ends if other work wants its slot. */
 
-/* ---- the truth ------------------------------------------------------------------------------- */
+/* ---- the behaviour of modules ---------------------------------------------------------------- */
 
 enum fate { PASSES, FAILS, ERRORS, SKIPS, HANGS, FLAKES, LOSES_RUNNER, KILLS_NODE };
 
@@ -66,7 +68,7 @@ static enum outcome draw_outcome(const struct sim *self, const struct sim_node *
     return OUTCOME_PASSED;
 }
 
-/* How many executions of such a module end so, before one goes well. */
+/* Returns how many runs of a module kill its runner or node before one succeeds. */
 static unsigned count_bad_runs(const struct sim *self, const struct work *work)
 {
     return 1 + (unsigned)(job_module_hash(self, work) / 1024 % 2);
@@ -74,19 +76,19 @@ static unsigned count_bad_runs(const struct sim *self, const struct work *work)
 
 /* ---- sessions -------------------------------------------------------------------------------- */
 
-/* The modules that one step started in one slot. */
+/* A session consists of the modules that one step of the mesh started in one slot. */
 static bool is_in_session(const struct sim_job *job, unsigned slot, uint64_t step)
 {
     return job->has_slot && job->work.m != WORK_CHORE && job->slot == slot && job->step == step;
 }
 
-/* Those that run again come last. */
+/* Modules run in the order of their indexes, but second runs come last. */
 static bool is_before(const struct sim_job *a, const struct sim_job *b)
 {
     return a->has_waited != b->has_waited ? b->has_waited : a->work.m < b->work.m;
 }
 
-/* Its next module, in the plan's order; NULL: none, or one runs. */
+/* Returns the session's next waiting module, or NULL if there is none or a module is running. */
 static struct sim_job *find_next_module(struct sim_node *node, unsigned slot, uint64_t step)
 {
     struct sim_job *next = NULL;
@@ -139,7 +141,8 @@ static void begin_module(struct sim *self, struct sim_node *node, struct sim_job
                   &(struct mesh_event){.kind = MESH_STARTS, .work = work, .start_ms = start_ms});
 }
 
-/* A session lasts until its slot is wanted, or ends early by chance. What is to run again stays. */
+/* Begins the module after `last`. If the slot is wanted, or by chance, the waiting modules are
+ * given back instead, except for those that await their second run. */
 static void continue_session(struct sim *self, struct sim_node *node, const struct sim_job *last)
 {
     struct sim_job *next = find_next_module(node, last->slot, last->step);
@@ -277,7 +280,7 @@ static void finish_module(struct sim *self, struct sim_node *node, struct sim_jo
     continue_session(self, node, &taken);
 }
 
-/* What did not pass among others runs once more, alone. */
+/* A module that fails in a session with others runs a second time. */
 static bool must_run_again(const struct sim *self, const struct sim_node *node,
                            const struct sim_job *job)
 {
@@ -294,7 +297,7 @@ static void requeue_module(struct sim *self, struct sim_node *node, struct sim_j
     continue_session(self, node, &last);
 }
 
-/* Half of the modules that fail are taken to have lacked those before them. */
+/* Half of the failing modules behave as if they depended on the modules before them. */
 static bool must_defer(const struct sim *self, const struct sim_node *node,
                        const struct sim_job *job)
 {

@@ -1,4 +1,5 @@
-/* Workers (--workers): nodes behind the full ones, which come back from each death as strangers. */
+/* Simulates workers (--workers), the nodes that only run tests, and checks rules W1 to W3. Workers
+ * follow the full nodes in `sim->nodes`, and return from each crash with a new identity. */
 #include "tests/sim/sim.h"
 
 #include "node/doc/doc_part.h"
