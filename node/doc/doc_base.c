@@ -1,8 +1,6 @@
 #include "node/doc/doc_base.h"
 
 #include "node/doc/doc_part.h"
-#include "node/doc/put.h"
-#include "node/doc/take.h"
 #include "proto/base/mem.h"
 
 #include <string.h>
@@ -48,43 +46,4 @@ void doc_join_bases(struct doc *doc, const struct delta *delta, unsigned *change
         doc->bases_dig ^= dig;
         *changed |= DOC_CHANGED_BASE;
     }
-}
-
-void put_base(struct json_out *json, const struct doc_base *base)
-{
-    put_hash(json, "base", &base->bundle);
-    put_hash(json, "base_tree", &base->tree);
-    put_count(json, "base_gen", base->gen);
-}
-
-void put_bases(struct json_out *json, const struct doc_base *bases, size_t count)
-{
-    if (count == 0)
-        return;
-    json_out_key_array(json, "bases");
-    for (size_t i = 0; i < count; i++) {
-        json_out_open_object(json);
-        put_base(json, &bases[i]);
-        json_out_close_object(json);
-    }
-    json_out_close_array(json);
-}
-
-struct doc_base take_base(struct take *in, const void *object_json)
-{
-    return (struct doc_base){.bundle = take_hash(in, object_json, "base"),
-                             .tree = take_hash(in, object_json, "base_tree"),
-                             .gen = (uint32_t)take_uint(in, object_json, "base_gen", UINT32_MAX)};
-}
-
-const struct doc_base *take_bases(struct take *in, const void *delta_json, size_t *count)
-{
-    const json_t *array = take_array(in, delta_json, "bases", DOC_BASES_MAX, count);
-    struct doc_base *bases = arena_take_array(in->arena, *count, sizeof *bases);
-    for (size_t i = 0; i < *count; i++) {
-        bases[i] = take_base(in, json_array_get(array, i));
-        if (!doc_hash_is_set(&bases[i].bundle))
-            take_refuse(in, "base", "is missing");
-    }
-    return bases;
 }

@@ -13,8 +13,6 @@
 
 struct delta;
 struct doc;
-struct json_out;
-struct take;
 
 #define DOC_BASES_MAX 65536 /* in one delta */
 
@@ -32,9 +30,5 @@ void doc_each_base(const struct doc *doc, void (*fn)(void *arg, const struct has
 /* For the files that join, write and read documents. */
 bool doc_has_base(const struct doc *doc, const struct doc_base *base);
 void doc_join_bases(struct doc *doc, const struct delta *delta, unsigned *changed);
-void put_base(struct json_out *json, const struct doc_base *base);
-void put_bases(struct json_out *json, const struct doc_base *bases, size_t count);
-struct doc_base take_base(struct take *in, const void *object_json);
-const struct doc_base *take_bases(struct take *in, const void *delta_json, size_t *count);
 
 #endif

@@ -20,8 +20,4 @@ struct doc_source *doc_copy_source(struct arena *arena, const struct doc_source 
 /* Copies a whole delta; delta_fini() frees it. */
 void delta_copy(const struct delta *from, struct delta *out);
 
-/* Appends the JSON without ballot and hash. */
-void doc_source_encode_content(const struct doc_source *source, struct buf *out);
-void doc_plan_encode_content(const struct doc_plan *plan, struct buf *out);
-
 #endif

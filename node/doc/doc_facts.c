@@ -1,14 +1,11 @@
 #include "node/doc/doc_facts.h"
 
 #include "node/doc/doc_part.h"
-#include "node/doc/put.h"
-#include "node/doc/take.h"
+#include "node/doc/doc_tables.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
 #include <string.h>
-
-/* ---- joining --------------------------------------------------------------------------------- */
 
 /* Returns where the key is, or belongs. */
 static size_t place_of(const struct doc *doc, const char *key)
@@ -56,7 +53,7 @@ static const struct doc_fact *copy_of(const struct doc *doc, struct arena *arena
                                       const struct doc_fact *from)
 {
     owned_buf text = BUF_INIT;
-    struct doc_fact *copy = (struct doc_fact *)doc_copy_facts(arena, from, 1); /* ours so far */
+    struct doc_fact *copy = fields_clone(&doc_fact_table, from, 1, arena);
     copy->dig =
         doc_part_dig(&text, 'a', &(struct delta){.id = doc->id, .facts = copy, .fact_count = 1});
     return copy;
@@ -120,45 +117,4 @@ void doc_free_facts(struct doc *doc)
     for (size_t i = 0; i < doc->fact_count; i++)
         arena_free(doc->facts[i].arena);
     free(doc->facts);
-}
-
-/* ---- writing, reading, copying --------------------------------------------------------------- */
-
-void put_facts(struct json_out *json, const struct doc_fact *facts, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        json_out_open_object(json);
-        json_out_key_str(json, "key", facts[i].key);
-        json_out_key_uint(json, "rev", facts[i].rev);
-        json_out_key_str(json, "value", facts[i].value);
-        json_out_close_object(json);
-    }
-}
-
-const struct doc_fact *take_facts(struct take *in, const void *delta_json, size_t *count)
-{
-    const json_t *array = take_array(in, delta_json, "facts", DOC_FACTS_MAX, count);
-    struct doc_fact *to = arena_take_array(in->arena, *count, sizeof *to);
-    for (size_t i = 0; i < *count; i++) {
-        const json_t *from = json_array_get(array, i);
-        to[i].key = take_text(in, from, "key", DOC_FACT_KEY_MAX);
-        to[i].rev = take_uint(in, from, "rev", ID_EVAL_MAX);
-        to[i].value = take_text(in, from, "value", DOC_FACT_VALUE_MAX);
-        if (to[i].rev == 0)
-            take_refuse(in, "rev", "is missing");
-    }
-    return to;
-}
-
-const struct doc_fact *doc_copy_facts(struct arena *arena, const struct doc_fact *from,
-                                      size_t count)
-{
-    struct doc_fact *to = arena_take_array(arena, count, sizeof *to);
-    for (size_t i = 0; i < count; i++) {
-        assert(from[i].rev > 0 && from[i].rev <= ID_EVAL_MAX);
-        to[i].key = arena_text(arena, from[i].key, DOC_FACT_KEY_MAX);
-        to[i].rev = from[i].rev;
-        to[i].value = arena_text(arena, from[i].value ? from[i].value : "", DOC_FACT_VALUE_MAX);
-    }
-    return to;
 }

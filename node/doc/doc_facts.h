@@ -13,10 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-struct arena;
 struct doc;
-struct json_out;
-struct take;
 
 #define DOC_FACTS_MAX      1024        /* of one delta */
 #define DOC_FACT_KEY_MAX   255         /* bytes */
@@ -48,9 +45,5 @@ struct doc *doc_with_facts(const struct doc *doc, uint64_t id, const struct doc_
 void doc_join_facts(struct doc *doc, const struct doc_fact *facts, size_t count, unsigned *changed);
 bool doc_has_fact(const struct doc *doc, const struct doc_fact *fact);
 void doc_free_facts(struct doc *doc);
-void put_facts(struct json_out *json, const struct doc_fact *facts, size_t count);
-const struct doc_fact *take_facts(struct take *in, const void *delta_json, size_t *count);
-const struct doc_fact *doc_copy_facts(struct arena *arena, const struct doc_fact *from,
-                                      size_t count);
 
 #endif

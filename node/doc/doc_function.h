@@ -5,11 +5,6 @@
 
 #include "proto/base/credit.h"
 
-struct arena;
-struct doc_rec;
-struct json_out;
-struct take;
-
 #define DOC_FUNCTIONS_MAX 4096 /* of one module */
 #define DOC_LATE_MAX      64   /* names of functions that were over their time, of one module */
 
@@ -40,10 +35,5 @@ struct doc_function {
 #define DOC_CASE_SKIPPED 's'
 #define DOC_CASE_XFAILED 'x'
 #define DOC_CASES_MAX    65536 /* letters of one function */
-
-/* For the files that write, read and copy documents. */
-void put_functions(struct json_out *json, const struct doc_rec *rec);
-void take_functions(struct take *in, const void *rec_json, struct doc_rec *to);
-void doc_copy_functions(struct arena *arena, struct doc_rec *to);
 
 #endif

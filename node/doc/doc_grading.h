@@ -9,8 +9,6 @@
 #include <stdint.h>
 
 struct arena;
-struct json_out;
-struct take;
 
 #define DOC_GIVEN_MAX     4096    /* test modules that are sent along */
 #define DOC_GRADING_ROWS  4096    /* of points, and of hidden tests */
@@ -150,8 +148,6 @@ const struct doc_hidden *doc_hidden_by(const struct doc_grading *self, const cha
 uint32_t doc_scale(const struct doc_grading *self); /* NULL gives the default */
 
 /* For the files that write, read and copy documents. */
-void put_grading(struct json_out *json, const struct doc_grading *self);
-const struct doc_grading *take_grading(struct take *in, const void *req_json);
 struct doc_grading *doc_copy_grading(struct arena *arena, const struct doc_grading *from);
 
 #endif

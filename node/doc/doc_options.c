@@ -1,8 +1,6 @@
 #include "node/doc/doc_options.h"
 
 #include "node/doc/arena.h"
-#include "node/doc/put.h"
-#include "node/doc/take.h"
 #include "proto/base/mem.h"
 #include "proto/base/path.h"
 
@@ -22,199 +20,111 @@ static bool is_minor_version(const char *text)
     return digits > 0 && digits < 3 && text[2 + digits] == '\0';
 }
 
-/* A row whose field has another type does not compile. */
-/* clang-format off */
-/* NOLINTBEGIN(bugprone-macro-parentheses): types and fields cannot have them */
-#define AT(field, type) \
-    _Generic(((struct doc_options *)0)->field, type: offsetof(struct doc_options, field))
-#define FLAG(field)       DOC_OPTION_FLAG, AT(field, bool), .limit = 1
-#define COUNT(field, max) DOC_OPTION_COUNT, AT(field, uint32_t), .limit = (max)
-#define INT(field)        DOC_OPTION_INT, AT(field, int32_t), .limit = INT32_MAX
-#define TEXT(field, max)  DOC_OPTION_TEXT, AT(field, const char *), .limit = (max)
-#define WORDS(field)      LIST(field.items, field.count, DOC_WORDS_MAX)
-#define LIST(items, count, max) \
-    DOC_OPTION_LIST, AT(items, const char *const *), AT(count, size_t), .limit = (max)
-/* NOLINTEND(bugprone-macro-parentheses) */
-/* clang-format on */
-
 /* Nodes compare documents by their encoded bytes, so the order is fixed: append new rows. */
+#define FIELD_STRUCT struct doc_options
+/* clang-format off */
 const struct doc_option doc_options_rows[] = {
-    {"timeout_s", 1, COUNT(timeout_s, UINT32_MAX), .min = 1, .max = 86400},
-    {"pytest_args", 1, LIST(pytest_args, pytest_arg_count, DOC_ARGS_MAX),
-     .why = "must be a list of strings"},
-    {"paths", DOC_VERSION_PATHS, LIST(paths, path_count, DOC_PATHS_MAX), .form = DOC_FORM_PATHS},
-    {"retries", 1, COUNT(retries, UINT32_MAX), .form = DOC_FORM_RESERVED,
+    {{"timeout_s", FIELD_UINT(timeout_s, UINT32_MAX)}, .version = 1, .min = 1, .max = 86400},
+    {{"pytest_args", FIELD_TEXTS(pytest_args, pytest_arg_count, DOC_ARGS_MAX),
+      .flags = FIELD_ASSERTED},
+     .version = 1, .why = "must be a list of strings"},
+    {{"paths", FIELD_TEXTS(paths, path_count, DOC_PATHS_MAX), .flags = FIELD_ASSERTED},
+     .version = DOC_VERSION_PATHS, .form = DOC_FORM_PATHS},
+    {{"retries", FIELD_UINT(retries, UINT32_MAX)}, .version = 1, .form = DOC_FORM_RESERVED,
      .why = "a module runs once, and again only if it is lost"},
-    {"priority", 1, INT(priority), .min = -100, .max = 100},
-    {"network", 1, FLAG(network), .form = DOC_FORM_RESERVED,
+    {{"priority", FIELD_INT(priority)}, .version = 1, .min = -100, .max = 100},
+    {{"network", FIELD_BOOL(network)}, .version = 1, .form = DOC_FORM_RESERVED,
      .why = "modules have no access to other networks"},
-    {"strict_requirements", 2, FLAG(is_strict)},
-    {"strict", 4, FLAG(has_strict_verdicts)},
-    {"undivided", 4, FLAG(is_undivided), .form = DOC_FORM_DERIVED},
-    {"dist", 4, COUNT(dist, DOC_DIST_LOAD), .form = DOC_FORM_CHOICE,
+    {{"strict_requirements", FIELD_BOOL(is_strict)}, .version = 2},
+    {{"strict", FIELD_BOOL(has_strict_verdicts)}, .version = 4},
+    {{"undivided", FIELD_BOOL(is_undivided)}, .version = 4, .form = DOC_FORM_DERIVED},
+    {{"dist", FIELD_UINT(dist, DOC_DIST_LOAD), .flags = FIELD_ASSERTED},
+     .version = 4, .form = DOC_FORM_CHOICE,
      .choices = {"no", [DOC_DIST_LOADFILE] = "loadfile", [DOC_DIST_LOAD] = "load"},
      .why = "must be \"loadfile\", \"load\" or \"no\""},
-    {"coverage", 4, COUNT(coverage, DOC_COVERAGE_REPORT), .form = DOC_FORM_CHOICE,
+    {{"coverage", FIELD_UINT(coverage, DOC_COVERAGE_REPORT), .flags = FIELD_ASSERTED},
+     .version = 4, .form = DOC_FORM_CHOICE,
      .choices = {[DOC_COVERAGE_DATA] = "data", [DOC_COVERAGE_REPORT] = "report"},
      .why = "must be \"report\" or \"data\""},
-    {"directory", 4, TEXT(directory, DOC_TEXT_MAX), .fits = path_is_below,
+    {{"directory", FIELD_TEXT(directory, DOC_TEXT_MAX)}, .version = 4, .fits = path_is_below,
      .why = "must be a folder of the project"},
-    {"python", 4, TEXT(python, DOC_NAME_MAX), .fits = is_minor_version,
+    {{"python", FIELD_TEXT(python, DOC_NAME_MAX)}, .version = 4, .fits = is_minor_version,
      .why = "must be a version such as \"3.13\""},
-    {"prefer_python", 4, TEXT(prefer_python, DOC_NAME_MAX), .fits = is_minor_version,
+    {{"prefer_python", FIELD_TEXT(prefer_python, DOC_NAME_MAX)}, .version = 4,
+     .fits = is_minor_version,
      .why = "must be a version such as \"3.13\""},
-    {"extras", 4, WORDS(extras), .fits = is_package_name, .why = "must be a list of names"},
-    {"groups", 4, WORDS(groups), .fits = is_package_name, .why = "must be a list of names"},
-    {"fetch", 4, WORDS(fetch), .fits = path_is_below,
+    {{"extras", FIELD_WORDS(extras)}, .version = 4, .fits = is_package_name,
+     .why = "must be a list of names"},
+    {{"groups", FIELD_WORDS(groups)}, .version = 4, .fits = is_package_name,
+     .why = "must be a list of names"},
+    {{"fetch", FIELD_WORDS(fetch)}, .version = 4, .fits = path_is_below,
      .why = "must be a list of patterns in the project"},
-    {"variables", 4, WORDS(variables), .form = DOC_FORM_VARIABLES},
-    {"services", 4, COUNT(services, UINT32_MAX), .form = DOC_FORM_SERVICES},
-    {"tox", 5, TEXT(tox, DOC_NAME_MAX), .fits = is_package_name,
+    {{"variables", FIELD_WORDS(variables)}, .version = 4, .form = DOC_FORM_VARIABLES},
+    {{"services", FIELD_UINT(services, UINT32_MAX)}, .version = 4, .form = DOC_FORM_SERVICES},
+    {{"tox", FIELD_TEXT(tox, DOC_NAME_MAX)}, .version = 5, .fits = is_package_name,
      .why = "must be the name of one environment of tox, or \"none\""},
-    {"setup", 5, TEXT(setup, DOC_TEXT_MAX), .why = "must be a command"},
-    {"as_of", 5, TEXT(as_of, DOC_NAME_MAX), .form = DOC_FORM_DATE,
+    {{"setup", FIELD_TEXT(setup, DOC_TEXT_MAX)}, .version = 5, .why = "must be a command"},
+    {{"as_of", FIELD_TEXT(as_of, DOC_NAME_MAX)}, .version = 5, .form = DOC_FORM_DATE,
      .why = "must be a date such as \"2020-08-07\""},
-    {"own_command", 5, FLAG(has_own_command), .form = DOC_FORM_DERIVED},
-    {"mirror", 5, FLAG(is_mirror)},
-    {"collected", 5, COUNT(collected, UINT32_MAX), .min = 1, .max = INT32_MAX},
+    {{"own_command", FIELD_BOOL(has_own_command)}, .version = 5, .form = DOC_FORM_DERIVED},
+    {{"mirror", FIELD_BOOL(is_mirror)}, .version = 5},
+    {{"collected", FIELD_UINT(collected, UINT32_MAX)}, .version = 5, .min = 1, .max = INT32_MAX},
 };
+/* clang-format on */
+#undef FIELD_STRUCT
 
 const size_t doc_options_row_count = countof(doc_options_rows);
-
-static struct doc_option_value get(const struct doc_options *self, const struct doc_option *row)
-{
-    const void *field = (const char *)self + row->offset;
-    const void *count = (const char *)self + row->count_offset;
-    struct doc_option_value value = {0};
-    switch (row->type) {
-    case DOC_OPTION_FLAG:
-        value.number = *(const bool *)field;
-        break;
-    case DOC_OPTION_COUNT:
-        value.number = *(const uint32_t *)field;
-        break;
-    case DOC_OPTION_INT:
-        value.number = *(const int32_t *)field;
-        break;
-    case DOC_OPTION_TEXT:
-        value.text = *(const char *const *)field;
-        break;
-    case DOC_OPTION_LIST:
-        value.list.items = *(const char *const *const *)field;
-        value.list.count = *(const size_t *)count;
-        break;
-    }
-    return value;
-}
 
 void doc_options_set(struct doc_options *self, const struct doc_option *row,
                      struct doc_option_value value)
 {
-    assert(value.number <= row->limit && value.list.count <= row->limit);
-    assert(value.number >= 0 || row->type == DOC_OPTION_INT);
-    assert(!value.text || row->type == DOC_OPTION_TEXT);
-    assert(value.list.count == 0 || row->type == DOC_OPTION_LIST);
-    void *field = (char *)self + row->offset;
-    void *count = (char *)self + row->count_offset;
-    switch (row->type) {
-    case DOC_OPTION_FLAG:
-        *(bool *)field = value.number != 0;
-        break;
-    case DOC_OPTION_COUNT:
-        *(uint32_t *)field = (uint32_t)value.number;
-        break;
-    case DOC_OPTION_INT:
-        *(int32_t *)field = (int32_t)value.number;
-        break;
-    case DOC_OPTION_TEXT:
-        *(const char **)field = value.text;
-        break;
-    case DOC_OPTION_LIST:
-        *(const char *const **)field = value.list.items;
-        *(size_t *)count = value.list.count;
-        break;
+    assert(value.number <= (int64_t)row->field.limit && value.list.count <= row->field.limit);
+    assert(value.number >= 0 || row->field.type == FIELD_TYPE_INT);
+    assert(!value.text || row->field.type == FIELD_TYPE_TEXT);
+    assert(value.list.count == 0 || row->field.type == FIELD_TYPE_TEXTS);
+    void *member = (char *)self + row->field.offset;
+    if (row->field.type == FIELD_TYPE_BOOL) {
+        *(bool *)member = value.number != 0;
+    } else if (row->field.type == FIELD_TYPE_U32) {
+        *(uint32_t *)member = (uint32_t)value.number;
+    } else if (row->field.type == FIELD_TYPE_INT) {
+        *(int32_t *)member = (int32_t)value.number;
+    } else if (row->field.type == FIELD_TYPE_TEXT) {
+        *(const char **)member = value.text;
+    } else {
+        assert(row->field.type == FIELD_TYPE_TEXTS);
+        *(const char *const **)member = value.list.items;
+        *(size_t *)((char *)self + row->field.count_offset) = value.list.count;
     }
 }
 
 void doc_options_copy(struct doc_options *self, struct arena *arena)
 {
-    for (size_t i = 0; i < doc_options_row_count; i++) {
-        const struct doc_option *row = &doc_options_rows[i];
-        struct doc_option_value value = get(self, row);
-        if (row->type == DOC_OPTION_TEXT)
-            value.text = arena_text(arena, value.text, row->limit);
-        if (row->type == DOC_OPTION_LIST)
-            value.list.items = arena_texts(arena, value.list.items, value.list.count, DOC_TEXT_MAX);
-        doc_options_set(self, row, value);
-    }
-}
-
-static bool is_set(struct doc_option_value value)
-{
-    return value.number != 0 || value.text || value.list.count > 0;
+    for (size_t i = 0; i < doc_options_row_count; i++)
+        field_copy(&doc_options_rows[i].field, self, arena);
 }
 
 void doc_options_put(const struct doc_options *self, struct json_out *json)
 {
     json_out_key_object(json, "options");
-    for (size_t i = 0; i < doc_options_row_count; i++) {
-        const struct doc_option *row = &doc_options_rows[i];
-        struct doc_option_value value = get(self, row);
-        if (!is_set(value))
-            continue;
-        switch (row->type) {
-        case DOC_OPTION_FLAG:
-            json_out_key_bool(json, row->name, true);
-            break;
-        case DOC_OPTION_COUNT:
-        case DOC_OPTION_INT:
-            json_out_key_int(json, row->name, value.number);
-            break;
-        case DOC_OPTION_TEXT:
-            json_out_key_str(json, row->name, value.text);
-            break;
-        case DOC_OPTION_LIST:
-            put_texts(json, row->name, value.list.items, value.list.count);
-            break;
-        }
-    }
+    for (size_t i = 0; i < doc_options_row_count; i++)
+        field_write(&doc_options_rows[i].field, self, json);
     json_out_close_object(json);
 }
 
 void doc_options_take(struct doc_options *self, struct take *in, const json_t *req)
 {
     const json_t *from = take_object(in, req, "options");
-    for (size_t i = 0; i < doc_options_row_count; i++) {
-        const struct doc_option *row = &doc_options_rows[i];
-        const char *key = row->name;
-        struct doc_option_value value = {0};
-        switch (row->type) {
-        case DOC_OPTION_FLAG:
-            value.number = take_flag(in, from, key);
-            break;
-        case DOC_OPTION_COUNT:
-            value.number = (int64_t)take_uint(in, from, key, row->limit);
-            break;
-        case DOC_OPTION_INT:
-            value.number = take_int(in, from, key, (int32_t)row->limit);
-            break;
-        case DOC_OPTION_TEXT:
-            value.text = take_optional(in, from, key, row->limit);
-            break;
-        case DOC_OPTION_LIST:
-            value.list.items = take_texts(in, from, key, row->limit, &value.list.count);
-            break;
-        }
-        doc_options_set(self, row, value);
-    }
+    for (size_t i = 0; i < doc_options_row_count; i++)
+        field_read(&doc_options_rows[i].field, self, in, from);
 }
 
 const char *doc_options_find_newer(const struct doc_options *self, unsigned version)
 {
     for (size_t i = 0; i < doc_options_row_count; i++) {
         const struct doc_option *row = &doc_options_rows[i];
-        if (row->version > version && is_set(get(self, row)))
-            return row->name;
+        if (row->version > version && field_is_set(&row->field, self))
+            return row->field.key;
     }
     return NULL;
 }
@@ -225,7 +135,7 @@ unsigned doc_options_version(const struct doc_options *self)
     for (size_t i = 0; i < doc_options_row_count; i++) {
         const struct doc_option *row = &doc_options_rows[i];
         assert(row->version >= 1 && row->version <= DOC_VERSION);
-        if (row->version > version && is_set(get(self, row)))
+        if (row->version > version && field_is_set(&row->field, self))
             version = row->version;
     }
     return version;

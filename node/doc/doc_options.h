@@ -6,19 +6,7 @@
 #ifndef NODE_DOC_DOC_OPTIONS_H
 #define NODE_DOC_DOC_OPTIONS_H
 
-#include "node/doc/doc.h"
-#include "proto/base/json.h"
-
-struct take;
-
-/* The C type of the field. */
-enum doc_option_type {
-    DOC_OPTION_FLAG,  /* bool */
-    DOC_OPTION_COUNT, /* uint32_t, or an enum */
-    DOC_OPTION_INT,   /* int32_t */
-    DOC_OPTION_TEXT,  /* const char * */
-    DOC_OPTION_LIST,  /* const char *const *, and a size_t at `count_offset` */
-};
+#include "node/doc/field.h"
 
 /* How a submission writes the value. */
 enum doc_option_form {
@@ -35,11 +23,8 @@ enum doc_option_form {
 #define DOC_OPTION_CHOICES_MAX 4
 
 struct doc_option {
-    const char *name; /* in submissions and in documents */
-    unsigned version; /* the first protocol version that knows it */
-    enum doc_option_type type;
-    size_t offset, count_offset; /* in struct doc_options */
-    uint32_t limit; /* in a document: the largest number, the bytes of a text, a list's length */
+    struct field field; /* the stored form; submissions use the same key */
+    unsigned version;   /* the first protocol version that knows it */
 
     /* The rest applies only to submissions, so a stricter rule never refuses a stored document. */
     enum doc_option_form form;

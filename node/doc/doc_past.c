@@ -1,8 +1,7 @@
 #include "node/doc/doc_past.h"
 
 #include "node/doc/doc_part.h"
-#include "node/doc/put.h"
-#include "node/doc/take.h"
+#include "node/doc/doc_tables.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
@@ -49,7 +48,7 @@ void doc_join_past(struct doc *doc, const struct doc_past *past, unsigned *chang
         return;
     bool is_final = doc_is_final(doc) && !doc_is_gone(doc);
     struct arena *arena = arena_new(512);
-    const struct doc_past *copy = doc_copy_past(arena, past);
+    const struct doc_past *copy = fields_clone(&doc_past_table, past, 1, arena);
     arena_free(doc->past_arena);
     doc->past_arena = arena;
     doc->past = copy;
@@ -61,43 +60,4 @@ void doc_join_past(struct doc *doc, const struct doc_past *past, unsigned *chang
     if (!is_final || doc_is_purged(doc))
         doc_let_go(doc);
     *changed |= DOC_CHANGED_PAST;
-}
-
-/* ---- as text --------------------------------------------------------------------------------- */
-
-void put_past(struct json_out *json, const struct doc_past *past)
-{
-    if (!past)
-        return;
-    json_out_key_object(json, "past");
-    put_hex(json, "digest", past->digest);
-    put_count(json, "created_ms", past->created_ms);
-    json_out_key_uint(json, "version", past->version);
-    if (*past->summary)
-        json_out_key_str(json, "summary", past->summary);
-    json_out_close_object(json);
-}
-
-const struct doc_past *take_past(struct take *in, const void *delta_json)
-{
-    const json_t *from = take_object(in, delta_json, "past");
-    if (!from)
-        return NULL;
-    struct doc_past *to = arena_take(in->arena, sizeof *to);
-    to->digest = take_hex(in, from, "digest");
-    to->created_ms = take_uint(in, from, "created_ms", ID_EVAL_MAX);
-    to->version = (unsigned)take_uint(in, from, "version", UINT8_MAX);
-    if (to->version == 0 || to->version > DOC_VERSION)
-        to->version = DOC_VERSION;
-    const char *summary = take_optional(in, from, "summary", DOC_PAST_TEXT_MAX);
-    to->summary = summary ? summary : "";
-    return to;
-}
-
-const struct doc_past *doc_copy_past(struct arena *arena, const struct doc_past *from)
-{
-    struct doc_past *to = arena_take(arena, sizeof *to);
-    *to = *from;
-    to->summary = arena_text(arena, from->summary, DOC_PAST_TEXT_MAX);
-    return to;
 }

@@ -14,11 +14,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-struct arena;
 struct delta;
 struct doc;
-struct json_out;
-struct take;
 
 #define DOC_PURGED        UINT64_MAX
 #define DOC_PAST_TEXT_MAX (4u << 20) /* bytes */
@@ -50,8 +47,5 @@ void doc_purge(uint64_t id, struct delta *out);
 /* For the files that join, write, read and copy documents. */
 bool doc_has_past(const struct doc *doc, const struct doc_past *past);
 void doc_join_past(struct doc *doc, const struct doc_past *past, unsigned *changed);
-void put_past(struct json_out *json, const struct doc_past *past);
-const struct doc_past *take_past(struct take *in, const void *delta_json);
-const struct doc_past *doc_copy_past(struct arena *arena, const struct doc_past *from);
 
 #endif

@@ -13,10 +13,6 @@
 #define DOC_KEPT_BYTES_MAX (1 << 20) /* of all such lists of a request */
 
 struct arena;
-struct doc_req;
-struct json_out;
-struct json_t;
-struct take;
 
 /* The choices that the files and the request leave open. They bind every node that prepares the
  * project. Each text has at most DOC_TEXT_MAX bytes. */
@@ -55,16 +51,7 @@ bool doc_choice_is_equal(const char *a, const char *b);
 bool doc_choices_are_equal(const struct doc_choices *a, const struct doc_choices *b);
 
 /* These return copies whose texts are in `arena`. */
-struct doc_choices doc_copy_choices(struct arena *arena, struct doc_choices from);
-struct doc_recipe doc_copy_recipe(struct arena *arena, struct doc_recipe from);
 const struct doc_kept *doc_copy_kept(struct arena *arena, const struct doc_kept *from,
                                      size_t count);
-
-/* These write and read the keys of a plan, and the key "kept" of a request. A zeroed value has no
- * keys. Errors of reading: see take.h. */
-void put_recipe(struct json_out *json, const struct doc_recipe *recipe);
-void put_kept(struct json_out *json, const struct doc_req *req);
-struct doc_recipe take_recipe(struct take *in, const struct json_t *plan);
-void take_kept(struct take *in, const struct json_t *req, struct doc_req *out);
 
 #endif

@@ -10,11 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-struct arena;
 struct doc;
 struct doc_rec;
-struct json_out;
-struct take;
 
 #define DOC_ROUNDS_MAX   100000
 #define DOC_SEED_MAX     (UINT64_C(1) << 52) /* and as many rounds more are exact in JSON */
@@ -61,13 +58,5 @@ struct doc_search_state {
 
 /* Reads the state from a document with a search. Borrows until the next doc_apply(). */
 struct doc_search_state doc_search_state(const struct doc *doc);
-
-/* For the files that write, read and copy documents. */
-void put_search(struct json_out *json, const struct doc_search *self);
-const struct doc_search *take_search(struct take *in, const void *req_json);
-struct doc_search *doc_copy_search(struct arena *arena, const struct doc_search *from);
-void put_found(struct json_out *json, const struct doc_found *self);
-const struct doc_found *take_found(struct take *in, const void *rec_json);
-struct doc_found *doc_copy_found(struct arena *arena, const struct doc_found *from);
 
 #endif

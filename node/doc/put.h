@@ -7,9 +7,6 @@
 
 void put_hex(struct json_out *json, const char *key, uint64_t value);
 
-/* "epoch" and "owner". */
-void put_ballot(struct json_out *json, struct ballot ballot);
-
 /* None, NULL, zero, false and a list that is empty are left out. */
 void put_hash(struct json_out *json, const char *key, const struct hash *hash);
 void put_optional(struct json_out *json, const char *key, const char *text);

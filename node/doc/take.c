@@ -1,7 +1,5 @@
 #include "node/doc/take.h"
 
-#include <string.h>
-
 void take_refuse(struct take *in, const char *key, const char *why)
 {
     if (in->err.code == ERR_NONE)
@@ -79,11 +77,10 @@ uint64_t take_hex(struct take *in, const json_t *object, const char *key)
     uint64_t value = 0;
     size_t i = 0;
     for (; text[i] && i < 16; i++) {
-        const char *digits = "0123456789abcdef";
-        const char *digit = strchr(digits, text[i]);
-        if (!digit)
+        char c = text[i];
+        if ((c < '0' || c > '9') && (c < 'a' || c > 'f'))
             break;
-        value = value << 4 | (uint64_t)(digit - digits);
+        value = value << 4 | (uint64_t)(c <= '9' ? c - '0' : c - 'a' + 10);
     }
     if (i != 16 || text[16])
         take_refuse(in, key, "is not 16 hex digits");
@@ -99,15 +96,6 @@ struct hash take_hash(struct take *in, const json_t *object, const char *key)
         hash = (struct hash){0};
     }
     return hash;
-}
-
-struct ballot take_ballot(struct take *in, const json_t *object)
-{
-    struct ballot ballot = {.epoch = (uint32_t)take_uint(in, object, "epoch", UINT32_MAX),
-                            .owner = take_hex(in, object, "owner")};
-    if (ballot.epoch == 0)
-        take_refuse(in, "epoch", "is missing");
-    return ballot;
 }
 
 const json_t *take_object(struct take *in, const json_t *object, const char *key)

@@ -28,7 +28,6 @@ const json_t *take_object(struct take *in, const json_t *object, const char *key
 /* These must be there. */
 const char *take_text(struct take *in, const json_t *object, const char *key, size_t max);
 uint64_t take_hex(struct take *in, const json_t *object, const char *key);
-struct ballot take_ballot(struct take *in, const json_t *object);
 enum outcome take_outcome(struct take *in, const json_t *object);
 enum blame take_blame(struct take *in, const json_t *object);
 

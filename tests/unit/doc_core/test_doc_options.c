@@ -80,8 +80,8 @@ static void other_types_and_values_beyond_the_limit_are_refused(void **unused)
     (void)unused;
     for (size_t i = 0; i < doc_options_row_count; i++) {
         const struct doc_option *row = &doc_options_rows[i];
-        owned_mem char *object = mem_printf("'%s':{}", row->name);
-        owned_mem char *large = mem_printf("'%s':%llu", row->name, row->limit + 1ULL);
+        owned_mem char *object = mem_printf("'%s':{}", row->field.key);
+        owned_mem char *large = mem_printf("'%s':%llu", row->field.key, row->field.limit + 1ULL);
         assert_int_equal(pass_through(object), 0);
         assert_int_equal(pass_through(large), 0);
     }
