@@ -22,12 +22,12 @@ static int read_text(const char **out, struct arena *arena, const struct doc_opt
                      const json_t *value, struct err *err)
 {
     const char *text = json_string_value(value);
-    size_t most = row->type == DOC_OPTION_TEXT ? row->limit : DOC_TEXT_MAX;
+    size_t most = row->field.type == FIELD_TYPE_TEXT ? row->field.limit : DOC_TEXT_MAX;
     if (!text || (row->fits && !row->fits(text)))
-        return bad(err, row->name, row->why);
+        return bad(err, row->field.key, row->why);
     if (strlen(text) > most)
         return err_refuse(err, ERR_UNPROCESSABLE, "bad-option",
-                          "options: %s has a string of more than %zu bytes", row->name, most);
+                          "options: %s has a string of more than %zu bytes", row->field.key, most);
     *out = arena_text(arena, text, most);
     return 0;
 }
@@ -36,11 +36,11 @@ static int read_list(struct doc_words *out, struct arena *arena, const struct do
                      const json_t *list, struct err *err)
 {
     if (!json_is_array(list))
-        return bad(err, row->name, row->why);
-    if (json_array_size(list) > row->limit)
+        return bad(err, row->field.key, row->why);
+    if (json_array_size(list) > row->field.limit)
         return err_refuse(err, ERR_UNPROCESSABLE, "bad-option",
-                          "options: %s must be a list of at most %u strings", row->name,
-                          row->limit);
+                          "options: %s must be a list of at most %u strings", row->field.key,
+                          (unsigned)row->field.limit);
     const char **items = arena_take_array(arena, json_array_size(list), sizeof *items);
     for (size_t i = 0; i < json_array_size(list); i++)
         if (read_text(&items[i], arena, row, json_array_get(list, i), err))
@@ -52,19 +52,19 @@ static int read_list(struct doc_words *out, struct arena *arena, const struct do
 static int read_plain(struct doc_option_value *out, struct arena *arena,
                       const struct doc_option *row, const json_t *value, struct err *err)
 {
-    if (row->type == DOC_OPTION_TEXT)
+    if (row->field.type == FIELD_TYPE_TEXT)
         return read_text(&out->text, arena, row, value, err);
-    if (row->type == DOC_OPTION_LIST)
+    if (row->field.type == FIELD_TYPE_TEXTS)
         return read_list(&out->list, arena, row, value, err);
-    if (row->type == DOC_OPTION_FLAG) {
+    if (row->field.type == FIELD_TYPE_BOOL) {
         out->number = json_is_true(value);
-        return json_is_boolean(value) ? 0 : bad(err, row->name, "must be true or false");
+        return json_is_boolean(value) ? 0 : bad(err, row->field.key, "must be true or false");
     }
     out->number = json_integer_value(value);
     if (json_is_integer(value) && out->number >= row->min && out->number <= row->max)
         return 0;
     return err_refuse(err, ERR_UNPROCESSABLE, "bad-option",
-                      "options: %s must be a whole number from %d to %d", row->name, row->min,
+                      "options: %s must be a whole number from %d to %d", row->field.key, row->min,
                       row->max);
 }
 
@@ -109,7 +109,7 @@ static int read_choice(int64_t *out, const struct doc_option *row, const json_t 
     for (*out = 0; word && *out < DOC_OPTION_CHOICES_MAX; ++*out)
         if (row->choices[*out] && strcmp(row->choices[*out], word) == 0)
             return 0;
-    return bad(err, row->name, row->why);
+    return bad(err, row->field.key, row->why);
 }
 
 static int read_date(const char **out, struct arena *arena, const struct doc_option *row,
@@ -117,7 +117,7 @@ static int read_date(const char **out, struct arena *arena, const struct doc_opt
 {
     char date[DOC_DATE_TEXT];
     if (!json_is_string(value) || !doc_read_date(json_string_value(value), date))
-        return bad(err, row->name, row->why);
+        return bad(err, row->field.key, row->why);
     *out = arena_text(arena, date, sizeof date);
     return 0;
 }
@@ -141,7 +141,7 @@ static int read_value(struct doc_option_value *out, struct arena *arena,
     case DOC_FORM_RESERVED:
         if (read_plain(out, arena, row, value, &(struct err)ERR_INIT) == 0 && out->number == 0)
             return 0;
-        return err_refuse(err, ERR_UNPROCESSABLE, "bad-option", "options: %s: %s", row->name,
+        return err_refuse(err, ERR_UNPROCESSABLE, "bad-option", "options: %s: %s", row->field.key,
                           row->why);
     case DOC_FORM_DERIVED:
         break;
@@ -154,7 +154,7 @@ int submit_run_read(struct doc_options *out, struct arena *arena, const char *na
 {
     const struct doc_option *row = doc_options_rows, *end = row + doc_options_row_count;
     struct doc_option_value read = {0};
-    while (row < end && strcmp(row->name, name) != 0)
+    while (row < end && strcmp(row->field.key, name) != 0)
         row++;
     int rc = row < end ? read_value(&read, arena, row, value, err) : ERR_NOT_FOUND;
     if (rc)
@@ -170,7 +170,7 @@ void submit_run_put_names(struct buf *out)
     for (size_t i = 0; i < doc_options_row_count; i++) {
         const struct doc_option *row = &doc_options_rows[i];
         if (row->form != DOC_FORM_RESERVED && row->form != DOC_FORM_DERIVED)
-            buf_printf(out, "%s ", row->name);
+            buf_printf(out, "%s ", row->field.key);
     }
 }
 
