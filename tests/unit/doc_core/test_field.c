@@ -1,0 +1,103 @@
+/* Tests that every field survives copying, writing and reading, and that its stored form is stable.
+ */
+#include "node/doc/doc_copy.h"
+#include "node/doc/doc_json.h"
+#include "tests/unit/doc_core/random_fields.h"
+#include "tests/unit/doc_core/released_docs.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+/* Decodes, copies and encodes a delta. The original is freed first, so that a sanitizer reports any
+ * pointer that the copy shares with it. */
+static void assert_delta_keeps_bytes(const char *text)
+{
+    struct err err = ERR_INIT;
+    struct delta decoded = {0};
+    if (delta_decode(text, strlen(text), &decoded, &err))
+        fail_msg("%s in %s", err.text, text);
+    owned_delta copy = {0};
+    delta_copy(&decoded, &copy);
+    delta_fini(&decoded);
+    owned_buf again = BUF_INIT;
+    delta_encode(&copy, &again);
+    assert_string_equal(buf_str(&again), text);
+}
+
+static char *replace_quotes(const char *text)
+{
+    char *json = mem_strdup(text);
+    for (char *at = strchr(json, '\''); at; at = strchr(at, '\''))
+        *at = '"';
+    return json;
+}
+
+static void random_values_of_every_field_survive(void **unused)
+{
+    (void)unused;
+    for (unsigned seed = 0; seed < 300; seed++) {
+        owned_delta original = random_fields_delta(seed, 1 + seed % 100, seed % 3 == 0);
+        owned_delta copy = {0};
+        owned_buf text = BUF_INIT;
+        delta_copy(&original, &copy);
+        delta_encode(&copy, &text);
+        assert_delta_keeps_bytes(buf_str(&text));
+    }
+}
+
+static void documents_of_all_releases_keep_their_bytes(void **unused)
+{
+    (void)unused;
+    for (size_t i = 0; i < countof(released_docs); i++) {
+        owned_mem char *text = replace_quotes(released_docs[i]);
+        struct err err = ERR_INIT;
+        struct doc *doc = doc_decode(text, strlen(text), &err);
+        if (!doc)
+            fail_msg("document %zu: %s", i, err.text);
+        owned_buf again = BUF_INIT;
+        doc_encode(doc, &again);
+        doc_free(doc);
+        assert_string_equal(buf_str(&again), text);
+    }
+}
+
+static void every_key_keeps_its_name_and_place(void **unused)
+{
+    (void)unused;
+    owned_mem char *text = replace_quotes(delta_with_every_key);
+    assert_delta_keeps_bytes(text);
+}
+
+static void copying_clears_fields_that_earlier_rules_lack(void **unused)
+{
+    (void)unused;
+    const struct doc_project project = {.student.id = "7", .committed_s = 1, .tags = "v1"};
+    const struct doc_points points = {.what = "test_a.py", .line = 3};
+    struct arena *arena = arena_new(4096);
+    for (uint32_t rules = 0; rules <= DOC_RULES_BUILDS; rules++) {
+        struct doc_grading grading = {.points = &points, .point_count = 1, .seed = rules};
+        struct doc_req req = {
+            .rules = rules, .grading = &grading, .projects = &project, .project_count = 1};
+        const struct doc_req *copy = doc_copy_req(arena, &req);
+        assert_int_equal(copy->grading->points->line != 0, grading.seed != 0);
+        assert_int_equal(copy->projects->student.id != NULL, rules >= DOC_RULES);
+        assert_int_equal(copy->projects->committed_s != 0, rules >= DOC_RULES_RECIPES);
+        assert_int_equal(copy->projects->tags != NULL, rules >= DOC_RULES_BUILDS);
+    }
+    arena_free(arena);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(random_values_of_every_field_survive),
+        cmocka_unit_test(documents_of_all_releases_keep_their_bytes),
+        cmocka_unit_test(every_key_keeps_its_name_and_place),
+        cmocka_unit_test(copying_clears_fields_that_earlier_rules_lack),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
