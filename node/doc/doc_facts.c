@@ -2,23 +2,22 @@
 
 #include "node/doc/doc_part.h"
 #include "node/doc/doc_tables.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
 #include <string.h>
 
+static int compare_key_to_slot(const void *key, const void *slot)
+{
+    return strcmp(key, ((const struct doc_fact_slot *)slot)->fact->key);
+}
+
 /* Returns where the key is, or belongs. */
 static size_t place_of(const struct doc *doc, const char *key)
 {
-    size_t low = 0, high = doc->fact_count;
-    while (low < high) {
-        size_t mid = low + (high - low) / 2;
-        if (strcmp(doc->facts[mid].fact->key, key) < 0)
-            low = mid + 1;
-        else
-            high = mid;
-    }
-    return low;
+    return array_lower_bound(key, doc->facts, doc->fact_count, sizeof *doc->facts,
+                             compare_key_to_slot);
 }
 
 const struct doc_fact *doc_fact(const struct doc *doc, const char *key)

@@ -1,21 +1,16 @@
 #include "node/doc/doc_grading.h"
 
 #include "node/doc/doc_tables.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 
 #include <string.h>
 
 uint32_t doc_given_index(const struct doc_grading *self, const char *path)
 {
-    size_t low = 0, high = self->module_count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (strcmp(self->modules[middle], path) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return (uint32_t)low;
+    return (uint32_t)array_lower_bound(&path, self->modules, self->module_count,
+                                       sizeof *self->modules, str_compare_items);
 }
 
 bool doc_is_given(const struct doc_grading *self, const char *path)

@@ -1,5 +1,7 @@
 #include "node/doc/doc_runs.h"
 
+#include "proto/base/str.h"
+
 #include <string.h>
 
 uint32_t doc_run_of(const struct doc_grading *grading, const char *path)
@@ -26,8 +28,7 @@ bool doc_has_second(const struct doc_grading *grading, const char *path)
 
 bool doc_is_second(const struct doc_grading *grading, const char *path)
 {
-    return strncmp(path, DOC_SECOND, strlen(DOC_SECOND)) == 0 &&
-           doc_has_second(grading, path + strlen(DOC_SECOND));
+    return str_starts_with(path, DOC_SECOND) && doc_has_second(grading, path + strlen(DOC_SECOND));
 }
 
 const char *doc_without_second(const struct doc_grading *grading, const char *path)

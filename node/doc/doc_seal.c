@@ -1,18 +1,17 @@
 /* The order of seals; enum doc_seal_state describes it. */
 #include "node/doc/doc_part.h"
-
-static int compare_numbers(uint64_t a, uint64_t b) { return (a > b) - (a < b); }
+#include "proto/base/u64.h"
 
 int doc_compare_seals(const struct doc_seal *a, const struct doc_seal *b)
 {
     if (a->state != b->state)
-        return compare_numbers(a->state, b->state);
+        return u64_compare(a->state, b->state);
     int order = ballot_compare(a->ballot, b->ballot);
     if (a->state != DOC_PROPOSED)
         order = -order;
     else if (order == 0)
-        order = compare_numbers(a->gen, b->gen);
-    return order ? order : compare_numbers(a->dig, b->dig);
+        order = u64_compare(a->gen, b->gen);
+    return order ? order : u64_compare(a->dig, b->dig);
 }
 
 static bool have_same_content(const struct doc_seal *a, const struct doc_seal *b)

@@ -6,6 +6,7 @@
 #define NODE_DOC_FIRST_H
 
 #include "node/doc/doc.h"
+#include "proto/base/str.h"
 
 #include <string.h>
 
@@ -14,7 +15,7 @@
 /* `variable` is NAME=VALUE. */
 static inline bool first_is_variable(const char *variable)
 {
-    return strncmp(variable, FIRST_VARIABLE, strlen(FIRST_VARIABLE)) == 0;
+    return str_starts_with(variable, FIRST_VARIABLE);
 }
 
 /* Always false with an instructor's rules: the order of files must not depend on the sender. */
