@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-static int compare(const void *left, const void *right)
+static int compare_bases(const void *left, const void *right)
 {
     const struct doc_base *a = left, *b = right;
     if (a->gen != b->gen)
@@ -25,7 +25,8 @@ void doc_each_base(const struct doc *doc, doc_blob_fn *fn, void *arg)
 
 bool doc_has_base(const struct doc *doc, const struct doc_base *base)
 {
-    return doc->base_count > 0 && bsearch(base, doc->bases, doc->base_count, sizeof *base, compare);
+    return doc->base_count > 0 &&
+           bsearch(base, doc->bases, doc->base_count, sizeof *base, compare_bases);
 }
 
 void doc_join_bases(struct doc *doc, const struct delta *delta, unsigned *changed)
@@ -37,13 +38,13 @@ void doc_join_bases(struct doc *doc, const struct delta *delta, unsigned *change
             continue;
         size_t at = doc->base_count++;
         doc->bases = mem_resize(doc->bases, doc->base_count, sizeof *base);
-        for (; at > 0 && compare(&doc->bases[at - 1], base) > 0; at--)
+        for (; at > 0 && compare_bases(&doc->bases[at - 1], base) > 0; at--)
             doc->bases[at] = doc->bases[at - 1];
         doc->bases[at] = *base;
-        uint64_t dig = doc_part_dig(&text, 'b',
-                                    &(struct delta){.id = doc->id, .bases = base, .base_count = 1});
-        doc->digest ^= dig;
-        doc->bases_dig ^= dig;
+        uint64_t digest = doc_part_dig(
+            &text, 'b', &(struct delta){.id = doc->id, .bases = base, .base_count = 1});
+        doc->digest ^= digest;
+        doc->bases_dig ^= digest;
         *changed |= DOC_CHANGED_BASE;
     }
 }

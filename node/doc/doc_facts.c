@@ -14,7 +14,7 @@ static int compare_key_to_slot(const void *key, const void *slot)
 }
 
 /* Returns where the key is, or belongs. */
-static size_t place_of(const struct doc *doc, const char *key)
+static size_t find_fact_index(const struct doc *doc, const char *key)
 {
     return array_lower_bound(key, doc->facts, doc->fact_count, sizeof *doc->facts,
                              compare_key_to_slot);
@@ -22,14 +22,14 @@ static size_t place_of(const struct doc *doc, const char *key)
 
 const struct doc_fact *doc_fact(const struct doc *doc, const char *key)
 {
-    size_t at = place_of(doc, key);
+    size_t at = find_fact_index(doc, key);
     return at < doc->fact_count && strcmp(doc->facts[at].fact->key, key) == 0 ? doc->facts[at].fact
                                                                               : NULL;
 }
 
 const struct doc_fact *doc_fact_after(const struct doc *doc, const char *key)
 {
-    size_t at = place_of(doc, key);
+    size_t at = find_fact_index(doc, key);
     if (at < doc->fact_count && strcmp(doc->facts[at].fact->key, key) == 0)
         at++;
     return at < doc->fact_count ? doc->facts[at].fact : NULL;
@@ -42,14 +42,14 @@ uint64_t doc_fact_next(const struct doc *doc, const char *key)
 }
 
 /* Whether `a` wins over `b`. */
-static bool is_larger(const struct doc_fact *a, const struct doc_fact *b)
+static bool is_newer(const struct doc_fact *a, const struct doc_fact *b)
 {
     return a->rev > b->rev || (a->rev == b->rev && a->dig > b->dig);
 }
 
 /* Returns a copy with its digest. */
-static const struct doc_fact *copy_of(const struct doc *doc, struct arena *arena,
-                                      const struct doc_fact *from)
+static const struct doc_fact *copy_fact(const struct doc *doc, struct arena *arena,
+                                        const struct doc_fact *from)
 {
     owned_buf text = BUF_INIT;
     struct doc_fact *copy = fields_clone(&doc_fact_table, from, 1, arena);
@@ -58,7 +58,7 @@ static const struct doc_fact *copy_of(const struct doc *doc, struct arena *arena
     return copy;
 }
 
-static struct doc_fact_slot *make_slot(struct doc *doc, size_t at)
+static struct doc_fact_slot *insert_slot(struct doc *doc, size_t at)
 {
     doc->facts = mem_grow(doc->facts, &doc->fact_room, doc->fact_count + 1, sizeof *doc->facts);
     memmove(&doc->facts[at + 1], &doc->facts[at], (doc->fact_count - at) * sizeof *doc->facts);
@@ -71,14 +71,14 @@ void doc_join_facts(struct doc *doc, const struct doc_fact *facts, size_t count,
 {
     for (size_t i = 0; i < count; i++) {
         struct arena *arena = arena_new(512);
-        const struct doc_fact *copy = copy_of(doc, arena, &facts[i]);
+        const struct doc_fact *copy = copy_fact(doc, arena, &facts[i]);
         const struct doc_fact *old = doc_fact(doc, copy->key);
-        if (old && !is_larger(copy, old)) {
+        if (old && !is_newer(copy, old)) {
             arena_free(arena);
             continue;
         }
-        size_t at = place_of(doc, copy->key);
-        struct doc_fact_slot *slot = old ? &doc->facts[at] : make_slot(doc, at);
+        size_t at = find_fact_index(doc, copy->key);
+        struct doc_fact_slot *slot = old ? &doc->facts[at] : insert_slot(doc, at);
         doc->digest ^= copy->dig ^ (old ? old->dig : 0);
         arena_free(slot->arena);
         *slot = (struct doc_fact_slot){.arena = arena, .fact = copy};
@@ -93,7 +93,7 @@ struct doc *doc_with_facts(const struct doc *doc, uint64_t id, const struct doc_
     struct doc *copy = doc_new(id);
     unsigned changed = 0;
     for (size_t i = 0; doc && i < doc->fact_count; i++) {
-        make_slot(copy, i)->fact = doc->facts[i].fact;
+        insert_slot(copy, i)->fact = doc->facts[i].fact;
         copy->digest ^= doc->facts[i].fact->dig;
     }
     doc_join_facts(copy, facts, count, &changed);
@@ -106,9 +106,9 @@ bool doc_has_fact(const struct doc *doc, const struct doc_fact *fact)
     if (!old || old->rev != fact->rev)
         return old && old->rev > fact->rev;
     struct arena *arena = arena_new(512);
-    bool has = !is_larger(copy_of(doc, arena, fact), old);
+    bool is_known = !is_newer(copy_fact(doc, arena, fact), old);
     arena_free(arena);
-    return has;
+    return is_known;
 }
 
 void doc_free_facts(struct doc *doc)

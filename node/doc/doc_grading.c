@@ -39,40 +39,40 @@ const char *doc_name_in(const char *module, const char *test)
                                                                                 : NULL;
 }
 
-static size_t first_part(const char *what)
+static size_t measure_first_component(const char *selector)
 {
-    const char *parts = strstr(what, "::");
-    return parts ? (size_t)(parts - what) : strlen(what);
+    const char *separator = strstr(selector, "::");
+    return separator ? (size_t)(separator - selector) : strlen(selector);
 }
 
-size_t doc_file_part(const char *what)
+size_t doc_file_part(const char *selector)
 {
-    size_t len = first_part(what);
-    return len >= 3 && strncmp(what + len - 3, ".py", 3) == 0 ? len : 0;
+    size_t len = measure_first_component(selector);
+    return len >= 3 && strncmp(selector + len - 3, ".py", 3) == 0 ? len : 0;
 }
 
-size_t doc_module_part(const struct doc_grading *self, const char *what)
+size_t doc_module_part(const struct doc_grading *self, const char *selector)
 {
-    size_t len = first_part(what);
+    size_t len = measure_first_component(selector);
     for (size_t i = 0; doc_has_format(self) && i < self->module_count; i++)
-        if (doc_names_module(what, len, self->modules[i]))
+        if (doc_names_module(selector, len, self->modules[i]))
             return len;
-    return doc_file_part(what);
+    return doc_file_part(selector);
 }
 
-bool doc_names_module(const char *what, size_t len, const char *path)
+bool doc_names_module(const char *selector, size_t len, const char *path)
 {
     size_t path_len = strlen(path);
-    return len > 0 && len <= path_len && memcmp(path + path_len - len, what, len) == 0 &&
+    return len > 0 && len <= path_len && memcmp(path + path_len - len, selector, len) == 0 &&
            (len == path_len || path[path_len - len - 1] == '/');
 }
 
 /* "test_add" names "TestCalc::test_add[1]" and all else that is it or in it. */
-static bool names_function(const char *what, const char *function)
+static bool is_name_selected(const char *selector, const char *function)
 {
-    size_t len = strlen(what);
+    size_t len = strlen(selector);
     for (const char *at = function; at; at = strstr(at, "::"), at = at ? at + 2 : NULL) {
-        if (strncmp(at, what, len) == 0 &&
+        if (strncmp(at, selector, len) == 0 &&
             (at[len] == '\0' || at[len] == '[' || strncmp(at + len, "::", 2) == 0))
             return true;
         if (strcspn(at, "[") < strcspn(at, ":"))
@@ -81,22 +81,23 @@ static bool names_function(const char *what, const char *function)
     return false;
 }
 
-bool doc_names_test(const char *what, const char *module, const char *function)
+bool doc_names_test(const char *selector, const char *module, const char *function)
 {
-    size_t file = first_part(what);
-    if (doc_names_module(what, file, module))
-        return what[file] == '\0' || names_function(what + file + 2, function);
-    return doc_file_part(what) == 0 && names_function(what, function);
+    size_t file_len = measure_first_component(selector);
+    if (doc_names_module(selector, file_len, module))
+        return selector[file_len] == '\0' || is_name_selected(selector + file_len + 2, function);
+    return doc_file_part(selector) == 0 && is_name_selected(selector, function);
 }
 
-bool doc_names_function(const struct doc_grading *self, const char *what, const char *module,
+bool doc_names_function(const struct doc_grading *self, const char *selector, const char *module,
                         const char *function)
 {
-    if (!strchr(what, '['))
-        return doc_names_test(what, module, function);
-    size_t file = doc_module_part(self, what);
-    owned_mem char *plain = mem_strndup(what, file + strcspn(what + file, "["));
-    return doc_names_test(plain, module, function);
+    if (!strchr(selector, '['))
+        return doc_names_test(selector, module, function);
+    size_t file_len = doc_module_part(self, selector);
+    owned_mem char *without_case =
+        mem_strndup(selector, file_len + strcspn(selector + file_len, "["));
+    return doc_names_test(without_case, module, function);
 }
 
 const struct doc_hidden *doc_hidden_by(const struct doc_grading *self, const char *module,

@@ -124,21 +124,21 @@ uint32_t doc_given_index(const struct doc_grading *self, const char *path);
 
 /* The length of the name of a Python file in front of a row of points or hidden tests; 0 if it has
  * none. */
-size_t doc_file_part(const char *what);
+size_t doc_file_part(const char *selector);
 
 /* The same, and also of the name of any other module of `self`. */
-size_t doc_module_part(const struct doc_grading *self, const char *what);
+size_t doc_module_part(const struct doc_grading *self, const char *selector);
 
 /* Whether a row of hidden tests covers `function`, which is a test's id without the module. */
-bool doc_names_test(const char *what, const char *module, const char *function);
+bool doc_names_test(const char *selector, const char *module, const char *function);
 
 /* The same for a function without parameters: whether the row covers it, or one of its cases. */
-bool doc_names_function(const struct doc_grading *self, const char *what, const char *module,
+bool doc_names_function(const struct doc_grading *self, const char *selector, const char *module,
                         const char *function);
 
 /* Whether `what` (`len` bytes) names the module at `path`: "test_calc.py" stands for
  * "tests/test_calc.py", too. */
-bool doc_names_module(const char *what, size_t len, const char *path);
+bool doc_names_module(const char *selector, size_t len, const char *path);
 
 /* Returns the row that hides a test from students, NULL for none; `test` is its whole id. Borrowed.
  * A row that gives only the number hides more than one that gives the name. */

@@ -25,15 +25,15 @@ void doc_purge(uint64_t id, struct delta *out)
 void doc_let_go(struct doc *self)
 {
     assert(self->past);
-    struct doc *all = mem_dup(self, sizeof *self);
-    struct doc *fresh = doc_new(self->id);
-    *self = *fresh;
-    free(fresh);
-    self->past = all->past;
-    self->past_arena = all->past_arena;
-    self->digest = all->digest;
-    all->past_arena = NULL;
-    doc_free(all);
+    struct doc *old_content = mem_dup(self, sizeof *self);
+    struct doc *empty = doc_new(self->id);
+    *self = *empty;
+    free(empty);
+    self->past = old_content->past;
+    self->past_arena = old_content->past_arena;
+    self->digest = old_content->digest;
+    old_content->past_arena = NULL;
+    doc_free(old_content);
 }
 
 bool doc_has_past(const struct doc *doc, const struct doc_past *past)

@@ -8,14 +8,14 @@
 
 bool doc_read_date(const char *text, char out[static DOC_DATE_TEXT])
 {
-    static const char *const forms[] = {"%Y-%m-%d", "%Y/%m/%d", "%Y.%m.%d"};
+    static const char *const formats[] = {"%Y-%m-%d", "%Y/%m/%d", "%Y.%m.%d"};
     if (strcasecmp(text, "none") == 0) {
         memcpy(out, "none", sizeof "none");
         return true;
     }
-    for (size_t i = 0; i < countof(forms); i++) {
+    for (size_t i = 0; i < countof(formats); i++) {
         struct tm date = {0};
-        const char *rest = strptime(text, forms[i], &date);
+        const char *rest = strptime(text, formats[i], &date);
         int day = date.tm_mday; /* timegm() moves 30 February into March */
         if (rest && *rest == '\0' && timegm(&date) >= 0 && date.tm_mday == day)
             return strftime(out, DOC_DATE_TEXT, "%Y-%m-%d", &date) > 0;

@@ -34,13 +34,13 @@ bool doc_seals_conflict(const struct doc_seal *a, const struct doc_seal *b)
 
 bool doc_has_seal(const struct doc *self, const struct doc_seal *seal)
 {
-    const struct doc_seal *own = self->seal;
-    if (!own || own->state != seal->state)
-        return own && own->state > seal->state;
-    int order = ballot_compare(own->ballot, seal->ballot);
+    const struct doc_seal *current = self->seal;
+    if (!current || current->state != seal->state)
+        return current && current->state > seal->state;
+    int order = ballot_compare(current->ballot, seal->ballot);
     if (seal->state == DOC_PROPOSED)
-        return order > 0 || (order == 0 && own->gen >= seal->gen);
+        return order > 0 || (order == 0 && current->gen >= seal->gen);
     /* A result that loses may still reveal a conflict. A machine that was rolled back with its
      * memory repeats its ballot and generation, but not the time. */
-    return order == 0 && own->gen == seal->gen && own->at_ms == seal->at_ms;
+    return order == 0 && current->gen == seal->gen && current->at_ms == seal->at_ms;
 }

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define DIGITS 6 /* of DOC_ROUNDS_MAX */
+#define ROUND_DIGITS 6 /* of DOC_ROUNDS_MAX */
 
 uint32_t doc_search_size(const struct doc_search *self, uint64_t seed)
 {
@@ -19,15 +19,16 @@ uint32_t doc_search_size(const struct doc_search *self, uint64_t seed)
 void doc_batch_name(uint32_t first, uint32_t last, char out[DOC_BATCH_PATH])
 {
     assert(first <= last && last <= DOC_ROUNDS_MAX);
-    (void)snprintf(out, DOC_BATCH_PATH, "%0*" PRIu32 "-%0*" PRIu32, DIGITS, first, DIGITS, last);
+    (void)snprintf(out, DOC_BATCH_PATH, "%0*" PRIu32 "-%0*" PRIu32, ROUND_DIGITS, first,
+                   ROUND_DIGITS, last);
 }
 
-static bool read_number(const char *text, uint32_t *out)
+static bool parse_round(const char *text, uint32_t *out)
 {
-    if (strspn(text, "0123456789") != DIGITS)
+    if (strspn(text, "0123456789") != ROUND_DIGITS)
         return false;
     *out = 0;
-    for (size_t i = 0; i < DIGITS; i++)
+    for (size_t i = 0; i < ROUND_DIGITS; i++)
         *out = *out * 10 + (uint32_t)(text[i] - '0');
     return true;
 }
@@ -35,9 +36,9 @@ static bool read_number(const char *text, uint32_t *out)
 bool doc_batch_parse(const struct doc_search *self, const char *name, uint32_t *first,
                      uint32_t *last)
 {
-    return strlen(name) == 2 * DIGITS + 1 && name[DIGITS] == '-' && read_number(name, first) &&
-           read_number(name + DIGITS + 1, last) && *first > 0 && *first <= *last &&
-           *last <= self->rounds;
+    return strlen(name) == 2 * ROUND_DIGITS + 1 && name[ROUND_DIGITS] == '-' &&
+           parse_round(name, first) && parse_round(name + ROUND_DIGITS + 1, last) && *first > 0 &&
+           *first <= *last && *last <= self->rounds;
 }
 
 struct doc_search_state doc_search_state(const struct doc *doc)
