@@ -1,3 +1,6 @@
+/* Merges the replacement bases of a project that is stored as a patch to a base archive. They are a
+ * sorted array without duplicates, and merging takes the union. Each base adds its hash to the
+ * document's digest by XOR, so the order of arrival does not matter. */
 #include "node/doc/doc_base.h"
 
 #include "node/doc/doc_part.h"

@@ -1,3 +1,8 @@
+/* Looks up and merges facts, the versioned key-value pairs of a document.
+ *
+ * The facts are an array sorted by key. Each has its own arena, so that a replaced fact can be
+ * freed alone. The document's digest is the XOR of the facts' digests (`dig`), so a replacement
+ * updates it without reading the other facts. */
 #include "node/doc/doc_facts.h"
 
 #include "node/doc/doc_part.h"
@@ -13,7 +18,7 @@ static int compare_key_to_slot(const void *key, const void *slot)
     return strcmp(key, ((const struct doc_fact_slot *)slot)->fact->key);
 }
 
-/* Returns where the key is, or belongs. */
+/* Returns the index of the fact with this key, or the index at which it would be inserted. */
 static size_t find_fact_index(const struct doc *doc, const char *key)
 {
     return array_lower_bound(key, doc->facts, doc->fact_count, sizeof *doc->facts,
@@ -41,13 +46,14 @@ uint64_t doc_fact_next(const struct doc *doc, const char *key)
     return fact ? fact->rev + 1 : 1;
 }
 
-/* Whether `a` wins over `b`. */
+/* Says whether `a` replaces `b`: the later revision wins, and the digest breaks a tie. */
 static bool is_newer(const struct doc_fact *a, const struct doc_fact *b)
 {
     return a->rev > b->rev || (a->rev == b->rev && a->dig > b->dig);
 }
 
-/* Returns a copy with its digest. */
+/* Copies a fact into `arena`, and computes its digest. The letter 'a' distinguishes facts from
+ * other kinds of parts in the hashed text. */
 static const struct doc_fact *copy_fact(const struct doc *doc, struct arena *arena,
                                         const struct doc_fact *from)
 {

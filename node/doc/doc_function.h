@@ -1,32 +1,40 @@
-/* doc_function: the results of the instructor's test functions in one project. Part of a record
- * (doc.h). */
+/* doc_function: the result of one of the instructor's test functions in one project. The stored
+ * result of a module (struct doc_rec) has a list of these, and node/score computes marks from them.
+ * A parametrized function has several tests, which are also called cases. */
 #ifndef NODE_DOC_DOC_FUNCTION_H
 #define NODE_DOC_DOC_FUNCTION_H
 
 #include "proto/base/credit.h"
 
-#define DOC_FUNCTIONS_MAX 4096 /* of one module */
-#define DOC_LATE_MAX      64   /* names of functions that were over their time, of one module */
+#define DOC_FUNCTIONS_MAX 4096 /* functions in one module */
+#define DOC_LATE_MAX      64   /* names of functions that timed out, in one module */
 
 /* All tests that one project collected from one function of the instructor's. */
 struct doc_function {
-    uint64_t id;    /* of its name behind the module's path, at most ID_EVAL_MAX */
-    uint32_t good;  /* passed */
-    uint32_t bad;   /* failed, in error, removed by the project */
-    uint32_t milli; /* its own points times 1000; 0: none */
+    uint64_t id;    /* a hash of its name without the module's path; at most ID_EVAL_MAX */
+    uint32_t good;  /* the number of tests that passed */
+    uint32_t bad;   /* the number that failed, had an error, or were removed by the project */
+    uint32_t milli; /* the points that the function itself declares, times 1000; or 0 */
 
-    /* The rest is zero without `doc_grading.seed`. */
-    uint32_t rule;     /* the row of `doc_grading.points` that applies, from 1; 0: none */
-    bool is_missed;    /* the project could not collect it, which is one bad test */
-    const char *cases; /* a letter of DOC_CASE_… for each test, in byte order of their names; NULL
-                          if all are good, or all are bad, or none was collected */
-    const char *name;  /* in a control, and where a warning or a check may need it; else NULL */
-    const char
-        *skips; /* if only some tests are skipped: their parameters, "[1]\n" each; may be cut */
+    /* The remaining members are zero under the oldest rules of marking, which apply to requests
+     * without `doc_grading.seed`. */
+    uint32_t rule;  /* the row of `doc_grading.points` that applies, from 1; 0: none */
+    bool is_missed; /* the project could not collect the function, which counts as one bad test */
+    /* One DOC_CASE_… letter for each test, in byte order of their names. NULL if all tests are
+     * good, all are bad, or none was collected. */
+    const char *cases;
+    /* The function's name. It is stored for control runs (the empty project and the model
+     * solution), and where a warning or a check may need it. Otherwise it is NULL. */
+    const char *name;
+    /* If only some tests were skipped, this lists their parameters, such as "[1]\n". The list
+     * may be truncated. */
+    const char *skips;
 
-    struct credit credit; /* zero in an evaluation without a format */
-    /* In the solution: the module for lack of which a test failed; or NULL. Needs
-     * `doc_grading.has_evidence`. */
+    /* Partial credit and visibility. They are zero unless the tests are in the format of another
+     * grader. */
+    struct credit credit;
+    /* In the model solution: the Python module whose absence made a test fail, or NULL. It is
+     * stored only with `doc_grading.has_evidence`. */
     const char *lacks;
 };
 
@@ -34,6 +42,6 @@ struct doc_function {
 #define DOC_CASE_BAD     'F'
 #define DOC_CASE_SKIPPED 's'
 #define DOC_CASE_XFAILED 'x'
-#define DOC_CASES_MAX    65536 /* letters of one function */
+#define DOC_CASES_MAX    65536 /* the longest `cases`, in letters */
 
 #endif

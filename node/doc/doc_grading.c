@@ -1,3 +1,10 @@
+/* Answers questions about an instructor's tests, mainly which tests a selector covers.
+ *
+ * Rules for points and hidden tests select tests as pytest's ids do: "MODULE::CLASS::NAME[CASE]". A
+ * selector may leave out leading folders, the whole module, the class, or the end. Matching
+ * therefore has two steps. The text before the first "::" is compared with the end of the module's
+ * path. The remainder, or the whole selector if it names no file, must then match whole components
+ * of the test's name. */
 #include "node/doc/doc_grading.h"
 
 #include "node/doc/doc_tables.h"
@@ -67,7 +74,8 @@ bool doc_names_module(const char *selector, size_t len, const char *path)
            (len == path_len || path[path_len - len - 1] == '/');
 }
 
-/* "test_add" names "TestCalc::test_add[1]" and all else that is it or in it. */
+/* Says whether `selector` matches whole components of a test's name. For example, "test_add" and
+ * "TestCalc" both match "TestCalc::test_add[1]". */
 static bool is_name_selected(const char *selector, const char *function)
 {
     size_t len = strlen(selector);
@@ -76,7 +84,7 @@ static bool is_name_selected(const char *selector, const char *function)
             (at[len] == '\0' || at[len] == '[' || strncmp(at + len, "::", 2) == 0))
             return true;
         if (strcspn(at, "[") < strcspn(at, ":"))
-            break; /* parameters may hold anything */
+            break; /* a "::" inside the parameters does not start a component */
     }
     return false;
 }

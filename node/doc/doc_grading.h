@@ -1,4 +1,10 @@
-/* doc_grading: what the instructor's tests say of how they count. Part of a document (doc.h). */
+/* doc_grading: the instructor's tests of a request, and the rules by which they count. node/submit
+ * fills this in from the uploaded tests and their testmesh.ini. Running, marking and reporting then
+ * read it from the document.
+ *
+ * "Given" modules are the instructor's, as opposed to a project's own tests. A "format" is a
+ * supported layout of another grader's tests. The "survey" reads the uploaded tests, without
+ * running them, to detect formats. */
 #ifndef NODE_DOC_DOC_GRADING_H
 #define NODE_DOC_DOC_GRADING_H
 
@@ -10,92 +16,101 @@
 
 struct arena;
 
-#define DOC_GIVEN_MAX     4096    /* test modules that are sent along */
-#define DOC_GRADING_ROWS  4096    /* of points, and of hidden tests */
-#define DOC_POINTS_MAX    1000000 /* of one row: a million thousandths */
-#define DOC_WEIGHTS_MAX   65536   /* that a rerun keeps */
+#define DOC_GIVEN_MAX     4096    /* the instructor's test modules, and likewise Python files */
+#define DOC_GRADING_ROWS  4096    /* rules for points, and likewise rules that hide tests */
+#define DOC_POINTS_MAX    1000000 /* thousandths of a point, in one rule */
+#define DOC_WEIGHTS_MAX   65536   /* weights that a rerun inherits */
 #define DOC_SCALE_MAX     1000
 #define DOC_SCALE_DEFAULT 20
 #define DOC_FORMATS_MAX   32
 #define DOC_LISTED_MAX    4096  /* functions that the survey lists */
 #define DOC_PLACEMENT_MAX 65536 /* bytes */
 
-/* A module with this in front of its path is the hidden part of the module at the rest of the path.
- * Rows that name the latter name both. */
+/* The module ".hidden/PATH" is the hidden part of the module PATH. A rule that selects PATH applies
+ * to both. */
 #define DOC_TWIN ".hidden/"
 
-/* `what` is a test module ("tests/test_calc.py"), a function ("tests/test_calc.py::test_add", or
- * without the module), or a marker ("@slow"). */
+/* A rule that assigns points. `what` is its selector: a module ("tests/test_calc.py"), a function
+ * ("tests/test_calc.py::test_add", or without the module), or a marker ("@slow"). */
 struct doc_points {
     const char *what;
     uint32_t milli;    /* points times 1000 */
-    bool is_extra;     /* extra credit: no part of the maximum */
-    uint32_t line;     /* in testmesh.ini; 0: not known */
-    bool is_of_format; /* a format gave it; the rows of testmesh.ini override it (weights.h) */
+    bool is_extra;     /* extra credit, which does not add to the maximum */
+    uint32_t line;     /* the rule's line in testmesh.ini, or 0 if unknown */
+    bool is_of_format; /* the rule comes from a format, so testmesh.ini overrides it */
 };
 
+/* A rule that hides tests from students. It selects them as struct doc_points does. */
 struct doc_hidden {
     const char *what;
-    uint32_t line; /* as above, as is the next */
+    uint32_t line;
     bool is_of_format;
-    bool is_named; /* students see its name, and whether it passed; else only how many there are */
-    bool is_until_published; /* it does not apply to the feedback that the instructor exports */
+    bool is_named; /* students see the tests' names and outcomes, and not only their number */
+    bool is_until_published; /* the rule does not apply to feedback that the instructor exports */
 };
 
 /* The number of tests that a function had in the evaluation whose results a rerun keeps. */
 struct doc_weight {
     uint32_t module; /* index in `doc_grading.modules` */
-    uint64_t id;     /* as in struct doc_function */
+    uint64_t id;     /* the hash of the function's name, as in struct doc_function */
     uint32_t tests;
 };
 
-/* Controls check the instructor's tests. They are the last projects of a request, in this order,
- * and run like any project, but belong to no student. */
+/* Controls check the instructor's tests by running them on an empty project and on the model
+ * solution. They are the last projects of a request, in this order, and belong to no student. */
 enum doc_control { DOC_CONTROL_EMPTY, DOC_CONTROL_SOLUTION, DOC_CONTROLS };
 
-/* Versions of the rules of marking (docs/operators/upgrading.md). Stored marks never change, so
- * each change of a mark needs a new version. */
+/* Versions of the rules of marking. Marks are computed from stored results and must never change,
+ * so any change that would alter a mark needs a new version. */
 enum doc_marking {
     DOC_MARKING_IMITATED,     /* the runners of other graders are imitated */
-    DOC_MARKING_REAL_RUNNERS, /* needs DOC_VERSION_RUNNERS */
+    DOC_MARKING_REAL_RUNNERS, /* their real runners are used; needs protocol DOC_VERSION_RUNNERS */
     DOC_MARKING_NEWEST = DOC_MARKING_REAL_RUNNERS,
 };
 
 struct doc_grading {
-    const char *const *modules; /* that were sent along, in byte order: they make the mark */
-    size_t module_count;        /* 0: none were, and each project's own tests count */
-    const char *const *files;   /* Python files that came with them, in byte order */
+    const char *const *modules; /* the paths of the given modules, in byte order */
+    size_t module_count;        /* if 0, each project's own tests make its mark */
+    const char *const *files;   /* the Python files uploaded with the tests, in byte order */
     size_t file_count;
-    bool counts_own;          /* beside them the project's own do, too */
-    bool has_settings;        /* pytest's settings came with them */
-    uint32_t test_timeout_ms; /* of one test of theirs; 0: none */
-    uint32_t scale;           /* marks go from 0 to this; 0: DOC_SCALE_DEFAULT */
+    bool counts_own;          /* a project's own tests count in addition to the given ones */
+    bool has_settings;        /* the upload includes settings for pytest */
+    uint32_t test_timeout_ms; /* the time limit of one given test, or 0 for none */
+    uint32_t scale;           /* the highest mark, or 0 for DOC_SCALE_DEFAULT */
     const struct doc_points *points;
     size_t point_count;
     const struct doc_hidden *hidden;
     size_t hidden_count;
 
-    /* The rest is zero in evaluations that are marked by the first rules (weights.h), and needs
-     * `doc_req.rules`. */
+    /* The remaining members are zero in evaluations that are marked by the oldest rules. They may
+     * be set only if `doc_req.rules` is, because earlier releases do not know them. */
     uint64_t seed;          /* secret, 1 … ID_EVAL_MAX: the source of the tests' random inputs */
     uint32_t control_count; /* 0 … DOC_CONTROLS */
     bool keeps_own;         /* a project's folder of tests is not replaced */
-    const char *settings_path;        /* of testmesh.ini, or NULL */
+    const char *settings_path;        /* the path of testmesh.ini, or NULL */
     const struct doc_weight *weights; /* in order of (module, id) */
     size_t weight_count;
-    const char *const *formats; /* the titles of those that the survey found (runner/formats) */
+    const char *const *formats; /* the titles of the formats that the survey found */
     size_t format_count;
-    const char *placement; /* the rules of runner/intake/placement.h; or NULL */
-    /* For each module its complete run (doc_runs.h), 1 … module_count, or 0; NULL if none has one.
-     * Needs DOC_MARKING_REAL_RUNNERS. */
+    /* Where a project's files go when the tests are laid over it, as "key=value" lines for
+     * runner/intake/placement.h; or NULL. */
+    const char *placement;
+    /* For each module, the number of its complete run (1 … module_count), or 0. The modules of a
+     * complete run share one process. NULL if there are no such runs. Needs
+     * DOC_MARKING_REAL_RUNNERS. */
     const uint32_t *runs;
     enum doc_marking rules;
-    bool loads_own_plugins; /* the key own_plugins; needs doc_has_real_runners() */
-    bool trusts_tests;      /* doubts_distrust() withholds no marks; needs real runners */
+    /* The students' conftest.py and plugins are loaded for the given tests. Needs
+     * DOC_MARKING_REAL_RUNNERS. */
+    bool loads_own_plugins;
+    /* Marks are not withheld when the tests themselves look broken. Needs
+     * DOC_MARKING_REAL_RUNNERS. */
+    bool trusts_tests;
 
-    /* The rest needs DOC_VERSION_LASTING. */
-    /* Plans have `replaced`, the solution's functions have `lacks`, and no hook has changed the id
-     * of any test. Needs doc_has_real_runners(). */
+    /* The remaining members need the protocol version DOC_VERSION_LASTING. */
+    /* The document records evidence for judging the tests: which of a project's modules they
+     * replaced (`doc_plan.replaced`), and which imports the solution lacked (`doc_function.lacks`).
+     * Also, no pytest hook has changed the id of a test. Needs DOC_MARKING_REAL_RUNNERS. */
     bool has_evidence;
     /* "MODULE::NAME" for each function that the survey saw in the source, if any test is hidden. A
      * run may have more functions, or fewer. */
@@ -103,51 +118,52 @@ struct doc_grading {
     size_t listed_count;
 };
 
-/* Whether the tests are in a format of course tests. NULL gives false. */
+/* Says whether the survey found a format. Returns false if `self` is NULL. */
 bool doc_has_format(const struct doc_grading *self);
 
-/* Whether the rules are DOC_MARKING_REAL_RUNNERS or later. NULL gives false. */
+/* Says whether the rules are DOC_MARKING_REAL_RUNNERS or later. Returns false if `self` is NULL. */
 bool doc_has_real_runners(const struct doc_grading *self);
 
-/* Whether a run ignores hooks that change the ids of tests. It does not under the earlier rules,
- * nor if an earlier release may have stored the weights under changed ids. */
+/* Says whether a run ignores pytest hooks that change the ids of tests. It does not under
+ * DOC_MARKING_IMITATED, nor if an earlier release may have stored weights under changed ids. */
 bool doc_keeps_ids(const struct doc_grading *self);
 
 /* Returns the part of the id `test` after "MODULE::", borrowed; NULL if it begins otherwise. */
 const char *doc_name_in(const char *module, const char *test);
 
-/* Whether `path` is one of the modules that were sent along. NULL gives false. */
+/* Says whether `path` is a given module. Returns false if `self` is NULL. */
 bool doc_is_given(const struct doc_grading *self, const char *path);
 
-/* The index of such a module in `modules`. */
+/* Returns the index in `modules` of `path`, which must be a given module. */
 uint32_t doc_given_index(const struct doc_grading *self, const char *path);
 
-/* The length of the name of a Python file in front of a row of points or hidden tests; 0 if it has
+/* Returns the length of the path of a ".py" file that a selector begins with, or 0 if it has
  * none. */
 size_t doc_file_part(const char *selector);
 
-/* The same, and also of the name of any other module of `self`. */
+/* Like doc_file_part(), but also recognizes a format's modules, which need not end in ".py". */
 size_t doc_module_part(const struct doc_grading *self, const char *selector);
 
-/* Whether a row of hidden tests covers `function`, which is a test's id without the module. */
+/* Says whether a selector covers a test of `module`. `function` is its id without "MODULE::". */
 bool doc_names_test(const char *selector, const char *module, const char *function);
 
-/* The same for a function without parameters: whether the row covers it, or one of its cases. */
+/* Says whether a selector covers a function, or one of its cases. `function` has no parameters. */
 bool doc_names_function(const struct doc_grading *self, const char *selector, const char *module,
                         const char *function);
 
-/* Whether `what` (`len` bytes) names the module at `path`: "test_calc.py" stands for
- * "tests/test_calc.py", too. */
+/* Says whether the first `len` bytes of a selector name the module at `path`. Leading folders may
+ * be left out: "test_calc.py" also names "tests/test_calc.py". */
 bool doc_names_module(const char *selector, size_t len, const char *path);
 
-/* Returns the row that hides a test from students, NULL for none; `test` is its whole id. Borrowed.
- * A row that gives only the number hides more than one that gives the name. */
+/* Returns the rule that hides a test from students, borrowed from `self`, or NULL. `test` is the
+ * whole id. If several rules apply, one that also hides the name wins. `self` may be NULL. */
 const struct doc_hidden *doc_hidden_by(const struct doc_grading *self, const char *module,
                                        const char *test);
 
-uint32_t doc_scale(const struct doc_grading *self); /* NULL gives the default */
+/* Returns the highest possible mark, which is DOC_SCALE_DEFAULT if `self` is NULL or sets none. */
+uint32_t doc_scale(const struct doc_grading *self);
 
-/* For the files that write, read and copy documents. */
+/* Returns a deep copy in `arena`, or NULL if `from` is NULL. */
 struct doc_grading *doc_copy_grading(struct arena *arena, const struct doc_grading *from);
 
 #endif

@@ -1,3 +1,6 @@
+/* The table of a request's options. Each row begins with the stored field. It goes on with the
+ * first protocol version that knows the option, and with the rules for a submitted value: its form,
+ * its range or a predicate (`fits`), and the message for a wrong value (`why`). */
 #include "node/doc/doc_options.h"
 
 #include "node/doc/arena.h"

@@ -1,3 +1,6 @@
+/* Merges tombstones. A document's `past` records that its evaluation was deleted by a user (purged)
+ * or has expired. An expired document keeps the digest that it had, so nodes that still store the
+ * result see no difference to repair. The digest of a purged document depends only on its id. */
 #include "node/doc/doc_past.h"
 
 #include "node/doc/doc_part.h"
@@ -41,7 +44,8 @@ bool doc_has_past(const struct doc *doc, const struct doc_past *past)
     return doc->past && doc->past->digest >= past->digest;
 }
 
-/* An evaluation that nobody has finished here has been finished elsewhere, and is past there. */
+/* An expiry leaves a final result in place. Unfinished content is freed, because the tombstone
+ * shows that the evaluation has ended on another node. A purge always frees the content. */
 void doc_join_past(struct doc *doc, const struct doc_past *past, unsigned *changed)
 {
     if (doc_has_past(doc, past))

@@ -1,12 +1,14 @@
-/* doc_past: what is left of an evaluation that is gone. A part of a document (doc.h).
+/* doc_past: the tombstone that remains of a removed evaluation. There are two kinds.
  *
- * Somebody deletes it: then it is purged, which is the largest that a document can come to. It is
- * told to all nodes, and nothing that any of them still has can bring the evaluation back, whenever
- * it comes. Or a node lets it go by itself, since it is old: then the document says what its digest
- * was, so that the stores of those that still have it are equal to this one, and what the
- * evaluation adds to the totals. That is told only to who asks for the evaluation.
+ * When a user deletes an evaluation, it is "purged". That tombstone wins over every other state of
+ * the document and is sent to all nodes, so no late update can bring the evaluation back.
  *
- * A document that has a past takes nothing else in. */
+ * When a node removes an old evaluation by itself, it has "expired". That tombstone keeps the
+ * document's digest, so that this store still compares equal to stores that have the evaluation. It
+ * also keeps the evaluation's share of the statistics. It is sent only to nodes that ask for the
+ * evaluation.
+ *
+ * A document with a tombstone ignores all updates except a tombstone that wins over its own. */
 #ifndef NODE_DOC_DOC_PAST_H
 #define NODE_DOC_DOC_PAST_H
 
@@ -20,31 +22,33 @@ struct doc;
 #define DOC_PURGED        UINT64_MAX
 #define DOC_PAST_TEXT_MAX (4u << 20) /* bytes */
 
-/* The larger digest wins. */
+/* Of two tombstones, the one with the larger digest wins. */
 struct doc_past {
-    uint64_t digest; /* of the document when it was let go; DOC_PURGED */
+    uint64_t digest; /* the document's digest when it expired, or DOC_PURGED */
     uint64_t created_ms;
-    unsigned version;    /* doc_version() of what it was; of a purged one DOC_VERSION_PAST */
-    const char *summary; /* the store's (node/store/entry.h); "" for nothing */
+    /* the protocol version that the document needed; DOC_VERSION_PAST if purged */
+    unsigned version;
+    const char *summary; /* the store's encoded summary of the evaluation, or "" */
 };
 
 bool doc_is_purged(const struct doc *doc);
 
-/* Says that nothing of the evaluation is here but its past. */
+/* Says whether only the tombstone is left on this node, without the final result. */
 bool doc_is_gone(const struct doc *doc);
 
-/* Says whether joining `delta` would replace an evaluation by the mere word that it has expired on
- * another node. `doc` may be NULL. Some third node may still have the result, so only a comparison
- * of stores joins such a delta, after it has asked them all. */
+/* Says whether `delta` reports the expiry of an evaluation that is unfinished or unknown (`doc` is
+ * NULL) here. A third node may still have the result. So only the synchronization of stores merges
+ * such a delta, after it has asked all nodes. */
 bool doc_would_expire(const struct doc *doc, const struct delta *delta);
 
-/* Frees all but the past, which there must be. */
+/* Frees all content of a document except its tombstone, which must exist. The digest stays. */
 void doc_let_go(struct doc *self);
 
-/* Fills `out` with what deletes an evaluation. Borrows static memory. */
+/* Fills `out` with the delta that deletes the evaluation `id`. It need not be freed. */
 void doc_purge(uint64_t id, struct delta *out);
 
-/* For the files that join, write, read and copy documents. */
+/* The parts of doc_has() and doc_apply() that handle tombstones. Joining copies a tombstone that
+ * wins, and then sets DOC_CHANGED_PAST in `changed`. */
 bool doc_has_past(const struct doc *doc, const struct doc_past *past);
 void doc_join_past(struct doc *doc, const struct doc_past *past, unsigned *changed);
 

@@ -1,3 +1,5 @@
+/* Helpers for recipes, the records of how projects were set up: parses the date of the packages,
+ * compares the choices of two preparations, and copies the set-up that a rerun keeps. */
 #include "node/doc/doc_recipe.h"
 
 #include "node/doc/doc_tables.h"

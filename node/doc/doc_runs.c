@@ -1,3 +1,5 @@
+/* Finds the instructor's modules that share one process (a "run"). If a run includes a hidden
+ * module, each of its visible modules gets a second run, whose output students may read. */
 #include "node/doc/doc_runs.h"
 
 #include "proto/base/str.h"

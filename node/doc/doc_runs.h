@@ -1,9 +1,10 @@
-/* doc_runs: complete runs, and their second runs. Pure.
+/* doc_runs: says which of the instructor's modules run together, and which run twice.
  *
- * A format may put the instructor's modules into a complete run (`doc_grading.runs`): they share
- * one process, whose results make the mark. If one of them is hidden, the visible ones run again
- * without it, for students to read. A plan has these second runs as its last modules, with
- * DOC_SECOND in front of their paths. Their tests have the usual ids.
+ * Tests written for another grader may have to share one process. Such a group of modules is a
+ * "complete run", and its results make the mark. If one of its modules is hidden, the visible ones
+ * run again without it, which gives output that students may read. These "second runs" are the last
+ * modules of a project's plan, with DOC_SECOND in front of their paths. Their tests have the usual
+ * ids.
  *
  * `grading` may be NULL in all functions. */
 #ifndef NODE_DOC_DOC_RUNS_H
@@ -13,19 +14,20 @@
 
 #define DOC_SECOND ".second/"
 
-/* The number of the complete run that has the module at `path`; 0 for none. */
+/* Returns the number of the complete run that includes the module at `path`, or 0 for none. */
 uint32_t doc_run_of(const struct doc_grading *grading, const char *path);
 
-/* Whether a complete run has a hidden module. Run 0 has none. */
+/* Says whether a complete run includes a hidden module. Returns false if `run` is 0. */
 bool doc_run_has_hidden(const struct doc_grading *grading, uint32_t run);
 
-/* Whether the module at `path` gets a second run. */
+/* Says whether the module at `path` gets a second run. */
 bool doc_has_second(const struct doc_grading *grading, const char *path);
 
-/* Whether a module of a plan is a second run. */
+/* Says whether `path`, taken from a plan, names a second run. */
 bool doc_is_second(const struct doc_grading *grading, const char *path);
 
-/* The path of a plan's module, without DOC_SECOND if it is a second run. Borrows from `path`. */
+/* Returns `path` without the prefix DOC_SECOND if it names a second run, and otherwise
+ * unchanged. */
 const char *doc_without_second(const struct doc_grading *grading, const char *path);
 
 #endif

@@ -1,4 +1,13 @@
-/* The order of seals; enum doc_seal_state describes it. */
+/* Decides which of two seals a document keeps when they are merged.
+ *
+ * A seal is an evaluation's final result: the sources, plans and module results (`vec`) that count.
+ * A leader proposes it under its ballot, which identifies its term, and its generation (`gen`),
+ * which identifies its process. The seal is then committed by a majority of the replicas, or
+ * becomes provisional without one.
+ *
+ * A seal in a later state always wins. Of two proposals, the later leader's wins. Of two settled
+ * seals in the same state, the EARLIER ballot wins, because clients have seen that result first.
+ * The digest (`dig`) breaks ties, so that all nodes choose alike. */
 #include "node/doc/doc_part.h"
 #include "proto/base/u64.h"
 
@@ -40,7 +49,8 @@ bool doc_has_seal(const struct doc *self, const struct doc_seal *seal)
     int order = ballot_compare(current->ballot, seal->ballot);
     if (seal->state == DOC_PROPOSED)
         return order > 0 || (order == 0 && current->gen >= seal->gen);
-    /* A result that loses may still reveal a conflict. A machine that was rolled back with its
-     * memory repeats its ballot and generation, but not the time. */
+    /* A settled seal that loses must still be merged, because it may reveal a conflict. So only the
+     * same seal counts as known. The time is compared too: a machine that was restored from a
+     * snapshot of its memory repeats its ballot and generation. */
     return order == 0 && current->gen == seal->gen && current->at_ms == seal->at_ms;
 }

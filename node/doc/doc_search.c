@@ -1,3 +1,6 @@
+/* Helpers for a stress test (a "search" for an input on which a program fails). Its rounds run in
+ * batches. Each batch is a module of the evaluation's only project, and is named by its first and
+ * last round, as in "000001-000032". */
 #include "node/doc/doc_search.h"
 
 #include "node/doc/doc.h"
@@ -7,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define ROUND_DIGITS 6 /* of DOC_ROUNDS_MAX */
+#define ROUND_DIGITS 6 /* the width of a round's number; enough for DOC_ROUNDS_MAX */
 
 uint32_t doc_search_size(const struct doc_search *self, uint64_t seed)
 {

@@ -1,3 +1,9 @@
+/* Computes the oldest protocol version that knows all keys of a document.
+ *
+ * A node drops keys that it does not know, and would then never agree with its peers on the
+ * document's digest. So a document is sent only to nodes of at least this version. The version
+ * follows from the request, which never changes. A feature that adds keys needs a row in `needs`. A
+ * tombstone (`past`) remembers the version of the document that it replaces. */
 #include "node/doc/doc.h"
 
 #include "node/doc/doc_options.h"

@@ -1,10 +1,13 @@
+/* Takes snapshots of a document for other threads. A snapshot duplicates the arrays and lists that
+ * doc_apply() changes in place. The parts that they point to are immutable and live in arenas. An
+ * arena hold postpones the freeing of arenas in this thread until the snapshot is freed. */
 #include "node/doc/doc_view.h"
 
 #include "node/doc/doc_part.h"
 #include "proto/base/mem.h"
 
 struct view {
-    struct doc doc; /* first */
+    struct doc doc; /* must be first: doc_view_free() casts its address back */
     struct arena_hold hold;
 };
 
@@ -32,7 +35,7 @@ const struct doc *doc_view_new(const struct doc *doc)
     copy->tree_plans = mem_new_array(doc->plan_room + 1, sizeof(void *));
     for (size_t p = 0; p < doc->plan_room; p++)
         copy->tree_plans[p] = copy_plans(doc->tree_plans[p]);
-    copy->parts = copy->source_parts = NULL; /* they are about changes */
+    copy->parts = copy->source_parts = NULL; /* only merging needs these */
     return copy;
 }
 

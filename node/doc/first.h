@@ -1,7 +1,9 @@
-/* first: the modules that a request wants to start first. Pure.
+/* first: the test modules that a client wants to start before the others. The pytest plugin names
+ * them, and the evaluation's leader asks here when it queues the modules.
  *
- * They are named in the variable FIRST_VARIABLE, with ':' between their paths. A key of the
- * document would make nodes of earlier releases refuse the evaluation; a variable they ignore. */
+ * The paths travel in an environment variable of the request, with ':' between them. A new key in
+ * the document would make nodes of earlier releases refuse the evaluation, whereas they ignore an
+ * unknown variable. */
 #ifndef NODE_DOC_FIRST_H
 #define NODE_DOC_FIRST_H
 
@@ -12,13 +14,14 @@
 
 #define FIRST_VARIABLE "TESTMESH_FIRST="
 
-/* `variable` is NAME=VALUE. */
+/* Says whether `variable`, which has the form NAME=VALUE, is the variable with the paths. */
 static inline bool first_is_variable(const char *variable)
 {
     return str_starts_with(variable, FIRST_VARIABLE);
 }
 
-/* Always false with an instructor's rules: the order of files must not depend on the sender. */
+/* Says whether the module at `path` should start first. This is always false if the request has an
+ * instructor's rules, because the order of files must then not depend on the sender. */
 static inline bool first_has(const struct doc_req *req, const char *path)
 {
     size_t len = strlen(path);
