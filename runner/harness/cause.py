@@ -174,7 +174,8 @@ class Causes:
                 exact.append(os.path.dirname(folder) if file == "__init__.py" else folder)
             elif plain_name(file) == name.lower():
                 alike.append(path)
-            other += file.endswith((".py", ".ipynb")) and not re.match(r"test_|conftest|__init__", file)
+            if file.endswith((".py", ".ipynb")) and not re.match(r"test_|conftest|__init__", file):
+                other += 1
         if exact and "" not in exact:
             return "; it is in %s" % " and in ".join(exact[:3])
         if alike and not exact:
@@ -199,7 +200,8 @@ class Causes:
     def _advise(self, name: str) -> str:
         from importlib.metadata import distributions
 
-        for package in distributions(name=name):
+        package = next(iter(distributions(name=name)), None)
+        if package is not None:
             return "the package %s %s is installed, but has no module of that name" % (name, package.version)
         is_protobuf = name.endswith(("_pb2", "_pb2_grpc"))
         path = self._find_sign([(r"\.proto$", "")] if is_protobuf else GENERATED, re.escape(name))
@@ -351,9 +353,10 @@ def demanded_variables(error: BaseException) -> List[str]:
             owners.append(frame.f_locals.get(frame.f_code.co_varnames[0]))
     if isinstance(error, KeyError) and owners and owners[-1] is os.environ and isinstance(error.args[0], str):
         return [error.args[0]]
-    for owner in owners if type(error).__name__ == "ValidationError" else ():
-        if any(base.__name__ == "BaseSettings" for base in type(owner).__mro__):
-            return missing_settings(type(owner), error)
+    if type(error).__name__ == "ValidationError":
+        for owner in owners:
+            if any(base.__name__ == "BaseSettings" for base in type(owner).__mro__):
+                return missing_settings(type(owner), error)
     return ["".join(names) for names in re.findall(UNSET, str(error)[:1000])]
 
 

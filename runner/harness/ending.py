@@ -196,8 +196,9 @@ def leave(status: int, is_strict: bool, before: frozenset[str], is_worker: bool)
     threading = sys.modules.get("threading")
     has_threads = threading is not None and sum(not thread.daemon for thread in threading.enumerate()) > 1
     try:
-        for child in getattr(sys.modules.get("multiprocessing"), "active_children", list)() if is_worker else ():
-            child.kill()
+        if is_worker:
+            for child in getattr(sys.modules.get("multiprocessing"), "active_children", list)():
+                child.kill()
         if (is_strict and not (is_worker and has_threads)) or (not has_threads and has_compiled_package(before)):
             import ctypes
 

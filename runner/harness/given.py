@@ -72,7 +72,8 @@ def own_settings() -> list[str]:
     version = tuple(int(part) for part in pytest.__version__.split(".")[:2])
     settings = dict(SETTINGS)
     for since, more in LATER.items():
-        settings.update(more if version >= since else {})
+        if version >= since:
+            settings.update(more)
     return [word for item in settings.items() for word in ("-o", "%s=%s" % item)]
 
 

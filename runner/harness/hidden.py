@@ -25,9 +25,10 @@ def remove(root: str, hidden: Sequence[str], given: Sequence[str]) -> None:
     for folder in {os.path.dirname(path) for path in unused}:
         cache = os.path.join(root, folder, "__pycache__")
         starts = tuple(name_of(path) + "." for path in unused if os.path.dirname(path) == folder)
-        for name in os.listdir(cache) if os.path.isdir(cache) else ():
-            if name.startswith(starts):
-                os.unlink(os.path.join(cache, name))
+        if os.path.isdir(cache):
+            for name in os.listdir(cache):
+                if name.startswith(starts):
+                    os.unlink(os.path.join(cache, name))
 
 
 def name_of(path: str) -> str:
@@ -38,7 +39,9 @@ def imported_by(path: str) -> set[str]:
     """Every part of every name in its imports."""
     tree = source.parse(path)
     names: set[str] = set()
-    for node in ast.walk(tree) if tree else ():
+    if not tree:
+        return names
+    for node in ast.walk(tree):
         if isinstance(node, ast.alias):
             names.update(node.name.split("."))
         elif isinstance(node, ast.ImportFrom) and node.module:

@@ -35,7 +35,7 @@ class ImportPath:
         sys.path[:0] = self.first
         if self.inherited:
             os.environ.setdefault("PYTHONPATH", os.pathsep.join(self.inherited))
-        last = [self.site] * os.path.isdir(self.site) + self.last
+        last = [self.site, *self.last] if os.path.isdir(self.site) else self.last
         if last:
             # The .pth files come second, since they may import from an editable folder.
             start_children_with(f"import site, sys; sys.path += [each for each in {last!a} if each not in sys.path]; "

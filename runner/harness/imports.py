@@ -35,7 +35,7 @@ class Importer(plugin.Discoverer):
 
     def finish(self, status: int, watcher: Any) -> None:
         """If pytest could not start, the suite counts as one failed module, and the watcher has sent the error."""
-        outcomes = list(self.outcomes.values()) or ["failed"] * watcher.told
+        outcomes = list(self.outcomes.values()) or (["failed"] if watcher.told else [])
         report: Dict[str, object] = {"modules": len(outcomes), "imported": outcomes.count("passed"),
                                      "failed": outcomes.count("failed")}
         if self.errors:

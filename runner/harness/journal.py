@@ -40,7 +40,9 @@ def find_written(root: str, since_ns: int) -> Iterator[str]:
     for folder in folders:
         try:
             entries = {entry.name: entry for entry in _scandir(folder) if not OF_TOOLS.fullmatch(entry.name)}
-            for entry in () if "CACHEDIR.TAG" in entries else entries.values():
+            if "CACHEDIR.TAG" in entries:
+                continue
+            for entry in entries.values():
                 if entry.is_dir(follow_symlinks=False):
                     folders.append(entry.path)
                 elif entry.stat(follow_symlinks=False).st_ctime_ns > since_ns:

@@ -28,7 +28,8 @@ def list_imports(error: BaseException) -> Iterator[tuple[str, str, int]]:
     for each in cause.chain(cause.unwrap(error)):
         if isinstance(each, ModuleNotFoundError) and isinstance(each.name, str):
             frames = [frame for frame in cause.walk(each.__traceback__) if not frame[0].startswith(IMPORTLIB)]
-            yield from ((each.name, *frame) for frame in frames[-1:])
+            if frames:
+                yield (each.name, *frames[-1])
         elif isinstance(each.args, tuple) and each.args and isinstance(each.args[0], str):
             yield from list_printed(each.args[0])
 

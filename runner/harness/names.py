@@ -63,5 +63,6 @@ def look_at_fewer(ours: Iterable[types.ModuleType], will_serve: bool) -> None:
     for reader, is_wanted in (("pluggy._manager", _may_be_hook), ("_pytest.fixtures", _may_be_fixture)):
         if reader in sys.modules:
             vars(sys.modules[reader])["dir"] = names = Names(own, is_wanted)
-            for owner in own if will_serve else ():
-                names.of_owner(owner)
+            if will_serve:
+                for owner in own:
+                    names.of_owner(owner)

@@ -94,7 +94,7 @@ class Observer:
     def __init__(self, root: str, listed: dict[str, Any], tell: Callable[[str, str], None]) -> None:
         self.root, self.tell = root, tell
         self.has_git = bool(listed.get("git"))
-        self.files = withheld.Files(root, [*listed.get("files", ()), *[withheld.GIT] * self.has_git])
+        self.files = withheld.Files(root, [*listed.get("files", ()), *([withheld.GIT] if self.has_git else [])])
         self.modules = frozenset(listed.get("modules", ()))
         self.variables = frozenset(map(os.fsencode, listed.get("variables", ())))
         self.replaced: set[str] = set()  # withheld paths that this process wrote or removed

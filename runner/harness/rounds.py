@@ -219,7 +219,10 @@ class Rounds:
             while os.waitpid(-1, os.WNOHANG) != (0, 0):
                 pass
             while True:
-                kill_others() if self.is_alone else kill_children()
+                if self.is_alone:
+                    kill_others()
+                else:
+                    kill_children()
                 os.waitpid(-1, 0)
         except ChildProcessError:
             pass

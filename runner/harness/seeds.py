@@ -98,10 +98,11 @@ class Seeder:
         if carrier not in self.carried:
             self.carried[carrier] = {**self._inherit(module), **self.scopes.read_seeded()}
         states = self.carried[carrier]
-        for name in getattr(node, "fixturenames", ()) if is_test else ():
-            if (carrier, name) not in self.used:
-                self.used.add((carrier, name))
-                states.update(self.after_fixture.get(name, {}))
+        if is_test:
+            for name in getattr(node, "fixturenames", ()):
+                if (carrier, name) not in self.used:
+                    self.used.add((carrier, name))
+                    states.update(self.after_fixture.get(name, {}))
         seed = self._choose_seed(module, name_of(node))
         self.scopes.enter(derive(seed, module, name_of(node), is_test), states, is_test)
         yield

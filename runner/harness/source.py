@@ -184,7 +184,8 @@ def list_imports(tree: ast.Module) -> set[str]:
         elif isinstance(node, ast.Call) and node.args and _path_of(node)[-1:] in (
                 ["importorskip"], ["import_module"]):
             name = getattr(node.args[0], "value", None)
-            names.update([name.split(".")[0]] if isinstance(name, str) else [])
+            if isinstance(name, str):
+                names.add(name.split(".")[0])
     return names
 
 
@@ -225,7 +226,9 @@ def find_code(root: str, names: Iterable[str], is_given: Callable[[str], bool]) 
 def find_places(root: str, names: Sequence[str], is_given: Callable[[str], bool]) -> dict[str, list[str]]:
     """For each name, the folders that have a module or a package of that name."""
     places: dict[str, list[str]] = {name: [] for name in names}
-    for count, (folder, inner, _) in enumerate(os.walk(root) if names else ()):
+    if not names:
+        return places
+    for count, (folder, inner, _) in enumerate(os.walk(root)):
         # What is found comes onto the path: never from a folder that may be the rest of a virtual environment.
         inner[:] = sorted(name for name in inner if skip.is_searched(name) and name not in ("venv", "env")
                           and not is_given(os.path.join(folder, name)))

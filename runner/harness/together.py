@@ -330,8 +330,9 @@ class Recorder(plugin.Recorder):
             self._turn(place, r.RUNS)
             self._announce_found(place)
             for nodeid in nodeids[place]:
-                for index in () if nodeid in self.reported else self.indexes[nodeid]:
-                    self.stream.send(r.REMOVED, index)
+                if nodeid not in self.reported:
+                    for index in self.indexes[nodeid]:
+                        self.stream.send(r.REMOVED, index)
             self._turn(place, r.OVER)
 
     def finish(self, status: int, watcher: Any) -> None:

@@ -21,10 +21,12 @@ class Owner:
     def __init__(self, root: str, modules: Sequence[str], files: Sequence[str]) -> None:
         self.root = root + os.sep
         paths = {*modules, *files}
-        for module in () if files else modules:
-            folders = module.split("/")[:-1]
-            named = [i for i, name in enumerate(folders) if name.lower() in ("tests", "test")]
-            paths.update(["/".join(folders[:named[0] + 1])] if named else [])
+        if not files:
+            for module in modules:
+                folders = module.split("/")[:-1]
+                named = [i for i, name in enumerate(folders) if name.lower() in ("tests", "test")]
+                if named:
+                    paths.add("/".join(folders[:named[0] + 1]))
         self.given = [os.path.join(root, path.rstrip("/")) for path in paths]
 
     def is_given(self, path: str) -> bool:

@@ -54,13 +54,17 @@ class Recorder(given.Together):
         self.alarm = late.Alarm(self.root, self.import_ms)
 
     def _tell_problem(self, report: Any) -> None:
-        for part in () if report.passed else self._list_parts(self.now):
+        if report.passed:
+            return
+        for part in self._list_parts(self.now):
             self._turn(part, r.COLLECTS)
             super()._tell_problem(report)
 
     def _end_collection(self, session: pytest.Session) -> None:
         super()._end_collection(session)
-        for item in {id(item): item for item in session.items + self.seen}.values() if self.known else ():
+        if not self.known:
+            return
+        for item in {id(item): item for item in session.items + self.seen}.values():
             path = os.path.relpath(plugin.path_of(item), self.root)
             prefix = self.formats.frame.name_module(item)[:-len(path)]
             known = self._take_known(r.cut(prefix + self.plain_ids.of(item.nodeid, path), r.ID_MAX))

@@ -67,7 +67,8 @@ def split_commands(words: list[str], folder: str) -> Iterator[tuple[list[str], s
     while words and (basename(words[0]) == "env" or re.match(r"\w+=", words[0])):
         words = words[1:]
     if len(words) < 3 or basename(words[0]) not in SHELLS or not re.fullmatch(r"-\w*c", words[1]):
-        yield from [(words, folder)] if words else []
+        if words:
+            yield words, folder
         return
     for text in re.split(r"[;&|()`\n]", words[2]):
         try:

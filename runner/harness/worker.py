@@ -44,8 +44,9 @@ class FinalChecks:
     @pytest.hookimpl(hookwrapper=True)
     def pytest_runtestloop(self, session: pytest.Session) -> Iterator[None]:
         checks = roles.find_final_checks(session.config, self.root)
-        for item in session.items if checks else ():
-            self.used.update(getattr(item, "fixturenames", ()))
+        if checks:
+            for item in session.items:
+                self.used.update(getattr(item, "fixturenames", ()))
         if self.recorder.selection:
             self.used.update(self.recorder.selection.fixtures)
         yield

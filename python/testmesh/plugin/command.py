@@ -190,7 +190,8 @@ class Command:
     def _form_of_messages(self) -> Iterator[Word]:
         """Tracebacks and comparisons are worded where the tests run."""
         option = self.config.option
-        louder = sum((word.name in ("-v", "--verbose")) - (word.name in ("-q", "--quiet")) for word in self.settings)
+        steps = {"-v": 1, "--verbose": 1, "-q": -1, "--quiet": -1}
+        louder = sum(steps.get(word.name, 0) for word in self.settings)
         if getattr(option, "verbose", 0) > 0:
             yield from [Word("-v", "", [])] * (option.verbose - louder)
         style = getattr(option, "tbstyle", "auto")

@@ -74,7 +74,8 @@ class Detect:
                 if is_failure(record):
                     self.remote.reported.add(record["test"])
             elif choice.is_left_out(record["test"]):
-                left_out += choice.is_deselected(record["test"])
+                if choice.is_deselected(record["test"]):
+                    left_out += 1
             else:
                 self.tests.append(record)
         self._forget_collect_errors({record["module"] for record in self.tests} - collectors)

@@ -21,8 +21,8 @@ def translate_set(text: str) -> str:
     """`text` is the part between the brackets."""
     is_negated = text.startswith(("!", "^"))
     members = "".join(CLASSES.get(name, "") if name else f"{re.escape(low[-1])}-{re.escape(max(low[-1], high[-1:]))}"
-                      for name, low, high in MEMBER.findall(text[is_negated:]))
-    return f"(?!/)[{'^' * is_negated}{members}]" if members else NEVER
+                      for name, low, high in MEMBER.findall(text[1:] if is_negated else text))
+    return f"(?!/)[{'^' if is_negated else ''}{members}]" if members else NEVER
 
 
 def translate_token(token: str) -> str:
@@ -48,7 +48,7 @@ def parse(text: str) -> list[tuple[re.Pattern[str], bool]]:
     lines = [re.sub(r"(\\.)| +\Z", r"\1", line.removesuffix("\r"))
              for line in text.removeprefix("\ufeff").split("\n") if not line.startswith("#")]
     runs = itertools.groupby(filter(None, reversed(lines)), lambda line: line.startswith("!"))
-    return [(translate([line[is_negated:] for line in run]), not is_negated) for is_negated, run in runs]
+    return [(translate([line.removeprefix("!") for line in run]), not is_negated) for is_negated, run in runs]
 
 
 class Rules:
@@ -93,7 +93,7 @@ def find_tops(path: Path) -> list[Path]:
 
 
 def is_ignored(path: Path) -> bool:
-    return any(Rules(top).ignores(path.relative_to(top).as_posix() + "/" * path.is_dir())
+    return any(Rules(top).ignores(path.relative_to(top).as_posix() + ("/" if path.is_dir() else ""))
                for top in find_tops(path)[:1])
 
 

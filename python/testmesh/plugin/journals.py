@@ -74,7 +74,8 @@ class Journals:
             self.written.update(journal.written)
             self.can_replay = self.can_replay or journal.can_replay
             self.checks.update((name, text) for name, text in journal.checks.items() if self.checks.get(name) is None)
-            self.outputs += [journal.output] if journal.output else []
+            if journal.output:
+                self.outputs.append(journal.output)
         return [] if all(journals) else [Fault("a process returned a damaged list of its properties and warnings")]
 
     def properties_of(self, test: str) -> list[tuple[str, object]]:

@@ -57,8 +57,9 @@ def find_top(root: Path, here: Path) -> Path:
     checkout = next((folder for folder in folders if (folder / ".git").exists()), None)
     reach = folders[:1 + max(at for at, folder in enumerate(folders) if folder in (root, here, checkout))]
     is_tests = root.name in TEST_FOLDERS and root != checkout and len(reach) > 1
-    top = next((folder for folder in reach[is_tests:] if any((folder / name).exists() for name in BUILD_FILES)),
-               reach[is_tests])
+    if is_tests:
+        reach = reach[1:]
+    top = next((folder for folder in reach if any((folder / name).exists() for name in BUILD_FILES)), reach[0])
     if top in root.parents and not is_tests and any(root.glob("requirements*.txt")):
         top = root
     return next((folder for folder in top.parents if top in members(folder)), top)

@@ -131,7 +131,8 @@ class Remote:
         config, evaluation = self.config, self.evaluation
         document, options = self.results.document, self.make_options()
         self._note_results()
-        self.summary.details += [] if "dist" in options else evaluation.suggestions(document, self.layout.local_id)
+        if "dist" not in options:
+            self.summary.details += evaluation.suggestions(document, self.layout.local_id)
         self._take_returned(returned.Returned(self.layout, evaluation.zips(document)), options)
         if printed.is_asked_for(config):
             self.printed = printed.fetch(self.node, evaluation.id, document)

@@ -247,12 +247,14 @@ class MeshRun:
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_terminal_summary(self, terminalreporter: Any) -> Generator[None, Any, None]:
-        for module, text in self.remote.printed.items() if self.remote else ():
-            terminalreporter.write_sep("-", f"output of {module}")
-            terminalreporter.write_line(self._localise(text))
+        if self.remote:
+            for module, text in self.remote.printed.items():
+                terminalreporter.write_sep("-", f"output of {module}")
+                terminalreporter.write_line(self._localise(text))
         yield
-        for text in filter(None, self.remote.journals.checks.values() if self.remote else ()):
-            terminalreporter.write_line(self._localise(text).rstrip("\n"))
+        if self.remote:
+            for text in filter(None, self.remote.journals.checks.values()):
+                terminalreporter.write_line(self._localise(text).rstrip("\n"))
         if self.remote and self.remote.coverage_report:
             terminalreporter.write_sep("-", "coverage")
             terminalreporter.write_line(self.remote.coverage_report.strip("\n"))

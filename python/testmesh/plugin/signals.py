@@ -30,5 +30,6 @@ def interrupting() -> Iterator[None]:
     try:
         yield
     finally:
-        for number in numbers if is_first else ():
-            signal.signal(number, signal.SIG_DFL)
+        if is_first:
+            for number in numbers:
+                signal.signal(number, signal.SIG_DFL)

@@ -76,7 +76,8 @@ class Contents:
                 self.elsewhere.append(path)
             if path.startswith(LINK_TREE) and path.endswith(".pth"):
                 folder = Path(read_text(package.site / path).strip())
-                self.site.update(expand(folder, "") if folder.name.startswith(LINK_TREE) else ())
+                if folder.name.startswith(LINK_TREE):
+                    self.site.update(expand(folder, ""))
         for name in PRIVATE:
             self.site.pop(f"{package.info.name}/{name}", None)
         if not (package.tags and all(tag.endswith("-any") for tag in package.tags)):

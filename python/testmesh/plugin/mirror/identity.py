@@ -60,8 +60,10 @@ class Census:
     @pytest.hookimpl(hookwrapper=True, trylast=True)
     def pytest_make_collect_report(self) -> Generator[None, Any, None]:
         outcome = yield
+        if outcome.excinfo:
+            return
         functions = collections.defaultdict(list)
-        for node in () if outcome.excinfo else outcome.get_result().result:
+        for node in outcome.get_result().result:
             if isinstance(node, pytest.Item):
                 functions[split(node.nodeid)[0]].append(node)
         for cases in functions.values():

@@ -58,7 +58,9 @@ class Folder:
         seen = set(left)
         while left:
             folder, is_regular = left.pop()
-            for entry in list_entries(self.locate(folder)) if self._enters(folder) else ():
+            if not self._enters(folder):
+                continue
+            for entry in list_entries(self.locate(folder)):
                 name = f"{folder}/{entry.name}".lstrip("/")
                 if entry.name.startswith(".") and entry.name != ".libs":
                     continue

@@ -43,9 +43,10 @@ class Plan:
         """The fields of environment.json that the node reads (runner/describe/describe_mirror.py)."""
         glibc = [contents.glibc for contents in self.sent.values() if contents.glibc is not None]
         newest = f"2.{max(glibc)}" if any(glibc) else ""
-        wheels = [{"name": wheel.name, "version": wheel.version, "tags": wheel.tags if is_compared else [],
-                   "digest": wheel.digest if is_compared else None}
-                  for wheel in self.wheels for is_compared in [wheel.origin is Origin.INDEX]]
+        wheels = [{"name": wheel.name, "version": wheel.version,
+                   "tags": wheel.tags if wheel.origin is Origin.INDEX else [],
+                   "digest": wheel.digest if wheel.origin is Origin.INDEX else None}
+                  for wheel in self.wheels]
         return {"wheels": wheels, "added": self.added,
                 "native": {"machine": platform.machine(), "glibc": newest} if glibc else None}
 

@@ -48,6 +48,7 @@ def decode(value: Any, localise: Callable[[str], str]) -> Any:
         return [decode(part, localise) for part in value]
     if not isinstance(value, dict):
         return value
-    for tag in TAGS.keys() & value.keys():
+    if tags := TAGS.keys() & value.keys():
+        tag = tags.pop()
         return TAGS[tag](decode(value[tag], str if tag == "$bytes" else localise))
     return {localise(key): decode(part, localise) for key, part in value.items()}

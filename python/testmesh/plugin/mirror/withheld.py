@@ -63,7 +63,7 @@ def list_unsent(folder: Folder, sent: set[str], outputs: set[Path]) -> Iterator[
                 continue
             is_folder = os.path.isdir(entry.path)
             if not has_only(entry.path, written) and not (is_folder and is_environment(entry.path)):
-                yield name + "/" * is_folder
+                yield name + "/" if is_folder else name
 
 
 def shorten(names: Iterable[str], most: int = NAMES_MAX) -> list[str]:
