@@ -9,7 +9,7 @@ import sysconfig
 import typing
 
 PROGRAM = pathlib.Path(__file__).parent / "bin" / "testmesh"
-USAGE = 4  # the program's exit code for a command that it does not have
+EXIT_USAGE = 4  # the program's exit code for a command that it does not have
 
 WITHOUT_PROGRAM = """\
 testmesh: this installation has only the pytest plugin; {why}.
@@ -20,16 +20,17 @@ With the URL of a node, you can:
 
 To get the program:
   {how}"""
-ON_LINUX = {"why": "the program was not built",
-            "how": "install the manylinux wheel, or run ./boot.sh build in a clone of the repository"}
-ELSEWHERE = {"why": "the program needs Linux",
-             "how": "use Linux, for example in Docker, a virtual machine or WSL 2"}
+ADVICE_ON_LINUX = {"why": "the program was not built",
+                   "how": "install the manylinux wheel, or run ./boot.sh build in a clone of the repository"}
+ADVICE_ELSEWHERE = {"why": "the program needs Linux",
+                    "how": "use Linux, for example in Docker, a virtual machine or WSL 2"}
 
 
 def main() -> typing.NoReturn:
     if not PROGRAM.exists():
-        print(WITHOUT_PROGRAM.format_map(ON_LINUX if sys.platform == "linux" else ELSEWHERE), file=sys.stderr)
-        sys.exit(USAGE)
+        print(WITHOUT_PROGRAM.format_map(ADVICE_ON_LINUX if sys.platform == "linux" else ADVICE_ELSEWHERE),
+              file=sys.stderr)
+        sys.exit(EXIT_USAGE)
     environment = dict(os.environ)
     uv = pathlib.Path(sysconfig.get_path("scripts"), "uv")  # a package that this one requires
     if uv.exists():

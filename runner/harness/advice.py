@@ -17,7 +17,7 @@ SOURCE_MAX = 1 << 18  # bytes
 GIT_ERROR = r"(?i)not a git repository|InvalidGitRepositoryError|Command '[\[(]?'?(\S*/)?git[' ].* exit status 12[89]" \
             r"|args=[\[(]?'git[' ].*returncode=12[89]|No such file or directory: 'git'"
 MISSING = r"(?:No module named '|could not import '|\(not installed: )([\w-]+)"
-SAYS_ABSENT = r"(?i)import|install|requir|need|missing|availab|found|\bno\b|without"
+MENTIONS_ABSENCE = r"(?i)import|install|requir|need|missing|availab|found|\bno\b|without"
 IMPORTED = r"""(?m)(?:^[ \t]*(?:try: *)?(?:import|from) +|(?:importorskip|find_spec|import_module)\(\s*["'])(\w+)"""
 
 
@@ -42,12 +42,12 @@ class Adviser:
         elif isinstance(report.longrepr, tuple):
             self._read_skip(str(report.longrepr[0]), message)
         if any("not a git repository" in output for _, output in report.sections):
-            self._note(NO_GIT)
+            self._send_note(NO_GIT)
 
     def read_failure(self, text: str) -> None:
-        self._name_options(re.findall(MISSING, text), "failed")
+        self._suggest_options(re.findall(MISSING, text), "failed")
         if re.search(GIT_ERROR, text):
-            self._note(NO_GIT)
+            self._send_note(NO_GIT)
 
     def _read_skip(self, path: str, reason: str) -> None:
         """A reason that names no module may follow from an optional import of its file."""
@@ -55,19 +55,19 @@ class Adviser:
             return
         self.skips.add((path, reason))
         if re.search(GIT_ERROR + r"|\bgit (repo|checkout|clone|work)", reason):
-            self._note(NO_GIT)
+            self._send_note(NO_GIT)
         exact = re.findall(MISSING, reason)
-        words = re.findall(r"\w[\w-]*", reason) if re.search(SAYS_ABSENT, reason) else []
-        if self.options and not self._name_options(exact or words, "were skipped") and not exact:
-            self._name_options(read_imports(path), "were skipped")
+        words = re.findall(r"\w[\w-]*", reason) if re.search(MENTIONS_ABSENCE, reason) else []
+        if self.options and not self._suggest_options(exact or words, "were skipped") and not exact:
+            self._suggest_options(read_imports(path), "were skipped")
 
-    def _name_options(self, modules: Iterable[str], outcome: str) -> bool:
+    def _suggest_options(self, modules: Iterable[str], outcome: str) -> bool:
         missing = [name for name in dict.fromkeys(modules) if self.remedy(name) and is_missing(name)]
         for name in missing:
-            self._note("tests %s, and %s is missing: %s" % (outcome, name, self.remedy(name)))
+            self._send_note("tests %s, and %s is missing: %s" % (outcome, name, self.remedy(name)))
         return bool(missing)
 
-    def _note(self, text: str) -> None:
+    def _send_note(self, text: str) -> None:
         self.stream.send(self.records.WARNED, "", CATEGORY, self.records.cut(text, self.records.MESSAGE_MAX), "", 0)
 
 

@@ -21,10 +21,10 @@ if TYPE_CHECKING:  # server.py supplies these at run time
 
 CODE_SHOWN = 80
 PAYLOAD_PID = 2  # in a sandbox (runner/jail/confine.h)
-LIBRARY = os.path.dirname(os.__file__)
+STDLIB = os.path.dirname(os.__file__)
 SETTINGS = ("pytest.toml", ".pytest.toml", "pytest.ini", ".pytest.ini", "pyproject.toml", "tox.ini",
             "setup.cfg")
-MARKS = ((b"\xff\xfe", "UTF-16"), (b"\xfe\xff", "UTF-16"))
+UTF16_MARKS = ((b"\xff\xfe", "UTF-16"), (b"\xfe\xff", "UTF-16"))
 BYTE_ORDER_MARK = b"\xef\xbb\xbf"
 # What pytest wraps around the exception that says it.
 WRAPPERS = ("ConftestImportFailure", "PluginImportFailure", "CollectError")
@@ -77,7 +77,7 @@ def is_url() -> bool:
     return bool(adviser and adviser.is_url)
 
 
-def of_option(error: BaseException) -> str:
+def hint_for_option(error: BaseException) -> str:
     """Names the option that installs a missing module; "" if there is none."""
     name = error.name if adviser and isinstance(error, ModuleNotFoundError) else None
     return "; " + adviser.remedy(name) if isinstance(name, str) and "." not in name and adviser.remedy(name) else ""
@@ -97,75 +97,76 @@ class Causes:
         """The line, and all there is to say about it."""
         inner = unwrap(error)
         try:  # an exception of the project's may fail to say itself, and so may Python without its library
-            message = self._settings(error)
+            message = self._explain_settings(error)
             if message:
                 return message, str(error)
-            message = self._short(self._say(inner)).strip()
+            message = self._strip_root(self._summarise(inner)).strip()
         except Exception:
             message = type(inner).__name__
         try:
-            return message, self._details(inner)
+            return message, self._format_traceback(inner)
         except Exception:
             return message, ""
 
-    def of_collecting(self, error: BaseException) -> Optional[str]:
+    def explain_collect_error(self, error: BaseException) -> Optional[str]:
         """As above for what a collector raised; None where pytest's own words say it better."""
-        own_words = type(unwrap(error)).__name__ in ("CollectError", "Failed", "Skipped")
-        return None if own_words else self.of(error)[0]
+        has_pytest_message = type(unwrap(error)).__name__ in ("CollectError", "Failed", "Skipped")
+        return None if has_pytest_message else self.of(error)[0]
 
-    def of_missing(self, error: BaseException) -> str:
+    def hint_for_missing(self, error: BaseException) -> str:
         """What is to be known of a file that another module may have written, of a module that is in no
         package here, or of a variable that is not set; "" for any other error."""
-        of_python = interpreter.explain_import(chain(error)) or interpreter.explain_syntax(error, self.is_given)
-        if of_python:
-            return of_python
+        python_hint = interpreter.explain_import(chain(error)) or interpreter.explain_syntax(error, self.is_given)
+        if python_hint:
+            return python_hint
         if isinstance(error, ModuleNotFoundError):
-            return of_option(error) or self._left_out(error) or self._unlisted(error)
+            return hint_for_option(error) or self._hint_for_left_out(error) or self._hint_for_unlisted(error)
         path = error.filename if isinstance(error, FileNotFoundError) else None
-        if not isinstance(path, str) or self._name(path) is None:
-            return self._unset(error)
-        return self._elsewhere(error) or \
+        if not isinstance(path, str) or self._project_path(path) is None:
+            return self._hint_for_variables(error)
+        return self._hint_for_file(error) or \
             "; the project does not contain it, and a file of tests that runs alone starts with a fresh copy"
 
-    def _elsewhere(self, error: BaseException) -> str:
+    def _hint_for_file(self, error: BaseException) -> str:
         """Names the project's files that have the name of a missing one, but lie in another folder."""
         path = error.filename if isinstance(error, FileNotFoundError) else None
-        if not isinstance(path, str) or self._name(path) is None:
+        if not isinstance(path, str) or self._project_path(path) is None:
             return ""
         try:
             found = [each for each in walk_files(self.root)
-                     if os.path.basename(each) == os.path.basename(path) and each != self._name(path)]
+                     if os.path.basename(each) == os.path.basename(path) and each != self._project_path(path)]
         except Exception:  # a test may have replaced the functions for files
             return ""
         return "; a file of that name is at %s" % " and at ".join(found[:3]) if found else ""
 
-    def _say(self, error: BaseException) -> str:
+    def _summarise(self, error: BaseException) -> str:
         name = type(error).__name__
         if isinstance(error, SyntaxError) and error.filename:
-            place = " at %s:%s" % (self._name(error.filename) or error.filename, error.lineno or 1)
+            location = " at %s:%s" % (self._project_path(error.filename) or error.filename, error.lineno or 1)
             code = (error.text or "").strip()[:CODE_SHOWN]
-            return "%s: %s%s%s%s" % (name, error.msg, place, ": " + code if code else "",
+            return "%s: %s%s%s%s" % (name, error.msg, location, ": " + code if code else "",
                                      interpreter.explain_syntax(error, self.is_given))
         text = str(error).strip()
         if name == "UsageError":
-            return usage(text)
-        frame = self._frame(error)
-        place = " at %s:%d" % frame[:2] if frame else ""
+            return explain_usage(text)
+        frame = self._last_project_frame(error)
+        location = " at %s:%d" % frame[:2] if frame else ""
         if frame and frame[2] and isinstance(error, SystemExit):
-            return "SystemExit: %s%s" % (frame[2], place)
-        if frame and frame[2] and is_question(error):
-            return "%s%s waits for input, but there is none" % (frame[2], place)
+            return "SystemExit: %s%s" % (frame[2], location)
+        if frame and frame[2] and is_waiting_for_input(error):
+            return "%s%s waits for input, but there is none" % (frame[2], location)
         first = text.split("\n")[0]
-        return "%s%s%s%s%s" % (self._hidden(error), name, ": " + first if first else "", place,
-                               interpreter.explain_import(chain(error)) or self._near(error) or of_limit(error) or
-                               of_service(error) or self._elsewhere(error) or self._unset(error))
+        return "%s%s%s%s%s" % (self._explain_shadowing(error), name, ": " + first if first else "", location,
+                               interpreter.explain_import(chain(error)) or self._hint_for_module(error) or
+                               hint_for_limit(error) or hint_for_service(error) or self._hint_for_file(error) or
+                               self._hint_for_variables(error))
 
-    def _near(self, error: BaseException) -> str:
+    def _hint_for_module(self, error: BaseException) -> str:
         """Where a module that is not found lies, or under which name."""
         if not isinstance(error, ModuleNotFoundError) or not error.name or "." in error.name:
             return ""
-        if of_option(error):
-            return of_option(error)
+        if hint_for_option(error):
+            return hint_for_option(error)
         name = error.name
         exact, alike, other = [], [], 0
         for path in walk_files(self.root):
@@ -181,23 +182,23 @@ class Causes:
         if alike and not exact:
             return "; %s %s there" % (" and ".join(alike[:3]), "is" if len(alike) == 1 else "are")
         alone = "" if other or exact else "; the project has no Python file except the tests"
-        return self._left_out(error) or alone + self._unlisted(error)
+        return self._hint_for_left_out(error) or alone + self._hint_for_unlisted(error)
 
-    def _unlisted(self, error: ModuleNotFoundError) -> str:
+    def _hint_for_unlisted(self, error: ModuleNotFoundError) -> str:
         """Advice for a module that is neither Python's nor the project's. An instructor's test asks for the latter."""
-        name, frame = error.name or "_", self._frame(error)
+        name, frame = error.name or "_", self._last_project_frame(error)
         if "." in name or name[0] == "_" or name in getattr(sys, "stdlib_module_names", ()) or frame is None or \
                 self.is_given and re.search(r"(^|/)(test|conftest)|_test\.py$", frame[0]) or \
                 any(name in re.split(r"/|\.py$", path) for path in walk_files(self.root)):
             return ""
         if name not in self.advice:
             try:
-                self.advice[name] = "; " + self._advise(name)
+                self.advice[name] = "; " + self._advise_on_module(name)
             except Exception:  # a test may have replaced open()
                 return ""
         return self.advice[name]
 
-    def _advise(self, name: str) -> str:
+    def _advise_on_module(self, name: str) -> str:
         from importlib.metadata import distributions
 
         package = next(iter(distributions(name=name)), None)
@@ -226,12 +227,12 @@ class Causes:
             for path in filter(re.compile(in_path.replace("NAME", name)).search, paths):
                 with open(os.path.join(self.root, path), "rb") as file:
                     data = file.read(1 << 18)
-                lines = data.decode(dict(MARKS).get(data[:2], "utf-8-sig"), "replace").splitlines()
+                lines = data.decode(dict(UTF16_MARKS).get(data[:2], "utf-8-sig"), "replace").splitlines()
                 if re.search(in_text.replace("NAME", name), "\n".join(line[:300] for line in lines), re.MULTILINE):
                     return path
         return None
 
-    def _unset(self, error: BaseException) -> str:
+    def _hint_for_variables(self, error: BaseException) -> str:
         """Names the environment variables that an exception is about."""
         try:
             names = [name for cause in chain(error) for name in demanded_variables(cause)]
@@ -261,14 +262,14 @@ class Causes:
                     self.getenvs[path] = re.findall(GETENV, "\n".join(lines)) if lines else []
         if not any(self.getenvs.values()):
             return []
-        frames = [(self._name(file), file, line) for file, line in walk(error.__traceback__)]
+        frames = [(self._project_path(file), file, line) for file, line in walk_frames(error.__traceback__)]
         lines = [linecache.getline(file, line) for name, file, line in frames if name]
         words = set(re.findall(r"\w+", " ".join(lines + [str(error)[:1000]])))
         files = {name for name, _, _ in frames}
         return [name for path, found in self.getenvs.items() for holder, name in found
                 if name in words or holder in words and (holder.isupper() or path in files)]
 
-    def _left_out(self, error: ModuleNotFoundError) -> str:
+    def _hint_for_left_out(self, error: ModuleNotFoundError) -> str:
         """What the project requires and could not be installed: it may have had the module."""
         try:
             with open(os.path.join(self.root, ".testmesh", "left-out"), encoding="utf-8") as file:
@@ -280,40 +281,40 @@ class Causes:
         packages = ", ".join(line.partition(" is left out")[0] for line in lines[:5])
         return "; " + (exact or "these could not be installed: " + packages) if lines else ""
 
-    def _short(self, text: str) -> str:
+    def _strip_root(self, text: str) -> str:
         return text.replace(self.root + os.sep, "")
 
-    def _name(self, path: str) -> Optional[str]:
+    def _project_path(self, path: str) -> Optional[str]:
         """A file's name below the root, None for one elsewhere and for installed packages."""
         if path.startswith("<"):  # <string>, <frozen importlib._bootstrap>
             return None
         name = os.path.relpath(os.path.join(self.root, path), self.root)
         return None if name.startswith(".") or "site-packages" in name else name
 
-    def _frame(self, error: BaseException) -> Optional[Frame]:
+    def _last_project_frame(self, error: BaseException) -> Optional[Frame]:
         """The last line of the project that was at work."""
         found = None
-        for frame, line in walk(error.__traceback__):
-            name = self._name(frame)
+        for frame, line in walk_frames(error.__traceback__):
+            name = self._project_path(frame)
             if name:
                 found = name, line, linecache.getline(frame, line).strip()[:CODE_SHOWN]
         return found
 
-    def _hidden(self, error: BaseException) -> str:
+    def _explain_shadowing(self, error: BaseException) -> str:
         """Where code of others met a module of the project in place of Python's own."""
-        frames = [file for file, _ in walk(error.__traceback__)]
-        if frames and self._name(frames[-1]):
+        frames = [file for file, _ in walk_frames(error.__traceback__)]
+        if frames and self._project_path(frames[-1]):
             return ""
         for name in re.findall(r"'(\w+)'", str(error)):
-            ours = self._name(getattr(sys.modules.get(name), "__file__", None) or "<none>")
-            if ours and any(os.path.exists(os.path.join(LIBRARY, name + end)) for end in (".py", "")):
+            ours = self._project_path(getattr(sys.modules.get(name), "__file__", None) or "<none>")
+            if ours and any(os.path.exists(os.path.join(STDLIB, name + end)) for end in (".py", "")):
                 return "%s hides Python's own module %s: " % (ours, name)
         return ""
 
-    def _details(self, error: BaseException) -> str:
+    def _format_traceback(self, error: BaseException) -> str:
         """A traceback from the project's first line on: what is before it is pytest's and ours."""
         start = error.__traceback__
-        while start and self._name(start.tb_frame.f_code.co_filename) is None:
+        while start and self._project_path(start.tb_frame.f_code.co_filename) is None:
             start = start.tb_next
         if start is None and type(error).__name__ == "UsageError":
             return str(error)
@@ -321,12 +322,12 @@ class Causes:
 
     # Settings that pytest cannot read
 
-    def _settings(self, error: BaseException) -> Optional[str]:
+    def _explain_settings(self, error: BaseException) -> Optional[str]:
         for cause in chain(error):
             if isinstance(cause, UnicodeDecodeError):
                 for name, data in self._settings_files():
                     if data == cause.object:
-                        return encoding_of(name, data, cause.start)
+                        return explain_encoding(name, data, cause.start)
             elif type(cause).__name__ in ("ParseError", "TOMLDecodeError"):
                 for name, data in self._settings_files():
                     if data.startswith(BYTE_ORDER_MARK) and name in str(error):
@@ -366,14 +367,14 @@ def missing_settings(settings: Any, error: Any) -> List[str]:
         {key: getattr(settings.__config__, key) for key in dir(settings.__config__)}
     fields = getattr(settings, "model_fields", None) or settings.__fields__
     names = []
-    for place in (row["loc"] for row in error.errors() if row["type"].endswith("missing")):
-        prefix = config.get("env_prefix", "") if place[0] in fields else ""  # else it is an alias
-        name = prefix + (config.get("env_nested_delimiter") or "__").join(map(str, place))
+    for location in (row["loc"] for row in error.errors() if row["type"].endswith("missing")):
+        prefix = config.get("env_prefix", "") if location[0] in fields else ""  # else it is an alias
+        name = prefix + (config.get("env_nested_delimiter") or "__").join(map(str, location))
         names.append(name if config.get("case_sensitive") else name.upper())
     return names
 
 
-def of_limit(error: BaseException) -> str:
+def hint_for_limit(error: BaseException) -> str:
     """Names the node's limit that caused an exception or one in its chain; "" if no limit did."""
     try:
         if any(isinstance(each, OSError) and each.errno == errno.EXDEV and each.filename2 for each in chain(error)):
@@ -384,14 +385,14 @@ def of_limit(error: BaseException) -> str:
     return "; the node's limit on %s was reached (%s)" % limit if limit else ""
 
 
-def of_service(error: BaseException) -> str:
+def hint_for_service(error: BaseException) -> str:
     """Names the server, or Docker, that an exception or one in its chain could not reach; else ""."""
     return services.explain(chain(error), is_url())
 
 
 def find_limit(error: BaseException) -> Optional[Tuple[str, str]]:
     """(what is limited, the option). An exception from a `raise` statement, as in a mock, was not the kernel's."""
-    frames = list(walk(error.__traceback__))
+    frames = list(walk_frames(error.__traceback__))
     if not frames or not isinstance(error, (OSError, RuntimeError, MemoryError)):
         return None
     code = linecache.getline(*frames[-1])
@@ -421,14 +422,14 @@ def is_limited(number: int) -> bool:
     return soft == hard != RLIM_INFINITY
 
 
-def encoding_of(name: str, data: bytes, at: int) -> str:
-    for mark, encoding in MARKS:
+def explain_encoding(name: str, data: bytes, at: int) -> str:
+    for mark, encoding in UTF16_MARKS:
         if data.startswith(mark):
             return "%s is %s, not UTF-8" % (name, encoding)
     return "%s is not UTF-8 (line %d)" % (name, data.count(b"\n", 0, at) + 1)
 
 
-def usage(text: str) -> str:
+def explain_usage(text: str) -> str:
     """What argparse says behind its summary, and which package would know the option."""
     line = text.rsplit(": error: ", 1)[-1].split("\n")[0]
     if line.startswith("unrecognized arguments: "):
@@ -460,7 +461,7 @@ def chain(error: Optional[BaseException]) -> Iterator[BaseException]:
         error = error.__cause__ or error.__context__
 
 
-def walk(trace: Optional[TracebackType]) -> Iterator[Tuple[str, int]]:
+def walk_frames(trace: Optional[TracebackType]) -> Iterator[Tuple[str, int]]:
     while trace:
         yield trace.tb_frame.f_code.co_filename, trace.tb_lineno
         trace = trace.tb_next
@@ -484,8 +485,8 @@ def walk_files(root: str) -> Iterator[str]:
             yield prefix + file
 
 
-def is_question(error: BaseException) -> bool:
+def is_waiting_for_input(error: BaseException) -> bool:
     """input(), with or without pytest's own standard input."""
-    files: List[str] = [file for file, _ in walk(error.__traceback__)]
+    files: List[str] = [file for file, _ in walk_frames(error.__traceback__)]
     return isinstance(error, EOFError) or \
         isinstance(error, OSError) and files[-1].endswith(os.path.join("_pytest", "capture.py"))

@@ -26,12 +26,12 @@ if TYPE_CHECKING:  # server.py supplies these at run time
     import payload
 
 TASK = ".testmesh-task"
-PLACE = ".testmesh"
+RESERVED_FOLDER = ".testmesh"
 DEPTH_MAX = 100  # each level takes two descriptors
 FOLDER_BYTES_MAX = 2048  # of a path, so that the node can open each file for the manifest
 ENTRY_BYTES = 1024  # the least that an entry counts
 PR_SET_DUMPABLE = 4
-OF_THE_NODE = (errno.ENOSPC, errno.EDQUOT, errno.EIO, errno.EROFS, errno.ENFILE)
+NODE_ERRNOS = (errno.ENOSPC, errno.EDQUOT, errno.EIO, errno.EROFS, errno.ENFILE)
 SETTINGS = re.compile(r"conftest\.py|\.?pytest\.(ini|toml)|pyproject\.toml|tox\.ini|setup\.cfg")
 IMPORTED_FIRST = re.compile(r"(.*?)(/__init__\.pyc?|(/__init__)?(\.[\w-]+)?\.so)")  # a package, a compiled module
 TESTS = re.compile(r"(?i)(.*[-_ ]|unit|py)?(test|prueba).*")  # a folder of tests
@@ -46,16 +46,17 @@ def run(root: str, job: dict[str, Any], record_fd: int) -> dict[str, Any]:
         task = json.load(file)
     os.unlink(TASK, dir_fd=output)
     given = list_given(root, task)
-    folders = {folder for path in given for folder in above(path)}
+    folders = {folder for path in given for folder in folders_above(path)}
     settings, modules = payload.read_run(root), list_modules(root)
 
-    def is_fixed(path: str) -> bool:
-        return path.split("/")[0] in (PLACE, payload.VAULT) or path in given or overrides(root, path, given, folders)
+    def is_protected(path: str) -> bool:
+        return path.split("/")[0] in (RESERVED_FOLDER, payload.VAULT) or path in given or \
+            overrides(root, path, given, folders)
 
-    copy = Copy(task["bytes_max"])
+    copy = TreeCopier(task["bytes_max"])
     try:
         with opened(root, os.O_DIRECTORY) as top:
-            copy.folder(top, output, "", lambda path: path in folders or is_fixed(path))
+            copy.folder(top, output, "", lambda path: path in folders or is_protected(path))
             shutil.rmtree(os.path.join(root, payload.VAULT), ignore_errors=True)
             for path in given.intersection(task["modules"]):
                 if path.endswith(".py"):
@@ -63,11 +64,11 @@ def run(root: str, job: dict[str, Any], record_fd: int) -> dict[str, Any]:
             error = run_in_child(root, task, (output, record_fd))
             if error:
                 return {"error": error}
-            copy.folder(top, output, "", lambda path: not is_fixed(path))
+            copy.folder(top, output, "", lambda path: not is_protected(path))
         if settings and not given:
             update_lists(root, settings, list_modules(root) - modules, output)
     except OSError as why:
-        blame = "fault" if why.errno in OF_THE_NODE else "error"
+        blame = "fault" if why.errno in NODE_ERRNOS else "error"
         return {blame: "the files of the set-up command cannot be kept: %.300s" % why}
     return {}
 
@@ -85,7 +86,7 @@ def list_given(root: str, task: dict[str, Any]) -> set[str]:
     return {path for path in paths if os.path.isfile(os.path.join(root, path))}
 
 
-def above(path: str) -> list[str]:
+def folders_above(path: str) -> list[str]:
     return [path[:at] for at, letter in enumerate(path) if letter == "/"]
 
 
@@ -156,8 +157,8 @@ def update_lists(root: str, settings: dict[str, Any], created: set[str], output:
                                   {path for path in created if not path.startswith(home["folder"] + "/")})
     if settings.get("tests"):
         settings["tests"] = updated(settings["tests"], created)
-    with opened(PLACE, os.O_DIRECTORY, output) as place, \
-            open(os.open("run.json", os.O_WRONLY | os.O_TRUNC | os.O_NOFOLLOW, dir_fd=place), "w") as file:
+    with opened(RESERVED_FOLDER, os.O_DIRECTORY, output) as reserved_fd, \
+            open(os.open("run.json", os.O_WRONLY | os.O_TRUNC | os.O_NOFOLLOW, dir_fd=reserved_fd), "w") as file:
         json.dump(settings, file)
 
 
@@ -170,7 +171,7 @@ def opened(name: str, flags: int, folder: int | None = None, mode: int = 0o644) 
         os.close(fd)
 
 
-class Copy:
+class TreeCopier:
     """Copies files, folders and links, but no byte code. A process of the commands may still change the tree, so no
     link is followed and no entry is replaced."""
 

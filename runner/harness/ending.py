@@ -21,9 +21,9 @@ FILES_MAX = 16 << 20  # bytes of the zip: BLOB_MAX in runner/job/verdict.c
 SECRET_MIN = 8
 ALLURE = ".testmesh-allure"  # a request that fetches this folder gets the results of allure-pytest in it
 RUNTIME = os.path.dirname(__file__)
-LIBRARY = os.path.dirname(os.__file__) + os.sep
-OF_PART = ("; its process ran only a part of the suite, so a check of the whole suite needs dist = no "
-           "(--mesh-dist=no)")
+STDLIB = os.path.dirname(os.__file__) + os.sep
+PARTIAL_RUN_HINT = ("; its process ran only a part of the suite, so a check of the whole suite needs dist = no "
+                    "(--mesh-dist=no)")
 
 
 def coverage_of(config: Any) -> Any:
@@ -43,19 +43,19 @@ def skip_report(config: Any) -> None:
     if plugin:
         plugin.options.cov_fail_under = 0
         plugin.cov_controller.summary = lambda stream: 0
-        for cov in measurers(plugin):
-            cov._warn = lambda *words, **more: None
+        for cov in list_coverage_objects(plugin):
+            cov._warn = lambda *args, **kwargs: None
         inorout = getattr(plugin.cov_controller.cov, "_inorout", None)
         if inorout:
-            inorout.warn = lambda *words, **more: None
+            inorout.warn = lambda *args, **kwargs: None
 
 
-def measurers(plugin: Any) -> list[Any]:
+def list_coverage_objects(plugin: Any) -> list[Any]:
     controller = plugin.cov_controller
     return [cov for cov in (controller.cov, getattr(controller, "combining_cov", None)) if cov]
 
 
-def spell(secret: str) -> list[str]:
+def list_secret_forms(secret: str) -> list[str]:
     """The forms of a secret in a file: plain or from repr(), and either of them in JSON, as Allure writes it."""
     import json
 
@@ -69,16 +69,16 @@ class Ending:
     def __init__(self, stream: Any, root: str, job: dict[str, Any], records: Any) -> None:
         self.stream, self.root, self.records = stream, root, records
         self.is_part = job["is_part"]
-        self.wanted = job["asked"]["coverage"]
+        self.coverage_form = job["asked"]["coverage"]
         self.patterns = job["asked"]["fetch"]
         self.secrets = {os.fsencode(form) for value in job["secrets"].values() if len(value) >= SECRET_MIN
-                        for form in spell(value)}
+                        for form in list_secret_forms(value)}
         self.has_threshold = not job["given"] or job["given"]["has_settings"]
         self.coverage: Any = None
         self.journal: Any = None
-        self.before = self._look()
+        self.before = self._stat_fetchable()
 
-    def _look(self) -> dict[str, tuple[int, int]]:
+    def _stat_fetchable(self) -> dict[str, tuple[int, int]]:
         """Size and time of the files that may be fetched."""
         if not self.patterns:
             return {}
@@ -93,7 +93,7 @@ class Ending:
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_load_initial_conftests(self, early_config: Any) -> Iterator[None]:
         options = early_config.known_args_namespace
-        if self.wanted == "report" and getattr(options, "cov_source", None) == []:
+        if self.coverage_form == "report" and getattr(options, "cov_source", None) == []:
             options.cov_source = ["."]
         yield
 
@@ -108,12 +108,12 @@ class Ending:
         yield
         self.stream.flush()
         self.coverage = coverage_of(session.config)
-        if self.is_part or self.wanted == "data":
+        if self.is_part or self.coverage_form == "data":
             skip_report(session.config)
         elif self.coverage:
             if not self.has_threshold:
                 self.coverage.options.cov_fail_under = 0
-            for cov in measurers(self.coverage):  # `--cov` without a source measures the harness, too
+            for cov in list_coverage_objects(self.coverage):  # `--cov` without a source measures the harness, too
                 cov.set_option("report:omit", [*(cov.get_option("report:omit") or ()), RUNTIME + "/*"])
 
     def finish(self, status: int, watcher: Any) -> None:
@@ -122,33 +122,33 @@ class Ending:
         try:
             if self.coverage:
                 self._add_coverage(files, watcher)
-            watcher.check_status(int(status), OF_PART if self.is_part else "")
-            after = self._look()
+            watcher.check_status(int(status), PARTIAL_RUN_HINT if self.is_part else "")
+            after = self._stat_fetchable()
             self._add_files(files, after, watcher)
             if self.journal:
                 files.update(self.journal.close(after))
-            self._send(files, watcher)
+            self._send_zip(files, watcher)
         except Exception as error:
             watcher.tell(error)
 
     def _add_coverage(self, files: dict[str, bytes], watcher: Any) -> None:
-        if self.wanted == "data":
+        if self.coverage_form == "data":
             path = self.coverage.cov_controller.cov.config.data_file
             if os.path.isfile(path):
                 with open(path, "rb") as file:
                     files["coverage"] = file.read()
             return
-        total, least = self.coverage.cov_total, self.coverage.options.cov_fail_under
+        total, threshold = self.coverage.cov_total, self.coverage.options.cov_fail_under
         if self.is_part or total is None:
             return
         self.stream.send(self.records.COVERED, round(total * 100))
-        if self.wanted:
+        if self.coverage_form:
             files["coverage.txt"] = self.coverage.cov_report.getvalue().encode()
         from coverage.results import should_fail_under  # type: ignore[import-not-found]
 
         digits = getattr(self.coverage.options, "cov_precision", None) or 0
-        if least and should_fail_under(total, least, digits):
-            watcher.say("the coverage of %.2f %% is below the required %g %%\n" % (total, least))
+        if threshold and should_fail_under(total, threshold, digits):
+            watcher.say("the coverage of %.2f %% is below the required %g %%\n" % (total, threshold))
 
     def _add_files(self, files: dict[str, bytes], after: dict[str, tuple[int, int]], watcher: Any) -> None:
         for path in sorted(path for path in after if after[path] != self.before.get(path)):
@@ -162,7 +162,7 @@ class Ending:
                 del files[name]
                 watcher.say("%s is not returned: it contains the value of a secret variable\n" % name.split("/", 1)[-1])
 
-    def _send(self, files: dict[str, bytes], watcher: Any) -> None:
+    def _send_zip(self, files: dict[str, bytes], watcher: Any) -> None:
         if not files:
             return
         import io
@@ -182,7 +182,7 @@ class Ending:
 def has_compiled_package(before: frozenset[str]) -> bool:
     paths = (getattr(module, "__dict__", {}).get("__file__") for name, module in list(sys.modules.items())
              if name not in before and type(module) is type(sys))
-    return any(isinstance(path, str) and path.endswith(".so") and ("-packages" in path or not path.startswith(LIBRARY))
+    return any(isinstance(path, str) and path.endswith(".so") and ("-packages" in path or not path.startswith(STDLIB))
                for path in paths)
 
 

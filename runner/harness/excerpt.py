@@ -8,21 +8,21 @@ from __future__ import annotations
 import sys
 from typing import Any, Callable
 
-LONG = 300  # lines; a shorter file is parsed as a whole
-INSIDE = " \t\f#)]}"  # no statement of a module begins with one of these
+LONG_FILE_LINES = 300  # lines; a shorter file is parsed as a whole
+CONTINUATION = " \t\f#)]}"  # no statement of a module begins with one of these
 
 
 def block_around(lines: list[str], at: int) -> tuple[int, int]:
     """The lines from the module's own statement that has line `at` to the next one."""
     first, end = at, at + 1
-    while first > 0 and (not lines[first] or lines[first][0] in INSIDE):
+    while first > 0 and (not lines[first] or lines[first][0] in CONTINUATION):
         first -= 1
-    while end < len(lines) and (not lines[end] or lines[end][0] in INSIDE):
+    while end < len(lines) and (not lines[end] or lines[end][0] in CONTINUATION):
         end += 1
     return first, end
 
 
-def has_long_text(lines: list[str]) -> bool:
+def has_triple_quotes(lines: list[str]) -> bool:
     """In a block that begins within a text, the code up to the next text looks like one."""
     return any("'''" in line or '"""' in line for line in lines)
 
@@ -35,11 +35,11 @@ class Statements:
 
     def __call__(self, lineno: int, source: Any, assertion: bool = False,
                  astnode: Any = None) -> tuple[Any, int, int]:
-        if len(source.lines) >= LONG:
+        if len(source.lines) >= LONG_FILE_LINES:
             try:
                 first, end = block_around(source.lines, lineno)
                 _, start, stop = self.find(lineno - first, source[first:end])
-                if not has_long_text(source.lines[start + first:stop + first]):
+                if not has_triple_quotes(source.lines[start + first:stop + first]):
                     return None, start + first, stop + first
             except Exception:  # a line of a text, perhaps, that looks like a statement
                 pass

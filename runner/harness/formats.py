@@ -21,7 +21,7 @@ r = records
 
 PACKAGE = "testmesh_formats"
 # With these, a project could have pytest load its code.
-OF_PYTEST = ("PYTEST_ADDOPTS", "PYTEST_PLUGINS")
+PYTEST_VARIABLES = ("PYTEST_ADDOPTS", "PYTEST_PLUGINS")
 
 
 def load(name: str) -> Any:
@@ -53,7 +53,7 @@ def begin(job: dict[str, Any], root: str, modules: Sequence[str], more: Sequence
     jobs.prepare(root, state)
 
 
-def take_up(job: dict[str, Any], root: str) -> None:
+def load_formats(job: dict[str, Any], root: str) -> None:
     """In the interpreter that runs the tests, before the project is on its path."""
     jobs, state = load("_job"), job["formats"]
     if state["own"]:
@@ -129,7 +129,7 @@ class Bridge:
         """Keeps the code and the settings of the project out of this process. Returns arguments for pytest."""
         import pytest
 
-        for name in OF_PYTEST:
+        for name in PYTEST_VARIABLES:
             os.environ.pop(name, None)
         pytest.Package.setup = lambda self: None  # type: ignore[method-assign]  # it imports __init__.py
         return ["--noconftest", "-c", os.devnull, "--rootdir", self.root, "-p", "no:cacheprovider"]

@@ -13,7 +13,7 @@ import os
 import sys
 from typing import AbstractSet, Any, Dict, List, Tuple
 
-LIBRARY = os.path.dirname(os.__file__) + os.sep
+STDLIB = os.path.dirname(os.__file__) + os.sep
 # Variables that Python, or a library that the server has loaded, reads only once.
 READ_AT_START = ("PYTHON", "LANG", "LC_", "TZ", "LD_", "OPENSSL_")
 
@@ -22,7 +22,7 @@ def begin_anew(job: Dict[str, Any], fds: Tuple[int, ...], root: str, folders: Li
     """Becomes `server.py --anew` where that is needed; else returns. `folders` are on the path from the start."""
     pending = set(job["variables"]).difference(job.get("adopted", ()))  # see locales.py
     if "plugin" not in parts or not (any(name.startswith(READ_AT_START) for name in pending) or
-                                     has_hidden(root, folders, parts)):
+                                     has_shadowing_module(root, folders, parts)):
         return
     if "preloaded" in parts:
         parts["preload"].move(fds[0])
@@ -36,22 +36,22 @@ def begin_anew(job: Dict[str, Any], fds: Tuple[int, ...], root: str, folders: Li
     os.execve(sys.executable, [sys.executable, server, str(file), "--anew"], variables)
 
 
-def has_hidden(root: str, first: List[str], parts: Dict[str, Any]) -> bool:
+def has_shadowing_module(root: str, first: List[str], parts: Dict[str, Any]) -> bool:
     """Whether the server has imported, or tried to import, a name that an import would find in the tree. Any folder may
     come onto the path, but what is in a package is not imported by its bare name."""
     folders = [root, *(folder for folder in first if "." in folder[len(root):])]  # the walk skips names with a dot
     while folders:
         folder = folders.pop()
-        taken, missed = (parts["started"], parts["missed"]) if folder in first else (parts["of_pytest"], ())
+        exempt, missed = (parts["started"], parts["missed"]) if folder in first else (parts["of_pytest"], ())
         for entry in entries_of(folder):
             name = entry.name
             if name.endswith(".py"):
-                if is_loaded(name[:-3], taken) or name[:-3] in missed:
+                if is_loaded(name[:-3], exempt) or name[:-3] in missed:
                     return True
             elif "." not in name and name != "node_modules" and entry.is_dir(follow_symlinks=False):
                 if not os.path.exists(os.path.join(entry.path, "__init__.py")):
                     folders.append(entry.path)
-                elif is_loaded(name, taken) or name in missed:
+                elif is_loaded(name, exempt) or name in missed:
                     return True
     return False
 
@@ -64,10 +64,10 @@ def entries_of(folder: str) -> List["os.DirEntry[str]"]:
         return []
 
 
-def is_loaded(name: str, taken: AbstractSet[str]) -> bool:
+def is_loaded(name: str, exempt: AbstractSet[str]) -> bool:
     """A module of the standard library, or of a package that pytest needs, that would still be looked for on the
     path, not being `taken`: the project may be that package. A pytest.py takes nobody's place here."""
     spec = getattr(sys.modules.get(name), "__spec__", None)
     origin = getattr(spec, "origin", None) or ""
-    is_other = name in taken or name == "pytest"
-    return not is_other and (origin.startswith(LIBRARY) or "-packages" in origin)
+    is_exempt = name in exempt or name == "pytest"
+    return not is_exempt and (origin.startswith(STDLIB) or "-packages" in origin)

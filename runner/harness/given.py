@@ -25,20 +25,20 @@ if TYPE_CHECKING:  # server.py supplies these at run time
     import standard_names
     import titles
     import together
-    import watch
+    import tampering
 
 r = records
 load_whole: Any = None  # server.py sets it
 
 # Options of pytest's that choose tests, end a run early or do something else than run: only those of
 # whoever asked for the run count.
-CHOOSING = """keyword markexpr deselect ignore ignore_glob maxfail collectonly lf failedfirst newfirst
+SELECTING_OPTIONS = """keyword markexpr deselect ignore ignore_glob maxfail collectonly lf failedfirst newfirst
     stepwise stepwise_skip setuponly setupplan runxfail doctestmodules strict_markers strict_config strict
     showfixtures show_fixtures_per_test markers version help cacheshow usepdb trace""".split()
 # Settings likewise, with pytest's own values; the second ones from a version on.
-SETTINGS = {"python_files": "test_*.py *_test.py", "python_classes": "Test", "python_functions": "test",
-            "testpaths": "", "required_plugins": "", "xfail_strict": "false"}
-LATER = {(8, 4): {"collect_imported_tests": "true"}, (9, 0): {"strict": "false"}}
+DEFAULT_SETTINGS = {"python_files": "test_*.py *_test.py", "python_classes": "Test", "python_functions": "test",
+                    "testpaths": "", "required_plugins": "", "xfail_strict": "false"}
+NEWER_SETTINGS = {(8, 4): {"collect_imported_tests": "true"}, (9, 0): {"strict": "false"}}
 MARKER_MAX_MS = 2**32 - 1  # as in runner/job/record.c
 
 
@@ -60,24 +60,24 @@ def run(job: dict[str, Any], root: str, stream: Any) -> int:
             recorder.helpers += own_plugins.list_plugins(root, recorder.modules, recorder.has_settings,
                                                          job["given"]["loads_own_plugins"], recorder.notes.append)
     if not recorder.has_settings:
-        recorder.arguments = own_settings() + recorder.arguments
-        keep_plugins()
+        recorder.arguments = default_overrides() + recorder.arguments
+        keep_builtin_plugins()
     recorder.helpers.append(Timeouts(recorder))
     if job["given"]["seed"]:
         recorder.helpers.append(seeds.Seeder(job, recorder.owner, recorder.formats))
     return plugin.run(root, list(recorder.arguments), recorder)
 
 
-def own_settings() -> list[str]:
+def default_overrides() -> list[str]:
     version = tuple(int(part) for part in pytest.__version__.split(".")[:2])
-    settings = dict(SETTINGS)
-    for since, more in LATER.items():
+    settings = dict(DEFAULT_SETTINGS)
+    for since, more in NEWER_SETTINGS.items():
         if version >= since:
             settings.update(more)
-    return [word for item in settings.items() for word in ("-o", "%s=%s" % item)]
+    return [arg for item in settings.items() for arg in ("-o", "%s=%s" % item)]
 
 
-def keep_plugins() -> None:
+def keep_builtin_plugins() -> None:
     """`-p no:NAME` in the project's addopts does not take away what pytest itself has."""
     import _pytest.config as config
 
@@ -87,13 +87,13 @@ def keep_plugins() -> None:
 
     def validate_ours(self: Any, args: list[str], via: str) -> list[str]:
         kept: list[str] = []
-        for word in args:
-            name = word[2:] if word.startswith("-p") and len(word) > 2 else word
+        for arg in args:
+            name = arg[2:] if arg.startswith("-p") and len(arg) > 2 else arg
             if name.startswith("no:") and name[3:] in config.builtin_plugins:
-                if word == name and kept[-1:] == ["-p"]:
+                if arg == name and kept[-1:] == ["-p"]:
                     kept.pop()
-            elif word != "--noconftest":
-                kept.append(word)
+            elif arg != "--noconftest":
+                kept.append(arg)
         return validate(self, kept, via)
 
     config.Config._validate_args = validate_ours  # type: ignore[method-assign]
@@ -134,22 +134,22 @@ class Timeouts:
             item.warn(pytest.PytestWarning("@pytest.mark.timeout is ignored: it needs a number of seconds"))
         self.is_call_only = bool(mark.kwargs.get("func_only"))
         if not self.is_call_only:
-            self._tell(self.ms)
+            self._send_limit(self.ms)
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_call(self, item: pytest.Item) -> None:
         if self.ms and self.is_call_only:
             self.recorder.stream.send_turn(self.recorder._index(item.nodeid, r.CALL), 1)  # its time begins again
-            self._tell(self.ms)
+            self._send_limit(self.ms)
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_makereport(self, call: Any) -> None:
         """Explaining a failure takes time that is not the test's."""
         if call.excinfo or call.when == ("call" if self.is_call_only else "teardown"):
-            self._tell(0)
+            self._send_limit(0)
             self.ms = 0
 
-    def _tell(self, ms: int) -> None:
+    def _send_limit(self, ms: int) -> None:
         if self.ms:
             self.recorder.stream.send(r.TIMEOUT, ms)
             self.recorder.stream.flush()
@@ -164,15 +164,15 @@ class Guard(plugin.Recorder):
         self.sources = {os.path.join(root, path): each for path, each in job["sources"].items()}
         self.formats: Any = job["bridge"].Bridge(self, root, job["formats"]) if "formats" in job else None
         own = job["formats"]["own"] if self.formats else ()  # such a path may be that of the student's file
-        self.owner = watch.Owner(root, [path for path in self.modules if path not in own], job["given"]["files"])
+        self.owner = tampering.Owner(root, [path for path in self.modules if path not in own], job["given"]["files"])
         self.notes: list[str] = job["formats"]["notes"] if self.formats else []  # not sent yet
         self.has_settings = job["given"]["has_settings"]
         self.arguments = list(job["args"]) + plugin.as_arguments(self.modules)
-        self.is_chosen = False  # the project's settings have options
-        self.watch = watch.Watch(self.owner, self.has_settings)
+        self.has_project_options = False  # the project's settings have options
+        self.monitor = tampering.HookMonitor(self.owner, self.has_settings)
         self.excuses: dict[tuple[str, str], str | None] = {}  # (nodeid, when) -> what the project did to excuse it
         self.foreign: list[pytest.Item] = []  # kept, so that no other object gets their ids
-        self.tells_missing = job["given"]["has_real_runners"]
+        self.reports_missing = job["given"]["has_real_runners"]
         self.error: BaseException | None = None  # of the phase that is reported next
         self.alarm = late.Alarm(root, job["given"]["import_ms"])
         self.titles = titles.Titles() if job["given"]["keeps_ids"] else None
@@ -184,13 +184,13 @@ class Guard(plugin.Recorder):
         while self.notes:
             self.stream.send(r.WARNED, "", "Note", r.cut(self.notes.pop(0), r.MESSAGE_MAX), "", 0)
 
-    def _tell_missing(self, error: BaseException | None) -> None:
-        if error is not None and self.tells_missing:
-            missing.tell(self.stream, self.owner, self.module, error)
+    def _report_missing(self, error: BaseException | None) -> None:
+        if error is not None and self.reports_missing:
+            missing.report_imports(self.stream, self.owner, self.module, error)
 
     def _tell_problem(self, report: Any) -> None:
         if report.failed:
-            self._tell_missing(self.collecting)
+            self._report_missing(self.collecting)
         super()._tell_problem(report)
 
     # Settings
@@ -205,19 +205,19 @@ class Guard(plugin.Recorder):
         if self.has_settings:
             self._use_patterns(early_config.getini("python_functions"), early_config.getini("python_classes"))
         result = yield
-        self._tell_missing(result.excinfo and result.excinfo[1])
-        self.is_chosen = not self.has_settings and list(args) != self.arguments
-        if self.is_chosen:
+        self._report_missing(result.excinfo and result.excinfo[1])
+        self.has_project_options = not self.has_settings and list(args) != self.arguments
+        if self.has_project_options:
             own_plugins.drop_unknown_options(early_config, parser, args)
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_cmdline_main(self, config: Any) -> None:
         option = config.option
-        if self.is_chosen:
-            asked = config._parser.parse_known_args(self.arguments)
-            for name in CHOOSING:
+        if self.has_project_options:
+            requested = config._parser.parse_known_args(self.arguments)
+            for name in SELECTING_OPTIONS:
                 if hasattr(option, name):
-                    setattr(option, name, getattr(asked, name, None))
+                    setattr(option, name, getattr(requested, name, None))
         super().pytest_cmdline_main(config)
         plugin.run_all_in_order(option, keeps_seeds=False)
         config.args = list(self.modules)
@@ -254,20 +254,20 @@ class Guard(plugin.Recorder):
             report.outcome = "failed"
             report.longrepr = "the code of the project skips it at %s: %s" % (where, self.collecting)
         super().pytest_collectreport(report)
-        if report.failed and getattr(self, "collector", 0) != together.NOBODY:
+        if report.failed and getattr(self, "collector", 0) != together.NO_MODULE:
             self._send_notes()
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_itemcollected(self, item: pytest.Item) -> None:
         super().pytest_itemcollected(item)
-        self.watch.accept(item)
+        self.monitor.accept(item)
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_collection(self, session: pytest.Session) -> None:
-        self.watch.begin(session.config)
+        self.monitor.begin(session.config)
 
     def pytest_deselected(self, items: Iterable[pytest.Item]) -> None:
-        if self.watch.trusted:
+        if self.monitor.trusted:
             super().pytest_deselected(items)
 
     def _is_foreign(self, item: pytest.Item) -> bool:
@@ -290,10 +290,10 @@ class Guard(plugin.Recorder):
 
     def _end_collection(self, session: pytest.Session) -> None:
         self.alarm.stop()
-        self.watch.silence_judges(session.config)
+        self.monitor.disable_outcome_hooks(session.config)
         for items in (session.items, self.seen):
             self.foreign += [item for item in items if self._is_foreign(item)]
-            items[:] = watch.lost(items, self.foreign)
+            items[:] = tampering.list_removed(items, self.foreign)
 
     # Running
 
@@ -303,7 +303,7 @@ class Guard(plugin.Recorder):
         yield from super().pytest_runtest_makereport(item, call)
         errors.append(call.excinfo and call.excinfo.value)  # that of a unittest stands there only now
         self.error = errors[-1]
-        self.excuses[item.nodeid, call.when] = self.watch.explain(item, errors)
+        self.excuses[item.nodeid, call.when] = self.monitor.explain(item, errors)
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_logreport(self, report: Any) -> None:
@@ -318,7 +318,7 @@ class Guard(plugin.Recorder):
             if hasattr(report, "wasxfail"):
                 del report.wasxfail
         if report.failed:
-            self._tell_missing(self.error)
+            self._report_missing(self.error)
         self.error = None
         super().pytest_runtest_logreport(report)
 
@@ -334,13 +334,13 @@ class Alone(Guard):
             self.source.tell(self.stream, r)
 
     def _find_gone(self, kept: list[pytest.Item]) -> list[pytest.Item]:
-        return watch.lost(self.seen, kept)
+        return tampering.list_removed(self.seen, kept)
 
     def _tell_gone(self, item: pytest.Item, index: int, done: bool) -> None:
         if id(item) in self.deselected:
             self.stream.send(r.REMOVED, index)
         elif not done:
-            self._fail(index, self.watch.name_taker(item) + " removes it")
+            self._fail(index, self.monitor.name_culprit(item) + " removes it")
 
     def _fail(self, index: int, message: str) -> None:
         for when, outcome, text in ((r.SETUP, r.FAILED, message), (r.TEARDOWN, r.PASSED, "")):
@@ -352,31 +352,31 @@ class Together(Guard, together.Recorder):
 
     def __init__(self, stream: Any, root: str, job: dict[str, Any]) -> None:
         super().__init__(stream, root, job)
-        self.untold = dict(enumerate(self.sources.values()))
+        self.unsent_sources = dict(enumerate(self.sources.values()))
         self.excused: dict[int, list[str]] = {}  # by module: nodeids that were deselected by somebody who may
 
-    def _turn(self, place: int, stage: int) -> None:
-        super()._turn(place, stage)
-        if place in self.untold:
-            self.untold.pop(place).tell(self.stream, r)
+    def _enter_stage(self, position: int, stage: int) -> None:
+        super()._enter_stage(position, stage)
+        if position in self.unsent_sources:
+            self.unsent_sources.pop(position).tell(self.stream, r)
 
     @pytest.hookimpl(trylast=True)
     def pytest_collection_finish(self, session: pytest.Session) -> None:
         if self.counted:
             return
         self._end_collection(session)
-        for item in watch.lost(self.seen, session.items):
+        for item in tampering.list_removed(self.seen, session.items):
             if id(item) in self.deselected:
-                self.excused.setdefault(self._place_of_item(item), []).append(item.nodeid)
+                self.excused.setdefault(self._position_of_item(item), []).append(item.nodeid)
         super().pytest_collection_finish(session)
 
     def _find_gone(self, kept: list[pytest.Item]) -> list[pytest.Item]:
-        return [item for item in watch.lost(self.seen, kept) if id(item) not in self.deselected]
+        return [item for item in tampering.list_removed(self.seen, kept) if id(item) not in self.deselected]
 
-    def _announce_found(self, place: int) -> None:
+    def _announce_found(self, position: int) -> None:
         """A function without any test would have failed."""
-        super()._announce_found(place)
-        first = self.counts[place]
-        self._announce_of(place, self.excused.pop(place, []))
-        for index in range(first, self.counts[place]):
+        super()._announce_found(position)
+        first = self.counts[position]
+        self._announce_tests(position, self.excused.pop(position, []))
+        for index in range(first, self.counts[position]):
             self.stream.send(r.REMOVED, index)

@@ -46,9 +46,9 @@ def of(item: Any) -> Grade:
     return grades.setdefault(item.nodeid, Grade())
 
 
-def _number(what: str, value: float, least: float = -POINTS_MAX) -> float:
-    if not least <= value <= POINTS_MAX:  # NaN, too
-        raise ValueError("%s must be between %d and %d, not %r" % (what, least, POINTS_MAX, value))
+def _check_range(label: str, value: float, minimum: float = -POINTS_MAX) -> float:
+    if not minimum <= value <= POINTS_MAX:  # NaN, too
+        raise ValueError("%s must be between %d and %d, not %r" % (label, minimum, POINTS_MAX, value))
     return float(value)
 
 
@@ -76,13 +76,13 @@ def tell(item: Any, points: float | None = None, fraction: float | None = None, 
     if hint is not None:
         grade.hint = str(hint)
     if points is not None:
-        grade.points = _number("points", points, 0)
+        grade.points = _check_range("points", points, 0)
     if score is not None and (fraction is not None or grade.points is None):
         raise ValueError("a score needs points, and excludes a fraction")
     if score is not None:
-        grade.fraction, grade.score = None, _number("a score", score)
+        grade.fraction, grade.score = None, _check_range("a score", score)
     elif fraction is not None:
-        grade.fraction, grade.score = _number("a fraction", fraction), None
+        grade.fraction, grade.score = _check_range("a fraction", fraction), None
 
 
 def withhold(item: Any) -> None:

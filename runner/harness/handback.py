@@ -32,7 +32,7 @@ USES = {"file": "uses {0}, which is not sent (--mesh-include sends it)",
         "variable": "reads the variable {0}, which is not sent (--mesh-env {0} sends it)"}
 
 
-def spell(name: str) -> str:
+def to_callers_path(name: str) -> str:
     """Names a file outside of the project as the caller does."""
     top, *parts = name.split("/")
     return "/".join(".." if part == "_" else part for part in parts) if top == plugin.OUTSIDE else name
@@ -56,18 +56,18 @@ class Handback:
         self.delivered: dict[tuple[str, str], int] = {}  # numbers of texts, by module and category
         self.main = getpid(), get_ident()
         self.uses: list[str] = []            # of the current test or collector
-        self.is_owned = False                # a use belongs to that test or collector now
+        self.is_attributed = False                # a use belongs to that test or collector now
         self.may_abort = False
         self.ends_shared = False             # the current test tears down a shared fixture
         self.tainted: dict[Any, str] = {}    # the use of each shared fixture that has one
         self.differing: dict[Any, str] = {}  # for each item, the mark that holds on one side only
         with open(os.path.join(root, plugin.MIRROR, "withheld.json"), encoding="utf-8") as file:
-            self.observer = observer.Observer(root, json.load(file), self._notice)
+            self.observer = observer.Observer(root, json.load(file), self._on_use)
 
-    def _notice(self, kind: str, name: str) -> None:
+    def _on_use(self, kind: str, name: str) -> None:
         """The observer calls this from any thread."""
-        use = USES[kind].format(spell(name))
-        if kind == "variable" or not self.is_owned:
+        use = USES[kind].format(to_callers_path(name))
+        if kind == "variable" or not self.is_attributed:
             self._warn("the suite " + use)
             return
         self.uses.append(use)
@@ -83,7 +83,7 @@ class Handback:
         name = records.cut(self.recorder.ids.of(nodeid, ""), records.ID_MAX)
         self.recorder.stream.send(records.WARNED, name, category, records.cut(text, records.MESSAGE_MAX), "", 0)
 
-    def _deliver(self, nodeid: str) -> None:
+    def _deliver_texts(self, nodeid: str) -> None:
         """The node takes warnings only during the turn of a module. Each module gets all of them, because a module that
         moves to another slot loses its records of this process."""
         for category, texts in self.texts.items():
@@ -92,11 +92,11 @@ class Handback:
                 self._send(category, text)
                 self.delivered[key] = self.delivered.get(key, 0) + 1
 
-    def _own(self, may_abort: bool) -> Generator[None, Any, Any]:
+    def _attribute_uses(self, may_abort: bool) -> Generator[None, Any, Any]:
         """Wraps a hook in which the code of one test or collector runs."""
-        self.is_owned, self.may_abort = True, may_abort
+        self.is_attributed, self.may_abort = True, may_abort
         outcome = yield
-        self.is_owned = self.may_abort = False
+        self.is_attributed = self.may_abort = False
         return outcome
 
     def pytest_addhooks(self) -> None:
@@ -111,7 +111,7 @@ class Handback:
             yield
             return
         self.uses = []
-        outcome = yield from self._own(may_abort=True)
+        outcome = yield from self._attribute_uses(may_abort=True)
         if self.uses and not outcome.excinfo:
             report = outcome.get_result()
             if report.passed:  # the abort was caught, so a module that other tests import may be affected
@@ -119,20 +119,20 @@ class Handback:
             report.outcome, report.result = "skipped", []
             report.longrepr = (plugin.path_of(collector), 1, "it " + self.uses[0])
 
-    def tell_uncollected(self, nodeid: str, message: str) -> None:
+    def report_uncollected(self, nodeid: str, message: str) -> None:
         """Replaces the result of a collector that was skipped, or that failed, only on the mesh."""
         if not self.uses or message != "it " + self.uses[0]:
             message = "the mesh cannot collect it (%s)" % message.partition("\n")[0]
         self._send(REASON, message, nodeid)
-        self._deliver(nodeid)
+        self._deliver_texts(nodeid)
 
     @pytest.hookimpl(hookwrapper=True)
     def pytest_runtestloop(self, session: pytest.Session) -> Iterator[None]:
         """The caller has evaluated the marks at the same point."""
         for item in session.items:
-            theirs, ours = self.recorder.selection.flags_of(item), excuse.excuse_of(item)
-            if theirs != ours:
-                self.differing[item] = excuse.explain(theirs, ours)
+            on_caller, on_mesh = self.recorder.selection.flags_of(item), excuse.excuse_of(item)
+            if on_caller != on_mesh:
+                self.differing[item] = excuse.explain(on_caller, on_mesh)
         yield
 
     # Running
@@ -146,20 +146,20 @@ class Handback:
         unset = set(self.observer.unset)
         yield
         self.observer.unset = unset
-        self._deliver(item.nodeid)
+        self._deliver_texts(item.nodeid)
 
     @pytest.hookimpl(hookwrapper=True, trylast=True)
     def pytest_runtest_setup(self) -> Wrapper:
-        yield from self._own(may_abort=True)
+        yield from self._attribute_uses(may_abort=True)
 
     @pytest.hookimpl(hookwrapper=True, trylast=True)
     def pytest_runtest_call(self) -> Wrapper:
-        yield from self._own(may_abort=True)
+        yield from self._attribute_uses(may_abort=True)
 
     @pytest.hookimpl(hookwrapper=True, trylast=True)
     def pytest_runtest_teardown(self) -> Wrapper:
         """Later tests need the cleanup, so it is never aborted."""
-        yield from self._own(may_abort=False)
+        yield from self._attribute_uses(may_abort=False)
 
     @pytest.hookimpl(hookwrapper=True)
     def pytest_fixture_setup(self, fixturedef: Any, request: Any) -> Wrapper:
@@ -177,7 +177,7 @@ class Handback:
         """The other tests of the fixture have their results, so a use in its teardown can only be reported."""
         self.ends_shared = True
         if not self.may_abort:  # else a set-up replaces the fixture's parameter
-            self.is_owned = False
+            self.is_attributed = False
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_runtest_makereport(self, item: pytest.Item, call: pytest.CallInfo[None]) -> Wrapper:

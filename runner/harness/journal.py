@@ -28,7 +28,7 @@ if TYPE_CHECKING:  # server.py supplies these at run time
     hash_seed = ""  # PYTHONHASHSEED at the start of this interpreter
 
 WRITTEN_MAX = 10000
-OF_TOOLS = re.compile(r"__pycache__|node_modules|\.(testmesh.*|coverage(\..*)?|hypothesis|\w+_cache)")
+TOOL_FILES = re.compile(r"__pycache__|node_modules|\.(testmesh.*|coverage(\..*)?|hypothesis|\w+_cache)")
 ESCAPED = re.compile(r"""[\\'"\n\r\t]""")  # repr() changes a secret at these characters
 
 _scandir, _dumps = os.scandir, json.dumps  # a suite may replace these names, and never restore them
@@ -39,7 +39,7 @@ def find_written(root: str, since_ns: int) -> Iterator[str]:
     folders = [root]
     for folder in folders:
         try:
-            entries = {entry.name: entry for entry in _scandir(folder) if not OF_TOOLS.fullmatch(entry.name)}
+            entries = {entry.name: entry for entry in _scandir(folder) if not TOOL_FILES.fullmatch(entry.name)}
             if "CACHEDIR.TAG" in entries:
                 continue
             for entry in entries.values():
@@ -60,12 +60,12 @@ def limits_warnings(config: pytest.Config) -> bool:
 class Journal:
     """A plugin beside the recorder, as is its `census`. The recorder's `ids` name the tests in the results."""
 
-    def __init__(self, root: str, job: dict[str, Any], ids: Any, census: identity.Census | None) -> None:
+    def __init__(self, root: str, job: dict[str, Any], ids: Any, census: identity.CaseCounter | None) -> None:
         self.root, self.ids = root, ids
-        self.census = census or identity.Census()
+        self.census = census or identity.CaseCounter()
         self.begin_ns = time.time_ns()
         self.secrets = sorted({form for secret in job["secrets"].values() for piece in (secret, *ESCAPED.split(secret))
-                               if len(os.fsencode(piece)) >= identity.SECRET_MIN for form in identity.spellings(piece)},
+                               if len(os.fsencode(piece)) >= identity.SECRET_MIN for form in identity.id_forms(piece)},
                               key=len, reverse=True)
         self.counts_warnings = False
         self.seeds: dict[str, int] = {}

@@ -8,7 +8,7 @@ from types import FrameType
 
 import _signal as signal  # type: ignore[import-not-found]  # the built-in part: a project may have a signal.py
 
-AGAIN_S = 0.05  # a bare `except` in a loop takes the first ones
+REPEAT_S = 0.05  # a bare `except` in a loop takes the first ones
 
 
 class ImportTimeout(BaseException):
@@ -24,21 +24,21 @@ class Alarm:
         # interrupts the importers through which the first is passing.
         self.error = ImportTimeout("still busy after %g s" % (limit_ms / 1000))
         if limit_ms:
-            signal.signal(signal.SIGURG, self._begin)
+            signal.signal(signal.SIGURG, self._start_interrupting)
 
-    def _begin(self, number: int, frame: FrameType | None) -> None:
-        signal.signal(signal.SIGALRM, self._ring)
-        signal.setitimer(signal.ITIMER_REAL, AGAIN_S, AGAIN_S)
-        self._ring(number, frame)
+    def _start_interrupting(self, number: int, frame: FrameType | None) -> None:
+        signal.signal(signal.SIGALRM, self._interrupt_project)
+        signal.setitimer(signal.ITIMER_REAL, REPEAT_S, REPEAT_S)
+        self._interrupt_project(number, frame)
 
     def stop(self) -> None:
-        if signal.getsignal(signal.SIGURG) == self._begin:
+        if signal.getsignal(signal.SIGURG) == self._start_interrupting:
             signal.signal(signal.SIGURG, signal.SIG_DFL)
-        if signal.getsignal(signal.SIGALRM) == self._ring:
+        if signal.getsignal(signal.SIGALRM) == self._interrupt_project:
             signal.setitimer(signal.ITIMER_REAL, 0)
             signal.signal(signal.SIGALRM, signal.SIG_DFL)
 
-    def _ring(self, number: int, frame: FrameType | None) -> None:
+    def _interrupt_project(self, number: int, frame: FrameType | None) -> None:
         while frame:  # pytest itself is not disturbed
             if frame.f_code.co_filename.startswith(self.root):
                 raise self.error

@@ -13,7 +13,7 @@ from typing import Any, Callable
 
 __tracebackhide__ = True
 
-LISTED = ".testmesh-mirror/libraries.json"  # from python/testmesh/plugin/mirror/files.py
+LIST_FILE = ".testmesh-mirror/libraries.json"  # from python/testmesh/plugin/mirror/files.py
 
 
 def read_target(path: str) -> bytes:
@@ -26,7 +26,7 @@ def read_target(path: str) -> bytes:
 def watch(job: dict[str, Any], root: str) -> None:
     """Precedes the project's code. Adds to job["warnings"], now and whenever a listed library fails to load."""
     try:
-        with open(os.path.join(root, LISTED), "rb") as file:
+        with open(os.path.join(root, LIST_FILE), "rb") as file:
             names = {os.path.realpath(os.path.join(root, name)): name for name in json.load(file)}
         foreign = [path for path in names if read_target(path) != read_target(sys.executable)]
     except (OSError, ValueError, TypeError):
@@ -40,9 +40,9 @@ def watch(job: dict[str, Any], root: str) -> None:
             try:
                 return load(subject, *more)
             except (OSError, ImportError) as error:
-                asked = os.fsdecode(getattr(subject, "origin", subject) or "")
+                requested = os.fsdecode(getattr(subject, "origin", subject) or "")
                 for path in list(names):  # the caller may have found a bare name through LD_LIBRARY_PATH
-                    if path == os.path.realpath(asked) or os.path.basename(names[path]) == asked:
+                    if path == os.path.realpath(requested) or os.path.basename(names[path]) == requested:
                         warn(path, error)
                 raise
 

@@ -17,13 +17,13 @@ NAMES = ("LANG", *("LC_" + category for category in CATEGORIES))
 def adopt(job: dict[str, Any], root: str) -> None:
     """Follows the job's variables, and lists those that are now in effect in job["adopted"]. Twice is harmless."""
     adopt_zone(os.path.join(root, SENT_ZONE))
-    lacking = {name: os.environ[name] for name in NAMES if os.environ.get(name) and not select(os.environ[name])}
+    lacking = {name: os.environ[name] for name in NAMES if os.environ.get(name) and not try_locale(os.environ[name])}
     os.environ.update(dict.fromkeys(lacking, DEFAULT))
     if lacking and "adopted" not in job:
         values = sorted({"of " + name if name in job["secrets"] else value for name, value in lacking.items()})
         job.setdefault("notes", []).append(f"a node lacks the locale {' and '.join(values)}, and uses {DEFAULT}")
     # At its start Python selects only LC_CTYPE, and derives its encodings from that.
-    is_same_encoding = select("") and _locale.nl_langinfo(_locale.CODESET) == "UTF-8"
+    is_same_encoding = try_locale("") and _locale.nl_langinfo(_locale.CODESET) == "UTF-8"
     job["adopted"] = ["TZ", "LANGUAGE", *(NAMES if is_same_encoding else ())]
 
 
@@ -35,7 +35,7 @@ def adopt_zone(sent: str) -> None:
     time.tzset()
 
 
-def select(locale: str) -> bool:
+def try_locale(locale: str) -> bool:
     try:
         _locale.setlocale(_locale.LC_CTYPE, locale)
     except (_locale.Error, ValueError):  # type: ignore[attr-defined]

@@ -13,7 +13,7 @@ if TYPE_CHECKING:  # server.py supplies these at run time
 
 HARNESS = os.path.dirname(__file__)
 # The project's files and the limits cause other types: OSError, SyntaxError, UnicodeError, MemoryError.
-OF_INTERFACES = (AttributeError, TypeError, LookupError, NameError, ImportError)
+INTERFACE_ERRORS = (AttributeError, TypeError, LookupError, NameError, ImportError)
 
 root = ""  # ends with a slash; empty in a job without pytest
 given: Set[str] = set()  # the paths of the instructor's files
@@ -29,7 +29,7 @@ def end_if_ours(stream: Any, error: BaseException) -> None:
     """Reports a failure of the harness and ends the process. Returns for any other error."""
     try:
         error = cause.unwrap(error)
-        if not root or not is_of_harness(error) or has_project_run(error):
+        if not root or not is_harness_error(error) or has_project_run(error):
             return
         text = "testmesh failed with pytest %s before any code of the project ran: %s: %s" % (
             getattr(sys.modules.get("pytest"), "__version__", "?"), type(error).__name__, error)
@@ -40,17 +40,18 @@ def end_if_ours(stream: Any, error: BaseException) -> None:
     os._exit(3)
 
 
-def is_of_harness(error: BaseException) -> bool:
+def is_harness_error(error: BaseException) -> bool:
     if type(error).__name__ == "PluginValidationError":  # A hook has another name or other parameters.
         return type(vars(error)["plugin"]).__module__.startswith("testmesh_")
     call = re.match(r"(?:\S+\.)?(\w*[a-z])\(\) (takes|got|missing) ", str(error))
-    if isinstance(error, TypeError) and call and defines(call[1]):  # The traceback ends in the caller of our wrapper.
+    if isinstance(error, TypeError) and call and harness_defines(call[1]):  # The traceback ends in the caller of our wrapper.
         return True
-    path, _ = list(cause.walk(error.__traceback__))[-1]
-    return os.path.dirname(path) == HARNESS and (isinstance(error, OF_INTERFACES) or "values to unpack" in str(error))
+    path, _ = list(cause.walk_frames(error.__traceback__))[-1]
+    return os.path.dirname(path) == HARNESS and (isinstance(error, INTERFACE_ERRORS)
+                                                 or "values to unpack" in str(error))
 
 
-def defines(function: str) -> bool:
+def harness_defines(function: str) -> bool:
     for name in os.listdir(HARNESS):
         if name.endswith(".py"):
             with open(os.path.join(HARNESS, name), encoding="utf-8") as file:
@@ -62,5 +63,5 @@ def defines(function: str) -> bool:
 def has_project_run(error: BaseException) -> bool:
     """A module whose import has failed is only in the tracebacks."""
     loaded = {str(getattr(module, "__dict__", {}).get("__file__")) for module in list(sys.modules.values())} - given
-    running = {path for each in cause.chain(error) for path, _ in cause.walk(each.__traceback__)}
+    running = {path for each in cause.chain(error) for path, _ in cause.walk_frames(each.__traceback__)}
     return any(path.startswith(root) for path in loaded | running)

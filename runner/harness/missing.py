@@ -16,10 +16,10 @@ AUTOGRADER = r"(?:/|/work/\.)autograder/source/(.*)"  # the link in a sandbox, o
 IMPORTLIB = ("<frozen importlib", os.path.join(os.path.dirname(os.__file__), "importlib", ""))
 # A frame of a printed traceback, in the styles of Python and of pytest; or the error, behind which pytest may name
 # the last frame.
-PRINTED = (r"(?m)^(?:[E ]*File \"(?P<path>[^\"\n]+)\", line (?P<line>\d{1,9})"
-           r"| *(?P<short>\S+\.py):(?P<row>\d{1,9}): in "
-           r"|[E ]*ModuleNotFoundError: No module named '(?P<name>[\w.]+)'"
-           r"(?:\n *\n *(?P<last>\S+\.py):(?P<at>\d{1,9}): ModuleNotFoundError)?)")
+TRACEBACK_LINE = (r"(?m)^(?:[E ]*File \"(?P<path>[^\"\n]+)\", line (?P<line>\d{1,9})"
+                  r"| *(?P<short>\S+\.py):(?P<row>\d{1,9}): in "
+                  r"|[E ]*ModuleNotFoundError: No module named '(?P<name>[\w.]+)'"
+                  r"(?:\n *\n *(?P<last>\S+\.py):(?P<at>\d{1,9}): ModuleNotFoundError)?)")
 
 
 def list_imports(error: BaseException) -> Iterator[tuple[str, str, int]]:
@@ -27,7 +27,7 @@ def list_imports(error: BaseException) -> Iterator[tuple[str, str, int]]:
     of unittest pass their errors on only as text."""
     for each in cause.chain(cause.unwrap(error)):
         if isinstance(each, ModuleNotFoundError) and isinstance(each.name, str):
-            frames = [frame for frame in cause.walk(each.__traceback__) if not frame[0].startswith(IMPORTLIB)]
+            frames = [frame for frame in cause.walk_frames(each.__traceback__) if not frame[0].startswith(IMPORTLIB)]
             if frames:
                 yield (each.name, *frames[-1])
         elif isinstance(each.args, tuple) and each.args and isinstance(each.args[0], str):
@@ -36,7 +36,7 @@ def list_imports(error: BaseException) -> Iterator[tuple[str, str, int]]:
 
 def list_printed(*texts: str) -> Iterator[tuple[str, str, int]]:
     frame = None
-    for found in (found for text in texts if "No module named" in text for found in re.finditer(PRINTED, text)):
+    for found in (found for text in texts if "No module named" in text for found in re.finditer(TRACEBACK_LINE, text)):
         path = found["path"] or found["short"] or found["last"]
         if path and not path.startswith(IMPORTLIB):
             frame = path, int(found["line"] or found["row"] or found["at"])
@@ -45,14 +45,14 @@ def list_printed(*texts: str) -> Iterator[tuple[str, str, int]]:
             frame = None
 
 
-def tell(stream: Any, owner: Any, module: str, error: BaseException) -> None:
+def report_imports(stream: Any, owner: Any, module: str, error: BaseException) -> None:
     """In the turn of a module that `error` has failed. `owner` is that of watch.py. An autograder's folder is the
     folder of `module`."""
-    told = vars(error) if type(error).__module__ == "testmesh_formats" else {}  # see Failure there
-    for name, place, line in [*list_imports(error), *list_printed(*told.get("earlier", ()))]:
-        inside = re.fullmatch(AUTOGRADER, place)
-        path = os.path.normpath(os.path.join(owner.root, *(os.path.dirname(module), inside[1]) if inside else [place]))
+    details = vars(error) if type(error).__module__ == "testmesh_formats" else {}  # see Failure there
+    for name, file, line in [*list_imports(error), *list_printed(*details.get("earlier", ()))]:
+        inside = re.fullmatch(AUTOGRADER, file)
+        path = os.path.normpath(os.path.join(owner.root, *(os.path.dirname(module), inside[1]) if inside else [file]))
         text = "%s %s, line %d" % (name, path[len(owner.root):], line)
-        is_given = owner.is_given(path) or re.fullmatch(told.get("given_code", ""), place)
+        is_given = owner.is_given(path) or re.fullmatch(details.get("given_code", ""), file)
         if is_given and " " not in name and text.isprintable():
             stream.send(records.MISSING, text.encode()[:records.BROKEN_MAX].decode(errors="ignore"))

@@ -19,7 +19,7 @@ if TYPE_CHECKING:  # server.py supplies it at run time
 
 __tracebackhide__ = True
 
-LIBRARY = dirname(os.__file__) + os.sep
+STDLIB = dirname(os.__file__) + os.sep
 # These packages look at the project's files for their own purposes.
 TOOLS = ("_pytest.", "testmesh_", "coverage.", "pytest_cov.", "pkg_resources.", "importlib_metadata.",
          "importlib.metadata.", "linecache.", "inspect.", "site.", "glob.")
@@ -48,7 +48,7 @@ def module_of(frame: FrameType) -> str:
 
 def is_standard(frame: FrameType) -> bool:
     path = frame.f_code.co_filename
-    return path.startswith((LIBRARY, "<frozen ")) and "-packages/" not in path
+    return path.startswith((STDLIB, "<frozen ")) and "-packages/" not in path
 
 
 def is_deliberate(is_read: bool) -> bool:
@@ -91,8 +91,8 @@ class Observer:
     """Calls `tell` with the kind ("file", "package", "git", "variable") and the name of each use. An exception from
     `tell` aborts the use."""
 
-    def __init__(self, root: str, listed: dict[str, Any], tell: Callable[[str, str], None]) -> None:
-        self.root, self.tell = root, tell
+    def __init__(self, root: str, listed: dict[str, Any], on_use: Callable[[str, str], None]) -> None:
+        self.root, self.on_use = root, on_use
         self.has_git = bool(listed.get("git"))
         self.files = withheld.Files(root, [*listed.get("files", ()), *([withheld.GIT] if self.has_git else [])])
         self.modules = frozenset(listed.get("modules", ()))
@@ -109,10 +109,10 @@ class Observer:
             self._watch_probes()
             self._watch_events()
 
-    def is_projects(self, frame: FrameType) -> bool:
+    def is_project_frame(self, frame: FrameType) -> bool:
         return frame.f_code.co_filename.startswith(self.root + "/")
 
-    def _check(self, find: Callable[..., str | None], *arguments: Any) -> None:
+    def _check_use(self, find: Callable[..., str | None], *arguments: Any) -> None:
         """Runs a function that returns the withheld file which an operation needs."""
         thread = get_ident()
         if thread in self.busy:
@@ -125,20 +125,21 @@ class Observer:
         finally:
             self.busy.discard(thread)
         if name == withheld.GIT:
-            if any(map(self.is_projects, list_callers())):  # plugins ask git for labels of their reports
-                self.tell("git", "")
+            if any(map(self.is_project_frame, list_callers())):  # plugins ask git for labels of their reports
+                self.on_use("git", "")
         elif name:
-            self.tell("file", name)
+            self.on_use("file", name)
 
     # Files
 
     def _watch_probes(self) -> None:
         accessor = getattr(sys.modules.get("pathlib"), "_NormalAccessor", None)  # before Python 3.11
         for name in ("stat", "lstat", "access"):
-            probe = Probe(getattr(os, name), functools.partial(self._check, self._find_probed))
-            for able in (os.supports_fd, os.supports_dir_fd, os.supports_follow_symlinks, os.supports_effective_ids):
-                if probe.function in able:
-                    able.add(probe)
+            probe = Probe(getattr(os, name), functools.partial(self._check_use, self._find_probed))
+            for supported in (os.supports_fd, os.supports_dir_fd, os.supports_follow_symlinks,
+                              os.supports_effective_ids):
+                if probe.function in supported:
+                    supported.add(probe)
             for owner in (os, accessor):
                 if hasattr(owner, name):
                     setattr(owner, name, probe)
@@ -147,22 +148,22 @@ class Observer:
         finders: dict[str, Callable[..., str | None]] = {
             "open": self._find_opened,
             "sqlite3.connect": self._find_read, "ctypes.dlopen": self._find_read, "os.chdir": self._find_read,
-            "os.remove": self._replace,
-            "shutil.rmtree": self._replace,
+            "os.remove": self._mark_replaced,
+            "shutil.rmtree": self._mark_replaced,
             "os.rename": self._find_moved,
             "os.listdir": self._find_listed, "os.scandir": self._find_listed,
             "glob.glob/2" if sys.version_info >= (3, 10) else "glob.glob":
                 lambda pattern, _, folder=None, fd=None: self._find_matched(self._locate(folder, fd), pattern),
             "pathlib.Path.glob": self._find_matched,
             "pathlib.Path.rglob": lambda folder, pattern: self._find_matched(folder, join("**", pattern)),
-            "subprocess.Popen": lambda _, words, folder, env: self._find_run(words, folder, env),
-            "os.posix_spawn": lambda _, words, env: self._find_run(words, None, env),
+            "subprocess.Popen": lambda _, argv, folder, env: self._find_run(argv, folder, env),
+            "os.posix_spawn": lambda _, argv, env: self._find_run(argv, None, env),
             "os.system": lambda text: self._find_run(["sh", "-c", text], None, None),
         }
 
         def hook(event: str, arguments: tuple[Any, ...]) -> None:
             if event in finders:
-                self._check(finders[event], *arguments)
+                self._check_use(finders[event], *arguments)
 
         sys.addaudithook(hook)
 
@@ -184,7 +185,7 @@ class Observer:
     def _is_missed(self, path: str) -> bool:
         return not exists(path) and not self._is_replaced(path)
 
-    def _replace(self, path: Any, fd: int | None = None) -> None:
+    def _mark_replaced(self, path: Any, fd: int | None = None) -> None:
         path = self._locate(path, fd)
         if self.files.find(path):
             self.replaced.add(path)
@@ -203,12 +204,12 @@ class Observer:
         if flags & os.O_CREAT and flags & (os.O_WRONLY | os.O_TRUNC | os.O_EXCL):
             needed = self._find_read(dirname(self._locate(path)))  # the file is new, but its folder must exist
             if not needed:
-                self._replace(path)
+                self._mark_replaced(path)
             return needed
         return self._find_probed(path, is_read=mode is not None)  # rmtree() uses os.open(), whose event lacks `dir_fd`
 
     def _find_moved(self, source: Any, target: Any, source_fd: int, target_fd: int) -> str | None:
-        self._replace(target, target_fd)
+        self._mark_replaced(target, target_fd)
         return self._find_probed(source, source_fd, is_read=True)
 
     def _find_listed(self, folder: Any) -> str | None:
@@ -226,11 +227,11 @@ class Observer:
 
     def _find_run(self, arguments: Sequence[Any], start: Any, env: Any) -> str | None:
         git_dir = dict(os.environ if env is None else env).get("GIT_DIR", "")
-        for words, folder in withheld.split_commands(list(map(fsdecode, arguments)), self._locate(start)):
-            if self.has_git and any(map(self._is_in_checkout, withheld.list_repositories(words, folder, git_dir))):
+        for argv, folder in withheld.split_commands(list(map(fsdecode, arguments)), self._locate(start)):
+            if self.has_git and any(map(self._is_in_checkout, withheld.list_repositories(argv, folder, git_dir))):
                 return withheld.GIT
-            for word in (".", *words):
-                name = ("/" in word or "." in word) and self._find_read(join(folder, word.rpartition("=")[2]))
+            for arg in (".", *argv):
+                name = ("/" in arg or "." in arg) and self._find_read(join(folder, arg.rpartition("=")[2]))
                 if name:
                     return name
         return None
@@ -250,8 +251,8 @@ class Observer:
     def find_spec(self, module: str, path: Sequence[str] | None = None, target: object = None) -> None:
         """Python calls the last finder for modules that the others lack."""
         if module in self.modules:
-            self.tell("package", module)
-        self._check(self._find_imported, module.rpartition(".")[2], sys.path if path is None else path)
+            self.on_use("package", module)
+        self._check_use(self._find_imported, module.rpartition(".")[2], sys.path if path is None else path)
 
     def invalidate_caches(self) -> None:
         """Some libraries expect this method of every finder."""
@@ -282,8 +283,8 @@ class Observer:
             if module == "_pytest.monkeypatch" or (function == "pop" and is_standard(frame)):
                 self.unset.add(key)
                 return
-            if self.is_projects(frame):
+            if self.is_project_frame(frame):
                 if is_direct or name in frame.f_code.co_consts:
-                    self.tell("variable", name)
+                    self.on_use("variable", name)
                 return
             is_direct &= module.partition(".")[0] in READERS or module in ("os", "collections.abc", "posixpath")

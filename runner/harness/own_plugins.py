@@ -27,7 +27,7 @@ GIVEN = ".testmesh/given"  # see runner/intake/reserved.h
 # The names of pytest's settings, and the text that makes such a file count; as in runner/intake/given.c.
 SETTINGS = {"pytest.toml": b"", ".pytest.toml": b"", "pytest.ini": b"", ".pytest.ini": b"",
             "pyproject.toml": b"[tool.pytest", "tox.ini": b"[pytest]", "setup.cfg": b"[tool:pytest]"}
-ASIDE = ".testmesh-aside"
+HIDDEN_SUFFIX = ".testmesh-aside"
 NOT_LOADED = "%s is not loaded for the instructor's tests; own_plugins = yes in their testmesh.ini allows it"
 # Packages whose plugins shuffle, select or repeat tests, with the options and markers that name them.
 DISTURBING = {"pytest-randomly": r"--randomly-|-p\W*randomly", "pytest-random-order": r"--random-order|random_order\b",
@@ -66,16 +66,16 @@ def list_plugins(root: str, modules: Sequence[str], has_settings: bool, is_allow
     settings for pytest. `is_allowed`: the key own_plugins."""
     origins = Origins(root)
     settings = list(filter(has_section, list_above(root, modules, SETTINGS)))
-    rivals = [path for path in settings if origins.is_projects(path)]
-    if has_settings or rivals != settings:
+    competing = [path for path in settings if origins.is_projects(path)]
+    if has_settings or competing != settings:
         hide_settings(list(filter(origins.is_projects, list_above(root, modules, SETTINGS))))
-        if rivals:
-            note("the instructor's settings for pytest replace those in " + ", ".join(map(origins.name, rivals)))
+        if competing:
+            note("the instructor's settings for pytest replace those in " + ", ".join(map(origins.name, competing)))
     if is_allowed:
         return [Blocker(origins, note)]
     plugin = Filter(origins, note)
     for path in filter(origins.is_projects, list_above(root, modules, ["conftest.py"])):  # also under --noconftest
-        plugin.tell("the project's " + origins.name(path))
+        plugin.note_skipped("the project's " + origins.name(path))
     return [Blocker(origins, note), plugin]
 
 
@@ -95,13 +95,13 @@ def hide_settings(paths: Sequence[str]) -> None:
     names = vars(_pytest.config)
     choose = names["determine_setup"]
 
-    def choose_without(*arguments: Any, **words: Any) -> Any:
+    def choose_without(*arguments: Any, **kwargs: Any) -> Any:
         names["determine_setup"] = choose
         with contextlib.ExitStack() as undo:
             for path in paths:
-                os.rename(path, path + ASIDE)
-                undo.callback(os.rename, path + ASIDE, path)
-            return choose(*arguments, **words)
+                os.rename(path, path + HIDDEN_SUFFIX)
+                undo.callback(os.rename, path + HIDDEN_SUFFIX, path)
+            return choose(*arguments, **kwargs)
 
     names["determine_setup"] = choose_without
 
@@ -112,7 +112,7 @@ def drop_unknown_options(config: Any, parser: Any, args: list[str]) -> None:
         _, unknown = parser.parse_known_and_unknown_args(list(args), type(config.option)(**vars(config.option)))
     except Exception:
         return  # pytest reports the mistake
-    args[:] = [word for word in args if word not in unknown or word[:1] != "-"]
+    args[:] = [arg for arg in args if arg not in unknown or arg[:1] != "-"]
 
 
 def find_file(target: str) -> str:
@@ -138,7 +138,7 @@ def replaced(owner: object, name: str, value: object) -> Iterator[None]:
         setattr(owner, name, before)
 
 
-def read_instructors(origins: Origins) -> str:
+def read_instructor_texts(origins: Origins) -> str:
     """The texts in which an instructor can name a plugin: arguments, settings and requirements, and the imports,
     markers and `pytest_plugins` of code. Comments are left out."""
     texts = [*sys.argv[1:], os.environ.get("PYTEST_ADDOPTS", ""), os.environ.get("PYTEST_PLUGINS", "")]
@@ -160,7 +160,7 @@ class Blocker:
 
     def pytest_addoption(self, pluginmanager: Any) -> None:
         installed = {name: package for name in DISTURBING for package in importlib.metadata.distributions(name=name)}
-        text = read_instructors(self.origins) if installed else ""
+        text = read_instructor_texts(self.origins) if installed else ""
         for name, package in installed.items():
             if re.search(name.replace("-", "[-_.]") + r"\b|" + DISTURBING[name], text, re.I):
                 continue
@@ -176,7 +176,7 @@ class Filter:
 
     def __init__(self, origins: Origins, note: Callable[[str], None]) -> None:
         self.origins = origins
-        self.tell = functools.lru_cache(maxsize=None)(lambda what: note(NOT_LOADED % what))  # once for each
+        self.note_skipped = functools.lru_cache(maxsize=None)(lambda what: note(NOT_LOADED % what))  # once for each
         self.config: Any = None
 
     def pytest_addoption(self, pluginmanager: Any) -> None:
@@ -205,20 +205,20 @@ class Filter:
         config = self.config
         return self.origins.is_projects(getattr(config, "inipath", None) or getattr(config, "inifile", None))
 
-    def _import_conftest(self, load: Any, path: object, *rest: Any, **words: Any) -> Any:
+    def _import_conftest(self, load: Any, path: object, *rest: Any, **kwargs: Any) -> Any:
         if not self.origins.is_projects(path):
-            return load(path, *rest, **words)
-        self.tell("the project's " + self.origins.name(path))
+            return load(path, *rest, **kwargs)
+        self.note_skipped("the project's " + self.origins.name(path))
         return types.ModuleType("conftest")
 
-    def _import_plugin(self, load: Any, name: str, *rest: Any, **words: Any) -> None:
+    def _import_plugin(self, load: Any, name: str, *rest: Any, **kwargs: Any) -> None:
         """For `pytest_plugins`, PYTEST_PLUGINS and -p."""
         if name not in _pytest.config.builtin_plugins and self.origins.is_projects(find_file(name)):
-            self.tell("the project's plugin " + name)
+            self.note_skipped("the project's plugin " + name)
         else:
-            load(name, *rest, **words)
+            load(name, *rest, **kwargs)
 
-    def _load_entry_points(self, load: Any, *rest: Any, **words: Any) -> Any:
+    def _load_entry_points(self, load: Any, *rest: Any, **kwargs: Any) -> Any:
         packages = list(filter(self._admit, importlib.metadata.distributions()))
         search = importlib.metadata.distributions
 
@@ -227,7 +227,7 @@ class Filter:
             return packages
 
         with replaced(importlib.metadata, "distributions", search_once):
-            return load(*rest, **words)
+            return load(*rest, **kwargs)
 
     def _admit(self, package: Any) -> bool:
         """Whether the package has plugins to load. An installed one is imported now if a file of the project shadows
@@ -238,10 +238,10 @@ class Filter:
             file = find_file(point.value)
             if origins.is_inside(package.locate_file("")):
                 if not (file and origins.is_inside(file)) or origins.is_projects(file):
-                    self.tell("the project's plugin " + point.value)
+                    self.note_skipped("the project's plugin " + point.value)
                     return False
             elif origins.is_projects(file):
-                self.tell("the project's " + origins.name(file))
+                self.note_skipped("the project's " + origins.name(file))
                 with replaced(sys, "path", [folder for folder in sys.path if not origins.is_inside(folder)]):
                     point.load()
         return bool(points)
@@ -250,11 +250,11 @@ class Filter:
         """Removes -p NAME from the project's addopts. That module may have been in a replaced folder of tests."""
         if "PYTEST_ADDOPTS" in via or not self._has_projects_settings():
             return validate(args, via)
-        kept, words = [], iter(args)
-        for word in words:
-            name = (word[2:] or next(words, "")).strip() if word.startswith("-p") else ""
+        kept, remaining = [], iter(args)
+        for arg in remaining:
+            name = (arg[2:] or next(remaining, "")).strip() if arg.startswith("-p") else ""
             if not name or name.startswith("no:"):
-                kept.append("-p" + name if name else word)
+                kept.append("-p" + name if name else arg)
             else:
-                self.tell("the project's plugin " + name)
+                self.note_skipped("the project's plugin " + name)
         return validate(kept, via)

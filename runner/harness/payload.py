@@ -111,7 +111,7 @@ def read_given(job, root, stream, trees, parts):
                       for path in modules_of(job)}
     if "formats" in job:
         job["bridge"] = parts["formats"]()
-        job["bridge"].take_up(job, root)
+        job["bridge"].load_formats(job, root)
     if not job["together"] and not given["has_settings"] and not job["known"]:
         job["sources"][job["module"]].tell(stream, parts["records"])
 

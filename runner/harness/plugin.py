@@ -517,14 +517,14 @@ class Recorder:
 
     def _tell_problem(self, report):
         collector = self.troubled.get(report.nodeid)
-        if report.outcome == "passed" or (self.slicer and collector and self.slicer.is_told_elsewhere(collector)):
+        if report.outcome == "passed" or (self.slicer and collector and self.slicer.is_reported_elsewhere(collector)):
             return
         message, text = _explain(report)
         if self.selection and self.selection.rows.get(self.ids.of(report.nodeid, "")) != []:
-            self.handback.tell_uncollected(report.nodeid, message)  # unless the caller has skipped the module, too
+            self.handback.report_uncollected(report.nodeid, message)  # unless the caller has skipped the module, too
             return
         if report.outcome == "failed" and self.collecting:
-            message = self.causes.of_collecting(self.collecting) or message
+            message = self.causes.explain_collect_error(self.collecting) or message
         if causes.adviser:
             causes.adviser.read_report(report, message, text)
         outcome = r.SKIPPED if report.outcome == "skipped" else r.FAILED
@@ -582,8 +582,8 @@ class Recorder:
         if excinfo and _is_full(excinfo[1]):
             self.full.add((item.nodeid, call.when))
         if excinfo:
-            self.missing[item.nodeid, call.when] = causes.of_limit(excinfo[1]) or causes.of_service(excinfo[1]) or \
-                self.causes.of_missing(excinfo[1])
+            self.missing[item.nodeid, call.when] = causes.hint_for_limit(excinfo[1]) or \
+                causes.hint_for_service(excinfo[1]) or self.causes.hint_for_missing(excinfo[1])
 
     def _is_harmful(self, excinfo):
         """An exception that neither skips nor xfails."""
@@ -741,7 +741,7 @@ class Discoverer:
         if not files and report.failed:
             call = getattr(report, "call", None)
             message, text = _explain(report)
-            message = call and call.excinfo and self.causes.of_collecting(call.excinfo.value) or message
+            message = call and call.excinfo and self.causes.explain_collect_error(call.excinfo.value) or message
             self.report.setdefault("fault", r.cut("%s\n\n%s" % (message, text), r.MESSAGE_MAX))
             self.report["goes_on"] = collector.config.option.continue_on_collection_errors
 

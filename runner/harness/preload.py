@@ -33,7 +33,7 @@ LAST_HOOK, WITH_LAST_HOOK = "pytest_collection_finish", os.path.join(os.path.dir
 
 def is_possible() -> bool:
     """Called in the server: whether the environment has a heavy package, and only wheels from an index."""
-    specs = [spec for spec in map(leading.find, HEAVY) if spec and spec.origin]
+    specs = [spec for spec in map(leading.find_spec, HEAVY) if spec and spec.origin]
     if not specs:
         return False
     site = os.path.dirname(os.path.dirname(str(specs[0].origin)))
@@ -50,9 +50,9 @@ def is_index_wheel(info: str) -> bool:
         return False
 
 
-def is_valid(words: Sequence[str]) -> bool:
-    return len(" ".join(words)) <= REQUEST_MAX and all(
-        re.fullmatch(VARIABLE if "=" in word else IMPORT, word, re.A) for word in words)
+def is_valid(request: Sequence[str]) -> bool:
+    return len(" ".join(request)) <= REQUEST_MAX and all(
+        re.fullmatch(VARIABLE if "=" in entry else IMPORT, entry, re.A) for entry in request)
 
 
 def is_measured() -> bool:
@@ -61,9 +61,9 @@ def is_measured() -> bool:
     return bool(sys.getprofile() or (monitoring and any(map(monitoring.get_tool, range(6)))))
 
 
-def move(record: int, words: Sequence[str] = ()) -> NoReturn:
+def move(record: int, request: Sequence[str] = ()) -> NoReturn:
     """Ends the process. The node restarts the job on the server for `words`; without them, on the ordinary one."""
-    os.write(record, b"preload " + " ".join(words).encode())
+    os.write(record, b"preload " + " ".join(request).encode())
     os._exit(0)
 
 
@@ -79,37 +79,38 @@ class Chooser:
         plugins, which would take it for a debugger, or put it back after their own."""
         installed = self.installed
 
-        def see(frame: FrameType, event: str, argument: object) -> None:
+        def trace(frame: FrameType, event: str, argument: object) -> None:
             if frame.f_code.co_filename not in installed:
-                self._see_file(frame)
+                self._on_new_file(frame)
 
         if not gettrace():
-            sys.gettrace = lambda: None if gettrace() is see else gettrace()
-            sys.settrace(see)
+            sys.gettrace = lambda: None if gettrace() is trace else gettrace()
+            sys.settrace(trace)
 
-    def _see_file(self, frame: FrameType) -> None:
+    def _on_new_file(self, frame: FrameType) -> None:
         code = frame.f_code
         places = code.co_filename, str(frame.f_globals.get("__file__"))  # byte code may name another place
         if code.co_name != LAST_HOOK and any(place.startswith(INSTALLED) for place in places):
             if code.co_filename != WITH_LAST_HOOK:
                 self.installed.add(code.co_filename)
             return
-        found = leading.Leading(self.root, HEAVY)
+        scanner = leading.ImportScanner(self.root, HEAVY)
         is_import = code.co_name == "<module>" and frame.f_globals.get("__file__") == code.co_filename
-        if is_import and found.follow(code.co_filename, frame.f_globals.get("__package__") or "") and not found.words:
+        if is_import and scanner.follow(code.co_filename, frame.f_globals.get("__package__") or "") and \
+                not scanner.heavy_imports:
             return  # such as an empty __init__.py
         sys.settrace(None)
         sys.gettrace = gettrace
-        words = self._request(found.words)
+        request = self._make_request(scanner.heavy_imports)
         if self.preloaded:
-            if words != self.preloaded.words or not self.preloaded.adopt(found.outside):
+            if request != self.preloaded.request or not self.preloaded.adopt(scanner.outside):
                 move(self.record)
-        elif words and sys.modules.keys().isdisjoint(HEAVY):
-            move(self.record, words)
+        elif request and sys.modules.keys().isdisjoint(HEAVY):
+            move(self.record, request)
 
-    def _request(self, imports: list[str]) -> list[str]:
+    def _make_request(self, imports: list[str]) -> list[str]:
         if not imports or is_measured():
             return []
         variables = sorted(f"{name}={value}" for name, value in os.environ.items() if name not in self.secrets)
-        words = [word for word in variables if is_valid([word])] + imports
-        return words if is_valid(words) else []
+        request = [entry for entry in variables if is_valid([entry])] + imports
+        return request if is_valid(request) else []

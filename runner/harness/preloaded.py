@@ -34,12 +34,12 @@ HOME = "/tmp/home"  # of a job in a sandbox: put_environment() in runner/job/wir
 NATIVE = ("OMP_", "GOMP_", "KMP_", "MKL_", "OPENBLAS", "GOTO", "GFORTRAN_", "NPY_", "NUMPY_", "SCIPY_", "DUCC",
           "ARROW_", "FREETYPE_", "FONTCONFIG_", "FC_", "XDG_", "TZ", "LANG", "LC_")
 # New threads of OpenBLAS spin for 2 to the power of this many cycles. The default costs each fork 0.1 s a thread.
-SPIN = "OPENBLAS_THREAD_TIMEOUT"
+SPIN_VARIABLE = "OPENBLAS_THREAD_TIMEOUT"
 CLONE_VM = 0x100
-FDS_SEEN = 256
+FDS_CHECKED = 256
 
 
-class Unfit(Exception):
+class NotPreloadable(Exception):
     """A fork could tell that the server did the imports."""
 
 
@@ -56,8 +56,8 @@ class Stream:
 class Preloaded:
     """`words` come from a job, so they are not trusted. `problem` is "" if forks can use the imports."""
 
-    def __init__(self, words: list[str]) -> None:
-        self.words, self.problem = words, ""
+    def __init__(self, request: list[str]) -> None:
+        self.request, self.problem = request, ""
         self.stdout: Any = Stream()
         self.stderr: Any = Stream()
         self.path = set(sys.path)
@@ -66,32 +66,32 @@ class Preloaded:
         self.sought = {name.partition(".")[0] for name in os.listdir(os.path.dirname(os.__file__))} - {"test"}
         modules, peak = set(sys.modules), peak_bytes()
         try:
-            if not preload.is_possible() or not preload.is_valid(words):
-                raise Unfit("these imports are not allowed")
-            self._import()
+            if not preload.is_possible() or not preload.is_valid(request):
+                raise NotPreloadable("these imports are not allowed")
+            self._import_packages()
         except (Exception, SystemExit) as error:
-            self.problem = (str(error) if isinstance(error, Unfit) else ascii(error))[:300]
+            self.problem = (str(error) if isinstance(error, NotPreloadable) else ascii(error))[:300]
         self.modules = frozenset(sys.modules.keys() - modules)
         self.bytes = peak_bytes() - peak
 
     # In the server
 
-    def _import(self) -> None:
-        os.environ.update(dict(word.split("=") for word in self.words if "=" in word), HOME=HOME, TMPDIR="/tmp")
+    def _import_packages(self) -> None:
+        os.environ.update(dict(entry.split("=") for entry in self.request if "=" in entry), HOME=HOME, TMPDIR="/tmp")
         os.makedirs(HOME)
         time.tzset()
         locale.setlocale(locale.LC_CTYPE, "")
         self.variables, before = dict(os.environ), describe_process()
-        os.putenv(SPIN, "20")
+        os.putenv(SPIN_VARIABLE, "20")
         with self._note_reads(), self._note_filters(), self._forbid_output():
-            for module, _, name in (word.partition(":") for word in self.words if "=" not in word):
+            for module, _, name in (entry.partition(":") for entry in self.request if "=" not in entry):
                 __import__(module, fromlist=[name] if name else [])
-        os.unsetenv(SPIN)
+        os.unsetenv(SPIN_VARIABLE)
         for name, value in describe_process().items():
             if value != before[name]:
-                raise Unfit("the imports change " + name)
+                raise NotPreloadable("the imports change " + name)
         if keeps_threads():
-            raise Unfit("the imports start a thread")
+            raise NotPreloadable("the imports start a thread")
         self.written = dict(os.environ.items() - self.variables.items())
         self.files = {path: path.read_bytes() if path.is_file() else None
                       for path in sorted(pathlib.Path("/tmp").rglob("*"))}
@@ -123,7 +123,7 @@ class Preloaded:
             at = warnings.filters.index(own)
             self.filters = warnings.filters[:at], warnings.filters[at + 1:]
         if caught:
-            raise Unfit("the imports warn: " + ascii(caught[0].message))
+            raise NotPreloadable("the imports warn: " + ascii(caught[0].message))
 
     @contextlib.contextmanager
     def _forbid_output(self) -> Iterator[None]:
@@ -134,7 +134,7 @@ class Preloaded:
             yield
         logging.root.removeHandler(handler)
         if self.stdout.tell() or self.stderr.tell():
-            raise Unfit("the imports print")
+            raise NotPreloadable("the imports print")
 
     # In a fork
 
@@ -182,7 +182,7 @@ def peak_bytes() -> int:
 def describe_process() -> dict[str, object]:
     """The state that a fork loses, sets anew, or would share with other jobs."""
     maps = pathlib.Path("/proc/self/maps")  # absent in some containers
-    return {"the open files": [fd for fd in range(FDS_SEEN) if os.path.exists(fd)],
+    return {"the open files": [fd for fd in range(FDS_CHECKED) if os.path.exists(fd)],
             "the shared memory": maps.exists() and [maps.read_text().count(mode) for mode in (" rw-s ", " rwxs ")],
             "the random state": random.getstate(), "sys.path": sys.path[:],
             "the root logger": logging.root.handlers[:]}
@@ -216,7 +216,7 @@ def find_start(library: ctypes.CDLL) -> Callable[[], object]:
     for name in (f"{prefix}openblas_%s_num_threads{suffix}" for prefix in ("scipy_", "") for suffix in ("64_", "")):
         if hasattr(library, name % "set"):
             return functools.partial(library[name % "set"], library[name % "get"]())
-    raise Unfit("this build of OpenBLAS is not known")
+    raise NotPreloadable("this build of OpenBLAS is not known")
 
 
 def renew_state() -> None:

@@ -55,9 +55,10 @@ class Reporter:
             if isinstance(data["longrepr"], str) and hasattr(report.longrepr, "toterminal"):
                 data[serial.IS_TEXT] = True
             if not self.keywords.issuperset(report.keywords):
-                data[serial.NEW_KEYWORDS] = [word for word in report.keywords if word not in self.keywords]
+                data[serial.NEW_KEYWORDS] = [keyword for keyword in report.keywords if keyword not in self.keywords]
             fields = {key: value for key, value in data.items()
-                      if key not in serial.OF_ITEM and (key not in serial.DEFAULTS or value != serial.DEFAULTS[key])}
+                      if key not in serial.ITEM_FIELDS
+                      and (key not in serial.DEFAULTS or value != serial.DEFAULTS[key])}
             return _dumps([*row, fields and serial.encode(fields, self.mask)]) + "\n"
         except Exception:  # a hook may attach any object, and the patches of a test are still in force
             return LOST

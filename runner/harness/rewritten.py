@@ -14,16 +14,16 @@ def offer() -> None:
     """In every fork of this process. Where there is none, or pytest has other insides, it rewrites them itself."""
     try:
         rewrite = vars(sys.modules["_pytest.assertion.rewrite"])
-        read_own = rewrite["_read_pyc"]
+        read_original = rewrite["_read_pyc"]
         with open(os.path.join(sys.prefix, FILE), "rb") as file:
             codes = dict(marshal.loads(file.read()))
     except (KeyError, OSError, EOFError, ValueError, TypeError):
         return
 
-    def read(source: Any, *rest: Any, **words: Any) -> Any:
+    def read(source: Any, *rest: Any, **kwargs: Any) -> Any:
         path = str(source)
         if path not in codes:
-            return read_own(source, *rest, **words)
+            return read_original(source, *rest, **kwargs)
         return marshal.loads(codes[path]) if codes[path] else SourceFileLoader("", path).get_code("")
 
     rewrite["_read_pyc"] = read

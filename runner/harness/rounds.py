@@ -20,11 +20,11 @@ import warnings
 
 TEXT_MAX = 16384
 OUTPUT_MAX = 16 << 20
-TRIES, TRY_S = 100, 5  # for a smaller example
+SHRINK_TRIES, SHRINK_S = 100, 5  # for a smaller example
 MIB = 1 << 20
-BROKEN = 3  # how a checker says that it cannot judge; 1 and 2: the output is wrong
-SUBREAPER = 36
-LOOK_S = 0.05  # between two looks at a running program
+CHECKER_FAILED = 3  # how a checker says that it cannot judge; 1 and 2: the output is wrong
+PR_SET_CHILD_SUBREAPER = 36
+POLL_S = 0.05  # between two looks at a running program
 PAUSE_S = 0.2  # a longer gap between them is a pause of the node
 SLOWEST = 40  # OWN_TIME_SLOWEST in runner/job/own_time.h
 TICKS = os.sysconf("SC_CLK_TCK")
@@ -55,8 +55,8 @@ class Program:
         if self.source is not None:
             self.code = self.compile(self.source)
         else:
-            said = read(self.path + ".errors")
-            self.error = said.decode("utf-8", "backslashreplace") if said is not None else None
+            stderr = read(self.path + ".errors")
+            self.error = stderr.decode("utf-8", "backslashreplace") if stderr is not None else None
 
     def compile(self, source: bytes) -> typing.Any:
         import traceback
@@ -82,7 +82,7 @@ class File:
         os.ftruncate(self.fd, 0)
         return self.fd
 
-    def begin(self) -> int:
+    def rewind(self) -> int:
         os.lseek(self.fd, 0, os.SEEK_SET)
         return self.fd
 
@@ -90,26 +90,26 @@ class File:
         return os.pread(self.fd, os.fstat(self.fd).st_size, 0)
 
 
-class Ended(typing.NamedTuple):
+class Exit(typing.NamedTuple):
     status: int | None  # exit code, or the negative number of a signal; None: its time was over
-    words: str  # for people
+    description: str  # for people
 
 
 class Rounds:
     def __init__(self, job: dict[str, typing.Any], root: str, stream: typing.Any, parts: dict[str, typing.Any]) -> None:
         self.first, self.count, self.size, self.time_ms, self.memory_mb = map(int, job["args"])
         self.stream, self.parts, self.main = stream, parts, parts["run_main"]()
-        self.is_alone = not job["temp"]  # no process but its own is in sight
+        self.is_sandboxed = not job["temp"]  # no process but its own is in sight
         self.temp = os.environ["TMPDIR"]
         self.folder = os.path.join(self.temp, "run")
-        place = os.path.join(root, ".rounds")
-        os.mkdir(place)
+        files_folder = os.path.join(root, ".rounds")
+        os.mkdir(files_folder)
         self.programs = {name: Program(name, root) for name in ("generator", "reference", "tested")}
         if any(name.startswith("checker.") for name in os.listdir(root)):
             self.programs["checker"] = Program("checker", root)
-        self.input, self.expected, self.got, self.said, self.unread = (
-            File(os.path.join(place, name)) for name in ("input", "expected", "got", "said", "unread"))
-        self.nothing = os.open(os.devnull, os.O_RDONLY)
+        self.input, self.expected, self.got, self.stderr, self.discarded = (
+            File(os.path.join(files_folder, name)) for name in ("input", "expected", "got", "said", "unread"))
+        self.null_fd = os.open(os.devnull, os.O_RDONLY)
         # An interpreter takes some memory itself, which is not its program's.
         with open("/proc/self/statm") as file:
             self.own_bytes = int(file.read().split()[0]) * resource.getpagesize()
@@ -117,11 +117,11 @@ class Rounds:
         gc.freeze()  # a child that collects writes to nothing of ours
         become_reaper()
         signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGCHLD])
-        self.clean()
+        self.reset_folder()
 
     # ---- one run ----
 
-    def clean(self) -> None:
+    def reset_folder(self) -> None:
         """An empty folder, and nothing beside it."""
         for name in os.listdir(self.temp):
             if name != "run":
@@ -135,19 +135,19 @@ class Rounds:
         os.mkdir(self.folder)
         os.chdir(self.folder)
 
-    def run(self, seed: int, name: str, arguments: list[str], given: int, output: File) -> Ended:
+    def run(self, seed: int, name: str, arguments: list[str], stdin_fd: int, output: File) -> Exit:
         self.stream.send_blob(b'{"seed":%d,"program":"%s"}\n' % (seed, name.encode()))
         program = self.programs[name]
-        fds = (given, output.clear(), self.said.clear())
+        fds = (stdin_fd, output.clear(), self.stderr.clear())
         pid = self.spawn(program, arguments, fds) if program.source is None else os.fork()
         if pid == 0:
             try:
-                self.become(program, arguments, fds, seed)
+                self.run_in_child(program, arguments, fds, seed)
             finally:
                 os._exit(127)
         ended = self.wait(pid)
-        self.sweep()
-        self.clean()
+        self.kill_leftovers()
+        self.reset_folder()
         return ended
 
     def spawn(self, program: Program, arguments: list[str], fds: tuple[int, int, int]) -> int:
@@ -156,9 +156,9 @@ class Rounds:
             program.path, [program.name] + arguments, os.environ, setpgroup=0, setsigmask=[],
             setsigdef=[signal.SIGPIPE, signal.SIGXFSZ],
             file_actions=[(os.POSIX_SPAWN_DUP2, fd, number) for number, fd in enumerate(fds)])
-        for what, value in self.limits(self.memory_mb * MIB):
+        for kind, value in self.limits(self.memory_mb * MIB):
             try:
-                resource.prlimit(pid, what, (value, value))
+                resource.prlimit(pid, kind, (value, value))
             except ProcessLookupError:
                 break  # it has ended by now
         return pid
@@ -166,21 +166,21 @@ class Rounds:
     def limits(self, memory: int) -> list[tuple[int, int]]:
         return [(resource.RLIMIT_AS, memory), (resource.RLIMIT_FSIZE, OUTPUT_MAX)]
 
-    def become(self, program: Program, arguments: list[str], fds: tuple[int, int, int], seed: int) -> None:
+    def run_in_child(self, program: Program, arguments: list[str], fds: tuple[int, int, int], seed: int) -> None:
         """In the child; does not return."""
         os.setpgid(0, 0)
         for number, fd in enumerate(fds):
             os.dup2(fd, number)
         signal.pthread_sigmask(signal.SIG_UNBLOCK, [signal.SIGCHLD])
-        for what, value in self.limits(self.memory_mb * MIB + self.own_bytes):
-            resource.setrlimit(what, (value, value))
+        for kind, value in self.limits(self.memory_mb * MIB + self.own_bytes):
+            resource.setrlimit(kind, (value, value))
         os.close(self.stream.fd)
-        os.closerange(3, self.nothing + 1)
+        os.closerange(3, self.null_fd + 1)
         random.seed(seed)
-        raised = BROKEN if program.name == "checker" else 1
-        self.main.run(self.parts["script"], program.code, program.source, arguments, raised)
+        error_status = CHECKER_FAILED if program.name == "checker" else 1
+        self.main.run(self.parts["script"], program.code, program.source, arguments, error_status)
 
-    def wait(self, pid: int) -> Ended:
+    def wait(self, pid: int) -> Exit:
         """The limit is CPU time. With the time that it sleeps and the CPU time of its children, a program has three
         times as much. Waiting for a CPU, or in a paused node, does not count, up to SLOWEST times that."""
         limit_s = self.time_ms / 1000
@@ -191,35 +191,35 @@ class Rounds:
             ended, status, usage = os.wait4(pid, os.WNOHANG)
             if ended:
                 break
-            has_signal = signal.sigtimedwait([signal.SIGCHLD], LOOK_S)
+            has_signal = signal.sigtimedwait([signal.SIGCHLD], POLL_S)
             now = time.monotonic()
-            if has_signal and now - last < LOOK_S:  # orphans of the program can signal without end
+            if has_signal and now - last < POLL_S:  # orphans of the program can signal without end
                 continue
-            is_runnable, tree_s = look_at(pid)
+            is_runnable, tree_s = sample_tree(pid)
             slept_s += 0 if is_runnable else min(now - last, PAUSE_S)
             last = now
             is_over = slept_s + tree_s > wall_s or now - begin > SLOWEST * wall_s
-            if is_over or used_s(pid) > limit_s:
+            if is_over or read_cpu_s(pid) > limit_s:
                 os.kill(pid, signal.SIGKILL)
                 _, status, usage = os.wait4(pid, 0)
                 break
         if usage.ru_utime + usage.ru_stime > limit_s:
-            return Ended(None, "took more than %g s of CPU time" % limit_s)
+            return Exit(None, "took more than %g s of CPU time" % limit_s)
         if is_over:
-            return Ended(None, "ran for more than %g s" % wall_s)
+            return Exit(None, "ran for more than %g s" % wall_s)
         number = os.WTERMSIG(status) if os.WIFSIGNALED(status) else 0
         if number:
-            return Ended(-number, "killed by signal %d (%s)" % (number, signal.Signals(number).name))
+            return Exit(-number, "killed by signal %d (%s)" % (number, signal.Signals(number).name))
         code = os.WEXITSTATUS(status)
-        return Ended(code, "exit status %d" % code)
+        return Exit(code, "exit status %d" % code)
 
-    def sweep(self) -> None:
+    def kill_leftovers(self) -> None:
         """Ends what a run left behind."""
         try:
             while os.waitpid(-1, os.WNOHANG) != (0, 0):
                 pass
             while True:
-                if self.is_alone:
+                if self.is_sandboxed:
                     kill_others()
                 else:
                     kill_children()
@@ -229,38 +229,38 @@ class Rounds:
 
     # ---- one round ----
 
-    def fail(self, ended: Ended, name: str, seed: int, **texts: bytes | None) -> Failure:
+    def make_failure(self, ended: Exit, name: str, seed: int, **texts: bytes | None) -> Failure:
         verdict = "time_limit" if ended.status is None else "runtime_error"
-        said = self.said.read().decode("utf-8", "backslashreplace").strip()
-        error = ended.words + ("\n" + said if said else "")
+        stderr = self.stderr.read().decode("utf-8", "backslashreplace").strip()
+        error = ended.description + ("\n" + stderr if stderr else "")
         return Failure(verdict, name, seed, self.size_of(seed), error=error, **texts)
 
     def size_of(self, seed: int) -> int:
         return 1 + (seed - 1) % self.size
 
-    def round(self, seed: int) -> Failure | None:
+    def run_round(self, seed: int) -> Failure | None:
         size = self.size_of(seed)
-        ended = self.run(seed, "generator", [str(seed), str(size)], self.nothing, self.input)
+        ended = self.run(seed, "generator", [str(seed), str(size)], self.null_fd, self.input)
         if ended.status != 0:
-            return self.fail(ended, "generator", seed)
+            return self.make_failure(ended, "generator", seed)
         for name, output in (("reference", self.expected), ("tested", self.got)):
-            ended = self.run(seed, name, [], self.input.begin(), output)
+            ended = self.run(seed, name, [], self.input.rewind(), output)
             if ended.status != 0:
                 expected = self.expected.read() if name == "tested" else None
-                return self.fail(ended, name, seed, input=self.input.read(), expected=expected)
-        return self.judge(seed, size)
+                return self.make_failure(ended, name, seed, input=self.input.read(), expected=expected)
+        return self.compare_outputs(seed, size)
 
-    def judge(self, seed: int, size: int) -> Failure | None:
+    def compare_outputs(self, seed: int, size: int) -> Failure | None:
         expected, got = self.expected.read(), self.got.read()
         error = None
         if "checker" in self.programs:
             files = [file.path for file in (self.input, self.got, self.expected)]
-            ended = self.run(seed, "checker", files, self.nothing, self.unread)
+            ended = self.run(seed, "checker", files, self.null_fd, self.discarded)
             if ended.status == 0:
                 return None
             if ended.status not in (1, 2):
-                return self.fail(ended, "checker", seed, input=self.input.read(), expected=expected, got=got)
-            error = self.said.read().decode("utf-8", "backslashreplace").strip() or None
+                return self.make_failure(ended, "checker", seed, input=self.input.read(), expected=expected, got=got)
+            error = self.stderr.read().decode("utf-8", "backslashreplace").strip() or None
         elif got == expected or got.split() == expected.split():
             return None
         return Failure("different", "tested", seed, size, self.input.read(), expected, got, error)
@@ -275,11 +275,11 @@ class Rounds:
                 return self.report(0, broken, broken, True)
         for passed in range(self.count):
             seed = self.first + passed
-            first = self.round(seed)
+            first = self.run_round(seed)
             if first is None:
                 continue
-            self.tell(self.report(passed, first, first, False))  # what runs now may end all of this
-            again = self.round(seed)
+            self.send_report(self.report(passed, first, first, False))  # what runs now may end all of this
+            again = self.run_round(seed)
             # The machine may have been busy: of time limits the second one counts.
             failure = again if first.verdict == "time_limit" else first
             if failure:
@@ -289,19 +289,19 @@ class Rounds:
     def shrink(self, failure: Failure) -> Failure:
         """The shortest input that fails in the same way, of some later seeds. Inputs are never edited: only the
         generator knows which are valid."""
-        best, seed, end = failure, failure.seed, time.monotonic() + TRY_S
-        for _ in range(TRIES):
+        best, seed, end = failure, failure.seed, time.monotonic() + SHRINK_S
+        for _ in range(SHRINK_TRIES):
             if best.size == 1 or best.input is None or time.monotonic() > end:
                 break
             seed += 1
             if self.size_of(seed) >= best.size:
                 seed += self.size - (seed - 1) % self.size
-            other = self.round(seed)
+            other = self.run_round(seed)
             if other and other.is_like(best) and len(other.input or b"") <= len(best.input):
                 best = other
         return best
 
-    def tell(self, report: dict[str, typing.Any]) -> None:
+    def send_report(self, report: dict[str, typing.Any]) -> None:
         self.stream.send_blob(json.dumps(report).encode() + b"\n")
 
     def report(self, passed: int, failure: Failure, best: Failure, is_confirmed: bool) -> dict[str, typing.Any]:
@@ -324,12 +324,12 @@ def read_stat(folder: str) -> list[bytes]:
         return file.read().rpartition(b")")[2].split()
 
 
-def used_s(pid: int) -> float:
+def read_cpu_s(pid: int) -> float:
     """CPU time of a child that has not been waited for."""
     return sum(map(int, read_stat("/proc/%d" % pid)[11:13])) / TICKS
 
 
-def look_at(pid: int) -> tuple[bool, float]:
+def sample_tree(pid: int) -> tuple[bool, float]:
     """Of a process and its descendants: whether a thread has or wants a CPU, and their CPU time in seconds."""
     is_runnable, ticks, folders = False, 0, ["/proc/%d" % pid]
     for folder in folders:
@@ -366,7 +366,7 @@ def become_reaper() -> None:
     """Whoever loses his parent becomes our child."""
     import ctypes
 
-    ctypes.CDLL(None).prctl(SUBREAPER, 1, 0, 0, 0)
+    ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
 
 
 def kill_others() -> None:
@@ -387,4 +387,4 @@ def kill_children() -> None:
 
 def run(job: dict[str, typing.Any], root: str, stream: typing.Any, parts: dict[str, typing.Any]) -> None:
     rounds = Rounds(job, root, stream, parts)
-    rounds.tell(rounds.search())
+    rounds.send_report(rounds.search())

@@ -6,7 +6,7 @@ import sys
 import types
 
 
-def run(script: types.ModuleType, code: types.CodeType, source: bytes, arguments: list[str], raised: int) -> None:
+def run(script: types.ModuleType, code: types.CodeType, source: bytes, arguments: list[str], error_status: int) -> None:
     """Does not return: the process ends as the program's own would; with `raised` after an exception. `script` is
     script.py, whose programs come one by one."""
     name = code.co_filename
@@ -15,13 +15,13 @@ def run(script: types.ModuleType, code: types.CodeType, source: bytes, arguments
     status = 0
     try:
         exec(code, main.__dict__)
-    except SystemExit as leave:
+    except SystemExit as exit_request:
         sys.stdout.flush()
-        status = script.status_of(leave.code)
+        status = script.status_of(exit_request.code)
     except BaseException:
-        status = raised
-        show(name, source)
-    os._exit(end(status))
+        status = error_status
+        print_traceback(name, source)
+    os._exit(finalise(status))
 
 
 def open_streams() -> None:
@@ -32,7 +32,7 @@ def open_streams() -> None:
     vars(sys).update(__stdin__=sys.stdin, __stdout__=sys.stdout, __stderr__=sys.stderr)
 
 
-def show(name: str, source: bytes) -> None:
+def print_traceback(name: str, source: bytes) -> None:
     """The traceback, from the program's first line on."""
     import linecache
 
@@ -44,7 +44,7 @@ def show(name: str, source: bytes) -> None:
     sys.excepthook(type(error), error, error.__traceback__)
 
 
-def end(status: int) -> int:
+def finalise(status: int) -> int:
     """What an interpreter does before it ends: waits for threads, calls atexit's functions, flushes."""
     import atexit
 

@@ -11,9 +11,9 @@ import types
 from typing import Any, Dict, List, Optional, Sequence
 
 
-def place(job: Dict[str, Any], record: int, given: Sequence[int], records: types.ModuleType) -> None:
+def place(job: Dict[str, Any], record: int, fds: Sequence[int], records: types.ModuleType) -> None:
     """In init: puts the script into its folder, which the node gets a descriptor of: it outlives the sandbox."""
-    source, stdin = given
+    source, stdin = fds
     with open(job["script"]["name"], "wb") as file:
         file.write(os.pread(source, os.fstat(source).st_size, 0))
     os.dup2(stdin, 0)
@@ -33,27 +33,27 @@ def run(job: Dict[str, Any], root: str) -> None:
     arguments = [path] + job["script"]["args"]
     open_streams()
     main = pose_as_main(path, arguments)
-    status = attempt(path, main)
+    status = execute_file(path, main)
     del main
-    end(status)
+    exit_interpreter(status)
 
 
 def open_streams() -> None:
     """As -u has them: what was printed is seen, whatever ends the script."""
-    renew("stdin", io.BufferedReader(io.FileIO(0, "r", closefd=False)), "r")
-    renew("stdout", io.FileIO(1, "w", closefd=False), "w")
-    renew("stderr", io.FileIO(2, "w", closefd=False), "w")
+    replace_stream("stdin", io.BufferedReader(io.FileIO(0, "r", closefd=False)), "r")
+    replace_stream("stdout", io.FileIO(1, "w", closefd=False), "w")
+    replace_stream("stderr", io.FileIO(2, "w", closefd=False), "w")
     os.environ["PYTHONUNBUFFERED"] = "1"  # for the programs that it starts
 
 
-def renew(name: str, binary: Any, mode: str) -> None:
+def replace_stream(name: str, binary: Any, mode: str) -> None:
     old = getattr(sys, name)
     getattr(binary, "raw", binary).name = f"<{name}>"
     newline = "\n" if mode == "w" else None
     stream: Any = io.TextIOWrapper(binary, old.encoding, old.errors, newline, write_through=True)
     stream.mode = mode
-    for known in (name, f"__{name}__"):
-        setattr(sys, known, stream)
+    for attribute in (name, f"__{name}__"):
+        setattr(sys, attribute, stream)
 
 
 def pose_as_main(path: str, arguments: List[str]) -> types.ModuleType:
@@ -72,7 +72,7 @@ def pose_as_main(path: str, arguments: List[str]) -> types.ModuleType:
     return main
 
 
-def attempt(path: str, main: types.ModuleType) -> int:
+def execute_file(path: str, main: types.ModuleType) -> int:
     try:
         with open(path, "rb") as file:
             source = file.read()
@@ -97,7 +97,7 @@ def status_of(code: Optional[object]) -> int:
     return 1
 
 
-def end(status: int) -> None:
+def exit_interpreter(status: int) -> None:
     """As every interpreter ends: waits for threads, runs what was registered, closes what is open."""
     import ctypes
 

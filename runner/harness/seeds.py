@@ -49,19 +49,19 @@ class Seeder:
 
     def _enter_file(self, file: object) -> Callable[[], object]:
         """Opens the scope of an import. Returns the function that ends it."""
-        whole = os.path.abspath(file) if isinstance(file, str) else ""
-        if not whole.startswith(self.owner.root) or get_ident() != self.thread:
+        absolute = os.path.abspath(file) if isinstance(file, str) else ""
+        if not absolute.startswith(self.owner.root) or get_ident() != self.thread:
             return lambda: None
-        scopes, outer, path = self.scopes, self.scopes.top, whole[len(self.owner.root):]
-        if self.owner.is_given(whole):
+        scopes, outer, path = self.scopes, self.scopes.top, absolute[len(self.owner.root):]
+        if self.owner.is_given(absolute):
             is_nested = len(scopes.stack) > 1
-            scopes.enter(derive(self._choose_seed(path), path), {**self._inherit(path), **scopes.read_seeded()})
+            scopes.enter(derive(self._choose_seed(path), path), {**self._inherit_states(path), **scopes.read_seeded()})
             return lambda: self.after_import.setdefault(path, scopes.leave(is_nested))
         # A test may load a script of the project many times, and expect other numbers each time.
         scopes.enter(derive(outer.seed if outer.is_test else self.seed, path, outer.count(path)), scopes.read_seeded())
         return lambda: scopes.leave(outer.is_test)
 
-    def _inherit(self, path: str) -> States:
+    def _inherit_states(self, path: str) -> States:
         """The states that the conftests above a file, and its imports, have left."""
         states: States = {}
         for other, left in self.after_import.items():
@@ -94,14 +94,14 @@ class Seeder:
         if module not in self.needs:
             yield
             return
-        carrier = "" if self.formats and self.formats.is_whole else module
-        if carrier not in self.carried:
-            self.carried[carrier] = {**self._inherit(module), **self.scopes.read_seeded()}
-        states = self.carried[carrier]
+        chain = "" if self.formats and self.formats.is_whole else module
+        if chain not in self.carried:
+            self.carried[chain] = {**self._inherit_states(module), **self.scopes.read_seeded()}
+        states = self.carried[chain]
         if is_test:
             for name in getattr(node, "fixturenames", ()):
-                if (carrier, name) not in self.used:
-                    self.used.add((carrier, name))
+                if (chain, name) not in self.used:
+                    self.used.add((chain, name))
                     states.update(self.after_fixture.get(name, {}))
         seed = self._choose_seed(module, name_of(node))
         self.scopes.enter(derive(seed, module, name_of(node), is_test), states, is_test)
@@ -127,12 +127,12 @@ class Seeder:
     def pytest_fixture_setup(self, fixturedef: Any, request: Any) -> Iterator[None]:
         """The seed does not depend on the test that happens to need the fixture first."""
         is_shared = fixturedef.scope in ("session", "package")
-        place = () if is_shared else (self._module_of(request.node), name_of(request.node))
+        location = () if is_shared else (self._module_of(request.node), name_of(request.node))
         # The names of the fixtures for setup_module() and the like end in the module's name, which the project affects.
         name = fixturedef.argname.partition("_fixture_")[0] if fixturedef.argname[0] == "_" else fixturedef.argname
         code = getattr(fixturedef.func, "__code__", None)
-        seed = self._choose_seed(*place)
-        self.scopes.enter(derive(seed, place, name, getattr(request, "param_index", 0)), self.scopes.read_seeded())
+        seed = self._choose_seed(*location)
+        self.scopes.enter(derive(seed, location, name, getattr(request, "param_index", 0)), self.scopes.read_seeded())
         yield
         changed = self.scopes.leave(not (code and self.owner.is_projects(code.co_filename)))
         if is_shared and code and self.owner.is_given(code.co_filename):

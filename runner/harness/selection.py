@@ -29,13 +29,13 @@ class Selection:
         self.root, self.slicer, self.seeds = root, slicer, listed["seeds"]
         self.rows = {module: listed["modules"][module] for module in modules}
         self.read = {os.path.join(root, path) for path in (*listed["modules"], *listed["read"])}
-        self.census = identity.Census()
+        self.census = identity.CaseCounter()
         self.namer = identity.Namer(root, job["secrets"].values())
         self.items: list[pytest.Item] = []  # to run
         self.names: dict[str, str] = {}     # by node id, as are the flags
         self.flags: dict[str, str] = {}
         if slicer:
-            slicer.is_led = True
+            slicer.is_divided_by_selection = True
 
     def flags_of(self, item: pytest.Item) -> str:
         return self.flags.get(item.nodeid, "")
@@ -44,7 +44,7 @@ class Selection:
     def pytest_cmdline_main(self, config: pytest.Config) -> Iterator[None]:
         """Files are collected whole, because an id among the arguments may not exist here."""
         vars(config.option).update(self.seeds)
-        files = [word.partition("::")[0] for word in config.args]
+        files = [arg.partition("::")[0] for arg in config.args]
         config.args = files if config.args == files else list(dict.fromkeys(files))
         yield
 
@@ -68,7 +68,7 @@ class Selection:
         for item in (*session.items, *(item for item in self.census.items if id(item) not in kept)):
             files.setdefault(plugin.path_of(item), []).append(item)
         ranked = {rank: item for module in self.rows
-                  for rank, item in self._choose(module, files.get(os.path.join(self.root, module), []))}
+                  for rank, item in self._match_tests(module, files.get(os.path.join(self.root, module), []))}
         self.items = [ranked[rank] for rank in sorted(ranked)]
         if self.slicer:
             self.slicer.divide(self.items, self.names)
@@ -76,7 +76,7 @@ class Selection:
         session.items[:] = self.items
         yield
 
-    def _choose(self, module: str, items: list[pytest.Item]) -> Iterator[tuple[int, pytest.Item]]:
+    def _match_tests(self, module: str, items: list[pytest.Item]) -> Iterator[tuple[int, pytest.Item]]:
         rows = self.rows[module]
         wanted, found = [identity.Identity(*row[2:]) for row in rows], self.census.identify(items, self.root)
         for theirs, ours in identity.pair(wanted, found).items():

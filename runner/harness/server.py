@@ -161,13 +161,14 @@ def load_plugin(parts, will_serve):
     parts["missing"] = load("missing", cause=parts["cause"], records=parts["records"])
     parts["own_plugins"] = load("own_plugins", blake2b=blake2b)
     parts["standard_names"] = load("standard_names", source=parts["source"], started=STARTED)
-    parts["given"] = load("given", late=load("late"), watch=load("watch"), **parts)
-    parts["given"].load_whole = lambda: load("whole", late=parts["given"].late, **parts)
-    load("names").look_at_fewer([parts[name] for name in ("plugin", "ending", "together", "given", "seeds")], will_serve)
+    parts["given"] = load("given", late=load("late"), tampering=load("tampering"), **parts)
+    parts["given"].load_whole = lambda: load("complete_run", late=parts["given"].late, **parts)
+    load("plugin_scan").install_filter([parts[name] for name in ("plugin", "ending", "together", "given", "seeds")],
+                                       will_serve)
     load("excerpt").parse_less()
     load("rewritten").offer()
     if will_serve:
-        parts["plugin"].beginning = load("begin").prepare(parts["payload"])
+        parts["plugin"].beginning = load("prebuilt_config").prepare(parts["payload"])
         load("caches", skip=parts["skip"]).fill()
 
 

@@ -28,7 +28,7 @@ NO_TABLE = re.compile(r'relation "[^"]*" does not exist')
 NO_DOCKER = re.compile(r"DockerException|/docker\.sock|directory: 'docker(-compose)?'|\bdocker(-compose)?: not found")
 
 
-def read(job: dict[str, Any]) -> list[dict[str, Any]]:
+def read_services(job: dict[str, Any]) -> list[dict[str, Any]]:
     import json
 
     return list(json.loads(job["services"]))
@@ -36,7 +36,7 @@ def read(job: dict[str, Any]) -> list[dict[str, Any]]:
 
 def list_hosts(job: dict[str, Any]) -> bytes:
     """The sandbox's /etc/hosts with the names of the services; nothing if they have none."""
-    lines = ["127.0.0.1 %s\n" % host for service in read(job) for host in service["hosts"]]
+    lines = ["127.0.0.1 %s\n" % host for service in read_services(job) for host in service["hosts"]]
     with open("/etc/hosts", "rb") as file:
         return file.read() + "".join(lines).encode() if lines else b""
 
@@ -44,7 +44,7 @@ def list_hosts(job: dict[str, Any]) -> bytes:
 class Script:
     """One run of a service's script."""
 
-    def __init__(self, service: dict[str, Any], before: str, *args: str) -> None:
+    def __init__(self, service: dict[str, Any], preamble: str, *args: str) -> None:
         import subprocess
 
         self.name = service["name"]
@@ -56,7 +56,7 @@ class Script:
                "PASSWORD": service["password"], "TEMPLATE": os.path.join(TEMPLATES, service["template"])}
         with open(self.log, "ab") as log:
             # In a group of its own, the server is out of reach of a signal that a test sends to its own group.
-            self.process = subprocess.Popen(["/bin/sh", "-c", before + service["script"], self.name, *args], env=env,
+            self.process = subprocess.Popen(["/bin/sh", "-c", preamble + service["script"], self.name, *args], env=env,
                                             cwd=self.folder, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                                             preexec_fn=os.setpgrp)
 
@@ -66,15 +66,15 @@ class Script:
             with open(self.log, encoding="utf-8", errors="replace") as log:
                 lines = [line.strip() for line in log if line.strip()]
             errors = [line for line in lines if re.search(r"(?i)fatal|error|fail|cannot|can't", line)]
-            said = (errors[:1] or lines[-1:] or ["its script ended with status %d" % status])[0]
-            raise OSError("the service %s did not start: %s" % (self.name, said[:300]))
+            reason = (errors[:1] or lines[-1:] or ["its script ended with status %d" % status])[0]
+            raise OSError("the service %s did not start: %s" % (self.name, reason[:300]))
 
 
 def make_template(job: dict[str, Any]) -> dict[str, str]:
     """Stores the initial data of the job's one service in its output folder, for every user to read."""
     import subprocess
 
-    script = Script(read(job)[0], "", "init")
+    script = Script(read_services(job)[0], "", "init")
     try:
         script.wait()
     except OSError as error:
@@ -86,7 +86,7 @@ def make_template(job: dict[str, Any]) -> dict[str, str]:
 
 def start(job: dict[str, Any]) -> None:
     """Returns when all servers are ready. None of them is a child of this process."""
-    services = read(job)
+    services = read_services(job)
     scripts = [Script(service, 'cp -r "$TEMPLATE/data/." . || exit\n', "start", *service["accounts"])
                for service in services]
     for script in scripts:

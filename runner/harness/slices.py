@@ -15,7 +15,7 @@ if TYPE_CHECKING:  # server.py supplies it at run time
 
 SLICES = 64
 TEST_US = 300  # pytest's own time for a test
-WIDE = ("session", "package", "module")  # fixtures that every part pays for
+SHARED_SCOPES = ("session", "package", "module")  # fixtures that every part pays for
 
 _clock = time.perf_counter  # a suite may replace the name
 
@@ -37,27 +37,27 @@ def assign(tests: Sequence[tuple[str, str, list[str]]], dealt: int = 0) -> list[
     firsts: dict[str, int] = {}
     for function, _, _ in tests:
         firsts.setdefault(function, len(firsts))
-    leaders: dict[str, str] = {}
+    parents: dict[str, str] = {}
 
-    def leader(label: str) -> str:
-        while label in leaders:
-            label = leaders[label]
+    def find_root(label: str) -> str:
+        while label in parents:
+            label = parents[label]
         return label
 
     for _, _, labels in tests:
         for label in labels[1:]:
-            if leader(label) != leader(labels[0]):
-                leaders[leader(label)] = leader(labels[0])
-    units: dict[str, int] = {}  # how many tests each has, in the order of their first tests
+            if find_root(label) != find_root(labels[0]):
+                parents[find_root(label)] = find_root(labels[0])
+    groups: dict[str, int] = {}  # how many tests each has, in the order of their first tests
     for _, _, labels in sorted(tests, key=lambda test: (firsts[test[0]], len(test[1]), test[1])):
-        unit = leader(labels[0])
-        units[unit] = units.get(unit, 0) + 1
+        group = find_root(labels[0])
+        groups[group] = groups.get(group, 0) + 1
     slices, before = {}, 0
     first_turn = digest({labels[0] for _, _, labels in tests}) // 2 if dealt else 0
-    for turn, (unit, count) in enumerate(units.items(), first_turn):
-        slices[unit] = turn % dealt * SLICES // dealt if dealt else before * SLICES // len(tests)
+    for turn, (group, count) in enumerate(groups.items(), first_turn):
+        slices[group] = turn % dealt * SLICES // dealt if dealt else before * SLICES // len(tests)
         before += count
-    return [slices[leader(labels[0])] for _, _, labels in tests]
+    return [slices[find_root(labels[0])] for _, _, labels in tests]
 
 
 def digest(lines: set[str]) -> int:
@@ -72,34 +72,34 @@ class Slicer:
     def __init__(self, paths: list[str], ranges: bytes, path_of: Callable[[Any], str]) -> None:
         self.path_of = path_of
         self.ranges: dict[str, list[tuple[int, int, int]]] = {}  # path -> (from, to, place of the module)
-        for place, path in enumerate(paths):
-            self.ranges.setdefault(path, []).append((ranges[3 * place], ranges[3 * place + 1], place))
+        for position, path in enumerate(paths):
+            self.ranges.setdefault(path, []).append((ranges[3 * position], ranges[3 * position + 1], position))
         self.dealt = dict(zip(paths, ranges[2::3]))
         self.order: dict[int, int] = {}        # id() of an item -> its place in the collection
         self.slices: dict[str, int] = {}       # by nodeid; a test that a hook adds later is in slice 0
         self.timed: dict[str, int] = {}        # the same, as if no file were dealt
         self.lines: dict[str, set[str]] = {}   # path -> what its digest is made of
         self.problems: dict[str, set[str]] = {}  # path -> its classes that could not be collected
-        self.wide_seconds = 0.0
-        self.is_led = False  # selection.py calls divide()
+        self.shared_seconds = 0.0
+        self.is_divided_by_selection = False  # selection.py calls divide()
 
     def is_part(self, path: str) -> bool:
         return self.ranges[path][0][:2] != (0, SLICES)
 
-    def place_of(self, item: Any) -> int | None:
+    def position_of(self, item: Any) -> int | None:
         """The module of the job that runs this test."""
-        mine = self.slices.get(item.nodeid, 0)
-        return next((place for start, end, place in self.ranges.get(self.path_of(item), ()) if start <= mine < end),
-                    None)
+        own_slice = self.slices.get(item.nodeid, 0)
+        return next((position for start, end, position in self.ranges.get(self.path_of(item), ())
+                     if start <= own_slice < end), None)
 
     def keep(self, items: list[Any]) -> None:
         """Removes the tests of other parts. They are not deselected: they run elsewhere. A test that a plugin adds for
         another file stays only beside a first part."""
         has_first = any(ranges[0][0] == 0 for ranges in self.ranges.values())
         items[:] = [item for item in items
-                    if (self.place_of(item) is not None if self.path_of(item) in self.ranges else has_first)]
+                    if (self.position_of(item) is not None if self.path_of(item) in self.ranges else has_first)]
 
-    def is_told_elsewhere(self, collector: Any) -> bool:
+    def is_reported_elsewhere(self, collector: Any) -> bool:
         """A class that cannot be collected counts in the first part of its file."""
         path = self.path_of(collector)
         if path not in self.ranges or isinstance(collector, pytest.File):
@@ -113,7 +113,7 @@ class Slicer:
 
     def spent(self, report: Any) -> tuple[int, int]:
         """The slice of a test, and the microseconds of its set-up or call."""
-        seconds, self.wide_seconds = report.duration - self.wide_seconds, 0.0
+        seconds, self.shared_seconds = report.duration - self.shared_seconds, 0.0
         return self.timed.get(report.nodeid, 0), max(0, int(seconds * 1e6)) + TEST_US // 2
 
     def pytest_itemcollected(self, item: Any) -> None:
@@ -123,7 +123,7 @@ class Slicer:
     def pytest_collection_modifyitems(self, items: list[Any]) -> Iterator[None]:
         """Other plugins see all tests and then a selection, as with -k. Their shuffling changes no slice."""
         yield
-        if not self.is_led:
+        if not self.is_divided_by_selection:
             self.divide(items, {item.nodeid: item.nodeid for item in items})
 
     def divide(self, items: list[Any], names: dict[str, str]) -> None:
@@ -139,12 +139,12 @@ class Slicer:
             if self.dealt.get(path):
                 slices = assign(tests, self.dealt[path])
             self.slices.update(zip((item.nodeid for item in found), slices))
-            self.lines[path] = {"%d %s" % (place, labels[0]) for place, (_, _, labels) in zip(slices, tests)}
+            self.lines[path] = {"%d %s" % (number, labels[0]) for number, (_, _, labels) in zip(slices, tests)}
         self.keep(items)
 
     @pytest.hookimpl(hookwrapper=True)
     def pytest_fixture_setup(self, fixturedef: Any) -> Iterator[None]:
         start = _clock()
         yield
-        if fixturedef.scope in WIDE:
-            self.wide_seconds += _clock() - start
+        if fixturedef.scope in SHARED_SCOPES:
+            self.shared_seconds += _clock() - start

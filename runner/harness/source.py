@@ -16,8 +16,8 @@ if TYPE_CHECKING:  # server.py supplies it at run time
 
 FUNCTIONS, CLASSES = ("test",), ("Test",)  # pytest's own patterns
 # Decorators that leave a test a test, beside marks.
-HARMLESS = frozenset("patch given settings example skip skipIf skipUnless expectedFailure "
-                     "override_settings weight partial_credit visibility hide_errors number tags".split())
+KNOWN_DECORATORS = frozenset("patch given settings example skip skipIf skipUnless expectedFailure "
+                             "override_settings weight partial_credit visibility hide_errors number tags".split())
 FOLDERS_MAX = 2000
 BLOCKS = ("body", "orelse", "finalbody", "handlers", "cases")  # the fields of a statement that hold statements
 SYNTAX_ERRORS = ("SyntaxError", "IndentationError", "TabError")
@@ -57,7 +57,7 @@ def list_functions(tree: ast.Module, functions: Sequence[str] = FUNCTIONS,
     return _Lister(tree, functions, classes).found
 
 
-def _path_of(node: ast.AST) -> list[str]:
+def _dotted_name(node: ast.AST) -> list[str]:
     """["pytest", "mark", "slow"] of `@pytest.mark.slow(1)`; [] of anything else."""
     if isinstance(node, ast.Call):
         node = node.func
@@ -102,10 +102,10 @@ class _Lister:
                 self.aliases.setdefault(getattr(node.targets[0], "id", None),
                                         self._marker(node.value))
         if "__test__" not in self.names:
-            self._list(self.names, "", self._own_marks(tree.body), False)
+            self._list_tests(self.names, "", self._own_marks(tree.body), False)
 
     def _marker(self, node: ast.AST) -> str | None:
-        path = _path_of(node)
+        path = _dotted_name(node)
         if "mark" in path[:-1]:
             return path[path.index("mark") + 1]
         return self.aliases.get(path[0]) if len(path) == 1 else None
@@ -114,7 +114,7 @@ class _Lister:
         """Those of `pytestmark`."""
         marks = []
         for node in body:
-            if isinstance(node, ast.Assign) and _path_of(node.targets[0]) == ["pytestmark"]:
+            if isinstance(node, ast.Assign) and _dotted_name(node.targets[0]) == ["pytestmark"]:
                 values = getattr(node.value, "elts", [node.value])
                 marks = [mark for mark in map(self._marker, values) if mark]
         return marks
@@ -123,11 +123,11 @@ class _Lister:
         """Its marks; None where a decorator may make something else of it."""
         marks = [self._marker(decorator) for decorator in node.decorator_list]
         for mark, decorator in zip(marks, node.decorator_list):
-            if not mark and not HARMLESS.intersection(_path_of(decorator)):
+            if not mark and not KNOWN_DECORATORS.intersection(_dotted_name(decorator)):
                 return None
         return [mark for mark in marks if mark]
 
-    def _list(self, names: Names, prefix: str, marks: list[str], is_unittest: bool) -> None:
+    def _list_tests(self, names: Names, prefix: str, marks: list[str], is_unittest: bool) -> None:
         patterns = FUNCTIONS if is_unittest else self.functions
         for name, node in names.items():
             if isinstance(node, ast.ClassDef):
@@ -145,7 +145,7 @@ class _Lister:
         names, own, is_unittest = members
         is_plain = not {"__init__", "__new__"}.intersection(names)
         if is_unittest or (is_plain and _matches(node.name, self.classes)):
-            self._list(names, prefix + node.name + "::", marks + own, is_unittest)
+            self._list_tests(names, prefix + node.name + "::", marks + own, is_unittest)
 
     def _members(self, node: ast.ClassDef, depth: int) -> tuple[Names, list[str], bool] | None:
         """(names, marks, whether it is unittest's) with what it inherits; None: not certain."""
@@ -156,7 +156,7 @@ class _Lister:
         names: Names = {}
         marks, is_unittest = own + self._own_marks(node.body), False
         for base in reversed(node.bases):
-            path = _path_of(base)
+            path = _dotted_name(base)
             known = self.names.get(path[0]) if len(path) == 1 else None
             if isinstance(known, ast.ClassDef) and known is not node:
                 inherited = self._members(known, depth + 1)
@@ -181,7 +181,7 @@ def list_imports(tree: ast.Module) -> set[str]:
             names.update(alias.name.split(".")[0] for alias in node.names)
         elif isinstance(node, ast.ImportFrom) and not node.level and node.module:
             names.add(node.module.split(".")[0])
-        elif isinstance(node, ast.Call) and node.args and _path_of(node)[-1:] in (
+        elif isinstance(node, ast.Call) and node.args and _dotted_name(node)[-1:] in (
                 ["importorskip"], ["import_module"]):
             name = getattr(node.args[0], "value", None)
             if isinstance(name, str):
@@ -209,7 +209,7 @@ def _expects_syntax_error(node: ast.AST) -> bool:
     return any(getattr(part, "id", None) in SYNTAX_ERRORS for head in heads for part in ast.walk(head))
 
 
-def _has(folder: str, name: str) -> bool:
+def _has_module(folder: str, name: str) -> bool:
     return (os.path.isfile(os.path.join(folder, name + ".py"))
             or os.path.isfile(os.path.join(folder, name, "__init__.py")))
 
@@ -219,7 +219,7 @@ def find_code(root: str, names: Iterable[str], is_given: Callable[[str], bool]) 
     no other folder has one of that name."""
     known = getattr(sys, "stdlib_module_names", sys.builtin_module_names)
     missing = [name for name in sorted(names) if name not in known and name != "pytest"
-               and not _has(root, name) and not _has(os.path.join(root, "src"), name)]
+               and not _has_module(root, name) and not _has_module(os.path.join(root, "src"), name)]
     return sorted({found[0] for found in find_places(root, missing, is_given).values() if len(found) == 1})
 
 
@@ -233,7 +233,7 @@ def find_places(root: str, names: Sequence[str], is_given: Callable[[str], bool]
         inner[:] = sorted(name for name in inner if skip.is_searched(name) and name not in ("venv", "env")
                           and not is_given(os.path.join(folder, name)))
         for name in names:
-            if _has(folder, name):
+            if _has_module(folder, name):
                 places[name].append(folder)
         if count >= FOLDERS_MAX:
             return {}

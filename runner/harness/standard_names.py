@@ -66,7 +66,7 @@ class Finder:
         names = sorted(filter(is_standard, imported))
         for name, folders in source.find_places(root, names, recorder.owner.is_given).items():
             if not any(recorder.owner.is_given(file_of(folder, name)) for folder in folders):
-                self._choose(name, [folder for folder in folders if not self._is_in_imported_package(folder)])
+                self._choose_file(name, [folder for folder in folders if not self._is_in_imported_package(folder)])
 
     def _parts_of(self, folder: str) -> list[str]:
         return folder[len(self.root):].split(os.sep)[1:]
@@ -78,10 +78,10 @@ class Finder:
 
     def _is_tested_folder(self, folder: str) -> bool:
         """part2/ is the folder of both part2/test_queue.py and tests/part2/test_queue.py."""
-        homes = [module.split("/")[:-1] for module in self.recorder.modules]
-        return self._parts_of(folder) in homes + [home[1:] for home in homes]
+        test_folders = [module.split("/")[:-1] for module in self.recorder.modules]
+        return self._parts_of(folder) in test_folders + [parts[1:] for parts in test_folders]
 
-    def _choose(self, name: str, folders: list[str]) -> None:
+    def _choose_file(self, name: str, folders: list[str]) -> None:
         if not folders:
             return
         is_fixed = name in started or name in sys.builtin_module_names

@@ -32,9 +32,9 @@ class Checker:
         for path in queue:
             if path not in self.imports:
                 self._read(path)
-            fresh = [other for other in self.imports[path] if other not in seen]
-            seen.update(fresh)
-            queue += fresh
+            unseen = [other for other in self.imports[path] if other not in seen]
+            seen.update(unseen)
+            queue += unseen
         return queue
 
     def find_error(self, needed: Iterable[str]) -> str:
@@ -50,7 +50,7 @@ class Checker:
                 tree = self.trees[path] = ast.parse(text)
                 compile(text, path, "exec", dont_inherit=True)  # the parser accepts a `return` outside of a function
         except (SyntaxError, ValueError) as error:  # a zero byte is a ValueError before Python 3.12
-            self.errors[path] = describe(path, error)
+            self.errors[path] = describe_error(path, error)
         except (OSError, RecursionError, MemoryError):
             pass
         else:
@@ -73,7 +73,7 @@ def folders_above(path: str) -> list[str]:
     return [path[:at + 1] for at in reversed(range(len(path))) if path[at] == "/"] + [""]
 
 
-def describe(path: str, error: Exception) -> str:
+def describe_error(path: str, error: Exception) -> str:
     line = getattr(error, "lineno", None)
     kind = type(error).__name__ if isinstance(error, SyntaxError) else "SyntaxError"
     return "%s%s: %s: %s" % (path, ", line %d" % line if line else "", kind, getattr(error, "msg", error))

@@ -21,15 +21,15 @@ if TYPE_CHECKING:  # server.py supplies these at run time
 
 r = records
 
-NOBODY = -1
-MAKE_WAY = 0xFFFFFFFF  # among the modules to leave out: all that have not begun
+NO_MODULE = -1
+REVOKE_ALL = 0xFFFFFFFF  # among the modules to leave out: all that have not begun
 # Bound now: a suite may replace these names while it runs.
 _clock, _write, _getpid = time.perf_counter, os.write, os.getpid
 
 
-def _heard(stream: Any) -> set[int]:
+def _receive_revoked(stream: Any) -> set[int]:
     """The modules that the node wants left out, as far as it has said since (job_together.c)."""
-    places: set[int] = set()
+    positions: set[int] = set()
     while _getpid() == stream.pid:
         node = _socket.socket(_socket.AF_UNIX, _socket.SOCK_SEQPACKET, 0, stream.fd)
         try:
@@ -38,10 +38,10 @@ def _heard(stream: Any) -> set[int]:
             break
         finally:
             node.detach()
-        places.update(place for place, in struct.iter_unpack(">I", packet))
+        positions.update(position for position, in struct.iter_unpack(">I", packet))
         if not packet:
             break
-    return places
+    return positions
 
 
 class Recorder(plugin.Recorder):
@@ -55,50 +55,50 @@ class Recorder(plugin.Recorder):
         """`has_others`: some modules of the job run from another folder, so they need another process."""
         super().__init__(stream, root, job)
         self.has_others = has_others
-        self.makes_way = False
-        self.sharing = 0                        # fixtures that outlive a module, and are set up or torn down now
+        self.must_end = False
+        self.shared_depth = 0                        # fixtures that outlive a module, and are set up or torn down now
         self.shared_since = 0.0
         self.mark = job["together"]["mark"]
         self.files = [os.path.join(root, path) for path in job["together"]["modules"]]  # a divided one may repeat
-        self.places: dict[str, int] = {}        # path -> its first module
-        for place, path in enumerate(self.files):
-            self.places.setdefault(path, place)
-        self.paths = set(self.places)
+        self.positions: dict[str, int] = {}        # path -> its first module
+        for position, path in enumerate(self.files):
+            self.positions.setdefault(path, position)
+        self.paths = set(self.positions)
         self.picks = True
         self.is_as_pytest = self.is_own and job["asked"]["is_as_pytest"]
-        self.now = NOBODY
-        self.turned = _clock()
+        self.active = NO_MODULE
+        self.turn_start = _clock()
         self.seconds = [0.0] * len(self.files)  # that each had
         self.counts = [0] * len(self.files)     # indexes given away
-        self.gone = [0] * len(self.files)       # deselected
-        self.left = [0] * len(self.files)       # items to run
+        self.deselections = [0] * len(self.files)       # deselected
+        self.remaining = [0] * len(self.files)       # items to run
         self.found: list[list[str]] = [[] for _ in self.files]  # nodeids, until it is its turn
         self.begun: set[int] = set()
         self.sliced: set[int] = set()           # their digests are sent
         self.warned: dict[int, list[Any]] = {}  # of its collection, until it is its turn
         self.collected: set[int] = set()
-        self.collector = NOBODY                 # whose file, or class, is collected
-        self.homes: dict[str, int] = {}         # nodeid -> module
+        self.collector = NO_MODULE                 # whose file, or class, is collected
+        self.test_positions: dict[str, int] = {}         # nodeid -> module
 
     # Whose records these are
 
-    def _turn(self, place: int, stage: int) -> None:
+    def _enter_stage(self, position: int, stage: int) -> None:
         now = _clock()
-        if self.now != NOBODY:
-            self.seconds[self.now] += now - self.turned
-        self.turned = now
-        self.now = place if stage != r.OVER else NOBODY
-        taken = int(self.seconds[place] * 1e6) if stage == r.OVER else 0
-        self.stream.send_stage(place, stage, taken, self.gone[place])
+        if self.active != NO_MODULE:
+            self.seconds[self.active] += now - self.turn_start
+        self.turn_start = now
+        self.active = position if stage != r.OVER else NO_MODULE
+        taken = int(self.seconds[position] * 1e6) if stage == r.OVER else 0
+        self.stream.send_stage(position, stage, taken, self.deselections[position])
 
     def _end_turn(self) -> None:
         """What happens next is no module's fault."""
-        if self.now != NOBODY:
-            self.seconds[self.now] += _clock() - self.turned
-            self.now = NOBODY
+        if self.active != NO_MODULE:
+            self.seconds[self.active] += _clock() - self.turn_start
+            self.active = NO_MODULE
             self.stream.send_stage(0, r.NOBODY, 0, 0)
 
-    def _print_for(self, place: int) -> None:
+    def _mark_output(self, position: int) -> None:
         """What is printed from now on is that module's."""
         reporter = self.config.pluginmanager.getplugin("terminalreporter")
         try:
@@ -106,19 +106,19 @@ class Recorder(plugin.Recorder):
             reporter.flush()
         except Exception:
             pass  # another reporter: its last words may stand one module further on
-        _write(1, b"\x1e%s%08x\n" % (self.mark, place + 1))
+        _write(1, b"\x1e%s%08x\n" % (self.mark, position + 1))
 
-    def _place_of(self, path: Any) -> int:
-        return self.places.get(str(path), NOBODY)
+    def _position_of(self, path: Any) -> int:
+        return self.positions.get(str(path), NO_MODULE)
 
-    def _place_of_item(self, item: Any) -> int:
+    def _position_of_item(self, item: Any) -> int:
         """A plugin's test that has no file goes with the first module; such a suite is not divided."""
         path = plugin.path_of(item)
-        if self.slicer and path in self.places:
-            place = self.slicer.place_of(item)
-            return NOBODY if place is None else place  # type: ignore[no-any-return]
-        is_homeless = path not in self.places and not self.is_part and not os.path.isfile(path)
-        return 0 if is_homeless else self._place_of(path)
+        if self.slicer and path in self.positions:
+            position = self.slicer.position_of(item)
+            return NO_MODULE if position is None else position  # type: ignore[no-any-return]
+        has_no_file = path not in self.positions and not self.is_part and not os.path.isfile(path)
+        return 0 if has_no_file else self._position_of(path)
 
     # Settings
 
@@ -137,32 +137,32 @@ class Recorder(plugin.Recorder):
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_make_collect_report(self, collector: Any) -> Iterator[None]:
-        self.collector = self._place_of(plugin.path_of(collector))
+        self.collector = self._position_of(plugin.path_of(collector))
         if isinstance(collector, (pytest.Session, pytest.Package)):
-            self.collector = NOBODY
-        if self.collector == NOBODY:
+            self.collector = NO_MODULE
+        if self.collector == NO_MODULE:
             self._end_turn()
-        elif self.collector != self.now:
+        elif self.collector != self.active:
             self._collect(self.collector)
         yield from super().pytest_make_collect_report(collector)
 
-    def _collect(self, place: int) -> None:
-        self._turn(place, r.COLLECTS)
-        self.collected.add(place)
+    def _collect(self, position: int) -> None:
+        self._enter_stage(position, r.COLLECTS)
+        self.collected.add(position)
         if self.slicer:
-            self.collected.update(other for _, _, other in self.slicer.ranges[self.files[place]])
+            self.collected.update(other for _, _, other in self.slicer.ranges[self.files[position]])
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_collectreport(self, report: Any) -> None:
         """A folder that fails, or skips itself, does so for each module below it."""
         collector = self.troubled.get(report.nodeid)
         if collector is None or not plugin.is_folder(collector):
-            if self.collector != NOBODY:
+            if self.collector != NO_MODULE:
                 self._tell_problem(report)
             return
-        for path, place in self.places.items():
+        for path, position in self.positions.items():
             if self._is_below(path, collector):
-                self._collect(place)
+                self._collect(position)
                 self._tell_problem(report)
         self._end_turn()
 
@@ -174,9 +174,9 @@ class Recorder(plugin.Recorder):
     def pytest_deselected(self, items: Iterable[Any]) -> None:
         fresh = [item for item in items if id(item) not in self.deselected]
         for item in fresh:
-            place = self._place_of_item(item)
-            if place != NOBODY:
-                self.gone[place] += 1
+            position = self._position_of_item(item)
+            if position != NO_MODULE:
+                self.deselections[position] += 1
         self.deselected.update(id(item) for item in fresh)
 
     @pytest.hookimpl(trylast=True)
@@ -185,34 +185,34 @@ class Recorder(plugin.Recorder):
             return
         self.counted = True
         self._restore_selection(session)
-        kept = [item for item in session.items if self._place_of_item(item) != NOBODY]
+        kept = [item for item in session.items if self._position_of_item(item) != NO_MODULE]
         if len(kept) < len(session.items):
             self._admit_part()
         session.items[:] = kept
         for item in kept:
-            self.left[self._place_of_item(item)] += 1
+            self.remaining[self._position_of_item(item)] += 1
         for item in kept + self._find_gone(kept):
-            place = self._place_of_item(item)
-            if place != NOBODY:
-                self.homes[item.nodeid] = place
-                self.found[place].append(item.nodeid)
+            position = self._position_of_item(item)
+            if position != NO_MODULE:
+                self.test_positions[item.nodeid] = position
+                self.found[position].append(item.nodeid)
         self.seen = self.seen if self.deselected else []
-        for place in sorted(self.collected):
-            if not self.left[place]:
-                self._turn(place, r.COLLECTS)
-                self._announce_found(place)
-                self._turn(place, r.OVER)
-        self.now = NOBODY
+        for position in sorted(self.collected):
+            if not self.remaining[position]:
+                self._enter_stage(position, r.COLLECTS)
+                self._announce_found(position)
+                self._enter_stage(position, r.OVER)
+        self.active = NO_MODULE
         self.stream.hold()
 
-    def _announce_found(self, place: int) -> None:
-        if self.slicer and place not in self.sliced:
-            self.sliced.add(place)
-            self._tell_sliced(self.files[place])
-        if self.found[place]:
-            self._announce_of(place, self.found[place])
-            self.found[place] = []
-        for warning in self.warned.pop(place, ()):
+    def _announce_found(self, position: int) -> None:
+        if self.slicer and position not in self.sliced:
+            self.sliced.add(position)
+            self._tell_sliced(self.files[position])
+        if self.found[position]:
+            self._announce_tests(position, self.found[position])
+            self.found[position] = []
+        for warning in self.warned.pop(position, ()):
             self._warn(warning, "")
 
     def pytest_warning_recorded(self, warning_message: Any, when: str, nodeid: str) -> None:
@@ -220,35 +220,35 @@ class Recorder(plugin.Recorder):
         if when != "collect":
             super().pytest_warning_recorded(warning_message, when, nodeid)
             return
-        place = self._place_of(warning_message.filename)
-        if place == NOBODY or not self.left[place]:
-            place = next((at for at, left in enumerate(self.left) if left), NOBODY)
-        if place != NOBODY:
-            self.warned.setdefault(place, []).append(warning_message)
+        position = self._position_of(warning_message.filename)
+        if position == NO_MODULE or not self.remaining[position]:
+            position = next((at for at, remaining in enumerate(self.remaining) if remaining), NO_MODULE)
+        if position != NO_MODULE:
+            self.warned.setdefault(position, []).append(warning_message)
 
-    def _announce_of(self, place: int, nodeids: list[str]) -> None:
-        self.index_count = self.counts[place]
+    def _announce_tests(self, position: int, nodeids: list[str]) -> None:
+        self.index_count = self.counts[position]
         self._announce(nodeids)
-        self.counts[place] = self.index_count
+        self.counts[position] = self.index_count
 
     # Running
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_runtest_protocol(self, item: pytest.Item) -> Generator[None, Any, None]:
-        place = self.homes.get(item.nodeid, NOBODY)
-        if place != self.now and place != NOBODY:
-            self._print_for(place)
-            self._turn(place, r.RUNS)
-            self._announce_found(place)
-            self.begun.add(place)
+        position = self.test_positions.get(item.nodeid, NO_MODULE)
+        if position != self.active and position != NO_MODULE:
+            self._mark_output(position)
+            self._enter_stage(position, r.RUNS)
+            self._announce_found(position)
+            self.begun.add(position)
         result = yield from self._run_test(item)
-        if result.excinfo or place == NOBODY:
+        if result.excinfo or position == NO_MODULE:
             return
-        self.left[place] -= 1
-        if self.left[place] == 0:
-            self._leave_out(item, self._find_unwanted())
-            self._print_for(NOBODY)
-            self._turn(place, r.OVER)
+        self.remaining[position] -= 1
+        if self.remaining[position] == 0:
+            self._leave_out(item, self._find_revoked())
+            self._mark_output(NO_MODULE)
+            self._enter_stage(position, r.OVER)
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_fixture_setup(self, fixturedef: Any, request: Any) -> Iterator[None]:
@@ -263,42 +263,43 @@ class Recorder(plugin.Recorder):
         request.addfinalizer(self._begin_sharing)
 
     def _begin_sharing(self) -> None:
-        self.sharing += 1
-        if self.sharing == 1:
+        self.shared_depth += 1
+        if self.shared_depth == 1:
             self.shared_since = _clock()
             self.stream.send_stage(0, r.SHARING, 0, 0)
             self.stream.flush()
 
     def _end_sharing(self) -> None:
-        self.sharing -= 1
-        if self.sharing == 0:
+        self.shared_depth -= 1
+        if self.shared_depth == 0:
             seconds = _clock() - self.shared_since
-            self.turned += seconds
+            self.turn_start += seconds
             self.stream.send_stage(0, r.SHARED, int(seconds * 1e6), 0)
             self.stream.flush()
 
-    def _find_unwanted(self) -> set[int]:
+    def _find_revoked(self) -> set[int]:
         """The modules that run elsewhere: the node took them away, or wants this process to end."""
-        heard = _heard(self.stream)
-        self.makes_way = self.makes_way or MAKE_WAY in heard
-        if not self.makes_way or any(self.left[place] for place in self.begun):
-            return heard - self.begun - {MAKE_WAY}
-        waiting = {place for place, left in enumerate(self.left) if left}
+        revoked = _receive_revoked(self.stream)
+        self.must_end = self.must_end or REVOKE_ALL in revoked
+        if not self.must_end or any(self.remaining[position] for position in self.begun):
+            return revoked - self.begun - {REVOKE_ALL}
+        waiting = {position for position, remaining in enumerate(self.remaining) if remaining}
         if waiting:
             self.stream.send_stage(0, r.LEAVES, 0, 0)
         return waiting
 
-    def _leave_out(self, item: pytest.Item, places: set[int]) -> None:
+    def _leave_out(self, item: pytest.Item, positions: set[int]) -> None:
         """pytest has kept the fixtures that `item` shares with the next one, which may be gone now."""
-        if not places:
+        if not positions:
             return
         items = item.session.items
         behind = next(at for at, other in enumerate(items) if other is item) + 1
         expected = items[behind] if behind < len(items) else None
-        items[behind:] = [other for other in items[behind:] if self.homes.get(other.nodeid, NOBODY) not in places]
-        for place in places:
-            self.left[place] = 0
-        self.paths &= {path for place, path in enumerate(self.files) if place not in places}
+        items[behind:] = [other for other in items[behind:]
+                          if self.test_positions.get(other.nodeid, NO_MODULE) not in positions]
+        for position in positions:
+            self.remaining[position] = 0
+        self.paths &= {path for position, path in enumerate(self.files) if position not in positions}
         self._admit_part()
         following = items[behind] if behind < len(items) else None
         if following is not expected:
@@ -315,30 +316,30 @@ class Recorder(plugin.Recorder):
         self.stream.send_turn(index, 0)
 
     def _index(self, nodeid: str, when: int) -> int:
-        if nodeid not in self.indexes and self.now != NOBODY:  # made while running; a plugin's own item
-            self.homes[nodeid] = self.now
-            self._announce_of(self.now, [nodeid])
+        if nodeid not in self.indexes and self.active != NO_MODULE:  # made while running; a plugin's own item
+            self.test_positions[nodeid] = self.active
+            self._announce_tests(self.active, [nodeid])
         return super()._index(nodeid, when)  # type: ignore[no-any-return]
 
     def _drop_unrun(self) -> None:
         """pytest has stopped with a failure (-x, a collection error, pytest.exit()): like pytest, list no test that did
         not run."""
         nodeids: dict[int, list[str]] = {}
-        for nodeid, place in self.homes.items():
-            nodeids.setdefault(place, []).append(nodeid)
-        for place in [place for place, left in enumerate(self.left) if left]:
-            self._turn(place, r.RUNS)
-            self._announce_found(place)
-            for nodeid in nodeids[place]:
+        for nodeid, position in self.test_positions.items():
+            nodeids.setdefault(position, []).append(nodeid)
+        for position in [position for position, remaining in enumerate(self.remaining) if remaining]:
+            self._enter_stage(position, r.RUNS)
+            self._announce_found(position)
+            for nodeid in nodeids[position]:
                 if nodeid not in self.reported:
                     for index in self.indexes[nodeid]:
                         self.stream.send(r.REMOVED, index)
-            self._turn(place, r.OVER)
+            self._enter_stage(position, r.OVER)
 
     def finish(self, status: int, watcher: Any) -> None:
         if self.is_as_pytest and status not in (0, 5):
             self._drop_unrun()
-        if self.has_others and self.counted and self.collected and not any(self.left):
+        if self.has_others and self.counted and self.collected and not any(self.remaining):
             self.stream.send_stage(0, r.LEAVES, 0, 0)
         self.ending.finish(status, watcher)
         self.stream.send(r.END, int(status), 0, 0, 0)

@@ -14,7 +14,7 @@ GIT = ".git/"
 SHELLS = ("sh", "bash", "dash", "zsh")
 # Subcommands and options with which git does not read the repository of its working folder.
 WITHOUT_CHECKOUT = frozenset(("init", "version", "help", "check-ref-format", "merge-file"))
-DETACHED = frozenset(("--global", "--system", "--no-index"))
+DETACHED_OPTIONS = frozenset(("--global", "--system", "--no-index"))
 
 
 class Files:
@@ -62,15 +62,15 @@ class Files:
                 yield from self.match(join(folder, entry), rest) if rest else [(join(folder, entry), name)]
 
 
-def split_commands(words: list[str], folder: str) -> Iterator[tuple[list[str], str]]:
+def split_commands(argv: list[str], folder: str) -> Iterator[tuple[list[str], str]]:
     """Yields the simple commands of an argument list, each with its working folder. It reads the text of `sh -c`."""
-    while words and (basename(words[0]) == "env" or re.match(r"\w+=", words[0])):
-        words = words[1:]
-    if len(words) < 3 or basename(words[0]) not in SHELLS or not re.fullmatch(r"-\w*c", words[1]):
-        if words:
-            yield words, folder
+    while argv and (basename(argv[0]) == "env" or re.match(r"\w+=", argv[0])):
+        argv = argv[1:]
+    if len(argv) < 3 or basename(argv[0]) not in SHELLS or not re.fullmatch(r"-\w*c", argv[1]):
+        if argv:
+            yield argv, folder
         return
-    for text in re.split(r"[;&|()`\n]", words[2]):
+    for text in re.split(r"[;&|()`\n]", argv[2]):
         try:
             command = shlex.split(text)
         except ValueError:  # a quotation contains a separator
@@ -81,21 +81,22 @@ def split_commands(words: list[str], folder: str) -> Iterator[tuple[list[str], s
             yield from split_commands(command, folder)
 
 
-def list_repositories(words: list[str], folder: str, git_dir: str) -> list[str]:
+def list_repositories(argv: list[str], folder: str, git_dir: str) -> list[str]:
     """Returns the folders from which a simple command, if it is git, looks for a repository. `git_dir` is $GIT_DIR."""
-    if basename(words[0]) != "git":
+    if basename(argv[0]) != "git":
         return []
-    rest = iter(words[1:])
-    for word in rest:
-        if word == "-C":
+    rest = iter(argv[1:])
+    for arg in rest:
+        if arg == "-C":
             folder = normpath(join(folder, next(rest, "")))
-        elif word.startswith("--git-dir"):
-            git_dir = word.partition("=")[2] or next(rest, "")
-        elif word in ("-c", "--work-tree", "--namespace"):
+        elif arg.startswith("--git-dir"):
+            git_dir = arg.partition("=")[2] or next(rest, "")
+        elif arg in ("-c", "--work-tree", "--namespace"):
             next(rest, "")
-        elif word in ("clone", "ls-remote"):
+        elif arg in ("clone", "ls-remote"):
             paths = [re.sub("^file://", "", other) for other in rest if "/" in other or other in (".", "..")]
             return [normpath(join(folder, path)) for path in paths[:1] if ":" not in path]
-        elif not word.startswith("-"):
-            return [] if word in WITHOUT_CHECKOUT or DETACHED.intersection(rest) else [normpath(join(folder, git_dir))]
+        elif not arg.startswith("-"):
+            return [] if arg in WITHOUT_CHECKOUT or DETACHED_OPTIONS.intersection(rest) else \
+                [normpath(join(folder, git_dir))]
     return []

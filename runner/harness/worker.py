@@ -81,10 +81,10 @@ class Worker(FinalChecks):
     def pytest_collection(self, session: pytest.Session) -> Iterator[None]:
         roles.declare_node_down(session.config)
         yield
-        session.config.pluginmanager.register(Finish(self))  # after each conftest.py, so its wrapper is the outermost
+        session.config.pluginmanager.register(SessionFinisher(self))  # after each conftest.py, so its wrapper is the outermost
 
 
-class Finish:
+class SessionFinisher:
     def __init__(self, worker: Worker) -> None:
         self.worker = worker
 
@@ -93,9 +93,9 @@ class Finish:
         worker, config = self.worker, session.config
         selection = worker.recorder.selection
         # No other worker shares this disk, and nobody knows yet how many processes the run will have.
-        known = {"workerid": "gw%d" % selection.first_rank, "workercount": 1, "testrunuid": selection.digest * 2}
-        usual = {"exitstatus": int(exitstatus), "shouldfail": session.shouldfail, "shouldstop": session.shouldstop}
-        config.workerinput, config.workeroutput = dict(known), dict(usual)
+        identity = {"workerid": "gw%d" % selection.first_rank, "workercount": 1, "testrunuid": selection.digest * 2}
+        defaults = {"exitstatus": int(exitstatus), "shouldfail": session.shouldfail, "shouldstop": session.shouldstop}
+        config.workerinput, config.workeroutput = dict(identity), dict(defaults)
         yield
-        if len(config.workeroutput) > len(usual) or roles.own_node_down(config, worker.root).get_hookimpls():
-            worker.journal.worker = [known, serial.encode(config.workeroutput, worker.journal.mask), len(worker.ran)]
+        if len(config.workeroutput) > len(defaults) or roles.project_node_down(config, worker.root).get_hookimpls():
+            worker.journal.worker = [identity, serial.encode(config.workeroutput, worker.journal.mask), len(worker.ran)]

@@ -125,8 +125,8 @@ def test_failed_and_changed_files_start_first(tmp_path):
 
 def test_the_report_does_not_wait_until_the_cancellation_has_taken_effect(node, tmp_path):
     late = ("import sys\n\nif 'testmesh.plugin.client' in sys.modules:\n"
-            "    Node = sys.modules['testmesh.plugin.client'].Node\n    ask = Node.ask\n"
-            "    Node.ask = lambda self, method, *rest: method == 'DELETE' or ask(self, method, *rest)\n")
+            "    Node = sys.modules['testmesh.plugin.client'].Node\n    ask = Node.request\n"
+            "    Node.request = lambda self, method, *rest: method == 'DELETE' or ask(self, method, *rest)\n")
     done = run(write(tmp_path, {"conftest.py": late, "test_a.py": FAILS + SLEEPS}), "-x", f"--mesh={node.address}")
     id = done.stdout.partition("mesh: evaluation ")[2].split()[0]
     assert node.request("DELETE", f"/evaluation/{id}").status == 202

@@ -1,4 +1,4 @@
-"""runner/harness/begin.py: what pytest does in the server is what it would do in the job."""
+"""runner/harness/prebuilt_config.py: what pytest does in the server is what it would do in the job."""
 import pathlib
 import re
 import subprocess
@@ -18,7 +18,7 @@ def load(name):
     exec(open(os.path.join(%r, name + ".py")).read(), module.__dict__)
     return module
 
-payload, begin = load("payload"), load("begin")
+payload, begin = load("payload"), load("prebuilt_config")
 beginning = begin.prepare(payload)
 assert beginning and sys.argv[0] == "-c"
 os.chdir(sys.argv[1])

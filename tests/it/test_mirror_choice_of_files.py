@@ -197,5 +197,5 @@ def test_the_zone_of_the_system(tmp_path, monkeypatch):
     for name, value in (("linked", "Asia/Tokyo"), ("copied", f":{tmp_path}/copied")):
         monkeypatch.setattr(variables, "SYSTEM_ZONE", str(tmp_path / name))
         assert variables.forwarded({}, []) == {"TZ": value}
-    assert list(map(variables.spell_offset, (19800, -12600, 0))) == ["<+0530>-5:30", "<-0330>+3:30", "UTC"]
+    assert list(map(variables.format_offset, (19800, -12600, 0))) == ["<+0530>-5:30", "<-0330>+3:30", "UTC"]
     assert variables.read_zone(__file__) is None

@@ -33,7 +33,7 @@ def test_ids_match_before_positions(wanted: str, found: str, pairs: dict[int, in
 
 
 def identify(parameter: str, top: str, *secrets: str) -> Any:
-    return identity.Census().identify([SimpleNamespace(nodeid=f"a.py::test[{parameter}]")], top, secrets)
+    return identity.CaseCounter().identify([SimpleNamespace(nodeid=f"a.py::test[{parameter}]")], top, secrets)
 
 
 def test_a_secret_cannot_be_guessed_from_the_list() -> None:

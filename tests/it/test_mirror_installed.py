@@ -20,7 +20,7 @@ from plugin_runs import write  # noqa: E402
 from testmesh.plugin import namesakes, returned  # noqa: E402
 from testmesh.plugin.layout import Layout  # noqa: E402
 from testmesh.plugin.mirror import markers, record, relocate  # noqa: E402
-from testmesh.plugin.mirror.import_path import Start  # noqa: E402
+from testmesh.plugin.mirror.import_path import InitialPath  # noqa: E402
 from testmesh.plugin.mirror.packages import NewPlan, Packages  # noqa: E402
 from testmesh.plugin.mirror.rejected import Rejected  # noqa: E402
 from testmesh.plugin.mirror.upload import FOLDER, Upload  # noqa: E402
@@ -45,7 +45,7 @@ class Machine:
 
     def describe(self, first: Iterable[Path] = (), inherited: Iterable[Path] = (), loaded: Iterable[str] = ()) -> None:
         self.layout = Layout(self.config)
-        start = Start([*first, *inherited, LIBRARY, self.site], list(inherited), [])
+        start = InitialPath([*first, *inherited, LIBRARY, self.site], list(inherited), [])
         self.packages = Packages(start, self.layout, Rejected(self.config), set(loaded))
         self.packages.describe(Upload(self.config, self.layout.files))
         self.sent = {name.removeprefix(FOLDER + "/"): Path(path).read_text()

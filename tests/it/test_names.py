@@ -1,4 +1,4 @@
-"""What names.py leaves out of pytest's plugins is neither a hook nor a fixture."""
+"""What plugin_scan.py leaves out of pytest's plugins is neither a hook nor a fixture."""
 from __future__ import annotations
 
 import importlib.util
@@ -16,14 +16,14 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 @pytest.fixture
 def readers(monkeypatch: pytest.MonkeyPatch) -> dict[str, types.ModuleType]:
     """The modules that read plugins, as in a fork of the server."""
-    spec = importlib.util.spec_from_file_location("names", os.path.join(ROOT, "runner", "harness", "names.py"))
+    spec = importlib.util.spec_from_file_location("names", os.path.join(ROOT, "runner", "harness", "plugin_scan.py"))
     assert spec and spec.loader
     names = importlib.util.module_from_spec(spec)
     spec.loader.exec_module(names)
     found = {"hooks": sys.modules["pluggy._manager"], "fixtures": fixtures}
     for module in found.values():
         monkeypatch.setattr(module, "dir", dir, raising=False)
-    names.look_at_fewer([], will_serve=True)
+    names.install_filter([], will_serve=True)
     return found
 
 

@@ -17,10 +17,10 @@ sys.path.insert(0, str(Path(ROOT, "python")))
 
 import describe_settings
 from testmesh.plugin import declared, ini, mode
-from testmesh.plugin.mode import Failure, Offer
+from testmesh.plugin.mode import Failure, Additions
 
-KEY = Offer(variables=frozenset({"KEY"}))
-SHOP = Offer(modules=frozenset({"shop"}))
+KEY = Additions(variables=frozenset({"KEY"}))
+SHOP = Additions(modules=frozenset({"shop"}))
 
 
 @pytest.mark.parametrize("given, named", [
@@ -34,22 +34,22 @@ def test_options_that_ask_for_detection(given: dict[str, object], named: str | N
 
 
 @pytest.mark.parametrize("failure, offer, falls_back", [
-    (Failure("", "bs4"), Offer(["beautifulsoup4"]), True),
-    (Failure("", "yaml"), Offer(lists="deps = pyyaml"), True),
-    (Failure("", "typo"), Offer(lists="deps = pyyaml"), False),
-    (Failure("", "six", is_found=True), Offer(["other"], "six"), False),
+    (Failure("", "bs4"), Additions(["beautifulsoup4"]), True),
+    (Failure("", "yaml"), Additions(lists="deps = pyyaml"), True),
+    (Failure("", "typo"), Additions(lists="deps = pyyaml"), False),
+    (Failure("", "six", is_found=True), Additions(["other"], "six"), False),
     (Failure("", "shop"), SHOP, True),
     (Failure("", "shop._version", is_found=True), SHOP, False),
     (Failure("", "shop._version", is_found=True), SHOP._replace(builds=True), True),
-    (Failure("division by zero"), Offer(["six"]), False),
-    (Failure("Unknown config option: asyncio_mode"), Offer(["pytest-asyncio"]), True),
-    (Failure("Unknown config option: asyncio_mode"), Offer(), False),
+    (Failure("division by zero"), Additions(["six"]), False),
+    (Failure("Unknown config option: asyncio_mode"), Additions(["pytest-asyncio"]), True),
+    (Failure("Unknown config option: asyncio_mode"), Additions(), False),
     (Failure("'KEY'"), KEY, True),
     (Failure("'OTHER_KEY'"), KEY, False),
     (Failure("1 validation error\nkey\n  Field required"), KEY, True),
     (Failure("no such key", source="os.getenv('KEY')"), KEY, False),
     (Failure("expected a URL, got None", source="os.getenv('KEY')"), KEY, True)])
-def test_only_a_lack_that_detection_fills_is_a_reason(failure: Failure, offer: Offer, falls_back: bool) -> None:
+def test_only_a_lack_that_detection_fills_is_a_reason(failure: Failure, offer: Additions, falls_back: bool) -> None:
     assert bool(mode.by_failure(failure, offer)) == falls_back
 
 
@@ -74,7 +74,7 @@ def test_declared_packages_that_are_absent(tmp_path: Path, files: dict[str, str]
 def test_the_offer_has_path_dependencies_and_django_settings(tmp_path: Path) -> None:
     write(tmp_path, {"app/requirements.txt": "-e ../lib\n", "lib/src/shelf/__init__.py": "",
                      "app/manage.py": "os.environ.setdefault('DJANGO_SETTINGS_MODULE', 'site.settings')\n"})
-    offer = declared.find_offer(tmp_path / "app", names_service=False)
+    offer = declared.estimate_additions(tmp_path / "app", names_service=False)
     assert "shelf" in offer.modules and offer.variables == {"DJANGO_SETTINGS_MODULE"}
 
 

@@ -12,8 +12,8 @@ import pytest
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "python"))
 
-from testmesh.plugin import addopts, listing, memory
-from testmesh.plugin.command import Word
+from testmesh.plugin import addopts, listing, sent_files
+from testmesh.plugin.command import Argument
 
 pytestmark = pytest.mark.harmless
 
@@ -25,12 +25,12 @@ def test_a_file_is_read_again_unless_its_ctime_is_old_and_equal(tmp_path, monkey
     path, stored, reads, read_file = tmp_path / "rate", {}, [], listing.read_file
     config: Any = SimpleNamespace(cache=SimpleNamespace(get=stored.get, set=stored.__setitem__))
     monkeypatch.setattr(listing, "read_file", lambda path: reads.append(path) or read_file(path))
-    monkeypatch.setattr(memory, "SETTLED_NS", -10 ** 12 if is_settled else 10 ** 12)
+    monkeypatch.setattr(sent_files, "SETTLED_NS", -10 ** 12 if is_settled else 10 ** 12)
 
     def look() -> list[str] | None:
-        sent = memory.Memory(config)
-        sent.look({"rate": str(path)})
-        sent.keep("1")
+        sent = sent_files.SentFiles(config)
+        sent.scan({"rate": str(path)})
+        sent.save("1")
         change = sent.change()
         return change.changed if change else None
 
@@ -45,20 +45,20 @@ def test_a_file_is_read_again_unless_its_ctime_is_old_and_equal(tmp_path, monkey
 
 
 @pytest.mark.parametrize(("words", "secrets", "environ"), [
-    ([Word("--api-token", "--api-token=", [SECRET])], {}, {}),
-    ([Word("--password", "", [], is_known=False), Word("", "", [SECRET])], {}, {}),
-    ([Word("-o", "", ["api_key=" + SECRET])], {}, {}),
-    ([Word("--db", "", [f"postgres://me:{SECRET}@db/shop"])], {}, {}),
-    ([Word("--login", "", ["me:" + SECRET])], {"LOGIN": SECRET}, {}),
-    ([Word("--login", "", ["me:" + SECRET])], {}, {"CI_JOB_TOKEN": SECRET})])
+    ([Argument("--api-token", "--api-token=", [SECRET])], {}, {}),
+    ([Argument("--password", "", [], is_known=False), Argument("", "", [SECRET])], {}, {}),
+    ([Argument("-o", "", ["api_key=" + SECRET])], {}, {}),
+    ([Argument("--db", "", [f"postgres://me:{SECRET}@db/shop"])], {}, {}),
+    ([Argument("--login", "", ["me:" + SECRET])], {"LOGIN": SECRET}, {}),
+    ([Argument("--login", "", ["me:" + SECRET])], {}, {"CI_JOB_TOKEN": SECRET})])
 def test_options_with_secrets(words, secrets, environ):
-    harmless = [Word("-k", "", ["token or password"]), Word("--no-auth", "", []), Word("", "", ["tests"])]
-    text = " ".join(text for word in words for text in word.spell())
+    harmless = [Argument("-k", "", ["token or password"]), Argument("--no-auth", "", []), Argument("", "", ["tests"])]
+    text = " ".join(text for word in words for text in word.to_argv())
     assert addopts.split(harmless, secrets, environ) == ([], {})
     assert addopts.split(harmless + words, secrets, environ) == (
         words, {"PYTEST_ADDOPTS": text, "TESTMESH_MASKED_0": SECRET})
 
 
 def test_all_options_are_secret_if_the_variable_is():
-    words, variables = [Word("--login", "", ["me"])], {"PYTEST_ADDOPTS": "--mesh --login me"}
+    words, variables = [Argument("--login", "", ["me"])], {"PYTEST_ADDOPTS": "--mesh --login me"}
     assert addopts.split(words, variables, variables) == (words, {"PYTEST_ADDOPTS": "--login me"})

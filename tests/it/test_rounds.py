@@ -31,7 +31,7 @@ def judge(monkeypatch: pytest.MonkeyPatch, is_runnable: bool, step_s: float, loo
 
         names = ROUNDS["Rounds"].wait.__globals__
         monkeypatch.setitem(names, "time", SimpleNamespace(monotonic=lambda: next(ticks) * step_s))
-        monkeypatch.setitem(names, "look_at", look_at)
+        monkeypatch.setitem(names, "sample_tree", look_at)
         monkeypatch.setitem(names, "LOOK_S", 0)
         return ROUNDS["Rounds"].wait(SimpleNamespace(time_ms=1000), pid)
 
@@ -45,23 +45,23 @@ def judge(monkeypatch: pytest.MonkeyPatch, is_runnable: bool, step_s: float, loo
     pytest.param(True, 0.1, 2000, 0, "ran for more than 4 s", id="never gets a CPU")])
 def test_only_its_own_time_counts(monkeypatch: pytest.MonkeyPatch, is_runnable: bool, step_s: float, looks: int,
                                   cpu_s: float, words: str) -> None:
-    assert judge(monkeypatch, is_runnable, step_s, looks, cpu_s).words == words
+    assert judge(monkeypatch, is_runnable, step_s, looks, cpu_s).description == words
 
 
 def test_a_flood_of_signals_does_not_suspend_the_limit(monkeypatch: pytest.MonkeyPatch) -> None:
     flood = iter([True] * 1000)  # a wait that outlasts it raises StopIteration
     monkeypatch.setattr(signal, "sigtimedwait", lambda *unused: next(flood))
-    assert judge(monkeypatch, False, 0.1, 50).words == "ran for more than 4 s"
+    assert judge(monkeypatch, False, 0.1, 50).description == "ran for more than 4 s"
 
 
 def test_a_look_includes_the_children() -> None:
     with subprocess.Popen(["sh", "-c", "read go; (while :; do :; done); exit"], stdin=subprocess.PIPE,
                           start_new_session=True) as shell:
         try:
-            wait_for(lambda: not ROUNDS["look_at"](shell.pid)[0], "the shell sleeps", 120, str)
+            wait_for(lambda: not ROUNDS["sample_tree"](shell.pid)[0], "the shell sleeps", 120, str)
             assert shell.stdin
             shell.stdin.close()
-            wait_for(lambda: ROUNDS["look_at"](shell.pid)[1] >= 0.05, "its child computes", 120, str)
-            assert ROUNDS["look_at"](shell.pid)[0]
+            wait_for(lambda: ROUNDS["sample_tree"](shell.pid)[1] >= 0.05, "its child computes", 120, str)
+            assert ROUNDS["sample_tree"](shell.pid)[0]
         finally:
             os.killpg(shell.pid, signal.SIGKILL)

@@ -60,10 +60,10 @@ def postpone_required_plugins(config: Any) -> None:
     """`required_plugins` must be where the tests run. pytest checks them before it calls any other hook."""
     check = getattr(config, "_validate_plugins", None)
     if check:
-        config._validate_plugins = lambda: None if is_asked_for(config) else check()
+        config._validate_plugins = lambda: None if is_mesh_requested(config) else check()
 
 
-def is_asked_for(config: pytest.Config) -> bool:
+def is_mesh_requested(config: pytest.Config) -> bool:
     options = config.known_args_namespace
     wanted = (getattr(options, "mesh", None) is not None or getattr(options, "mesh_or_local", False)
               or config.getini("mesh_or_local"))
@@ -71,15 +71,15 @@ def is_asked_for(config: pytest.Config) -> bool:
     return wanted and not any(getattr(options, name, False) for name in runs_no_test)
 
 
-def is_address(word: str) -> bool:
+def is_address(arg: str) -> bool:
     """Whether the word behind `--mesh` is the node's, and not a file with tests."""
-    return all("://" in part or HOST_AND_PORT.fullmatch(part) for part in word.replace(" ", "").split(",") if part)
+    return all("://" in part or HOST_AND_PORT.fullmatch(part) for part in arg.replace(" ", "").split(",") if part)
 
 
-def write_line(config: pytest.Config, text: str, **marks: bool) -> None:
+def write_line(config: pytest.Config, text: str, **markup: bool) -> None:
     """Writes at every verbosity, and also without pytest's terminal plugin."""
     if config.pluginmanager.hasplugin("terminalreporter"):
-        config.get_terminal_writer().line(text, **marks)
+        config.get_terminal_writer().line(text, **markup)
     else:
         print(text)
 
@@ -97,7 +97,7 @@ class Notes:
 
 def warn_of_local_run(config: pytest.Config, args: list[str], reasons: list[str]) -> None:
     """Names the options that need a mesh, without their values, which may be secrets."""
-    names = dict.fromkeys(word.partition("=")[0] for word in args if word.startswith("--mesh-"))
+    names = dict.fromkeys(arg.partition("=")[0] for arg in args if arg.startswith("--mesh-"))
     names.pop("--mesh-or-local", None)
     lines = list(reasons)
     if names:
@@ -110,10 +110,10 @@ def warn_of_local_run(config: pytest.Config, args: list[str], reasons: list[str]
 def pytest_load_initial_conftests(early_config: pytest.Config, parser: pytest.Parser,
                                   args: list[str]) -> Generator[None, Any, None]:
     options = early_config.known_args_namespace
-    for place, word in enumerate(args[:-1]):
-        if word == "--mesh" and not is_address(args[place + 1]):
-            args[place], options.mesh = "--mesh=", ""
-    if not is_asked_for(early_config) and options.mesh_replay is None:
+    for index, arg in enumerate(args[:-1]):
+        if arg == "--mesh" and not is_address(args[index + 1]):
+            args[index], options.mesh = "--mesh=", ""
+    if not is_mesh_requested(early_config) and options.mesh_replay is None:
         if options.mesh is None and not options.mesh_or_local:
             warn_of_local_run(early_config, args, [])
         yield
@@ -122,7 +122,7 @@ def pytest_load_initial_conftests(early_config: pytest.Config, parser: pytest.Pa
         raise pytest.UsageError(f"--mesh needs pytest {OLDEST_PYTEST} or later; this is pytest {pytest.__version__}")
     from testmesh.plugin import client, command, run
 
-    typed = list(args)
+    original_args = list(args)
     settings.apply(early_config, parser, args)
     if options.mesh_replay is not None:
         from testmesh.plugin.replay import Replay
@@ -131,12 +131,12 @@ def pytest_load_initial_conftests(early_config: pytest.Config, parser: pytest.Pa
         yield
         return
     try:
-        node = client.Node(options.mesh or os.environ.get("TESTMESH_NODE") or client.DEFAULT)
+        node = client.Node(options.mesh or os.environ.get("TESTMESH_NODE") or client.DEFAULT_URL)
         node.ping()
     except (client.NoNode, client.Refused) as error:
         if isinstance(error, client.Refused) or not options.mesh_or_local:
             raise pytest.UsageError(f"--mesh: {error}") from None
-        warn_of_local_run(early_config, typed, [f"{error}: the tests run here"])
+        warn_of_local_run(early_config, original_args, [f"{error}: the tests run here"])
         type(early_config)._validate_plugins(early_config)
         yield
         return

@@ -10,7 +10,7 @@ import re
 import shlex
 from typing import Iterator, Mapping
 
-from testmesh.plugin.command import Word
+from testmesh.plugin.command import Argument
 
 VARIABLE = "PYTEST_ADDOPTS"
 MASK_MIN = 8  # VARIABLES_MASK_MIN of node/prepare/variables.h
@@ -28,24 +28,24 @@ def find_secrets(name: str, value: str, known: list[str]) -> Iterator[str]:
     yield from (secret for secret in known if len(secret) >= MASK_MIN and secret in value)
 
 
-def split(words: list[Word], secrets: Mapping[str, str],
-          environ: Mapping[str, str]) -> tuple[list[Word], dict[str, str]]:
+def split(arguments: list[Argument], secrets: Mapping[str, str],
+          environ: Mapping[str, str]) -> tuple[list[Argument], dict[str, str]]:
     """Returns the words of the variable that must not be stored, and the secret variables that carry them instead.
 
     `secrets` are those of --mesh-env. If they have the variable itself, all its options are secret."""
     known = [*secrets.values(), *(value for name, value in environ.items() if SECRET_NAME.search(name))]
-    is_named = secrets.get(VARIABLE) == environ.get(VARIABLE, "")
-    hidden: list[Word] = []
+    is_all_secret = secrets.get(VARIABLE) == environ.get(VARIABLE, "")
+    hidden: list[Argument] = []
     found: list[str] = []
-    for word, following in zip(words, [*words[1:], Word("-", "", [])]):
+    for argument, following in zip(arguments, [*arguments[1:], Argument("-", "", [])]):
         # The value of an unknown option looks like a path.
-        option = [word] if word.is_known or word.values or following.name else [word, following]
-        values = [secret for value in option[-1].values for secret in find_secrets(word.name, value, known)]
-        if word.name and (values or is_named):
+        option = [argument] if argument.is_known or argument.values or following.name else [argument, following]
+        values = [secret for value in option[-1].values for secret in find_secrets(argument.name, value, known)]
+        if argument.name and (values or is_all_secret):
             hidden += option
             found += values
-    if not hidden and not is_named:
+    if not hidden and not is_all_secret:
         return [], {}
-    text = shlex.join(text for word in hidden for text in word.spell())
-    return hidden, {VARIABLE: text if is_named else f"{secrets.get(VARIABLE, '')} {text}".lstrip(),
+    text = shlex.join(text for argument in hidden for text in argument.to_argv())
+    return hidden, {VARIABLE: text if is_all_secret else f"{secrets.get(VARIABLE, '')} {text}".lstrip(),
                     **{f"TESTMESH_MASKED_{number}": value for number, value in enumerate(dict.fromkeys(found))}}

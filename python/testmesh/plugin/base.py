@@ -8,10 +8,10 @@ from typing import NamedTuple
 
 from testmesh.plugin import tree
 from testmesh.plugin.client import Node, NoNode, Refused
-from testmesh.plugin.memory import Change, Row
+from testmesh.plugin.sent_files import Change, Row
 
 BYTES_MIN = 1 << 20  # sending less takes no longer than the search
-CANDIDATES = 3
+CANDIDATES_MAX = 3
 
 
 class Base(NamedTuple):
@@ -24,11 +24,11 @@ class Base(NamedTuple):
         return Change(self.evaluation, changed, [name for name in self.files if name not in rows], is_rerun=False)
 
 
-def read(node: Node, evaluation: str) -> Base | None:
+def fetch_listing(node: Node, evaluation: str) -> Base | None:
     """None if the files are gone or have no listing. Earlier releases refuse the query."""
     project = tree.ZIP_NAME.removesuffix(".zip")
     try:
-        files = node.ask("GET", f"/evaluation/{evaluation}/sources/{project}?part=listing")["files"]
+        files = node.request("GET", f"/evaluation/{evaluation}/sources/{project}?part=listing")["files"]
     except Refused:
         return None
     return Base(evaluation, {file["path"]: (file["kind"], file["hash"]) for file in files})
@@ -39,7 +39,7 @@ def find(node: Node, name: str, paths: dict[str, str]) -> Base | None:
     try:
         if sum(os.lstat(path).st_size for path in paths.values()) < BYTES_MIN:
             return None
-        found = node.ask("GET", "/evaluation?" + urllib.parse.urlencode({"name": name, "limit": CANDIDATES}))
-        return next(filter(None, (read(node, item["id"]) for item in found["items"])), None)
+        found = node.request("GET", "/evaluation?" + urllib.parse.urlencode({"name": name, "limit": CANDIDATES_MAX}))
+        return next(filter(None, (fetch_listing(node, item["id"]) for item in found["items"])), None)
     except (OSError, NoNode, Refused):
         return None

@@ -11,7 +11,7 @@ from testmesh.plugin.remote import Remote
 from testmesh.plugin.verdict import Fault
 
 
-def find_used(config: pytest.Config, top: str, items: Iterable[pytest.Item]) -> set[str]:
+def find_used_fixtures(config: pytest.Config, top: str, items: Iterable[pytest.Item]) -> set[str]:
     """The fixtures of final checks that the items declare."""
     offered = {name for check in roles.find_final_checks(config, top) for name in check.fixtures}
     return offered and offered.intersection(name for item in items for name in getattr(item, "fixturenames", ()))
@@ -20,7 +20,7 @@ def find_used(config: pytest.Config, top: str, items: Iterable[pytest.Item]) -> 
 def skip(remote: Remote, items: list[pytest.Item] | None) -> set[str]:
     """Returns the names of the plugins. With None for `items`, the tests may have used any fixture."""
     config, top = remote.config, str(remote.layout.top)
-    used = find_used(config, top, items or ())
+    used = find_used_fixtures(config, top, items or ())
     checks = [check for check in roles.find_final_checks(config, top)
               if items is None or check.fixtures & used or check.name in remote.journals.checks]
     for check in checks:
@@ -28,9 +28,9 @@ def skip(remote: Remote, items: list[pytest.Item] | None) -> set[str]:
     return {check.name for check in checks}
 
 
-def explain(remote: Remote, skipped: set[str], has_local_tests: bool) -> None:
+def report_skipped(remote: Remote, skipped: set[str], has_local_tests: bool) -> None:
     """Names the checks that ran in no process. `skipped` are further names beside those in the journals."""
-    checks, update = remote.journals.checks, remote.command.name_update()
+    checks, update = remote.journals.checks, remote.command.find_update_option()
     for name in sorted(name for name in {*skipped, *checks} if checks.get(name) is None):
         text = f"the final checks of {name} were skipped"
         if update and name in checks:

@@ -19,18 +19,18 @@ import urllib.request
 import uuid
 from typing import IO, Any, Callable, Iterator
 
-DEFAULT = "http://127.0.0.1:5001"
+DEFAULT_URL = "http://127.0.0.1:5001"
 CONNECT_S = 5
-SILENCE_S = 30  # a stream has a comment every 15 s
-ROOM_S = 600    # that a full mesh is asked again
-AWAY_S = 60     # that nodes may be away while tests run
+READ_TIMEOUT_S = 30  # a stream has a comment every 15 s
+BUSY_RETRY_S = 600    # that a full mesh is asked again
+OUTAGE_RETRY_S = 60     # that nodes may be away while tests run
 TOKEN_SPACE = " \t\r\n"
-PIECE = 1 << 16
-GATEWAY = (502, 503, 504)  # statuses of a proxy whose node is away
+CHUNK_BYTES = 1 << 16
+GATEWAY_ERRORS = (502, 503, 504)  # statuses of a proxy whose node is away
 REDIRECTS = range(300, 400)
 UNAUTHORIZED = 401
 UNKNOWN_ISSUER = range(18, 22)  # codes of OpenSSL's verification
-PACKED_JSON = {"Accept": "application/json", "Accept-Encoding": "gzip"}
+ACCEPT_GZIP_JSON = {"Accept": "application/json", "Accept-Encoding": "gzip"}
 
 
 class NoNode(Exception):
@@ -70,7 +70,7 @@ class Form:
         yield self.head
         if self.file:
             self.file.seek(0)
-            yield from iter(lambda: self.file.read(PIECE) if self.file else b"", b"")
+            yield from iter(lambda: self.file.read(CHUNK_BYTES) if self.file else b"", b"")
         yield self.tail
 
 
@@ -87,9 +87,9 @@ class StreamedForm(Form):
 
     def __iter__(self) -> Iterator[bytes]:
         yield self.head
-        while piece := self.file.read(PIECE):
-            self.sent += len(piece)
-            yield piece
+        while chunk := self.file.read(CHUNK_BYTES):
+            self.sent += len(chunk)
+            yield chunk
         yield f"\r\n{self._encode(self.fields)}--{self.boundary}--\r\n".encode()
 
 
@@ -129,7 +129,7 @@ def tls_context() -> ssl.SSLContext:
     return context
 
 
-def patience(retry_after: str) -> int | None:
+def parse_retry_after(retry_after: str) -> int | None:
     """Seconds; the header has those or a date."""
     if retry_after.isascii() and retry_after.isdigit():
         return int(retry_after)
@@ -137,19 +137,19 @@ def patience(retry_after: str) -> int | None:
     return max(0, round(email.utils.mktime_tz(date) - time.time())) if date else None
 
 
-def _problem(error: urllib.error.HTTPError) -> Refused:
+def _read_refusal(error: urllib.error.HTTPError) -> Refused:
     host = urllib.parse.urlsplit(error.url).netloc
     if error.code in REDIRECTS:
         wants_tls = error.url.startswith("http:") and error.headers.get("Location", "").startswith("https:")
         return Refused(error.code, "", f"{host} redirects to another URL" + ("; write https://" if wants_tls else ""))
     try:
-        said = json.loads(error.read())
+        problem = json.loads(error.read())
         if error.code == UNAUTHORIZED:
             is_set = os.environ.get("TESTMESH_TOKEN", "").strip(TOKEN_SPACE)
-            said = {"title": f"{host} does not accept the token in TESTMESH_TOKEN" if is_set else
-                    f"{host} requires a token: set TESTMESH_TOKEN", "code": said.get("code", "")}
-        text = "; ".join(said[key] for key in ("detail", "hint") if said.get(key)) or said["title"]
-        return Refused(error.code, str(said.get("code", "")), text)
+            problem = {"title": f"{host} does not accept the token in TESTMESH_TOKEN" if is_set else
+                       f"{host} requires a token: set TESTMESH_TOKEN", "code": problem.get("code", "")}
+        text = "; ".join(problem[key] for key in ("detail", "hint") if problem.get(key)) or problem["title"]
+        return Refused(error.code, str(problem.get("code", "")), text)
     except (OSError, http.client.HTTPException, ValueError, KeyError, TypeError, AttributeError):
         return Refused(error.code, "", f"{host} responded with status {error.code}")
 
@@ -158,20 +158,21 @@ class Node:
     """The node that was named, or another of a list with commas."""
 
     def __init__(self, addresses: str) -> None:
-        self.urls = [self._read(word.strip()) for word in addresses.split(",") if word.strip()] or [DEFAULT]
+        self.urls = [self._parse_url(address.strip())
+                     for address in addresses.split(",") if address.strip()] or [DEFAULT_URL]
         self.sent = 0  # bytes of bodies
-        self.heard = 0
+        self.bytes_received = 0
         # These are read now, because [env] and the project's modules may change the variables.
         self.token = os.environ.get("TESTMESH_TOKEN", "").strip(TOKEN_SPACE)
         self.proxies = proxies()
         self.environ = dict(os.environ)
 
     @staticmethod
-    def _read(word: str) -> str:
-        url = (word if "://" in word else "http://" + word).rstrip("/")
+    def _parse_url(address: str) -> str:
+        url = (address if "://" in address else "http://" + address).rstrip("/")
         parts = urllib.parse.urlsplit(url)
         if parts.scheme not in ("http", "https") or not parts.hostname:
-            raise Refused(0, "", f"{word[:200]!r} is not the URL of a node, such as {DEFAULT}")
+            raise Refused(0, "", f"{address[:200]!r} is not the URL of a node, such as {DEFAULT_URL}")
         return url
 
     @property
@@ -205,11 +206,11 @@ class Node:
             return urllib.request.build_opener(proxy, _NoRedirects, *tls).open(request, timeout=timeout)
         except urllib.error.HTTPError as error:
             wait = error.headers.get("Retry-After", "")
-            refused = _problem(error)
-            seconds = patience(wait)
-            if seconds is not None and error.code in (429, *GATEWAY) and refused.code != "mesh-upgrading":
+            refused = _read_refusal(error)
+            seconds = parse_retry_after(wait)
+            if seconds is not None and error.code in (429, *GATEWAY_ERRORS) and refused.code != "mesh-upgrading":
                 raise Busy(refused, seconds) from None
-            if error.code in GATEWAY and not refused.code:
+            if error.code in GATEWAY_ERRORS and not refused.code:
                 raise NoNode(str(refused)) from None
             raise refused from None
         except urllib.error.URLError as error:
@@ -232,15 +233,15 @@ class Node:
                 self.urls.append(self.urls.pop(0))
         raise AssertionError
 
-    def ask(self, method: str, path: str, body: Form | None = None, timeout: float = SILENCE_S) -> Any:
+    def request(self, method: str, path: str, body: Form | None = None, timeout: float = READ_TIMEOUT_S) -> Any:
         """The JSON of an answer, or the bytes of a zip."""
         try:
-            with self.open(method, path, body, timeout, PACKED_JSON) as answer:
-                text = answer.read()
-                self.heard += len(text)
-                if answer.headers.get("Content-Encoding") == "gzip":
+            with self.open(method, path, body, timeout, ACCEPT_GZIP_JSON) as response:
+                text = response.read()
+                self.bytes_received += len(text)
+                if response.headers.get("Content-Encoding") == "gzip":
                     text = gzip.decompress(text)
-                if answer.headers.get_content_type() == "application/zip":
+                if response.headers.get_content_type() == "application/zip":
                     return text
         except (OSError, http.client.HTTPException) as error:
             raise NoNode(f"{self.name} does not answer any more ({error or type(error).__name__})") from None
@@ -251,7 +252,7 @@ class Node:
 
     def ping(self) -> None:
         with contextlib.suppress(Busy):  # it is there
-            self.ask("GET", "/ping", timeout=CONNECT_S)
+            self.request("GET", "/ping", timeout=CONNECT_S)
 
     @property
     def is_private(self) -> bool:
@@ -259,31 +260,31 @@ class Node:
         return all(url.startswith("https:") or is_loopback(urllib.parse.urlsplit(url).hostname or "")
                    for url in self.urls)
 
-    def insist(self, method: str, path: str, body: Form | None = None,
-               tell: Callable[[str], None] | None = None) -> Any:
+    def request_retrying(self, method: str, path: str, body: Form | None = None,
+                         on_busy: Callable[[str], None] | None = None) -> Any:
         """Asks again while the mesh has no room, or is away for a moment."""
         begin = time.monotonic()
         while True:
             waited = time.monotonic() - begin
             try:
-                return self.ask(method, path, body)
+                return self.request(method, path, body)
             except Busy as busy:
-                if waited + busy.seconds > ROOM_S:
+                if waited + busy.seconds > BUSY_RETRY_S:
                     raise busy.refused from None
-                if tell:
-                    tell(str(busy.refused))
+                if on_busy:
+                    on_busy(str(busy.refused))
                 time.sleep(max(1, busy.seconds))
             except NoNode:
-                if waited > AWAY_S or body:
+                if waited > OUTAGE_RETRY_S or body:
                     raise
                 time.sleep(1)
 
-    def listen(self, path: str) -> Iterator[tuple[str, Any]]:
+    def stream_events(self, path: str) -> Iterator[tuple[str, Any]]:
         """The events of a stream, until it ends or breaks. A comment is an event without a name."""
         name, data = "", ""
-        with self.open("GET", path, None, SILENCE_S, {"Accept": "text/event-stream"}) as answer:
-            for raw in answer:
-                self.heard += len(raw)
+        with self.open("GET", path, None, READ_TIMEOUT_S, {"Accept": "text/event-stream"}) as response:
+            for raw in response:
+                self.bytes_received += len(raw)
                 if not raw.endswith(b"\n"):
                     return
                 line = raw.decode("utf-8").rstrip("\r\n")

@@ -11,23 +11,24 @@ from typing import TYPE_CHECKING, Any, Callable, Iterable, Iterator, NamedTuple
 import pytest
 
 if TYPE_CHECKING:
-    from testmesh.plugin.resident import Resident
+    from testmesh.plugin.local_plugins import LocalPlugins
 
 # Groups of options that shape the report or divide the work; those of pytest, pytest-xdist and report plugins.
 LOCAL_GROUPS = frozenset(("mesh", "terminal reporting", "xdist", "reporting"))
-LOCAL = frozenset(("--noconftest", "--lf", "--last-failed", "--ff", "--failed-first", "--nf", "--new-first",
-                   "--lfnf", "--last-failed-no-failures", "--cache-clear", "-x", "--exitfirst", "--maxfail", "--debug"))
-OF_XDIST = frozenset(("-n", "--numprocesses", "--maxprocesses", "--dist", "--max-worker-restart"))  # each has a value
+LOCAL_OPTIONS = frozenset(("--noconftest", "--lf", "--last-failed", "--ff", "--failed-first", "--nf", "--new-first",
+                           "--lfnf", "--last-failed-no-failures", "--cache-clear", "-x", "--exitfirst", "--maxfail",
+                           "--debug"))
+XDIST_OPTIONS = frozenset(("-n", "--numprocesses", "--maxprocesses", "--dist", "--max-worker-restart"))  # each has a value
 INTERACTIVE = {"usepdb": "--pdb", "trace": "--trace", "stepwise": "--stepwise", "stepwise_skip": "--stepwise-skip",
                "stepwise_reset": "--stepwise-reset", "looponfail": "--looponfail", "setuponly": "--setup-only",
                "setupplan": "--setup-plan"}
-UPDATES = ("--snapshot-update", "--force-regen", "--regen-all", "--regen-from")  # beginnings of names
+UPDATE_PREFIXES = ("--snapshot-update", "--force-regen", "--regen-all", "--regen-from")  # beginnings of names
 # The options of pytest-cov and pytest-xdist, which need not be installed here.
-TOLERATED = re.compile("|".join(("--(no-)?cov(-.+)?|-d|--(tx|maxschedchunk|(no-)?loadscope-reorder)", *OF_XDIST)))
+TOLERATED = re.compile("|".join(("--(no-)?cov(-.+)?|-d|--(tx|maxschedchunk|(no-)?loadscope-reorder)", *XDIST_OPTIONS)))
 OWN_NAMES = ("testmesh", "testmesh.plugin")
 
 
-class Word(NamedTuple):
+class Argument(NamedTuple):
     """An option with its values, or without a name a path. `head` is what stands in one word with the first value."""
 
     name: str
@@ -35,24 +36,24 @@ class Word(NamedTuple):
     values: list[str]
     is_known: bool = True
 
-    def spell(self) -> list[str]:
+    def to_argv(self) -> list[str]:
         if self.head:
             return [self.head + self.values[0]]
         return [self.name, *self.values] if self.name else self.values
 
 
-def without(words: Iterable[Word], is_dropped: Callable[[Word], bool]) -> list[Word]:
+def without(arguments: Iterable[Argument], is_dropped: Callable[[Argument], bool]) -> list[Argument]:
     """In `--cov -q tests` without `-q` the path would become a value, so such an option moves to the end."""
-    kept: list[Word] = []
-    moved: list[Word] = []
+    kept: list[Argument] = []
+    moved: list[Argument] = []
     has_gap = False
-    for word in words:
-        if is_dropped(word):
+    for arg in arguments:
+        if is_dropped(arg):
             has_gap = True
             continue
-        while has_gap and not word.name and kept and kept[-1].name and not kept[-1].values:
+        while has_gap and not arg.name and kept and kept[-1].name and not kept[-1].values:
             moved.insert(0, kept.pop())
-        kept.append(word)
+        kept.append(arg)
         has_gap = False
     return kept + moved
 
@@ -63,44 +64,44 @@ def is_importable(warning_filter: str) -> bool:
     return "." not in category or not package.isidentifier() or importlib.util.find_spec(package) is not None
 
 
-def plugins_of_variable() -> list[str]:
+def list_env_plugins() -> list[str]:
     return [name.strip() for name in os.environ.get("PYTEST_PLUGINS", "").split(",") if name.strip()]
 
 
 class Command:
     """Made before pytest reads conftest.py files: what those add is for the tests, in whichever group."""
 
-    resident: Resident  # set before forwarded() is called
+    local_plugins: LocalPlugins  # set before forwarded() is called
     is_mirror = False  # the mesh has the plugins of this machine
 
     def __init__(self, config: pytest.Config, parser: Any, args: list[str]) -> None:
         self.config, self.parser, self.args = config, parser, list(args)
         grouped = {name for group in parser._groups if group.name in LOCAL_GROUPS
                    for option in group.options for name in option.names()}
-        self.local = (grouped | LOCAL | OF_XDIST) - {"--full-trace", "--allure-no-capture"}
-        self.settings: list[Word] = []  # of `addopts`, which the mesh reads itself
-        self.typed: list[Word] = []     # with those of PYTEST_ADDOPTS
-        self.hidden: list[Word] = []    # those of `typed` that reach the mesh as secrets (addopts.py)
+        self.local = (grouped | LOCAL_OPTIONS | XDIST_OPTIONS) - {"--full-trace", "--allure-no-capture"}
+        self.settings: list[Argument] = []  # of `addopts`, which the mesh reads itself
+        self.typed: list[Argument] = []     # with those of PYTEST_ADDOPTS
+        self.hidden: list[Argument] = []    # those of `typed` that reach the mesh as secrets (addopts.py)
 
     def tolerate_settings(self) -> str | None:
         """Settings may speak of packages that only the mesh installs. There they are checked. Names the first lack."""
         config: Any = self.config
-        lacks = []
+        problems = []
         for filters in (config.getini("filterwarnings"), config.known_args_namespace.pythonwarnings or []):
-            lacks += [f"the warning filter {text} needs a package" for text in filters if not is_importable(text)]
+            problems += [f"the warning filter {text} needs a package" for text in filters if not is_importable(text)]
             filters[:] = filter(is_importable, filters)
         try:
             type(config)._validate_plugins(config)
         except pytest.UsageError as error:
-            lacks.append("required plugins are missing here: " + str(error).partition(": ")[2])
-        return next(iter(lacks), None)
+            problems.append("required plugins are missing here: " + str(error).partition(": ")[2])
+        return next(iter(problems), None)
 
     def list_unknown(self) -> list[str]:
         """After read(): the options that belong to no local plugin."""
-        return [word.name for word in self.settings + self.typed
-                if not word.is_known and not word.name.startswith("--mesh")]
+        return [arg.name for arg in self.settings + self.typed
+                if not arg.is_known and not arg.name.startswith("--mesh")]
 
-    def read_addopts(self, text: str) -> list[Word]:
+    def read_addopts(self, text: str) -> list[Argument]:
         """After read(): the items of `typed` that come from this value of PYTEST_ADDOPTS, and are for the mesh."""
         return without(self.typed[:len(list(self._split(shlex.split(text))))], self._is_local)
 
@@ -108,94 +109,94 @@ class Command:
         """Returns the words for the pytest here: without the options of plugins that it lacks."""
         count = len(self.config.getini("addopts"))
         self.settings, self.typed = list(self._split(self.args[:count])), list(self._split(self.args[count:]))
-        words = without(self.settings + self.typed, lambda word: not (word.is_known or word.name.startswith("--mesh")))
-        return [text for word in words for text in word.spell()]
+        arguments = without(self.settings + self.typed, lambda arg: not (arg.is_known or arg.name.startswith("--mesh")))
+        return [text for arg in arguments for text in arg.to_argv()]
 
-    def _split(self, args: Iterable[str]) -> Iterator[Word]:
+    def _split(self, args: Iterable[str]) -> Iterator[Argument]:
         """As argparse does. The value of an unknown option looks like a path, and keeps its place."""
         actions = (getattr(self.parser, "optparser", None) or self.parser._getparser())._option_string_actions
         left = list(args)
         while left:
             text = left.pop(0)
             if text == "--":
-                yield from (Word("", "", [path]) for path in left)
+                yield from (Argument("", "", [path]) for path in left)
                 return
             if not text.startswith("-") or text == "-":
-                yield Word("", "", [text])
+                yield Argument("", "", [text])
                 continue
             is_long = text.startswith("--") or text.partition("=")[0] in actions
             name = text.partition("=")[0] if is_long else text[:2]
             action, rest = actions.get(name), text[len(name):]
-            nargs = action.nargs if action else None if name in OF_XDIST else 0
+            nargs = action.nargs if action else None if name in XDIST_OPTIONS else 0
             if rest and action and nargs == 0 and not is_long:  # -vx
                 left.insert(0, "-" + rest)
-                yield Word(name, "", [])
+                yield Argument(name, "", [])
             elif rest:
                 head = name + "=" if rest.startswith("=") else name
-                yield Word(name, head, [text[len(head):]], bool(action))
+                yield Argument(name, head, [text[len(head):]], bool(action))
             else:
                 most = nargs if isinstance(nargs, int) else 1 if nargs in (None, "?") else len(left)
                 count = next((at for at, value in enumerate(left[:most]) if value.startswith("-") and " " not in value),
                              most)
-                yield Word(name, "", left[:count], bool(action))
+                yield Argument(name, "", left[:count], bool(action))
                 del left[:count]
 
     def values(self, name: str) -> list[str]:
         """The values of an option, which may be unknown here; "" for each use without a value."""
-        words = [*self.settings, *self.typed, Word("-", "", [])]
-        return ["".join(word.values or ([] if after.name or word.is_known else after.values))
-                for word, after in zip(words, words[1:]) if word.name == name]
+        arguments = [*self.settings, *self.typed, Argument("-", "", [])]
+        return ["".join(arg.values or ([] if after.name or arg.is_known else after.values))
+                for arg, after in zip(arguments, arguments[1:]) if arg.name == name]
 
-    def _is_local(self, word: Word) -> bool:
-        if word.name == "-p":
-            return "".join(word.values).strip() in (*OWN_NAMES, *self.resident.names)
-        if word.is_known and word.name.startswith("--json-report"):  # that plugin adds fields to the reports
+    def _is_local(self, arg: Argument) -> bool:
+        if arg.name == "-p":
+            return "".join(arg.values).strip() in (*OWN_NAMES, *self.local_plugins.names)
+        if arg.is_known and arg.name.startswith("--json-report"):  # that plugin adds fields to the reports
             return not self.is_mirror
-        return word.name in self.local or word.name in self.resident.options
+        return arg.name in self.local or arg.name in self.local_plugins.options
 
-    def name_plugins(self) -> list[str]:
-        return [name for name in map(str.strip, plugins_of_variable() + self.values("-p")) if name not in OWN_NAMES]
+    def list_plugins(self) -> list[str]:
+        return [name for name in map(str.strip, list_env_plugins() + self.values("-p")) if name not in OWN_NAMES]
 
     def _inline_flags(self) -> set[str]:
         """The flags of --inline-snapshot, also if a shortcut such as --fix has set them."""
         text = getattr(self.config.option, "inline_snapshot", None) or "".join(self.values("--inline-snapshot")[-1:])
         return set(text.split(",")) - {"", "disable"}
 
-    def name_interactive(self) -> str | None:
+    def find_interactive_option(self) -> str | None:
         """An option that needs this terminal."""
         return next((name for dest, name in INTERACTIVE.items() if getattr(self.config.option, dest, False)),
                     "--inline-snapshot=review" if "review" in self._inline_flags() else None)
 
-    def name_update(self) -> str | None:
+    def find_update_option(self) -> str | None:
         """An option that rewrites files of the checkout."""
-        return next((word.name for word in self.settings + self.typed if word.name.startswith(UPDATES)),
+        return next((arg.name for arg in self.settings + self.typed if arg.name.startswith(UPDATE_PREFIXES)),
                     "--inline-snapshot" if self._inline_flags() else None)
 
-    def forwarded(self, stops_itself: bool) -> list[Word]:
+    def forwarded(self, stops_itself: bool) -> list[Argument]:
         """The words for the mesh. Only with `stops_itself` the pytest there gets the limit of `--maxfail`."""
         option = self.config.option
-        words = without((*(Word("-p", "", [name]) for name in plugins_of_variable()), *self.typed), self._is_local)
-        words = without(words, lambda word: any(word is hidden for hidden in self.hidden))
+        arguments = without((*(Argument("-p", "", [name]) for name in list_env_plugins()), *self.typed), self._is_local)
+        arguments = without(arguments, lambda arg: any(arg is hidden for hidden in self.hidden))
         if self.is_mirror and getattr(option, "json_report", False):
-            words.append(Word("--json-report-file", "--json-report-file=", ["none"]))
-        if any(word.name.startswith("--mesh") or self.resident.names for word in self.settings):
-            kept = [text for word in without(self.settings, self._is_local) for text in word.spell()]
-            words.append(Word("-o", "", ["addopts=" + shlex.join(kept)]))
+            arguments.append(Argument("--json-report-file", "--json-report-file=", ["none"]))
+        if any(arg.name.startswith("--mesh") or self.local_plugins.names for arg in self.settings):
+            kept = [text for arg in without(self.settings, self._is_local) for text in arg.to_argv()]
+            arguments.append(Argument("-o", "", ["addopts=" + shlex.join(kept)]))
         if option.maxfail:
-            words.append(Word("--maxfail", "--maxfail=", [str(option.maxfail if stops_itself else 0)]))
+            arguments.append(Argument("--maxfail", "--maxfail=", [str(option.maxfail if stops_itself else 0)]))
         if "last" in self.values("--randomly-seed") and hasattr(option, "randomly_seed"):  # the cache is only here
-            words.append(Word("--randomly-seed", "--randomly-seed=", [str(option.randomly_seed)]))
-        return words + list(self._form_of_messages())
+            arguments.append(Argument("--randomly-seed", "--randomly-seed=", [str(option.randomly_seed)]))
+        return arguments + list(self._traceback_options())
 
-    def _form_of_messages(self) -> Iterator[Word]:
+    def _traceback_options(self) -> Iterator[Argument]:
         """Tracebacks and comparisons are worded where the tests run."""
         option = self.config.option
         steps = {"-v": 1, "--verbose": 1, "-q": -1, "--quiet": -1}
-        louder = sum(steps.get(word.name, 0) for word in self.settings)
+        addopts_verbosity = sum(steps.get(arg.name, 0) for arg in self.settings)
         if getattr(option, "verbose", 0) > 0:
-            yield from [Word("-v", "", [])] * (option.verbose - louder)
+            yield from [Argument("-v", "", [])] * (option.verbose - addopts_verbosity)
         style = getattr(option, "tbstyle", "auto")
         if style not in ("auto", "no"):
-            yield Word("--tb", "--tb=", ["short" if style == "line" else style])
+            yield Argument("--tb", "--tb=", ["short" if style == "line" else style])
         if getattr(option, "showlocals", False):
-            yield Word("--showlocals", "", [])
+            yield Argument("--showlocals", "", [])

@@ -19,20 +19,21 @@ from packaging.requirements import Requirement  # pytest needs it, too
 
 from testmesh.plugin import ini, tree
 from testmesh.plugin.layout import find_top, path_dependencies, read_toml, table
-from testmesh.plugin.mode import Offer, normalise
+from testmesh.plugin.mode import Additions, normalise
 from testmesh.plugin.paths import relative
 
 GROUPS = ("test", "tests", "testing", "dev")
-BASE_LISTS = ("requirements.txt", "requirements/base.txt")
-TEST_LISTS = [form.format(group) for group in GROUPS for form in (
+BASE_REQUIREMENTS = ("requirements.txt", "requirements/base.txt")
+TEST_REQUIREMENTS = [form.format(group) for group in GROUPS for form in (
     "requirements-{}.txt", "requirements_{}.txt", "{}-requirements.txt", "requirements/{}.txt", "{}/requirements.txt")]
 INSTALL_REQUIRES = re.compile(r"""install_requires\s*=\s*\[((?:"[^"]*"|'[^']*'|[\s,]|#.*\n)*)""")
-ANY_LIST = re.compile(r"(?i)requirement.*\.(txt|in)$|(^|/)((pyproject|pylock|tox|hatch)\.toml|setup\.(py|cfg)|Pipfile"
-                      r"|(tox|testmesh)\.ini|(uv|poetry|pdm|Pipfile)\.lock|environment\.ya?ml|manage\.py)$")
+DEPENDENCY_FILE = re.compile(
+    r"(?i)requirement.*\.(txt|in)$|(^|/)((pyproject|pylock|tox|hatch)\.toml|setup\.(py|cfg)|Pipfile"
+    r"|(tox|testmesh)\.ini|(uv|poetry|pdm|Pipfile)\.lock|environment\.ya?ml|manage\.py)$")
 # Example files for .env, the jobs of CI systems, the settings of tox and Django's manage.py.
 SETS_VARIABLES = re.compile(r"(?i)(^|/)(\.?env[._-][^/]+(?<!\.py)|[^/]+\.env|\.github/workflows/.*|\.gitlab-ci\.yml"
                             r"|tox\.(ini|toml)|pyproject\.toml|manage\.py)$")
-OF_SERVICES = ("DATABASE_URL", "REDIS_URL", "PGHOST", "PGPORT", "PGUSER", "PGPASSWORD", "PGDATABASE")
+SERVICE_VARIABLES = ("DATABASE_URL", "REDIS_URL", "PGHOST", "PGPORT", "PGUSER", "PGPASSWORD", "PGDATABASE")
 
 
 def read_text(path: Path) -> str:
@@ -42,7 +43,7 @@ def read_text(path: Path) -> str:
         return ""
 
 
-def find_home(config: pytest.Config) -> Path:
+def find_settings_folder(config: pytest.Config) -> Path:
     """The folder whose testmesh.ini the node takes in mirror mode: the nearest from pytest's start up to the top."""
     here = config.invocation_params.dir
     top = find_top(config.rootpath, here)
@@ -54,7 +55,7 @@ def read_settings(top: Path, section: str) -> dict[str, str]:
     return ini.read_section(read_text(top / "testmesh.ini"), section)
 
 
-def read_lists(paths: list[Path]) -> Iterator[str]:
+def read_requirements(paths: list[Path]) -> Iterator[str]:
     for path in paths:  # which grows by the lists that each includes
         for line in read_text(path).splitlines():
             included = re.match(r"\s*(?:-r|--requirement)[ =]*([^#]+)", line)
@@ -75,10 +76,10 @@ def requirements(top: Path) -> Iterator[str]:
         yield from settings.get("dependencies", "").splitlines()
         for line in map(ini.without_comment, settings.get("requirements", "").splitlines()):
             paths = [top / ini.unquote(word) for word in (line, *re.split(r"[,\s]+", line))]
-            yield from read_lists(paths) if any(map(os.path.isfile, paths)) else [line]
+            yield from read_requirements(paths) if any(map(os.path.isfile, paths)) else [line]
         return
-    for names in (BASE_LISTS, TEST_LISTS):
-        yield from read_lists([top / name for name in names if os.path.isfile(top / name)][:1])
+    for names in (BASE_REQUIREMENTS, TEST_REQUIREMENTS):
+        yield from read_requirements([top / name for name in names if os.path.isfile(top / name)][:1])
     toml = read_toml(top / "pyproject.toml")
     for items in (table(toml, "project").get("dependencies"),
                   first_group(table(toml, "dependency-groups"), table(toml, "project", "optional-dependencies"))):
@@ -121,7 +122,7 @@ def is_built_only_on_mesh(top: Path) -> bool:
     return ("build-system" in toml or (top / "setup.py").exists()) and not is_installed(str(name or top.name))
 
 
-def find_offer(top: Path, names_service: bool) -> Offer:
+def estimate_additions(top: Path, names_service: bool) -> Additions:
     folders = [top, *(path for path in path_dependencies(top) if path.is_dir() and not path.is_relative_to(top))]
     files = [relative(folder / name, top) for folder in folders
              for name, (status, _) in tree.list_files(str(folder)).items() if status is not tree.Status.IGNORED]
@@ -132,9 +133,9 @@ def find_offer(top: Path, names_service: bool) -> Offer:
     settings = read_settings(top, "testmesh")
     variables = set(re.findall(r"""\b([A-Z][A-Z0-9_]+)(?:\s*[=:]|["'],)""", text_of(SETS_VARIABLES)))
     if names_service or re.search("(?i)postgres|redis", settings.get("services", "")):
-        variables.update(OF_SERVICES)
+        variables.update(SERVICE_VARIABLES)
     modules = {part for name in files if name.endswith((".py", ".pyx", ".pyi", ".c"))
                for part in name.rpartition(".")[0].split("/")}
-    return Offer(absent_packages(top), normalise(text_of(ANY_LIST)), frozenset(modules),
-                 bool(settings.get("setup")) or is_built_only_on_mesh(top),
-                 frozenset(variables - set(os.environ)))
+    return Additions(absent_packages(top), normalise(text_of(DEPENDENCY_FILE)), frozenset(modules),
+                     bool(settings.get("setup")) or is_built_only_on_mesh(top),
+                     frozenset(variables - set(os.environ)))

@@ -12,8 +12,8 @@ from types import SimpleNamespace
 import pytest
 
 from testmesh.plugin import request, returned, verdict
-from testmesh.plugin.choice import Choice
-from testmesh.plugin.early import is_failure
+from testmesh.plugin.ordering import Ordering
+from testmesh.plugin.early_failures import is_failure
 from testmesh.plugin.remote import Remote
 from testmesh.plugin.reports import is_collector
 from testmesh.plugin.verdict import Record
@@ -26,43 +26,43 @@ class Detect:
         self.collects_more = False  # behind the last file that cannot be collected
 
     def collect(self, session: pytest.Session) -> None:
-        remote, choice = self.remote, self.remote.choice
+        remote, ordering = self.remote, self.remote.ordering
         session.items = []
-        if choice.is_nothing:
+        if ordering.selects_nothing:
             return
         if request.coverage_form(self.config, remote.command) == "data":
             returned.stop_measuring(self.config)
         if self.config.getoption("newfirst", False):
             remote.summary.notes.append("warning: --nf has no effect on a mesh")
         try:
-            if choice.is_stale(record["test"] for record in remote.evaluate().tests):
-                choice.failed.clear()
+            if ordering.is_stale(record["test"] for record in remote.evaluate().tests):
+                ordering.failed.clear()
                 remote.evaluate()
         except KeyboardInterrupt:
-            self._report(session, choice)
+            self._report_collection(session, ordering)
             remote.replay_all(session, self.tests)
             raise
-        self._report(session, choice)
+        self._report_collection(session, ordering)
         remote.finish()
 
     def run(self, session: pytest.Session) -> None:
         self.remote.replay_all(session, self.tests)
 
-    def _report(self, session: pytest.Session, choice: Choice) -> None:
+    def _report_collection(self, session: pytest.Session, ordering: Ordering) -> None:
         """Reports the collection, and keeps the tests for the loop."""
         document, tests, warned = self.remote.results
         left_out = sum(module.get("deselected") or 0 for module in verdict.modules(document).values())
-        tests.sort(key=lambda record: (choice.place(record["test"]), record["module"].split("/")))
-        left_out += self._take(tests, choice)
+        tests.sort(key=lambda record: (ordering.sort_key(record["test"]), record["module"].split("/")))
+        left_out += self._sort_records(tests, ordering)
         broken = [record["module"].split("/") for record in tests
                   if is_collector(record) and record["outcome"] == "error"]
         self.collects_more = bool(broken) and any(path.split("/") > max(broken) for path in verdict.modules(document))
         if left_out:
             self.config.hook.pytest_deselected(items=[SimpleNamespace(nodeid="") for _ in range(left_out)])
-        self._warn(warned)
+        self._report_warnings(warned)
         session.testscollected = len(self.tests)
 
-    def _take(self, records: list[Record], choice: Choice) -> int:
+    def _sort_records(self, records: list[Record], ordering: Ordering) -> int:
         """Returns how many of them pytest would call deselected."""
         left_out = 0
         collectors = set()  # each file below a broken folder tells of it
@@ -73,8 +73,8 @@ class Detect:
                 collectors.add(record["test"])
                 if is_failure(record):
                     self.remote.reported.add(record["test"])
-            elif choice.is_left_out(record["test"]):
-                if choice.is_deselected(record["test"]):
+            elif ordering.is_left_out(record["test"]):
+                if ordering.is_deselected(record["test"]):
                     left_out += 1
             else:
                 self.tests.append(record)
@@ -87,11 +87,11 @@ class Detect:
         for path in sorted(modules & set(cache.get("cache/lastfailed", {}) if cache else ())):
             self.config.hook.pytest_collectreport(report=pytest.CollectReport(path, "passed", None, []))
 
-    def _warn(self, warned: list[Record]) -> None:
+    def _report_warnings(self, warned: list[Record]) -> None:
         """Reports each warning of the collection once, although every process that imports a file gets it."""
         seen = set()
         for record in warned:
             place = (record["category"], record["message"], record["path"], record["line"])
             if "test" not in record and place not in seen:
                 seen.add(place)
-                self.remote.tell_warning(record, "collect")
+                self.remote.report_warning(record, "collect")

@@ -14,18 +14,18 @@ from typing import IO, Any, Callable, Iterator, NamedTuple
 import pytest
 
 from testmesh.plugin import base, listing, mode, tree
-from testmesh.plugin.ahead import Ahead
-from testmesh.plugin.client import AWAY_S, ROOM_S, Busy, Form, Node, NoNode, Refused
-from testmesh.plugin.early import Early
-from testmesh.plugin.memory import JSON_MAX, Change, Memory
+from testmesh.plugin.early_upload import EarlyUpload
+from testmesh.plugin.client import OUTAGE_RETRY_S, BUSY_RETRY_S, Busy, Form, Node, NoNode, Refused
+from testmesh.plugin.early_failures import EarlyFailures
+from testmesh.plugin.sent_files import JSON_MAX, Change, SentFiles
 
 SERVER_ERROR = 500
-PAGE = 1000
-TOLD_S = 10  # between two lines about the progress, where no line can be written over
+PAGE_SIZE = 1000
+PROGRESS_INTERVAL_S = 10  # between two lines about the progress, where no line can be written over
 GRACE_S = 0.2  # before a run is cancelled for a failure: one that is nearly over ends with all its results
-SHORT_S = 10  # a shorter evaluation gets no suggestion
+SUGGESTION_MIN_S = 10  # a shorter evaluation gets no suggestion
 NAME_MAX = 100  # bytes of the name of an evaluation
-FIRST = "TESTMESH_FIRST"  # node/doc/first.h
+FIRST_VARIABLE = "TESTMESH_FIRST"  # node/doc/first.h
 FIRST_MAX = 2000          # bytes of its value
 
 
@@ -46,14 +46,14 @@ class Progress:
         self.reporter: Any = config.pluginmanager.getplugin("terminalreporter")
         self.is_live = bool(self.reporter and getattr(self.reporter, "isatty", False))
         self.is_quiet = getattr(config.option, "verbose", 0) < 0
-        self.told = time.monotonic()
+        self.printed_at = time.monotonic()
 
     def show(self, text: str) -> None:
         now = time.monotonic()
         if self.is_live:
             self.reporter.rewrite("mesh: " + text, erase=True)
-        elif self.reporter and not self.is_quiet and now - self.told >= TOLD_S:
-            self.told = now
+        elif self.reporter and not self.is_quiet and now - self.printed_at >= PROGRESS_INTERVAL_S:
+            self.printed_at = now
             self.reporter.write_line("mesh: " + text)
 
     def _erase(self) -> None:
@@ -74,16 +74,16 @@ class Progress:
             self.reporter.write_line("mesh: " + text)
 
 
-def describe(document: dict[str, Any]) -> str:
+def describe_progress(document: dict[str, Any]) -> str:
     passed = sum(project.get("passed") or 0 for project in document["projects"].values())
     done, left = document.get("executed", 0), document.get("executing", 0) + document.get("pending", 0)
     if not done + left:
         return "the environment is prepared"
-    bad = failures(document["projects"])
+    bad = count_failures(document["projects"])
     return f"{done} of {done + left} modules, {passed} tests passed" + (f", {bad} failed" if bad else "")
 
 
-def failures(projects: dict[str, Any]) -> int:
+def count_failures(projects: dict[str, Any]) -> int:
     return sum((project.get("failed") or 0) + (project.get("errors") or 0) for project in projects.values())
 
 
@@ -97,81 +97,81 @@ class Evaluation:
         self.node, self.files = node, files
         self.secrets = {"env": json.dumps(secrets)} if secrets else {}  # a field of the form
         name = config.rootpath.name
-        self.naming = {"name": name} if name.isprintable() and 0 < len(name.encode()) <= NAME_MAX else {}
+        self.name_field = {"name": name} if name.isprintable() and 0 < len(name.encode()) <= NAME_MAX else {}
         self.progress = Progress(config)
-        self.memory = Memory(config)
+        self.sent_files = SentFiles(config)
         self.patterns = [pattern.rpartition("/")[2] for pattern in config.getini("python_files")]
         self.id = ""
         self.tree: str | None = None  # the node's digest of the files; older nodes report none
         self.has_sent_all = False
         self.cancelled = ""  # the last id that cancel() was called for
-        self.ahead = Ahead(node)
-        config.add_cleanup(self.ahead.close)
+        self.early_upload = EarlyUpload(node)
+        config.add_cleanup(self.early_upload.close)
 
     @functools.cached_property
-    def namesake(self) -> base.Base | None:
-        return base.find(self.node, self.naming["name"], self.files) if self.naming else None
+    def named_base(self) -> base.Base | None:
+        return base.find(self.node, self.name_field["name"], self.files) if self.name_field else None
 
-    def send_ahead(self) -> None:
+    def start_early_upload(self) -> None:
         """Begins to upload the files that are known before submit(), unless only changes will be sent."""
-        if not self.memory.before and not self.namesake:
-            self.ahead.begin(self.files)
+        if not self.sent_files.before and not self.named_base:
+            self.early_upload.begin(self.files)
 
     def submit(self, options: dict[str, Any], failed: list[str] | None) -> None:
         """`failed`: the files with the last failures, which start first with the changed ones. None: no file does."""
-        self.memory.look(self.files)
+        self.sent_files.scan(self.files)
         first = "" if failed is None else self._choose_first(failed)
         if first:
-            options = {**options, "variables": {**options.get("variables", {}), FIRST: first}}
+            options = {**options, "variables": {**options.get("variables", {}), FIRST_VARIABLE: first}}
         try:
             self._send_exact({**options, "exact": True})
         except Refused as error:
             if not lacks_exact(error):
                 raise
-            self._send_least(options)
+            self._send_changes_or_all(options)
 
     def _send_exact(self, options: dict[str, Any]) -> None:
         """Raises MeshFault if the mesh has other files even after it got all of them."""
-        self._send_least(options)
+        self._send_changes_or_all(options)
         if self._has_same_tree():
             return
         self.cancel()
-        self.memory.keep(None)
+        self.sent_files.save(None)
         with tree.pack(self.files) as archive:
-            self.memory.files = listing.read_zip(archive)  # a file that keeps changing is no fault of the mesh
-            self._send("/evaluation", json.dumps(options), archive, **self.naming)
+            self.sent_files.files = listing.read_zip(archive)  # a file that keeps changing is no fault of the mesh
+            self._send("/evaluation", json.dumps(options), archive, **self.name_field)
         if not self._has_same_tree():
             self.cancel()
-            stored = base.read(self.node, self.id)
-            change = stored.change(self.memory.files) if stored else None
-            paths = mode.listed(change.changed + change.removed) if change else ""
+            stored = base.fetch_listing(self.node, self.id)
+            change = stored.change(self.sent_files.files) if stored else None
+            paths = mode.join_names(change.changed + change.removed) if change else ""
             raise MeshFault(f"its files differ from the ones that were sent: {paths or 'no listing shows where'}")
 
     def _has_same_tree(self) -> bool:
-        return not self.tree or self.tree == listing.digest(self.memory.files)
+        return not self.tree or self.tree == listing.digest(self.sent_files.files)
 
     def remember(self, document: dict[str, Any]) -> None:
         """Makes this evaluation the base of the next, unless an older node may have dropped or renamed a file."""
         is_same = self.tree or (not document.get("ignored") and unicodedata.is_normalized("NFC", "/".join(self.files)))
-        self.memory.keep(self.id if document.get("projects") and is_same else None)
+        self.sent_files.save(self.id if document.get("projects") and is_same else None)
 
-    def _send_least(self, options: dict[str, Any]) -> None:
-        if not (self._send_changes(options, self.memory.change())
-                or self._send_changes(options, self._change_of_namesake())):
+    def _send_changes_or_all(self, options: dict[str, Any]) -> None:
+        if not (self._send_changes(options, self.sent_files.change())
+                or self._send_changes(options, self._diff_named_base())):
             self._send_all(options)
 
-    def _change_of_namesake(self) -> Change | None:
+    def _diff_named_base(self) -> Change | None:
         """None if more than half of the bytes differ."""
-        if not self.namesake:
+        if not self.named_base:
             return None
-        rows = self.memory.files
-        change = self.namesake.change(rows)
+        rows = self.sent_files.files
+        change = self.named_base.change(rows)
         is_small = 2 * sum(rows[name][1] for name in change.changed) <= sum(row[1] for row in rows.values())
         return change if is_small else None
 
     def _choose_first(self, failed: list[str]) -> str:
         """The files that are most likely to fail, as many as the mesh takes."""
-        change = self.memory.change()
+        change = self.sent_files.change()
         changed = [path for path in (change.changed if change else ())
                    if any(fnmatch.fnmatch(path.rpartition("/")[2], pattern) for pattern in self.patterns)]
         text = ""
@@ -183,11 +183,12 @@ class Evaluation:
     def _send_all(self, options: dict[str, Any]) -> None:
         self.has_sent_all = True
         self.progress.show(f"sending {len(self.files)} files")
-        if made := self.ahead.finish(self.files, {"options": json.dumps(options), **self.secrets, **self.naming}):
+        if made := self.early_upload.finish(self.files,
+                                            {"options": json.dumps(options), **self.secrets, **self.name_field}):
             self._take_response(made)
             return
         with tree.pack(self.files) as archive:
-            self._send("/evaluation", json.dumps(options), archive, **self.naming)
+            self._send("/evaluation", json.dumps(options), archive, **self.name_field)
 
     def _send_changes(self, options: dict[str, Any], change: Change | None) -> bool:
         """The mesh has the files of an earlier run. False: not any more, or too much is new."""
@@ -196,7 +197,7 @@ class Evaluation:
         request: dict[str, Any] = {"options": options}
         files = change.changed
         if (change.removed or not change.is_rerun) and not files:  # an archive has at least one
-            files = [min(self.memory.files, key=lambda path: self.memory.files[path][1])]
+            files = [min(self.sent_files.files, key=lambda path: self.sent_files.files[path][1])]
         if not change.is_rerun:
             request = {**options, "changes": {"of": change.evaluation, "removed": change.removed}}
         elif files:
@@ -210,7 +211,7 @@ class Evaluation:
             if change.is_rerun:
                 self._send(f"/evaluation/{change.evaluation}/rerun", text, archive)
             else:
-                self._send("/evaluation", text, archive, **self.naming)
+                self._send("/evaluation", text, archive, **self.name_field)
             return True
         except Refused as error:
             is_older = lacks_exact(error) or (change.is_rerun and mode.by_refusal(error.code, str(error)))
@@ -223,50 +224,50 @@ class Evaluation:
 
     def _send(self, path: str, options: str, archive: IO[bytes] | None, **fields: str) -> None:
         form = Form({"options": options, **self.secrets, **fields}, archive, tree.ZIP_NAME)
-        self._take_response(self.node.insist("POST", path, form, self.progress.show))
+        self._take_response(self.node.request_retrying("POST", path, form, self.progress.show))
 
     def _take_response(self, response: dict[str, Any]) -> None:
         self.id, self.tree = str(response["id"]), response.get("tree")
 
-    def follow(self, enough: int, early: Early, waits: bool) -> bool:
+    def follow(self, maxfail: int, early: EarlyFailures, waits: bool) -> bool:
         """Until its end, or until so many tests have failed; 0: any number may. With `waits` only results count.
         Returns whether early failures ended it."""
         projects: dict[str, Any] = {}
-        heard = time.monotonic()
+        last_event_at = time.monotonic()
         while True:
             try:
-                for name, data in self.node.listen(f"/evaluation/{self.id}/events?early=1"):
-                    heard = time.monotonic()
+                for name, data in self.node.stream_events(f"/evaluation/{self.id}/events?early=1"):
+                    last_event_at = time.monotonic()
                     if name == "end":
                         return False
                     if name == "test":
-                        early.take(data)
+                        early.add_event(data)
                     elif name:
                         projects.update(data.get("projects", {}))  # an event has those that are not as they were
-                        self.progress.show(describe({**data, "projects": projects}))
-                    if enough and failures(projects) >= enough:
+                        self.progress.show(describe_progress({**data, "projects": projects}))
+                    if maxfail and count_failures(projects) >= maxfail:
                         self.cancel()
                         return False
-                    if enough and not waits and early.count() >= enough:
+                    if maxfail and not waits and early.count() >= maxfail:
                         time.sleep(GRACE_S)
                         self.cancel()
                         return True
                 raise NoNode(f"the stream of {self.node.name} broke")
             except (OSError, http.client.HTTPException, NoNode) as error:
-                pause, limit = (max(1, error.seconds), ROOM_S) if isinstance(error, Busy) else (1, AWAY_S)
-                if time.monotonic() - heard + pause > limit:
+                pause, limit = (max(1, error.seconds), BUSY_RETRY_S) if isinstance(error, Busy) else (1, OUTAGE_RETRY_S)
+                if time.monotonic() - last_event_at + pause > limit:
                     raise MeshFault(str(error) or type(error).__name__) from None
                 time.sleep(pause)
 
     def cancel(self) -> None:
         self.cancelled = self.id
         try:
-            self.node.ask("DELETE", f"/evaluation/{self.id}")
+            self.node.request("DELETE", f"/evaluation/{self.id}")
         except (NoNode, Refused):
             pass  # it ends by itself
 
     def fetch(self) -> Results:
-        document = self.node.insist("GET", f"/evaluation/{self.id}")
+        document = self.node.request_retrying("GET", f"/evaluation/{self.id}")
         for modules in document.get("module_results", {}).values():
             for module in modules.values():
                 if self.cancelled == self.id and not module.get("outcome"):  # the mesh takes a moment to say so
@@ -275,8 +276,8 @@ class Evaluation:
         warned: list[dict[str, Any]] = []
         cursor = ""
         while cursor is not None:
-            page = self.node.insist("GET", f"/evaluation/{self.id}/tests?reports=1&limit={PAGE}" +
-                                    (f"&cursor={cursor}" if cursor else ""))
+            page = self.node.request_retrying("GET", f"/evaluation/{self.id}/tests?reports=1&limit={PAGE_SIZE}" +
+                                              (f"&cursor={cursor}" if cursor else ""))
             if page.get("missing"):
                 raise MeshFault(f"no node has the results of {page['missing'][0]['module']} any more")
             tests += page["items"]
@@ -286,23 +287,24 @@ class Evaluation:
 
     def suggestions(self, document: dict[str, Any], name: Callable[[str], str]) -> list[str]:
         """The node's sentence on what limited the run, if dividing a module would help. `name` gives local paths."""
-        if document.get("_run_info", {}).get("eval_time", 0) < SHORT_S:
+        if document.get("_run_info", {}).get("eval_time", 0) < SUGGESTION_MIN_S:
             return []
         try:
-            found = self.node.ask("GET", f"/evaluation/{self.id}/bottleneck")
+            found = self.node.request("GET", f"/evaluation/{self.id}/bottleneck")
         except (Busy, NoNode, Refused):  # earlier releases lack the route
             return []
         if found["help"] != "divide":
             return []
         return [name(found["module"]) + found["message"].removeprefix(found["module"])]
 
-    def zips(self, document: dict[str, Any]) -> Iterator[bytes]:
+    def fetch_zips(self, document: dict[str, Any]) -> Iterator[bytes]:
         """The archives of files that the processes returned."""
         places = {name: f"{project}/{path}" for project, found in document.get("module_results", {}).items()
                   for path, module in found.items() for name in (module.get("files"), *module.get("more_files", ()))
                   if name}
         for name, place in places.items():
             try:
-                yield self.node.insist("GET", f"/evaluation/{self.id}/files/{urllib.parse.quote(place)}?hash={name}")
+                yield self.node.request_retrying("GET",
+                                                 f"/evaluation/{self.id}/files/{urllib.parse.quote(place)}?hash={name}")
             except Refused as error:
                 raise MeshFault(f"{place}: {error}") from None

@@ -12,8 +12,8 @@ CURLY = "«»‘’‚“”„"
 QUOTES = "\"'`" + CURLY
 QUOTED = re.compile(f"""[ \t]*(?:(["'`]).*?\\1|[{CURLY}].*?[{CURLY}]|["'].*)|""")
 COMMENT = re.compile(r"[ \t][#;]")
-PLAIN = {"[\0\xad\u200b\u200e\u200f\u202a-\u202e\u2060\u2066-\u2069\ufeff]": "",
-         "[\v\f\xa0\u2000-\u200a\u202f\u205f\u3000]": " ", "\r\n?|[\u2028\u2029]": "\n"}
+REPLACEMENTS = {"[\0\xad\u200b\u200e\u200f\u202a-\u202e\u2060\u2066-\u2069\ufeff]": "",
+                "[\v\f\xa0\u2000-\u200a\u202f\u205f\u3000]": " ", "\r\n?|[\u2028\u2029]": "\n"}
 
 
 def decode(data: bytes) -> str:
@@ -29,7 +29,7 @@ def decode(data: bytes) -> str:
             text = data.decode()
         except UnicodeDecodeError:
             text = data.removeprefix(codecs.BOM_UTF8).decode("cp1252", "replace")
-    for pattern, plain in PLAIN.items():
+    for pattern, plain in REPLACEMENTS.items():
         text = re.sub(pattern, plain, text)
     return text
 
@@ -57,8 +57,8 @@ def read_section(text: str, wanted: str) -> dict[str, str]:
     values: dict[tuple[str, str], str] = {}
     section, key, key_indent, gap = "testmesh", "", 0, ""
     clean = without_comment if wanted == "env" else str
-    for whole in text.split("\n"):
-        line, indent = whole.strip(), len(whole) - len(whole.lstrip())
+    for raw_line in text.split("\n"):
+        line, indent = raw_line.strip(), len(raw_line) - len(raw_line.lstrip())
         if not line or line[0] in "#;":
             gap += "" if line else "\n"
             continue

@@ -9,24 +9,24 @@ from typing import Any, Iterable, NamedTuple
 
 from testmesh.plugin.layout import Layout
 from testmesh.plugin.mirror import serial
-from testmesh.plugin.mode import listed
+from testmesh.plugin.mode import join_names
 from testmesh.plugin.verdict import Fault, Record
 
 WARNINGS_MAX = 10_000_000  # of one test; pytest would need gigabytes to record them
-DROPPED = {"category": "Warning", "message": "the mesh keeps only the first warnings of a module",
-           "path": "", "line": 0}
+DROPPED_WARNING = {"category": "Warning", "message": "the mesh keeps only the first warnings of a module",
+                   "path": "", "line": 0}
 
 
-class Output(NamedTuple):
+class WorkerOutput(NamedTuple):
     workerinput: dict[str, Any]
     workeroutput: Any  # serial.decode() makes a dict of it
     tests: int  # that the process ran
 
 
-def parse_output(workerinput: Any, workeroutput: Any, tests: Any) -> Output:
+def parse_output(workerinput: Any, workeroutput: Any, tests: Any) -> WorkerOutput:
     if not isinstance(serial.decode(workeroutput, str), dict):
         raise TypeError("workeroutput")
-    return Output(dict(workerinput), workeroutput, int(tests))
+    return WorkerOutput(dict(workerinput), workeroutput, int(tests))
 
 
 class Journal(NamedTuple):
@@ -35,7 +35,7 @@ class Journal(NamedTuple):
     written: list[str]
     can_replay: bool
     checks: dict[str, str | None]
-    output: Output | None
+    output: WorkerOutput | None
 
 
 def parse(text: bytes) -> Journal | None:
@@ -63,7 +63,7 @@ class Journals:
         self.written: set[str] = set()
         self.can_replay = False
         self.checks: dict[str, str | None] = {}  # the summary of each plugin; None: all processes skipped its checks
-        self.outputs: list[Output] = []
+        self.outputs: list[WorkerOutput] = []
 
     def read(self, texts: Iterable[bytes]) -> list[Fault]:
         local_id = self.layout.local_id
@@ -83,12 +83,12 @@ class Journals:
 
     def fill_warnings(self, test: str, kept: list[Record]) -> list[Record]:
         """Adds a substitute for each warning that the node dropped, so that --max-warnings counts it."""
-        return kept + [{**DROPPED, "test": test}] * (self.warnings.get(test, 0) - len(kept))
+        return kept + [{**DROPPED_WARNING, "test": test}] * (self.warnings.get(test, 0) - len(kept))
 
-    def name_written(self) -> list[str]:
+    def note_written_files(self) -> list[str]:
         """Called last of all, to leave out the files that this pytest has written too, such as its reports."""
         names = [name for name in sorted(self.written) if not self._is_written_here(name)]
-        return [f"the tests wrote {listed(names)} on the mesh; --mesh-fetch downloads such files"] if names else []
+        return [f"the tests wrote {join_names(names)} on the mesh; --mesh-fetch downloads such files"] if names else []
 
     def _is_written_here(self, name: str) -> bool:
         with contextlib.suppress(OSError, ValueError):

@@ -12,7 +12,7 @@ from typing import Any, Callable, Iterator
 import pytest
 
 from testmesh.plugin import sensitive, tree
-from testmesh.plugin.command import Word
+from testmesh.plugin.command import Argument
 from testmesh.plugin.paths import NOT_ON_MESH, join, relative
 from testmesh.plugin.tree import BUILD_FILES
 from testmesh.plugin.unignored import Selection
@@ -26,7 +26,7 @@ PROJECT = "/work/project"  # as the tests see it
 OUTSIDE = ".testmesh-outside"  # ../../lib is sent as OUTSIDE/_/_/lib (runner/describe/describe_local.py)
 TEST_FOLDERS = ("tests", "test", "testing")
 PATH_LINE = re.compile(r"^\s*(?:(?:-e|--editable)[ =]*)?(?:file:)?(\.\./[^\s\[;#]*)", re.M)
-NO_PATHS = ("-k", "-m", "-p", "-o", "-W", "--deselect")
+NON_PATH_OPTIONS = ("-k", "-m", "-p", "-o", "-W", "--deselect")
 
 
 def table(value: Any, *keys: str) -> dict[str, Any]:
@@ -42,7 +42,7 @@ def read_toml(path: Path) -> dict[str, Any]:
         return {}  # the mesh says what is wrong with it
 
 
-def members(folder: Path) -> set[Path]:
+def list_uv_members(folder: Path) -> set[Path]:
     """Of the uv workspace that begins here."""
     workspace = table(read_toml(folder / "pyproject.toml"), "tool", "uv", "workspace")
     listed, excluded = ({Path(path) for pattern in workspace.get(key, ())
@@ -55,14 +55,15 @@ def find_top(root: Path, here: Path) -> Path:
     """The rootdir, unless it is only the folder of the tests or a member of a workspace."""
     folders = [root, *root.parents]
     checkout = next((folder for folder in folders if (folder / ".git").exists()), None)
-    reach = folders[:1 + max(at for at, folder in enumerate(folders) if folder in (root, here, checkout))]
-    is_tests = root.name in TEST_FOLDERS and root != checkout and len(reach) > 1
+    candidates = folders[:1 + max(at for at, folder in enumerate(folders) if folder in (root, here, checkout))]
+    is_tests = root.name in TEST_FOLDERS and root != checkout and len(candidates) > 1
     if is_tests:
-        reach = reach[1:]
-    top = next((folder for folder in reach if any((folder / name).exists() for name in BUILD_FILES)), reach[0])
+        candidates = candidates[1:]
+    top = next((folder for folder in candidates if any((folder / name).exists() for name in BUILD_FILES)),
+               candidates[0])
     if top in root.parents and not is_tests and any(root.glob("requirements*.txt")):
         top = root
-    return next((folder for folder in top.parents if top in members(folder)), top)
+    return next((folder for folder in top.parents if top in list_uv_members(folder)), top)
 
 
 def path_dependencies(folder: Path) -> Iterator[Path]:
@@ -76,14 +77,14 @@ def path_dependencies(folder: Path) -> Iterator[Path]:
         if file.is_file():
             paths += PATH_LINE.findall(file.read_text(encoding="utf-8-sig", errors="replace"))
     yield from (join(folder, path) for path in paths if isinstance(path, str) and not Path(path).anchor)
-    yield from sorted(members(folder))
+    yield from sorted(list_uv_members(folder))
 
 
-def needs_naming(path: Path) -> bool:
-    return path.is_symlink() or path.name in tree.FOLDERS or sensitive.is_store(path.name)
+def needs_explicit_name(path: Path) -> bool:
+    return path.is_symlink() or path.name in tree.FOLDERS or sensitive.is_secret_store(path.name)
 
 
-def expand(top: Path, pattern: str) -> Iterator[Path]:
+def expand_include(top: Path, pattern: str) -> Iterator[Path]:
     """The files of a pattern of --mesh-include. A link, a cache or a file such as .env counts only if the pattern
     spells out its name."""
     for match in sorted(glob.glob(os.path.join(glob.escape(str(top)), pattern), recursive=True)):
@@ -91,9 +92,9 @@ def expand(top: Path, pattern: str) -> Iterator[Path]:
         below = [path / name for name in tree.walk(match)] if path.is_dir() else [path]
         spelled = set(Path(pattern).parts)
         for file in below:
-            unasked = [each for each in (file, *file.parents)
-                       if each.name not in spelled and not top.is_relative_to(each)]
-            if file.is_file() and not any(map(needs_naming, unasked)):
+            implicit = [each for each in (file, *file.parents)
+                        if each.name not in spelled and not top.is_relative_to(each)]
+            if file.is_file() and not any(map(needs_explicit_name, implicit)):
                 yield file
 
 
@@ -147,7 +148,8 @@ class Layout:
     def _include(self, patterns: list[str]) -> dict[str, str]:
         included = {}
         for pattern in patterns:
-            found = {self.place(path): os.path.realpath(path) for path in expand(self.top, pattern)} if pattern else {}
+            found = {self.mesh_name(path): os.path.realpath(path)
+                     for path in expand_include(self.top, pattern)} if pattern else {}
             included.update(found)
             if not found:
                 self.notes.append(f"--mesh-include {pattern} adds no file; patterns are relative to {self.top}")
@@ -171,7 +173,7 @@ class Layout:
         if path not in self.folders:
             self.folders.append(path)
 
-    def place(self, path: Path) -> str:
+    def mesh_name(self, path: Path) -> str:
         """The name on the mesh of any local path."""
         name = self.name(path)
         if path.is_relative_to(self.top):
@@ -180,7 +182,7 @@ class Layout:
 
     def prefix(self, folder: Path) -> str:
         """The beginning of the names that the folder's files have on the mesh."""
-        return "" if folder == self.top else self.place(folder) + "/"
+        return "" if folder == self.top else self.mesh_name(folder) + "/"
 
     def name(self, path: Path) -> str:
         """Relative to the top."""
@@ -194,31 +196,31 @@ class Layout:
         path, separator, rest = nodeid.partition("::")
         return relative(join(self.top, path), self.root) + separator + rest
 
-    def arguments(self, words: list[Word]) -> list[str]:
+    def arguments(self, args: list[Argument]) -> list[str]:
         """With paths as they are right on the mesh."""
-        if self.start != self.here and all(word.name for word in words):
+        if self.start != self.here and all(arg.name for arg in args):
             raise pytest.UsageError(f"--mesh: pytest would collect {self.here}, which is outside of {self.top}")
         texts: list[str] = []
         is_value = False  # perhaps, of an unknown option
-        for word in words:
-            if word.name == "--basetemp" and not (self.here / "".join(word.values)).resolve().is_relative_to(self.top):
+        for arg in args:
+            if arg.name == "--basetemp" and not (self.here / "".join(arg.values)).resolve().is_relative_to(self.top):
                 self.notes.append("--basetemp is left out: on the mesh each process has a temporary folder of its own")
                 continue
-            values = [self._translate(value, not word.name and not is_value) for value in word.values]
-            texts += (word if word.name in NO_PATHS else word._replace(values=values)).spell()
-            is_value = not word.is_known and not word.values
+            values = [self._translate(value, not arg.name and not is_value) for value in arg.values]
+            texts += (arg if arg.name in NON_PATH_OPTIONS else arg._replace(values=values)).to_argv()
+            is_value = not arg.is_known and not arg.values
         return texts
 
     def _translate(self, value: str, is_collected: bool) -> str:
         path, separator, rest = value.partition("::")
-        whole = join(self.here, path)
-        name = self.name(whole)
-        if is_collected and os.path.exists(whole) and name != "." and name not in self.files and \
+        absolute = join(self.here, path)
+        name = self.name(absolute)
+        if is_collected and os.path.exists(absolute) and name != "." and name not in self.files and \
                 not any(file.startswith(name + "/") for file in self.files):
             raise pytest.UsageError(f"--mesh: {path} is not among the files of {self.top} that are sent")
         is_local = os.path.isabs(path) or self.start != self.here
         if os.sep != "/" and os.sep in path:  # a separator, unless the value is something else, such as a pattern
-            is_local = is_local or os.path.isdir(whole.parent)
-        if path and whole.is_relative_to(self.top) and is_local:
-            return relative(whole, self.start) + separator + rest
+            is_local = is_local or os.path.isdir(absolute.parent)
+        if path and absolute.is_relative_to(self.top) and is_local:
+            return relative(absolute, self.start) + separator + rest
         return value

@@ -13,15 +13,15 @@ from testmesh.plugin import tree
 
 Entry = list[Any]  # kind, size in bytes, digest; more items may follow
 KINDS = {"file": b"f", "executable": b"x", "link": b"l"}
-HEAD = struct.Struct("<cQ32s")
-FOLDER = HEAD.pack(b"d", 0, b"")
+HEADER = struct.Struct("<cQ32s")
+FOLDER_HEADER = HEADER.pack(b"d", 0, b"")
 
 
 def describe(content: IO[bytes], mode: int) -> Entry:
     state, size = hashlib.blake2b(digest_size=32), 0
-    while piece := content.read(1 << 18):
-        state.update(piece)
-        size += len(piece)
+    while chunk := content.read(1 << 18):
+        state.update(chunk)
+        size += len(chunk)
     return ["link" if stat.S_ISLNK(mode) else "executable" if mode & 0o111 else "file", size, state.hexdigest()]
 
 
@@ -42,10 +42,11 @@ def read_zip(file: IO[bytes]) -> dict[str, Entry]:
 
 def digest(entries: Mapping[str, Entry]) -> str:
     """Pure."""
-    heads = {name: HEAD.pack(KINDS[entry[0]], entry[1], bytes.fromhex(entry[2])) for name, entry in entries.items()}
+    headers = {name: HEADER.pack(KINDS[entry[0]], entry[1], bytes.fromhex(entry[2])) for name, entry in entries.items()}
     for name in entries:
         folder = name
-        while (folder := folder.rpartition("/")[0]) and folder not in heads:
-            heads[folder] = FOLDER
-    names = sorted(heads, key=lambda name: name.replace("/", "\1"))
-    return hashlib.blake2b(b"".join(heads[name] + name.encode() + b"\0" for name in names), digest_size=32).hexdigest()
+        while (folder := folder.rpartition("/")[0]) and folder not in headers:
+            headers[folder] = FOLDER_HEADER
+    names = sorted(headers, key=lambda name: name.replace("/", "\1"))
+    return hashlib.blake2b(b"".join(headers[name] + name.encode() + b"\0" for name in names),
+                           digest_size=32).hexdigest()

@@ -7,8 +7,9 @@ from typing import Any, Iterable, NamedTuple, Sequence
 
 NAMES_MAX = 10  # in one line
 # The packages of an environment in which only pytest and this plugin were installed.
-BARE = frozenset(("pytest", "pluggy", "iniconfig", "packaging", "pygments", "colorama", "tomli", "exceptiongroup",
-                  "typing-extensions", "attrs", "py", "testmesh", "uv", "pip", "setuptools", "wheel"))
+BARE_PACKAGES = frozenset(("pytest", "pluggy", "iniconfig", "packaging", "pygments", "colorama", "tomli",
+                           "exceptiongroup", "typing-extensions", "attrs", "py", "testmesh", "uv", "pip", "setuptools",
+                           "wheel"))
 LACKS_PLUGIN = re.compile(r"not found in `markers`|Unknown config option|Unknown pytest\.mark")
 READ_WITHOUT_DEFAULT = re.compile(r"""\b(?:getenv|environ\.get)\(\s*["'](\w+)["']\s*\)""")
 
@@ -26,7 +27,7 @@ class Failure(NamedTuple):
     source: str = ""  # of the project's files in the traceback
 
 
-class Offer(NamedTuple):
+class Additions(NamedTuple):
     """An estimate of the things that detect mode would add. It may be generous: a real error recurs on the mesh."""
 
     absent: Sequence[str] = ()  # declared packages that are not installed
@@ -40,9 +41,9 @@ def normalise(name: str) -> str:
     return re.sub(r"[-_.]+", "-", name).lower()
 
 
-def listed(names: Iterable[str], most: int = NAMES_MAX) -> str:
+def join_names(names: Iterable[str], limit: int = NAMES_MAX) -> str:
     ordered = sorted(names)
-    return ", ".join(ordered[:most]) + (f" and {len(ordered) - most} more" if ordered[most:] else "")
+    return ", ".join(ordered[:limit]) + (f" and {len(ordered) - limit} more" if ordered[limit:] else "")
 
 
 def by_options(option: Any, python: str) -> str | None:
@@ -56,7 +57,8 @@ def by_options(option: Any, python: str) -> str | None:
 
 def by_runner(installed: frozenset[str], absent: Sequence[str]) -> str | None:
     """A bare CI runner leaves the installation to the mesh, even if its tests can be collected."""
-    return f"this CI runner has only pytest, and lacks {listed(absent)}" if absent and installed <= BARE else None
+    return f"this CI runner has only pytest, and lacks {join_names(absent)}" \
+        if absent and installed <= BARE_PACKAGES else None
 
 
 def by_refusal(code: str, text: str) -> str | None:
@@ -65,15 +67,16 @@ def by_refusal(code: str, text: str) -> str | None:
     return text.partition("; ")[0] if code == "python-missing" else None
 
 
-def by_failure(failure: Failure, offer: Offer) -> str | None:
+def by_failure(failure: Failure, additions: Additions) -> str | None:
     top = failure.module.partition(".")[0]
-    if top and not failure.is_found and (offer.absent or top in offer.modules or normalise(top) in offer.lists):
+    if top and not failure.is_found and (additions.absent or top in additions.modules
+                                         or normalise(top) in additions.lists):
         return f"{failure.module} cannot be imported here"
-    if top and offer.builds and (top in offer.modules or not failure.is_found):
+    if top and additions.builds and (top in additions.modules or not failure.is_found):
         return f"{failure.module} cannot be imported here, where the project is not built"
-    if offer.absent and LACKS_PLUGIN.search(failure.text):
-        return f"a marker or setting is unknown here without {listed(offer.absent)}"
+    if additions.absent and LACKS_PLUGIN.search(failure.text):
+        return f"a marker or setting is unknown here without {join_names(additions.absent)}"
     words = re.findall(r"\w+", failure.text) + failure.text.upper().splitlines()  # pydantic has a line for each field
     if "None" in failure.text:
         words += READ_WITHOUT_DEFAULT.findall(failure.source)
-    return next((f"{word} is not set here" for word in words if word in offer.variables), None)
+    return next((f"{word} is not set here" for word in words if word in additions.variables), None)

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from testmesh.plugin.declared import ANY_LIST, read_text
+from testmesh.plugin.declared import DEPENDENCY_FILE, read_text
 from testmesh.plugin.layout import Layout, path_dependencies
 from testmesh.plugin.mirror import markers
 from testmesh.plugin.mirror.import_path import is_site
@@ -21,7 +21,7 @@ from testmesh.plugin.mode import normalise
 from testmesh.plugin.tree import BUILD_FILES
 
 NAME = r"(\w[\w.-]*)"
-STATED = re.compile(rf"""\bname\s*=\s*["']?{NAME}""")
+PROJECT_NAME = re.compile(rf"""\bname\s*=\s*["']?{NAME}""")
 # This finds the requirements in every kind of list, and some other words too.
 REQUIRED = re.compile(rf"""(?:^[ \t-]*|["']|[=:][ \t]*){NAME}(?=[ \t]*(?:["'\[(<>=!~;#\r]|$))""", re.M)
 WITH_SOURCE = re.compile(rf"""\b{NAME}(?:\[.*?\])?["']?[ \t]*"""
@@ -35,9 +35,9 @@ def find_names(pattern: re.Pattern[str], text: str) -> set[str]:
 
 def taken_from_index(lists: str, requires: dict[str, list[str]]) -> set[str]:
     """The names that the text of a project's lists may lead to, without those whose source it states. Pure."""
-    required = find_names(REQUIRED, STATED.sub("", re.sub(r"(?m)(^|\s)#.*|#egg=\S*", "", lists)))
+    required = find_names(REQUIRED, PROJECT_NAME.sub("", re.sub(r"(?m)(^|\s)#.*|#egg=\S*", "", lists)))
     sourced = find_names(WITH_SOURCE, lists)
-    return markers.reach(required | sourced, markers.find_needs(requires, markers.LINUX)) - sourced
+    return markers.close_over(required | sourced, markers.find_dependencies(requires, markers.LINUX)) - sourced
 
 
 def not_uploaded(packages: list[Package], layout: Layout, lists: str) -> list[Package]:
@@ -46,7 +46,7 @@ def not_uploaded(packages: list[Package], layout: Layout, lists: str) -> list[Pa
     for folder in folders:  # the list grows by the dependencies of each
         folders += {found.resolve() for found in path_dependencies(folder)}.difference(folders)
     stated = {normalise(name) for folder in folders for file in BUILD_FILES
-              for name in STATED.findall(read_text(folder / file))[:1]}
+              for name in PROJECT_NAME.findall(read_text(folder / file))[:1]}
     return [package for package in packages if package.name not in stated
             and not any(place and place.resolve() in folders for place in (package.source, package.site))]
 
@@ -62,15 +62,15 @@ def check(config: pytest.Config, layout: Layout, is_chosen: bool) -> list[str]:
     chosen the mode, or if the origin of the package is unknown."""
     rejected = Rejected(config)
     installed = find_packages(Path(entry).absolute() for entry in sys.path if isinstance(entry, str))
-    doubtful = [package for package in installed.values() if is_local(package, rejected)
-                or (package.origin is Origin.INDEX and rejected.reason_of(package))]
-    if not doubtful:
+    at_risk = [package for package in installed.values() if is_local(package, rejected)
+               or (package.origin is Origin.INDEX and rejected.reason_of(package))]
+    if not at_risk:
         return []
     lists = "\n".join(read_text(Path(path)) for name, path in layout.files.items()
-                      if ANY_LIST.search(name) and not name.endswith(".lock"))
-    doubtful = not_uploaded(doubtful, layout, lists)
-    taken = taken_from_index(lists, {name: each.requires for name, each in installed.items()}) if doubtful else set()
-    names = [package.name for package in doubtful if package.name in taken]
+                      if DEPENDENCY_FILE.search(name) and not name.endswith(".lock"))
+    at_risk = not_uploaded(at_risk, layout, lists)
+    taken = taken_from_index(lists, {name: each.requires for name, each in installed.items()}) if at_risk else set()
+    names = [package.name for package in at_risk if package.name in taken]
     local = [name for name in names if is_local(installed[name], rejected)]
     warnings = [f"{name} comes from the mesh's index, which lacks the wheel that is installed here"
                 for name in names if name not in local]

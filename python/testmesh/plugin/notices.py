@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Collection
 
 from testmesh.plugin.layout import Layout, local_name
-from testmesh.plugin.mode import listed
+from testmesh.plugin.mode import join_names
 from testmesh.plugin.paths import printable
 from testmesh.plugin.summary import Summary
 from testmesh.plugin.tree import Status
@@ -13,25 +13,26 @@ from testmesh.plugin.tree import Status
 UNTRACKED_MAX = 100  # names in the note
 
 
-def show(name: str) -> str:
+def display_name(name: str) -> str:
     return printable(local_name(name))
 
 
 def warn_of_names(layout: Layout, summary: Summary) -> None:
     if layout.misnamed:
         summary.warn("these files are not sent, because their names are not UTF-8 or have a control character, "
-                     f"a backslash or a drive letter: {listed(map(show, layout.misnamed))}")
+                     f"a backslash or a drive letter: {join_names(map(display_name, layout.misnamed))}")
 
 
-def name_files(layout: Layout, earlier: Collection[str], summary: Summary) -> None:
+def report_untracked(layout: Layout, earlier: Collection[str], summary: Summary) -> None:
     """Called at the end of a run that sent files. `earlier` are those of the run before; none for a first upload."""
     new = {name: status for name, status in layout.untracked.items() if name not in earlier and name in layout.files}
-    if names := [show(name) for name, status in new.items() if status is Status.UNTRACKED]:
+    if names := [display_name(name) for name, status in new.items() if status is Status.UNTRACKED]:
         lines = summary.details if earlier else summary.notes
-        lines.append(f"these untracked files are sent: {listed(names, UNTRACKED_MAX)}")
-    if names := [show(name) for name, status in new.items() if status is Status.LOOSE]:
-        summary.details.append(f"these files are in no git checkout, and are sent: {listed(names)}")
-    names = [show(name) for name in layout.withheld if name not in layout.files]
+        lines.append(f"these untracked files are sent: {join_names(names, UNTRACKED_MAX)}")
+    if names := [display_name(name) for name, status in new.items() if status is Status.LOOSE]:
+        summary.details.append(f"these files are in no git checkout, and are sent: {join_names(names)}")
+    names = [display_name(name) for name in layout.withheld if name not in layout.files]
     if names and (summary.has_failed or not earlier):
-        summary.notes.append(f"these untracked files may hold secrets, and are not sent: {listed(names, UNTRACKED_MAX)}"
-                             "; --mesh-include NAME sends one")
+        summary.notes.append(
+            f"these untracked files may hold secrets, and are not sent: {join_names(names, UNTRACKED_MAX)}"
+            "; --mesh-include NAME sends one")

@@ -24,10 +24,10 @@ def printable(name: str) -> str:
     return repr(name.encode(errors="surrogateescape"))[1:] if not name.isprintable() else name
 
 
-def join(folder: Local, word: str) -> Local:
+def join(folder: Local, text: str) -> Local:
     """The path that a word of the command line or of a setting names, without `..`."""
     rules = ntpath if isinstance(folder, PureWindowsPath) else posixpath
-    return type(folder)(rules.normpath(str(folder / word)))
+    return type(folder)(rules.normpath(str(folder / text)))
 
 
 def relative(path: PurePath, start: PurePath) -> str:

@@ -8,15 +8,15 @@ from typing import Any, Callable
 
 import pytest
 
-from testmesh.plugin import addopts, notices, printed, request, returned, signals, verdict
-from testmesh.plugin.choice import Choice
+from testmesh.plugin import addopts, notices, uncaptured, request, returned, signals, verdict
+from testmesh.plugin.ordering import Ordering
 from testmesh.plugin.client import Node
 from testmesh.plugin.command import Command
-from testmesh.plugin.early import Early, is_failure
+from testmesh.plugin.early_failures import EarlyFailures, is_failure
 from testmesh.plugin.evaluation import Evaluation, Results
 from testmesh.plugin.journals import Journals
 from testmesh.plugin.layout import PROJECT, Layout
-from testmesh.plugin.mode import listed
+from testmesh.plugin.mode import join_names
 from testmesh.plugin.reports import Translator
 from testmesh.plugin.summary import Summary
 from testmesh.plugin.verdict import Fault, Record
@@ -25,12 +25,13 @@ from testmesh.plugin.verdict import Fault, Record
 class Remote:
     """A mode may change `options` and `layout.files` before each evaluate(), and calls finish() after the last."""
 
-    def __init__(self, config: pytest.Config, node: Node, command: Command, choice: Choice, summary: Summary) -> None:
-        self.config, self.node, self.command, self.choice, self.summary = config, node, command, choice, summary
+    def __init__(self, config: pytest.Config, node: Node, command: Command, ordering: Ordering,
+                 summary: Summary) -> None:
+        self.config, self.node, self.command, self.ordering, self.summary = config, node, command, ordering, summary
         self.begin = time.monotonic()
         self.layout = Layout(config)
         # The mesh also runs tests that --lf leaves out, and their failures must stop nothing.
-        self.stops_itself = request.is_as_pytest(config) and not choice.failed  # the mesh's pytest applies --maxfail
+        self.stops_itself = request.is_plain_run(config) and not ordering.failed  # the mesh's pytest applies --maxfail
         self.options: dict[str, Any] = {}  # override those of request.make_options()
         self.secrets = request.read_secrets(config.option.mesh_env)
         added = command.read_addopts(node.environ.get(addopts.VARIABLE, ""))
@@ -38,7 +39,7 @@ class Remote:
         self.secrets.update(carriers)
         self.translator = Translator(PROJECT, str(self.layout.top), self.layout.files)
         self.evaluation = Evaluation(config, node, self.layout.files, self.secrets)
-        self.early = Early(config, self.layout, choice, self.translator, self.evaluation.progress.alert)
+        self.early = EarlyFailures(config, self.layout, ordering, self.translator, self.evaluation.progress.alert)
         self.check: Callable[[Record], None] = verdict.check  # raises if a document has no results
         self.results = Results({}, [], [])  # of the last evaluation, also those that the report does not come to
         self.reported: set[str] = set()  # the failures among them that it has
@@ -48,7 +49,7 @@ class Remote:
         self.faults: list[Fault] = []
         self.is_cut_short = False  # files were cancelled
         self.coverage_report = ""
-        self.printed: dict[str, str] = {}  # uncaptured output, by module
+        self.uncaptured: dict[str, str] = {}  # uncaptured output, by module
 
     def make_options(self) -> dict[str, Any]:
         options = {**request.make_options(self.config, self.command, self.layout, self.stops_itself), **self.options}
@@ -59,25 +60,25 @@ class Remote:
     @signals.interrupting()
     def evaluate(self, waits: bool = False) -> Results:
         """After a KeyboardInterrupt, `results` has the tests that had ended. `waits`: no early failure stops it."""
-        layout, choice, evaluation, options = self.layout, self.choice, self.evaluation, self.make_options()
+        layout, ordering, evaluation, options = self.layout, self.ordering, self.evaluation, self.make_options()
         self.summary.notes += layout.notes
         self.summary.details += layout.details
         notices.warn_of_names(layout, self.summary)
         if self.secrets and not self.node.is_private:
             source = addopts.VARIABLE if not self.config.option.mesh_env else "--mesh-env"
             self.summary.notes.append(f"warning: the values of {source} went to {self.node.name} without TLS")
-        self.early.forget()
-        paths = [layout.name(layout.root / path) for path in choice.paths()]
+        self.early.reset()
+        paths = [layout.name(layout.root / path) for path in ordering.paths()]
         is_narrowed = paths and all(path in layout.files for path in paths)
-        failed = sorted({layout.name(layout.root / nodeid.partition("::")[0]) for nodeid in choice.before})
+        failed = sorted({layout.name(layout.root / nodeid.partition("::")[0]) for nodeid in ordering.last_failed})
         keeps_order = options.get("dist") == "no" or self.early.is_independent is False
-        if printed.is_asked_for(self.config) and not self.node.sent:
+        if uncaptured.is_requested(self.config) and not self.node.sent:
             evaluation.progress.alert("the output of the tests arrives with the report", is_failure=False)
         evaluation.submit({**options, "paths": paths} if is_narrowed else options, None if keeps_order else failed)
-        enough = 0 if choice.failed or request.is_as_pytest(self.config) else self.config.getoption("maxfail", 0)
+        maxfail = 0 if ordering.failed or request.is_plain_run(self.config) else self.config.getoption("maxfail", 0)
         try:
             # Only a process that ends by itself returns files.
-            is_stopped = evaluation.follow(enough, self.early, waits or "fetch" in options or "coverage" in options)
+            is_stopped = evaluation.follow(maxfail, self.early, waits or "fetch" in options or "coverage" in options)
         except KeyboardInterrupt:
             evaluation.cancel()
             self.results = self._fetch(self.early)
@@ -87,28 +88,28 @@ class Remote:
         is_selection = any(self.config.getoption(name, None) for name in ("lf", "file_or_dir", "keyword"))
         self.early.remember(results.tests, verdict.modules(results.document),
                             not (self.is_cut_short or is_selection or options.get("dist") == "no"))
-        if is_stopped and self.is_cut_short and sum(map(is_failure, results.tests)) < enough:
+        if is_stopped and self.is_cut_short and sum(map(is_failure, results.tests)) < maxfail:
             return self.evaluate(waits=True)  # a failure was taken back
         return results
 
-    def _fetch(self, early: Early | None) -> Results:
+    def _fetch(self, early: EarlyFailures | None) -> Results:
         """With the node ids of here. A fault that the mesh counts as a test is none. `early` stands in for the files
         that were cancelled."""
         evaluation, layout = self.evaluation, self.layout
         document, tests, warned = evaluation.fetch()
         evaluation.remember(document)
         if not evaluation.tree and (dropped := [row["path"] for row in document.get("ignored", ()) if row["path"]]):
-            self.summary.warn(f"a node of an older release has dropped {listed(dropped)}")
+            self.summary.warn(f"a node of an older release has dropped {join_names(dropped)}")
         self.check(document)
         modules = verdict.modules(document)
         ran = {path for path, module in modules.items() if module.get("outcome") != "cancelled"}
         tests = [record for record in tests if record["module"] in ran and record.get("phase") != "session"]
         self.is_cut_short = len(ran) < len(modules) or document.get("status") == "cancelled"
         self.faults = verdict.faults(document, tests)
-        tests = [record for record in tests if not verdict.is_echo(record, self.faults)]
+        tests = [record for record in tests if not verdict.repeats_fault(record, self.faults)]
         if early:
             begun = early.records_outside(ran)
-            self.summary.notes += early.doubts(begun)
+            self.summary.notes += early.list_order_notes(begun)
             tests += begun
         for record in tests + warned:
             record.update({key: layout.local_id(record[key]) for key in ("module", "test") if key in record})
@@ -133,10 +134,10 @@ class Remote:
         self._note_results()
         if "dist" not in options:
             self.summary.details += evaluation.suggestions(document, self.layout.local_id)
-        self._take_returned(returned.Returned(self.layout, evaluation.zips(document)), options)
-        if printed.is_asked_for(config):
-            self.printed = printed.fetch(self.node, evaluation.id, document)
-        kilobytes = (self.node.sent + self.node.heard) / 1000
+        self._take_returned(returned.Returned(self.layout, evaluation.fetch_zips(document)), options)
+        if uncaptured.is_requested(config):
+            self.uncaptured = uncaptured.fetch(self.node, evaluation.id, document)
+        kilobytes = (self.node.sent + self.node.bytes_received) / 1000
         evaluation.progress.end(
             f"evaluation {evaluation.id} took {time.monotonic() - self.begin:.1f} s and {kilobytes:.1f} kB")
 
@@ -149,24 +150,24 @@ class Remote:
             plugin: Any = self.config.pluginmanager.getplugin("_cov")
             cov = plugin.cov_controller.cov
             cov._warn_unimported_source = cov._warn_no_data = False  # this process runs few tests, or none
-            files.leave_coverage(cov.config)
+            files.write_coverage(cov.config)
         self.coverage_report = files.coverage_report()
-        self.summary.notes += files.notes + request.unmeasured(options)
+        self.summary.notes += files.notes + request.warn_of_coverage_run(options)
         self.summary.faults += map(Fault, files.faults)
 
     def last_notes(self) -> list[str]:
         """The notes that depend on the finished report."""
-        notes = self.early.retractions(self.results.tests, self.reported) + self.journals.name_written()
+        notes = self.early.list_retractions(self.results.tests, self.reported) + self.journals.note_written_files()
         if self.reported and self.journals.can_replay:
             notes.append(f"to run the process of a failed test here, add --mesh-replay {self.evaluation.id}")
         return notes
 
-    def tell_warning(self, record: Record, when: str) -> None:
+    def report_warning(self, record: Record, when: str) -> None:
         self.config.hook.pytest_warning_recorded.call_historic(kwargs={
             "warning_message": self.translator.warning(record), "when": when, "nodeid": record.get("test", ""),
             "location": None})
 
-    def _rebuild(self, record: Record, item: pytest.Item | None) -> list[Any]:
+    def _rebuild_reports(self, record: Record, item: pytest.Item | None) -> list[Any]:
         reports = list(self.translator.tests(record))
         for report in reports:
             report.user_properties = self.journals.properties_of(record["test"])
@@ -178,7 +179,7 @@ class Remote:
         """Reports one test as if it had just run here. Without `reports`, they are rebuilt from the record."""
         hook = item.ihook if item else self.config.hook
         self.replayed[record["test"]] += 1
-        reports = reports or self._rebuild(record, item)
+        reports = reports or self._rebuild_reports(record, item)
         location = reports[0].location
         hook.pytest_runtest_logstart(nodeid=record["test"], location=location)
         for report in reports:
@@ -186,7 +187,7 @@ class Remote:
         if is_failure(record):
             self.reported.add(record["test"])
         for warning in self.journals.fill_warnings(record["test"], self.warned.get(record["test"], [])):
-            self.tell_warning(warning, "runtest")
+            self.report_warning(warning, "runtest")
         hook.pytest_runtest_logfinish(nodeid=record["test"], location=location)
 
     def replay_all(self, session: pytest.Session, records: list[Record]) -> None:

@@ -17,11 +17,11 @@ from typing import Any, Iterator, NamedTuple, NoReturn
 import pytest
 
 from testmesh.plugin import environ, paths, write_line
-from testmesh.plugin.choice import contains
-from testmesh.plugin.client import DEFAULT, Node, NoNode, Refused
+from testmesh.plugin.ordering import contains
+from testmesh.plugin.client import DEFAULT_URL, Node, NoNode, Refused
 from testmesh.plugin.evaluation import Evaluation, MeshFault
 from testmesh.plugin.layout import find_top
-from testmesh.plugin.mirror.identity import Census, Identity, pair
+from testmesh.plugin.mirror.identity import CaseCounter, Identity, pair
 from testmesh.plugin.returned import JOURNAL, unpack
 
 RESTARTED = "mesh-replay"  # an -X option, which prevents a second restart
@@ -38,26 +38,26 @@ class Process(NamedTuple):
 def read_process(text: bytes, top: Path, root: Path) -> Process | None:
     """Returns None for a process in which no test failed."""
     try:
-        told = json.loads(text).get("replay")
-        if not told:
+        fields = json.loads(text).get("replay")
+        if not fields:
             return None
-        failed = (name.partition("::") for name in told["failed"])
+        failed = (name.partition("::") for name in fields["failed"])
         return Process([f"{paths.relative(top / path, root)}::{function}" for path, _, function in failed],
-                       [top / name for name in told["modules"] if not paths.objection(name, top, top)],
+                       [top / name for name in fields["modules"] if not paths.objection(name, top, top)],
                        [(top / name, Identity(str(function), str(parameters), int(position), int(cases)))
-                        for name, function, parameters, position, cases in told["tests"]],
-                       {name: int(value) for name, value in told["seeds"].items() if name.endswith("_seed")},
-                       int(told["hash_seed"]) if str(told["hash_seed"]).isdecimal() else None)
+                        for name, function, parameters, position, cases in fields["tests"]],
+                       {name: int(value) for name, value in fields["seeds"].items() if name.endswith("_seed")},
+                       int(fields["hash_seed"]) if str(fields["hash_seed"]).isdecimal() else None)
     except (ValueError, KeyError, TypeError, AttributeError, OverflowError, RecursionError):
         raise pytest.UsageError("--mesh-replay: the record of a process is damaged") from None
 
 
 def fetch_processes(config: pytest.Config, id: str, top: Path) -> list[Process]:
     try:
-        node = Node(config.known_args_namespace.mesh or os.environ.get("TESTMESH_NODE") or DEFAULT)
+        node = Node(config.known_args_namespace.mesh or os.environ.get("TESTMESH_NODE") or DEFAULT_URL)
         evaluation = Evaluation(config, node, {}, {})
         evaluation.id = urllib.parse.quote(id, safe="")
-        entries = unpack(evaluation.zips(node.ask("GET", f"/evaluation/{evaluation.id}")), [])
+        entries = unpack(evaluation.fetch_zips(node.request("GET", f"/evaluation/{evaluation.id}")), [])
     except (NoNode, Refused, MeshFault) as error:
         raise pytest.UsageError(f"--mesh-replay: {error}") from None
     found = (read_process(text, top, config.rootpath) for text in sorted(entries.get(JOURNAL, ())))
@@ -68,11 +68,11 @@ def restart(config: pytest.Config, hash_seed: int) -> NoReturn:
     """Python reads PYTHONHASHSEED only when it starts."""
     script = f"import sys; sys.path[:] = {list(map(str, sys.path))!a}; import pytest; sys.exit(pytest.main())"
     flags = subprocess._args_from_interpreter_flags()  # type: ignore[attr-defined]
-    words = [sys.executable, *flags, "-X", RESTARTED, "-c", script, *map(str, config.invocation_params.args)]
+    argv = [sys.executable, *flags, "-X", RESTARTED, "-c", script, *map(str, config.invocation_params.args)]
     variables = {**os.environ, "PYTHONHASHSEED": str(hash_seed)}
     if os.name == "nt":  # exec would return to the shell at once
-        sys.exit(subprocess.call(words, env=variables))
-    os.execve(sys.executable, words, variables)
+        sys.exit(subprocess.call(argv, env=variables))
+    os.execve(sys.executable, argv, variables)
 
 
 class Replay:
@@ -97,7 +97,7 @@ class Replay:
         self.notes += [f"another process failed, too: --mesh-replay {id}:{other.failed[0]}" for other in chosen[1:]]
         if seed is None:
             self.notes.append("warning: its PYTHONHASHSEED is not known")
-        self.census = Census()
+        self.census = CaseCounter()
         config.pluginmanager.register(self.census)
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)

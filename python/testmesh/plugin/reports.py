@@ -14,10 +14,10 @@ from _pytest.junitxml import LogXML, bin_xml_escape
 SKIPPED_AT = re.compile(r"(?P<path>.*?):(?P<line>\d+): (?P<reason>.*)", re.S)
 CRASHED_AT = re.compile(r"^(?P<path>\S.*?):(?P<line>\d+): ", re.M)
 CODE = re.compile(r"(@|def |async def |class )")
-SHORT = re.compile(r"\S.*:\d+: in |Traceback ")  # forms of --tb that pytest writes without an empty line before them
+SHORT_STYLE = re.compile(r"\S.*:\d+: in |Traceback ")  # forms of --tb that pytest writes without an empty line before them
 PHASES = ("setup", "call", "teardown")
-REPORTED = {"passed": "passed", "xpassed": "passed", "failed": "failed", "error": "failed", "skipped": "skipped",
-            "xfailed": "skipped"}
+PYTEST_OUTCOMES = {"passed": "passed", "xpassed": "passed", "failed": "failed", "error": "failed", "skipped": "skipped",
+                   "xfailed": "skipped"}
 
 
 class Crash:
@@ -45,12 +45,12 @@ class Text:
 class Traceback(Text):
     """A traceback that was made elsewhere: pytest writes and summarises it as one of its own."""
 
-    def __init__(self, text: str, message: str, place: re.Match[str]) -> None:
+    def __init__(self, text: str, message: str, location: re.Match[str]) -> None:
         super().__init__("    " + text if CODE.match(text) else text)  # pytest strips it
-        self.reprcrash = Crash(place["path"], int(place["line"]), message)
+        self.reprcrash = Crash(location["path"], int(location["line"]), message)
 
     def toterminal(self, tw: Any) -> None:
-        if not SHORT.match(self.text):
+        if not SHORT_STYLE.match(self.text):
             tw.line()
         for line in self.text.split("\n"):
             marks = {"red": True, "bold": True} if line.startswith("E  ") else {}
@@ -87,47 +87,49 @@ class Translator:
             text = self.from_outside.sub(lambda found: self.files.get(found[1], found[0]), text)
         return text.replace(self.remote, self.local)
 
-    def _longrepr(self, outcome: str, record: dict[str, Any], has_place: bool = True) -> Any:
+    def _longrepr(self, outcome: str, record: dict[str, Any], has_location: bool = True) -> Any:
         message, text = (self.localise(record.get(key, "")) for key in ("message", "longrepr"))
         if outcome == "skipped":
-            place = SKIPPED_AT.fullmatch(text)
-            return (place["path"], int(place["line"]), place["reason"]) if place else ("", 0, message or "Skipped")
+            location = SKIPPED_AT.fullmatch(text)
+            return (location["path"], int(location["line"]), location["reason"]) if location else \
+                ("", 0, message or "Skipped")
         if not text and not message:
             return None
-        if not has_place:
+        if not has_location:
             return Text(text or message)
-        places = list(CRASHED_AT.finditer(text))
-        return Traceback(text, message, places[-1]) if places else text or message
+        locations = list(CRASHED_AT.finditer(text))
+        return Traceback(text, message, locations[-1]) if locations else text or message
 
-    def _report(self, record: dict[str, Any], when: str, outcome: str, told: dict[str, Any], time: float) -> Any:
+    def _make_report(self, record: dict[str, Any], when: str, outcome: str, details: dict[str, Any],
+                     time: float) -> Any:
         nodeid = record["test"]
         sections = [(f"Captured {name} {when}", self.localise(record[key]))
                     for key, name in (("stdout", "stdout"), ("stderr", "stderr"), ("log", "log"))
-                    if record.get(key)] if told is record or (when == "call" and "phase" not in record) else []
+                    if record.get(key)] if details is record or (when == "call" and "phase" not in record) else []
         report = pytest.TestReport(
-            nodeid, (record["module"], None, headline(nodeid)), {}, REPORTED[outcome],  # type: ignore[arg-type]
-            self._longrepr(outcome, told, not is_doctest(nodeid)) if told else None, when, sections, time)  # type: ignore[arg-type]
+            nodeid, (record["module"], None, headline(nodeid)), {}, PYTEST_OUTCOMES[outcome],  # type: ignore[arg-type]
+            self._longrepr(outcome, details, not is_doctest(nodeid)) if details else None, when, sections, time)  # type: ignore[arg-type]
         if outcome in ("xfailed", "xpassed"):
-            report.wasxfail = told.get("message", "")  # type: ignore[attr-defined]
+            report.wasxfail = details.get("message", "")  # type: ignore[attr-defined]
         return report
 
     def tests(self, record: dict[str, Any]) -> Iterator[Any]:
         """The reports of one test: of its set-up, its call and its teardown, as far as it came."""
         times = record.get("times") or [0.0, record["time"], 0.0]
-        decides = record.get("phase", "call")
+        deciding_phase = record.get("phase", "call")
         other = record.get("other") or {}
         for when, time in zip(PHASES, times):
-            if when == decides:
-                yield self._report(record, when, record["outcome"], record, time or 0.0)
+            if when == deciding_phase:
+                yield self._make_report(record, when, record["outcome"], record, time or 0.0)
             elif when == other.get("phase"):
-                yield self._report(record, when, other["outcome"], other, time or 0.0)
+                yield self._make_report(record, when, other["outcome"], other, time or 0.0)
             elif time is not None:
-                yield self._report(record, when, "passed", {}, time)
+                yield self._make_report(record, when, "passed", {}, time)
 
     def collector(self, record: dict[str, Any]) -> pytest.CollectReport:
         """A file or a class that could not be collected, or that skips itself."""
         outcome = "skipped" if record["outcome"] == "skipped" else "failed"
-        longrepr = self._longrepr(outcome, record, has_place=False)
+        longrepr = self._longrepr(outcome, record, has_location=False)
         return pytest.CollectReport(record["test"], outcome, longrepr, [])  # type: ignore[arg-type]
 
     def warning(self, record: dict[str, Any]) -> warnings.WarningMessage:

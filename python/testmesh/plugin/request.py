@@ -14,15 +14,15 @@ from testmesh.plugin.mirror import roles
 from testmesh.plugin.paths import join
 from testmesh.plugin.returned import ALLURE
 
-PUBLIC = ("CI", "PYTEST_DISABLE_PLUGIN_AUTOLOAD", "PYTHONHASHSEED")  # variables that change what pytest does
+PUBLIC_VARIABLES = ("CI", "PYTEST_DISABLE_PLUGIN_AUTOLOAD", "PYTHONHASHSEED")  # variables that change what pytest does
 REPORTS = {"xml": "coverage.xml", "html": "htmlcov", "json": "coverage.json", "lcov": "coverage.lcov",
            "markdown": "coverage.md"}  # of --cov-report, with their usual names
 
 
-def read_secrets(words: list[str]) -> dict[str, str]:
+def read_secrets(args: list[str]) -> dict[str, str]:
     secrets = {}
-    for word in words:
-        name, has_value, value = word.partition("=")
+    for arg in args:
+        name, has_value, value = arg.partition("=")
         if not has_value and name not in os.environ:
             raise pytest.UsageError(f"--mesh-env: {name} is not set")
         secrets[name] = value if has_value else os.environ[name]
@@ -30,7 +30,7 @@ def read_secrets(words: list[str]) -> dict[str, str]:
 
 
 def public_variables() -> dict[str, str]:
-    variables = {name: os.environ[name] for name in PUBLIC if name in os.environ}
+    variables = {name: os.environ[name] for name in PUBLIC_VARIABLES if name in os.environ}
     variables[roles.VARIABLE] = "1"
     if sys.warnoptions:  # PYTHONWARNINGS and python -W
         variables["PYTHONWARNINGS"] = ",".join(sys.warnoptions)
@@ -49,7 +49,7 @@ def coverage_form(config: pytest.Config, command: Command) -> str | None:
     return "report" if is_unknown and command.values("--cov") and not command.values("--no-cov") else None
 
 
-def unmeasured(options: dict[str, Any]) -> list[str]:
+def warn_of_coverage_run(options: dict[str, Any]) -> list[str]:
     """A note for `coverage run -m pytest --mesh`."""
     coverage = sys.modules.get("coverage")
     if "coverage" in options or not coverage or not hasattr(coverage, "Coverage") or not coverage.Coverage.current():
@@ -59,20 +59,20 @@ def unmeasured(options: dict[str, Any]) -> list[str]:
 
 def fetch_patterns(config: pytest.Config, command: Command, layout: Layout) -> list[str]:
     """Relative to the top."""
-    words = list(config.option.mesh_fetch)
+    args = list(config.option.mesh_fetch)
     if coverage_form(config, command) == "report":
         reports = (value.partition(":") for value in command.values("--cov-report"))
-        words += [path or REPORTS[kind] for kind, _, path in reports if kind in REPORTS]
+        args += [path or REPORTS[kind] for kind, _, path in reports if kind in REPORTS]
     patterns = [ALLURE] if config.getoption("allure_report_dir", None) else []
-    for word in words:
-        whole = join(layout.here, word)
-        if not whole.is_relative_to(layout.root):
-            raise pytest.UsageError(f"--mesh: {word} cannot be fetched: it is not below {layout.root}")
-        patterns.append("*" if whole == layout.top else layout.name(whole))
+    for arg in args:
+        absolute = join(layout.here, arg)
+        if not absolute.is_relative_to(layout.root):
+            raise pytest.UsageError(f"--mesh: {arg} cannot be fetched: it is not below {layout.root}")
+        patterns.append("*" if absolute == layout.top else layout.name(absolute))
     return patterns
 
 
-def is_as_pytest(config: pytest.Config) -> bool:
+def is_plain_run(config: pytest.Config) -> bool:
     return bool(config.option.mesh_dist == "no" and not config.option.mesh_lenient)
 
 

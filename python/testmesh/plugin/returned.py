@@ -23,7 +23,7 @@ UNPACKED_MAX = 1 << 30  # bytes of one zip's files
 RESERVED = ".testmesh-"  # begins the folders of an upload whose files lie elsewhere on this machine
 JOURNAL = "journal.json"
 ALLURE = ".testmesh-allure"  # the folder of Allure's results on the mesh
-OF_ALLURE = re.compile(r"[0-9a-f-]{36}-[\w.-]+|environment\.(properties|xml)|(categories|executor)\.json")
+ALLURE_FILE = re.compile(r"[0-9a-f-]{36}-[\w.-]+|environment\.(properties|xml)|(categories|executor)\.json")
 
 
 def matches(pattern: Sequence[str], parts: Sequence[str]) -> bool:
@@ -77,16 +77,16 @@ class Returned:
         self.versions = unpack(zips, self.faults)
         self.written: dict[str, str] = {}  # names, by their lower case
 
-    def _objection(self, name: str) -> str | None:
+    def _why_unwritable(self, name: str) -> str | None:
         objection = paths.objection(name, self.layout.top, self.layout.root)
         if objection:
             return objection
         path = Path(os.path.realpath(self.layout.top), name)
         if path.is_symlink() or Path(os.path.realpath(path)) != path:  # also a junction, or a short name like GIT~1
             return "its path leads through a link"
-        twin = self.written.get(name.lower())
-        if twin and path.exists() and path.samefile(self.layout.top / twin):
-            return f"on this file system it would replace {twin}"
+        case_variant = self.written.get(name.lower())
+        if case_variant and path.exists() and path.samefile(self.layout.top / case_variant):
+            return f"on this file system it would replace {case_variant}"
         if len(self.versions["files/" + name]) > 1:
             return "several processes wrote it differently; use --mesh-dist=no"
         return None
@@ -99,7 +99,7 @@ class Returned:
         for entry in entries:
             name, content = entry.split("/", 2)[2], min(self.versions.pop(entry))
             try:
-                if OF_ALLURE.fullmatch(name):
+                if ALLURE_FILE.fullmatch(name):
                     self._write(folder / name, content)
                 else:
                     self.notes.append(f"{name} is not fetched: it is not a result of Allure")
@@ -117,7 +117,7 @@ class Returned:
             if is_report and name.endswith(".xml"):
                 content = content.replace(f"<source>{PROJECT}".encode(), b"<source>" + os.fsencode(self.layout.top))
             try:
-                objection = self._objection(name)
+                objection = self._why_unwritable(name)
                 if not objection:
                     self._write(self.layout.top / name, content)
                     self.written[name.lower()] = name
@@ -134,19 +134,19 @@ class Returned:
     def _write(path: Path, content: bytes) -> None:
         """By a new name first, so that not even a hard link is written through."""
         path.parent.mkdir(parents=True, exist_ok=True)
-        fresh = path.with_name(f".{uuid.uuid4().hex}.tmp")
+        temporary = path.with_name(f".{uuid.uuid4().hex}.tmp")
         try:
-            fresh.write_bytes(content)
+            temporary.write_bytes(content)
             if path.is_file() and os.name != "nt":  # Windows cannot delete a read-only file
-                fresh.chmod(path.stat().st_mode & 0o777)
-            fresh.replace(path)
+                temporary.chmod(path.stat().st_mode & 0o777)
+            temporary.replace(path)
         finally:
-            fresh.unlink(missing_ok=True)
+            temporary.unlink(missing_ok=True)
 
     def coverage_report(self) -> str:
         return "".join(text.decode(errors="replace") for text in self.versions.get("coverage.txt", ()))
 
-    def leave_coverage(self, settings: Any) -> None:
+    def write_coverage(self, settings: Any) -> None:
         """Puts the data of each process beside the data file, where coverage.py finds what it combines."""
         foreign: set[str] = set()
         folder, name = os.path.split(os.path.abspath(settings.data_file))
@@ -156,12 +156,12 @@ class Returned:
             with os.fdopen(handle, "wb") as file:
                 file.write(data)
             with contextlib.closing(sqlite3.connect(path)) as database, database:
-                foreign.update(self._localise(database, settings))
+                foreign.update(self._localise_coverage(database, settings))
         packages = sorted({path.partition("-packages/")[2].partition("/")[0] for path in foreign} - {""})
         if packages:
             self.notes.append("the coverage leaves out packages that are installed on the mesh: " + ", ".join(packages))
 
-    def _localise(self, database: sqlite3.Connection, settings: Any) -> list[str]:
+    def _localise_coverage(self, database: sqlite3.Connection, settings: Any) -> list[str]:
         """Returns the files that do not exist here, and takes them out."""
         foreign = []
         for number, path in database.execute("select id, path from file").fetchall():

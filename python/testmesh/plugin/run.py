@@ -11,20 +11,20 @@ from typing import Any, Collection, Generator, Iterator
 import pytest
 
 from testmesh.plugin import checks, environ, mode, namesakes, notices, verdict, write_line
-from testmesh.plugin.attempt import Attempt, withdraw_collection
-from testmesh.plugin.choice import Choice
+from testmesh.plugin.collection_watch import CollectionWatch, withdraw_collection
+from testmesh.plugin.ordering import Ordering
 from testmesh.plugin.client import Node, NoNode, Refused
 from testmesh.plugin.command import TOLERATED, Command
 from testmesh.plugin.detect import Detect
 from testmesh.plugin.evaluation import SERVER_ERROR, MeshFault
 from testmesh.plugin.layout import find_top
 from testmesh.plugin.mirror import roles
-from testmesh.plugin.mirror.local import find_objection
+from testmesh.plugin.mirror.local import why_not_local
 from testmesh.plugin.mirror.run import Mirror
 from testmesh.plugin.mode import Fallback
 from testmesh.plugin.remote import Remote
 from testmesh.plugin.reports import add_faults_to_junit
-from testmesh.plugin.resident import Resident
+from testmesh.plugin.local_plugins import LocalPlugins
 from testmesh.plugin.summary import Summary
 
 INTERNAL_ERROR = 3
@@ -33,7 +33,7 @@ PYTHON = "%d.%d" % sys.version_info[:2]
 
 
 @contextlib.contextmanager
-def blaming() -> Iterator[None]:
+def exit_on_mesh_error() -> Iterator[None]:
     """Ends pytest with the exit code that tells the mesh's faults from the user's."""
     try:
         yield
@@ -47,8 +47,8 @@ def blaming() -> Iterator[None]:
 
 def stop_at_collection_errors(session: pytest.Session) -> None:
     if session.testsfailed and not session.config.option.continue_on_collection_errors:
-        many = "s" if session.testsfailed != 1 else ""
-        raise session.Interrupted(f"{session.testsfailed} error{many} during collection")
+        plural = "s" if session.testsfailed != 1 else ""
+        raise session.Interrupted(f"{session.testsfailed} error{plural} during collection")
 
 
 def has_too_many_warnings(config: pytest.Config) -> bool:
@@ -65,7 +65,7 @@ class MeshRun:
         self.is_forced = config.known_args_namespace.mesh_mode == "mirror"
         self.summary = Summary(self.is_forced)
         self.reason: str | None = None  # for detect mode
-        self.attempt: Attempt | None = None
+        self.collection_watch: CollectionWatch | None = None
         self.mirror: Mirror | None = None
         self.detect: Detect | None = None
         self.remote: Remote | None = None
@@ -77,8 +77,8 @@ class MeshRun:
         self._fall_back(mode.by_options(config.known_args_namespace, PYTHON))
         if not self.reason:
             environ.apply(config)
-            self.attempt = Attempt(config, self._fall_back)
-            self._fall_back(self.attempt.explain_runner())
+            self.collection_watch = CollectionWatch(config, self._fall_back)
+            self._fall_back(self.collection_watch.explain_runner())
         self._fall_back(command.tolerate_settings())
         if not self.reason:
             self.mirror = Mirror(config)
@@ -86,24 +86,25 @@ class MeshRun:
     def start(self, loaded: Any, args: list[str]) -> None:
         """`loaded` is the outcome of loading the first conftest.py files."""
         plugins = self.config.pluginmanager
-        if self.attempt and self.attempt.rescue(loaded):
+        if self.collection_watch and self.collection_watch.fall_back_on_error(loaded):
             plugins._noconftest = True
         args[:] = self.command.read()
-        self._judge_unknown(self.command.list_unknown())
+        self._check_unknown_options(self.command.list_unknown())
         plugins.register(self, "mesh-run")
         if self.mirror:
-            plugins.register(self.attempt, "mesh-attempt")
+            plugins.register(self.collection_watch, "mesh-attempt")
 
-    def _judge_unknown(self, names: list[str]) -> None:
+    def _check_unknown_options(self, names: list[str]) -> None:
         """After a fallback, the plugin or the conftest.py that has an option may not be loaded."""
-        if names and self.attempt and not self.reason:
-            self.mistyped = [] if self.attempt.absent else [name for name in names if not TOLERATED.fullmatch(name)]
+        if names and self.collection_watch and not self.reason:
+            self.mistyped = [] if self.collection_watch.absent else [
+                name for name in names if not TOLERATED.fullmatch(name)]
             self._fall_back(f"the option {names[0]} is unknown here")
 
-    def _make_remote(self, choice: Choice) -> Remote:
-        remote = Remote(self.config, self.node, self.command, choice, self.summary)
+    def _make_remote(self, ordering: Ordering) -> Remote:
+        remote = Remote(self.config, self.node, self.command, ordering, self.summary)
         if self.earlier is None:  # a fallback may follow an upload
-            self.earlier = remote.evaluation.memory.before.get("files", ())
+            self.earlier = remote.evaluation.sent_files.before.get("files", ())
         return remote
 
     def _fall_back(self, reason: str | None) -> None:
@@ -120,17 +121,17 @@ class MeshRun:
         option = self.config.option
         if hasattr(option, "numprocesses"):  # of pytest-xdist
             option.numprocesses, option.dist, option.tx = None, "no", []
-        self._place_run()
+        self._choose_where_to_run()
         if self.local_line and any(getattr(option, name, None) for name in ("looponfail", "regen_from")):
             print(self.local_line, flush=True)  # they start no session in this process
         yield
 
-    def _place_run(self) -> None:
+    def _choose_where_to_run(self) -> None:
         """Handles the options that need this terminal or rewrite this checkout. Called again after a fallback."""
-        interactive, update = self.command.name_interactive(), self.command.name_update()
+        interactive, update = self.command.find_interactive_option(), self.command.find_update_option()
         if not interactive and not update:
             return
-        objection = find_objection(self.config) if self.mirror else self.reason
+        objection = why_not_local(self.config) if self.mirror else self.reason
         need = f"{interactive} needs this terminal" if interactive else f"{update} rewrites this checkout"
         self.local_line = "" if objection else f"mesh: the tests run here, because {need}"
         if objection and interactive:
@@ -143,13 +144,13 @@ class MeshRun:
 
     def pytest_sessionstart(self) -> None:
         top = find_top(self.config.rootpath, self.config.invocation_params.dir)
-        self.command.resident = Resident(self.config, self.command.name_plugins(), top)
+        self.command.local_plugins = LocalPlugins(self.config, self.command.list_plugins(), top)
         roles.declare_node_down(self.config)
 
     def pytest_report_header(self) -> list[str]:
-        names = self.command.resident.names
+        names = self.command.local_plugins.names
         return [] if self.local_line else [
-            f"mesh: {self.node.name}" + (f"; plugins that stay here: {mode.listed(names)}" if names else "")]
+            f"mesh: {self.node.name}" + (f"; plugins that stay here: {mode.join_names(names)}" if names else "")]
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_collection(self, session: pytest.Session) -> bool | None:
@@ -160,9 +161,9 @@ class MeshRun:
         if self.local_line:
             return None
         self.command.is_mirror = True
-        choice = Choice(self.config)
-        choice.failed.clear()  # pytest applies --lf itself
-        self.remote = self._make_remote(choice)
+        ordering = Ordering(self.config)
+        ordering.failed.clear()  # pytest applies --lf itself
+        self.remote = self._make_remote(ordering)
         self.remote.options.update(python=PYTHON, prefer_python=None)
         self.mirror.begin(self.remote)
         return None
@@ -170,13 +171,13 @@ class MeshRun:
     def _collect_on_mesh(self, session: pytest.Session) -> None:
         self.summary = Summary(is_strict=False)
         if self.remote:
-            self.remote.evaluation.ahead.close()
+            self.remote.evaluation.early_upload.close()
         if self.is_forced:
             raise pytest.UsageError(f"--mesh-mode=mirror is not possible, because {self.reason}")
         self.summary.mode = f"detect mode, because {self.reason}"
         self.command.is_mirror = False
-        self._place_run()
-        self.remote = self._make_remote(Choice(self.config))
+        self._choose_where_to_run()
+        self.remote = self._make_remote(Ordering(self.config))
         self.remote.layout.add_dependencies()
         skipped = checks.skip(self.remote, None)
         self.skipped_checks = skipped if self.config.option.mesh_lenient else set()  # else the journals name them
@@ -184,13 +185,13 @@ class MeshRun:
         for warning in namesakes.check(self.config, self.remote.layout, is_chosen):
             self.summary.warn(warning)
         self.detect = Detect(self.remote)
-        with blaming():
+        with exit_on_mesh_error():
             self.detect.collect(session)
 
     def _run_mirror(self, session: pytest.Session) -> None:
         assert self.mirror and self.remote
-        proof = self.mirror.proof
-        proof.collected = len(session.items)
+        totals = self.mirror.totals
+        totals.collected = len(session.items)
         stop_at_collection_errors(session)
         try:
             if session.items:
@@ -202,9 +203,10 @@ class MeshRun:
             if not self.reason:
                 raise
         finally:
-            proof.on_mesh = sum((self.remote.replayed & Counter(item.nodeid for item in session.items)).values())
-            if proof.here < proof.collected:
-                self.skipped_checks = checks.skip(self.remote, None if self.command.name_update() else session.items)
+            totals.on_mesh = sum((self.remote.replayed & Counter(item.nodeid for item in session.items)).values())
+            if totals.here < totals.collected:
+                self.skipped_checks = checks.skip(
+                    self.remote, None if self.command.find_update_option() else session.items)
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtestloop(self, session: pytest.Session) -> bool | None:
@@ -212,7 +214,7 @@ class MeshRun:
             write_line(self.config, self.local_line, yellow=True)
             return None
         if self.mirror:
-            with blaming():
+            with exit_on_mesh_error():
                 self._run_mirror(session)
         if not self.mirror and not self.detect:
             withdraw_collection(session)
@@ -231,7 +233,7 @@ class MeshRun:
     def pytest_sessionfinish(self, session: pytest.Session, exitstatus: int) -> Generator[None, Any, None]:
         """In detect mode, hooks had their say on the mesh; here they may only excuse a run without tests."""
         if self.remote and self.remote.replayed:
-            checks.explain(self.remote, self.skipped_checks, bool(self.mirror and self.mirror.proof.here))
+            checks.report_skipped(self.remote, self.skipped_checks, bool(self.mirror and self.mirror.totals.here))
         faults = self.summary.faults
         if has_too_many_warnings(self.config):  # pytest reports it here, so no process needs to
             faults[:] = [fault for fault in faults if fault.code != MAX_WARNINGS_ERROR]
@@ -248,7 +250,7 @@ class MeshRun:
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_terminal_summary(self, terminalreporter: Any) -> Generator[None, Any, None]:
         if self.remote:
-            for module, text in self.remote.printed.items():
+            for module, text in self.remote.uncaptured.items():
                 terminalreporter.write_sep("-", f"output of {module}")
                 terminalreporter.write_line(self._localise(text))
         yield
@@ -266,24 +268,24 @@ class MeshRun:
         self.summary.has_failed = bool(self.session and self.session.exitstatus)
         if self.remote and self.node.sent:
             earlier = () if self.remote.evaluation.has_sent_all else self.earlier or ()
-            notices.name_files(self.remote.layout, earlier, self.summary)
+            notices.report_untracked(self.remote.layout, earlier, self.summary)
         if self.remote:
             self.summary.notes += self.remote.last_notes()
         if self.mirror and self.remote:
             self._sum_up_mirror(self.mirror, self.remote)
-        for text, marks in self.summary.lines(is_quiet=self.config.getoption("verbose", 0) < 0):
-            write_line(self.config, self._localise(text), **marks)
+        for text, markup in self.summary.lines(is_quiet=self.config.getoption("verbose", 0) < 0):
+            write_line(self.config, self._localise(text), **markup)
 
     def _sum_up_mirror(self, mirror: Mirror, remote: Remote) -> None:
-        assert self.attempt
-        summary, absent = self.summary, self.attempt.absent
+        assert self.collection_watch
+        summary, absent = self.summary, self.collection_watch.absent
         summary.mode = "mirror mode, " + ("because --mesh-mode=mirror is given" if self.is_forced else "the default")
         if remote.reported and hasattr(os, "geteuid") and os.geteuid() == 0:
             summary.notes.append("you are root here but not on the mesh, so tests of permissions may end differently")
         if absent:
-            summary.details.append(f"declared, but installed neither here nor on the mesh: {mode.listed(absent)}")
-        mirror.proof.nodes = len(verdict.nodes(remote.results.document))
-        summary.proof = str(mirror.proof)
+            summary.details.append(f"declared, but installed neither here nor on the mesh: {mode.join_names(absent)}")
+        mirror.totals.nodes = len(verdict.nodes(remote.results.document))
+        summary.totals = str(mirror.totals)
 
     def _localise(self, text: str) -> str:
         return self.remote.translator.localise(text) if self.remote else text

@@ -8,10 +8,10 @@ from __future__ import annotations
 import functools
 import re
 
-STORE = re.compile(r"\.env(rc|[._-].*)?|\.?(secrets?|credentials?)(\..*)?|local_settings\.py|settings_local\.py"
-                   r"|\.(netrc|pypirc|npmrc|pgpass|git-credentials|ssh|aws|gnupg|kube)|id_(rsa|dsa|ecdsa|ed25519)"
-                   r"|\.terraform|.*\.(env|pem|key|p8|p12|pfx|ppk|jks|keystore|tfstate(\..*)?|tfvars(\.json)?)",
-                   re.I | re.S)
+SECRET_STORE = re.compile(
+    r"\.env(rc|[._-].*)?|\.?(secrets?|credentials?)(\..*)?|local_settings\.py|settings_local\.py"
+    r"|\.(netrc|pypirc|npmrc|pgpass|git-credentials|ssh|aws|gnupg|kube)|id_(rsa|dsa|ecdsa|ed25519)"
+    r"|\.terraform|.*\.(env|pem|key|p8|p12|pfx|ppk|jks|keystore|tfstate(\..*)?|tfvars(\.json)?)", re.I | re.S)
 TEMPLATES = (".example", ".sample", ".template")
 IN_ANY_FILE = re.compile(r"setting|secret|credential", re.I)
 # Build tools generate __config__.py.
@@ -19,18 +19,18 @@ IN_SOURCE = re.compile(r"config(?!__)|passw|apikey|(?<![a-z])(conf|cfg|creds?|en
                        r"|production)(?![a-z])", re.I)
 
 
-def is_store(name: str) -> bool:
+def is_secret_store(name: str) -> bool:
     """Whether it is a usual place for secrets. This narrow rule is for files that are not ignored."""
     folder, _, last = name.rpartition("/")
-    return bool(STORE.fullmatch(last) and not last.endswith(TEMPLATES)) or is_store_folder(folder)
+    return bool(SECRET_STORE.fullmatch(last) and not last.endswith(TEMPLATES)) or is_store_folder(folder)
 
 
 @functools.cache
 def is_store_folder(name: str) -> bool:
-    return bool(name) and is_store(name)
+    return bool(name) and is_secret_store(name)
 
 
 def is_like_settings(name: str) -> bool:
     """This wide rule is for ignored files: the reason to ignore such a module is usually a secret in it."""
     is_source = name.lower().endswith(".py")
-    return is_store(name) or bool(IN_ANY_FILE.search(name) or (is_source and IN_SOURCE.search(name)))
+    return is_secret_store(name) or bool(IN_ANY_FILE.search(name) or (is_source and IN_SOURCE.search(name)))

@@ -8,14 +8,14 @@ from typing import Any, Iterator
 import pytest
 
 
-def options(parser: pytest.Parser) -> Iterator[tuple[str, str, dict[str, Any]]]:
+def list_options(parser: pytest.Parser) -> Iterator[tuple[str, str, dict[str, Any]]]:
     """Yields the name, the key and the attributes of each option."""
     for option in parser.getgroup("mesh").options:
         if option.dest not in ("mesh", "mesh_replay"):
             yield option.names()[0], option.dest, dict(option.attrs())
 
 
-def kind(attributes: dict[str, Any]) -> Any:
+def ini_type(attributes: dict[str, Any]) -> Any:
     """The type of an option's setting. pytest 9 does not keep the name of the action."""
     if attributes.get("action") == "store_true" or attributes.get("nargs") == 0:
         return "bool"
@@ -23,16 +23,16 @@ def kind(attributes: dict[str, Any]) -> Any:
 
 
 def declare(parser: pytest.Parser) -> None:
-    for name, key, attributes in options(parser):
-        parser.addini(key, f"default for {name}", type=kind(attributes))
+    for name, key, attributes in list_options(parser):
+        parser.addini(key, f"default for {name}", type=ini_type(attributes))
 
 
-def spell(config: pytest.Config, parser: pytest.Parser) -> Iterator[str]:
+def to_arguments(config: pytest.Config, parser: pytest.Parser) -> Iterator[str]:
     """The settings as words of a command line. They must not depend on the current folder."""
-    for name, key, _ in options(parser):
+    for name, key, _ in list_options(parser):
         value = config.getini(key)
         if isinstance(value, list):
-            items = [item for word in value for item in ([word] if "=" in word else word.split(",")) if item]
+            items = [item for text in value for item in ([text] if "=" in text else text.split(",")) if item]
             folder = config.rootpath if key == "mesh_fetch" else ""
             yield from (f"{name}={os.path.join(folder, item)}" for item in items)
         elif value:
@@ -42,12 +42,12 @@ def spell(config: pytest.Config, parser: pytest.Parser) -> Iterator[str]:
 def apply(config: pytest.Config, parser: pytest.Parser, args: list[str]) -> None:
     """Puts the settings in front of the typed words, which therefore replace a value and extend a list."""
     try:
-        words = list(spell(config, parser))
+        arguments = list(to_arguments(config, parser))
     except (TypeError, ValueError) as error:
         raise pytest.UsageError(f"--mesh: a setting is not valid: {error}") from None
-    if words:
-        place = len(config.getini("addopts"))
-        args[place:place] = words
+    if arguments:
+        index = len(config.getini("addopts"))
+        args[index:index] = arguments
         parsed = parser.parse_known_args(args)
-        for _, key, _ in options(parser):
+        for _, key, _ in list_options(parser):
             setattr(config.known_args_namespace, key, getattr(parsed, key))

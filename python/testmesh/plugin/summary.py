@@ -16,7 +16,7 @@ class Summary:
         self.notes: list[str] = []
         self.warnings: list[str] = []
         self.faults: list[Fault] = []
-        self.proof = ""
+        self.totals = ""
 
     def warn(self, text: str) -> None:
         """Reports that the result may differ from a local one. In a forced mirror this fails the run."""
@@ -28,7 +28,7 @@ class Summary:
     def lines(self, is_quiet: bool) -> Iterator[tuple[str, dict[str, bool]]]:
         """Yields each line with its colours."""
         is_brief = is_quiet and not (self.has_failed or self.warnings or self.faults)
-        if self.mode and not (is_brief and self.proof):
+        if self.mode and not (is_brief and self.totals):
             yield "mesh: " + self.mode, {}
         for note in dict.fromkeys(([] if is_brief else self.details) + self.notes + self.warnings):
             yield "mesh: " + note, {"yellow": True}
@@ -36,5 +36,5 @@ class Summary:
             if fault.detail.strip():
                 yield fault.detail.strip("\n"), {}
             yield "mesh: ERROR: " + fault.message, {"red": True, "bold": True}
-        if self.proof:
-            yield "mesh: " + self.proof, {}
+        if self.totals:
+            yield "mesh: " + self.totals, {}

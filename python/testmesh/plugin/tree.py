@@ -18,7 +18,7 @@ FOLDERS = frozenset((".git", ".hg", ".svn", ".bzr", "__pycache__", ".tox", ".nox
                      ".ruff_cache", ".hypothesis", ".ipynb_checkpoints", ".eggs", "node_modules", "__MACOSX"))
 FILES = frozenset((".DS_Store", "Thumbs.db", ".git"))
 BUILD_FILES = ("pyproject.toml", "setup.py", "setup.cfg")
-BEGIN = (1980, 1, 1, 0, 0, 0)  # the first date that a zip can have: the same files give the same archive
+ZIP_EPOCH = (1980, 1, 1, 0, 0, 0)  # the first date that a zip can have: the same files give the same archive
 ZIP_NAME = "project.zip"
 UNIX = 3  # the only system whose modes and links the node reads in a zip
 
@@ -45,19 +45,19 @@ def walk(root: str, folder: str = "") -> Iterator[str]:
             yield path
 
 
-def run_git(folder: str, *words: str) -> bytes | None:
+def run_git(folder: str, *args: str) -> bytes | None:
     """Returns git's output; None if git fails or is not installed."""
     # A hook of git has variables that would make every folder the top of the hook's repository.
     env = {name: value for name, value in os.environ.items() if name not in ("GIT_DIR", "GIT_INDEX_FILE")}
     try:
-        done = subprocess.run(["git", "-C", folder, *words], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+        done = subprocess.run(["git", "-C", folder, *args], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                               stderr=subprocess.DEVNULL, env=None if "GIT_WORK_TREE" in env else env, check=False)
     except OSError:
         return None
     return done.stdout if done.returncode == 0 else None
 
 
-def ask_git(root: str) -> dict[str, Status] | None:
+def list_with_git(root: str) -> dict[str, Status] | None:
     """The files that git tracks, and new ones that it does not ignore; None where there is no checkout."""
     lines = run_git(root, "ls-files", "-z", "-t", "--cached", "--others", "--exclude-standard")
     return None if lines is None else {line[2:]: Status.UNTRACKED if line[0] == "?" else Status.TRACKED
@@ -74,7 +74,7 @@ def list_files(root: str) -> dict[str, tuple[Status, bool]]:
     which git lists only as a folder, is walked through."""
     prefix = os.path.join(root, "")
     files: dict[str, tuple[Status, bool]] = {}
-    for name, status in sorted((ask_git(root) or list_without_git(root)).items()):  # git may ignore the whole folder
+    for name, status in sorted((list_with_git(root) or list_without_git(root)).items()):  # git may ignore the whole folder
         try:
             kind = stat.S_IFMT(os.lstat(prefix + name).st_mode)
         except OSError:
@@ -110,15 +110,15 @@ def pack(files: dict[str, str]) -> IO[bytes]:
 def write_zip(file: IO[bytes], files: Iterable[tuple[str, str]]) -> None:
     """`files` are names with their paths. `file` may be a pipe."""
     with zipfile.ZipFile(file, "w", zipfile.ZIP_DEFLATED, compresslevel=1) as archive:
-        for name, whole in files:
-            mode = mode_on_mesh(whole)
-            entry = zipfile.ZipInfo(name, BEGIN)
+        for name, path in files:
+            mode = mode_on_mesh(path)
+            entry = zipfile.ZipInfo(name, ZIP_EPOCH)
             entry.create_system, entry.external_attr = UNIX, mode << 16
             entry.compress_type = zipfile.ZIP_DEFLATED
             if stat.S_ISLNK(mode):
-                archive.writestr(entry, read_link(whole))
+                archive.writestr(entry, read_link(path))
                 continue
-            entry.file_size = os.path.getsize(whole)
-            with open(whole, "rb") as source, archive.open(entry, "w") as target:
-                for piece in iter(lambda: source.read(1 << 16), b""):
-                    target.write(piece)
+            entry.file_size = os.path.getsize(path)
+            with open(path, "rb") as source, archive.open(entry, "w") as target:
+                for chunk in iter(lambda: source.read(1 << 16), b""):
+                    target.write(chunk)

@@ -10,7 +10,7 @@ from testmesh.plugin import gitignore, sensitive, tree
 from testmesh.plugin.paths import leaves
 from testmesh.plugin.tree import Status
 
-LITTER = re.compile(r"\.coverage(\..*)?|\.testmondata.*|.*(\.py[co]|\.sw[a-p]|~)|\.#.*", re.S)
+TEMPORARY_FILE = re.compile(r"\.coverage(\..*)?|\.testmondata.*|.*(\.py[co]|\.sw[a-p]|~)|\.#.*", re.S)
 ENVIRONMENT_MARKS = ("/pyvenv.cfg", "/conda-meta/history")
 VENV_PARTS = ("bin/", "include/", "lib/", "lib64", "share/", "Scripts/", "Include/", "Lib/", "pyvenv.cfg")
 KEY_SUFFIXES = (".asc", ".bak", ".json", ".old", ".txt")  # keys of ssh have none
@@ -29,7 +29,7 @@ def is_private_key(name: str, path: str) -> bool:
         return False  # it cannot be sent either
 
 
-def is_fit_target(path: str) -> bool:
+def may_send_target(path: str) -> bool:
     """Whether this file may be sent in place of a link to it."""
     folder, name = os.path.split(path)
     tracked = tree.run_git(folder, "--literal-pathspecs", "ls-files", "--", name)
@@ -37,7 +37,7 @@ def is_fit_target(path: str) -> bool:
         return True
     if gitignore.is_ignored(Path(path)) if tracked is None else tree.run_git(folder, "check-ignore", "--", name):
         return False
-    return not (sensitive.is_store(Path(path).as_posix()) or sensitive.is_like_settings(name)
+    return not (sensitive.is_secret_store(Path(path).as_posix()) or sensitive.is_like_settings(name)
                 or is_private_key(name, path))
 
 
@@ -64,9 +64,10 @@ class Selection:
             path = prefix + name
             if name not in others:
                 self._add(name, path, is_link)
-            elif name.startswith(environments) or LITTER.fullmatch(name.rpartition("/")[2]):
+            elif name.startswith(environments) or TEMPORARY_FILE.fullmatch(name.rpartition("/")[2]):
                 continue
-            elif sensitive.is_store(name) or (status is not ignored and not is_link and is_private_key(name, path)):
+            elif sensitive.is_secret_store(name) or (
+                    status is not ignored and not is_link and is_private_key(name, path)):
                 self.withheld.append(name)
             elif status is not ignored and self._add(name, path, is_link):
                 self.untracked[name] = status
@@ -76,7 +77,7 @@ class Selection:
         if is_link and leaves(PurePath(name), os.readlink(path)):
             path = os.path.realpath(path)
             is_file = os.path.isfile(path)
-            is_withheld = is_file and not is_fit_target(path)
+            is_withheld = is_file and not may_send_target(path)
             (self.withheld if is_withheld else self.links).append(name)
             if is_withheld or not is_file:
                 return False
@@ -98,8 +99,8 @@ def select_imported(folder: Path) -> Selection | None:
     and so does the home folder. Then the result is None."""
     if is_home(folder):
         return None
-    listed = tree.ask_git(str(folder))
+    listed = tree.list_with_git(str(folder))
     is_in_project = listed is None and (has_build_file(folder) or (
         has_build_file(folder.parent) and not gitignore.Rules(folder.parent).ignores(folder.name + "/")
-        and not sensitive.is_store(folder.name)))
+        and not sensitive.is_secret_store(folder.name)))
     return Selection(folder) if listed or is_in_project else None

@@ -11,10 +11,10 @@ from testmesh.plugin.evaluation import MeshFault
 
 Record = dict[str, Any]
 
-FINE = ("passed", "skipped", "no_tests", "cancelled")  # outcomes of a module
-CAVEATS = {"no-sandbox", "provisional", "two-results", "two-requests"}  # the other warnings are about marks
-LISTED = {"alone": "failed with other modules and passed alone",
-          "together": "failed without the modules before it and passed after them"}
+HARMLESS_OUTCOMES = ("passed", "skipped", "no_tests", "cancelled")  # outcomes of a module
+SHOWN_WARNINGS = {"no-sandbox", "provisional", "two-results", "two-requests"}  # the other warnings are about marks
+ORDER_NOTES = {"alone": "failed with other modules and passed alone",
+               "together": "failed without the modules before it and passed after them"}
 
 
 class Fault(NamedTuple):
@@ -57,12 +57,12 @@ def faults(document: Record, tests: list[Record]) -> list[Fault]:
     for path, module in modules(document).items():
         if module.get("exit_code") in (pytest.ExitCode.INTERNAL_ERROR, pytest.ExitCode.USAGE_ERROR) and not found:
             found.append(Fault(module.get("message") or f"pytest failed at {path}", "", module["exit_code"]))
-        elif module.get("outcome") not in FINE and path not in shown and not found:
+        elif module.get("outcome") not in HARMLESS_OUTCOMES and path not in shown and not found:
             found.append(Fault(f"{path}: {module.get('message') or module.get('outcome') or 'it did not run'}"))
     return found
 
 
-def is_echo(record: Record, found: list[Fault]) -> bool:
+def repeats_fault(record: Record, found: list[Fault]) -> bool:
     """Whether a result only says that a fault kept its file from running."""
     return record["test"] == record["module"] and any(
         record.get("message") == fault.message and fault.code != pytest.ExitCode.INTERRUPTED for fault in found)
@@ -79,10 +79,10 @@ def has_breakpoint(tests: list[Record], found: list[Fault]) -> bool:
 
 
 def notes(document: Record, tests: list[Record], is_python_named: bool) -> list[str]:
-    found = [f"{record['test']} {LISTED[record['passes_only']]}" for record in tests if "passes_only" in record]
+    found = [f"{record['test']} {ORDER_NOTES[record['passes_only']]}" for record in tests if "passes_only" in record]
     found += [project["message"] for project in document["projects"].values()
               if project.get("message") and not tests and not project.get("faults")]
-    found += [f"warning: {each['why']}" for each in document.get("warnings", ()) if each["kind"] in CAVEATS]
+    found += [f"warning: {each['why']}" for each in document.get("warnings", ()) if each["kind"] in SHOWN_WARNINGS]
     own = "%d.%d" % sys.version_info[:2]
     others = sorted({module["python"] for module in modules(document).values()
                      if module.get("python") and not (module["python"] + ".").startswith(own + ".")})

@@ -14,7 +14,7 @@ from typing import Iterator
 from testmesh.plugin import sensitive, tree, unignored
 from testmesh.plugin.layout import Layout
 from testmesh.plugin.mirror import record, relocate
-from testmesh.plugin.mirror.import_path import LINK_TREE, as_in
+from testmesh.plugin.mirror.import_path import LINK_TREE, resolve_below
 from testmesh.plugin.mirror.installed import Origin, Package, read_text
 from testmesh.plugin.mirror.loaded import LIBRARY, is_loadable
 
@@ -22,7 +22,8 @@ SIZE_MAX = 200 << 20  # bytes of one package
 FILE_MAX = 64 << 20  # the default of a node's --archive-file-size
 SOURCE_FOLDERS = ("", "lib/", "python/", "src/")
 # These files of the metadata describe the installation, with its URLs, paths and times.
-PRIVATE = ("direct_url.json", "provenance_url.json", "uv_cache.json", "uv_build.json", "installed-files.txt", "RECORD")
+PRIVATE_METADATA = ("direct_url.json", "provenance_url.json", "uv_cache.json", "uv_build.json", "installed-files.txt",
+                    "RECORD")
 
 
 class Obstacle(Exception):
@@ -46,25 +47,25 @@ class Contents:
 
     def __init__(self, package: Package, layout: Layout) -> None:
         self.package, self.layout = package, layout
-        self.source = package.source and as_in(package.source, layout.top)
+        self.source = package.source and resolve_below(package.source, layout.top)
         # The code may read files beside its package, such as VERSION, so the whole project is sent.
         is_beside = self.source and self.source.is_dir() and not layout.top.is_relative_to(self.source)
         self.folders = [self.source] if self.source and is_beside and package.origin is Origin.EDITABLE else []
         self.withheld: dict[str, str] = {}  # the original of each ignored file, by its name in site-packages
         self.site: dict[str, str | bytes] = {}  # a local path or the content, by the name in site-packages
         self.commands: dict[str, str | bytes] = {}
-        self.elsewhere: list[str] = []  # shared data and headers, which are not sent
+        self.outside_site: list[str] = []  # shared data and headers, which are not sent
         self.compiled: list[str] = []
         try:
-            self._gather()
+            self._gather_files()
             self._withhold_copies()
-            self._check()
+            self._check_portable()
             self.glibc = max(map(newest_glibc, self.compiled), default=None)
-            self._rewrite()
+            self._rewrite_files()
         except (OSError, SyntaxError, configparser.Error) as error:
             raise Obstacle(f"one of its files cannot be read ({error})") from None
 
-    def _gather(self) -> None:
+    def _gather_files(self) -> None:
         package = self.package
         self.commands.update(relocate.make_commands(package.read("entry_points.txt")))
         for path in sorted(package.paths):
@@ -73,12 +74,12 @@ class Contents:
             elif Path(path).parent.name in ("bin", "Scripts"):
                 self._add_command(package.site / path)
             else:
-                self.elsewhere.append(path)
+                self.outside_site.append(path)
             if path.startswith(LINK_TREE) and path.endswith(".pth"):
                 folder = Path(read_text(package.site / path).strip())
                 if folder.name.startswith(LINK_TREE):
                     self.site.update(expand(folder, ""))
-        for name in PRIVATE:
+        for name in PRIVATE_METADATA:
             self.site.pop(f"{package.info.name}/{name}", None)
         if not (package.tags and all(tag.endswith("-any") for tag in package.tags)):
             self.compiled += [str(path) for name, path in self.site.items() if LIBRARY.search(name)]
@@ -96,7 +97,7 @@ class Contents:
         selection = unignored.select_imported(source) if originals else None
         safe = selection.files if selection else {}
         for name, original in originals.items():
-            if original not in safe and self.layout.place(source / original) not in self.layout.included:
+            if original not in safe and self.layout.mesh_name(source / original) not in self.layout.included:
                 self.withheld[name] = self.layout.name(source / original)
                 del self.site[name]
 
@@ -108,7 +109,7 @@ class Contents:
         if b"\0" in content:
             self.compiled.append(str(path))
 
-    def _check(self) -> None:
+    def _check_portable(self) -> None:
         package = self.package
         if self.compiled and sys.platform != "linux":
             raise Obstacle("it is compiled for another operating system")
@@ -125,7 +126,7 @@ class Contents:
         if sum(sizes) > SIZE_MAX or max(sizes, default=0) > FILE_MAX:
             raise Obstacle("it is too large to be sent")
 
-    def _rewrite(self) -> None:
+    def _rewrite_files(self) -> None:
         info = self.package.info.name
         for name in [name for name in self.site if name.rpartition("/")[0] in ("", info)]:
             path = Path(str(self.site[name]))
@@ -134,18 +135,18 @@ class Contents:
             elif name.endswith(".pth"):
                 self.site[name] = relocate.relocate_pth(path.read_bytes())
             elif name.endswith(".py") and "editable" in name and self.package.origin is Origin.EDITABLE:
-                self.site[name] = relocate.relocate_finder(path.read_bytes(), self._from_site)
+                self.site[name] = relocate.relocate_finder(path.read_bytes(), self._relative_to_site)
         if info.endswith(".dist-info"):  # pytest rewrites the assertions of a plugin's recorded files
             text = io.StringIO()
             csv.writer(text).writerows((name, "", "") for name in self.site)
             self.site[info + "/RECORD"] = text.getvalue().encode("utf-8", "replace")
 
-    def _from_site(self, text: str) -> str | None:
-        path = as_in(Path(text), self.layout.top)
+    def _relative_to_site(self, text: str) -> str | None:
+        path = resolve_below(Path(text), self.layout.top)
         if self.source and path.is_relative_to(self.source):
             if path.exists() and not any(map(path.is_relative_to, [self.layout.top, *self.folders])):
                 self.folders.append(path.parent if path.name == "__init__.py" else path)
-            return "../../" + self.layout.place(path)
+            return "../../" + self.layout.mesh_name(path)
         if os.path.exists(path):
             raise Obstacle(f"it is imported through {path}, outside of its folder")
         return None

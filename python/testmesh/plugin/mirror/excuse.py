@@ -21,6 +21,7 @@ def excuse_of(item: pytest.Item) -> str:
 
 def explain(local: str, on_mesh: str) -> str:
     """Completes "it ..." for a test whose excuses differ."""
-    words = {BROKEN: "has a mark that cannot be evaluated", SKIP: "is skipped by a mark", XFAIL: "is expected to fail"}
-    first = next(excuse for excuse in words if excuse in (local, on_mesh))
-    return f"{words[first]} only {'here' if first == local else 'on the mesh'}"
+    phrases = {BROKEN: "has a mark that cannot be evaluated", SKIP: "is skipped by a mark",
+               XFAIL: "is expected to fail"}
+    first = next(excuse for excuse in phrases if excuse in (local, on_mesh))
+    return f"{phrases[first]} only {'here' if first == local else 'on the mesh'}"

@@ -11,7 +11,7 @@ from typing import Iterable
 import pytest
 
 from testmesh.plugin import request, unignored
-from testmesh.plugin.declared import find_home, read_settings
+from testmesh.plugin.declared import find_settings_folder, read_settings
 from testmesh.plugin.layout import Layout
 from testmesh.plugin.mirror import variables, withheld
 from testmesh.plugin.mirror.ignored import Folder
@@ -19,7 +19,7 @@ from testmesh.plugin.mirror.loaded import LIBRARY, Loaded
 from testmesh.plugin.mirror.upload import Upload
 from testmesh.plugin.remote import Remote
 
-KEY = "testmesh/added"  # the ignored files that a note has listed
+CACHE_KEY = "testmesh/added"  # the ignored files that a note has listed
 LISTED_MAX = 20
 
 
@@ -31,8 +31,8 @@ def sent_below(layout: Layout, folder: Path) -> set[str]:
 def add_import_path(layout: Layout) -> None:
     for path in layout.folders[1:]:
         if os.path.isfile(path):  # an editable package may be a single module
-            if unignored.is_fit_target(os.path.realpath(path)):
-                layout.files.setdefault(layout.place(path), os.path.realpath(path))
+            if unignored.may_send_target(os.path.realpath(path)):
+                layout.files.setdefault(layout.mesh_name(path), os.path.realpath(path))
         elif not (path.is_relative_to(layout.top) and sent_below(layout, path)):
             if selection := unignored.select_imported(path):
                 layout.add_selection(path, selection)
@@ -45,7 +45,7 @@ def add_ignored(layout: Layout, loaded: Loaded) -> set[Path]:
         above = layout.prefix(path) if path.is_relative_to(layout.top) else path.name + "/"
         chosen = Folder(path).choose(loaded, sent_below(layout, path), above)
         layout.add_files(path, chosen)
-        added.update(path / name for name in chosen if layout.place(path / name) in layout.files)
+        added.update(path / name for name in chosen if layout.mesh_name(path / name) in layout.files)
     return added
 
 
@@ -64,7 +64,7 @@ def list_libraries(layout: Layout, needed: set[str]) -> list[str]:
 
 
 def list_withheld(layout: Layout, outputs: set[Path]) -> list[str]:
-    names = {layout.place(path) for path in layout.folders if os.path.isfile(path)}.difference(layout.files)
+    names = {layout.mesh_name(path) for path in layout.folders if os.path.isfile(path)}.difference(layout.files)
     for path in layout.folders:
         prefix = layout.prefix(path)
         names.update(prefix + name for name in withheld.list_unsent(Folder(path), sent_below(layout, path), outputs))
@@ -89,7 +89,7 @@ class Files:
         self._list_additions(remote)
         self._warn_of_settings(remote)
         upload.add_json("libraries.json", list_libraries(layout, self.loaded.files.union(map(str, self.added))))
-        names = variables.withheld(self.environ, [*self._forward(remote, upload), *remote.secrets])
+        names = variables.withheld(self.environ, [*self._forward_variables(remote, upload), *remote.secrets])
         self._warn_of_models(remote, names)
         upload.add_json("withheld.json", {
             "variables": names,
@@ -108,23 +108,23 @@ class Files:
         base = getattr(sys.modules.get("pydantic_settings"), "BaseSettings", None)
         if not isinstance(base, type):
             return
-        stated = read_settings(find_home(self.config), "env")
+        stated = read_settings(find_settings_folder(self.config), "env")
         for name in variables.read_by_models(base, [name for name in names if name not in stated]):
             remote.summary.warn(f"the suite reads the variable {name}, which is not sent (--mesh-env {name} sends it)")
 
     def _list_additions(self, remote: Remote) -> None:
         cache = getattr(self.config, "cache", None)
-        known = cache.get(KEY, []) if cache else []
+        known = cache.get(CACHE_KEY, []) if cache else []
         new = sorted(set(map(remote.layout.name, self.added)).difference(known))
         if not new:
             return
         shown = new[:LISTED_MAX] if cache else new
-        more = f" and {len(new) - len(shown)} more (pytest --cache-show {KEY})" if shown != new else ""
+        more = f" and {len(new) - len(shown)} more (pytest --cache-show {CACHE_KEY})" if shown != new else ""
         remote.summary.notes.append(f"these ignored files are sent too: {', '.join(shown)}{more}")
         if cache:
-            cache.set(KEY, known + new)
+            cache.set(CACHE_KEY, known + new)
 
-    def _forward(self, remote: Remote, upload: Upload) -> dict[str, str]:
+    def _forward_variables(self, remote: Remote, upload: Upload) -> dict[str, str]:
         """Returns all public variables of the request."""
         public = {**remote.options.get("variables", request.public_variables()),
                   **variables.forwarded(self.environ, remote.secrets)}

@@ -45,12 +45,12 @@ def split(nodeid: str) -> tuple[str, str]:
     return function, bracket + rest
 
 
-def spellings(text: str) -> list[str]:
+def id_forms(text: str) -> list[str]:
     """The forms that a text has in an id: pytest escapes it unless a setting says otherwise."""
     return [text.encode("unicode_escape").decode("ascii"), text]
 
 
-class Census:
+class CaseCounter:
     """A plugin that numbers the cases of each function, before --lf, an argument or a hook selects among them."""
 
     def __init__(self) -> None:
@@ -72,11 +72,11 @@ class Census:
 
     def identify(self, items: Sequence[pytest.Item], top: str, secrets: Iterable[str] = ()) -> list[Identity]:
         """A path below `top` has the same digest on both sides."""
-        escaped, plain = spellings(top)
+        escaped, plain = id_forms(top)
         parts = [(function, text.replace(escaped, "\0").replace(plain, "\0"))
                  for function, text in (split(item.nodeid) for item in items)]
         whole = "\n".join(text for _, text in parts)
-        used = {form for secret in secrets if len(secret) >= SECRET_MIN for form in spellings(secret) if form in whole}
+        used = {form for secret in secrets if len(secret) >= SECRET_MIN for form in id_forms(secret) if form in whole}
         return [Identity(digest(function), "" if any(form in text for form in used) else digest(text),
                          *self.positions.get(id(item), (0, 0)))
                 for item, (function, text) in zip(items, parts)]
@@ -103,7 +103,7 @@ def plain_name(module: str, nodeid: str) -> str:
     return module + "::" + nodeid.partition("::")[2]
 
 
-def pieces_of(text: str) -> Iterable[bytes]:
+def substrings_of(text: str) -> Iterable[bytes]:
     """The node masks nothing in a text that has no piece in common with a secret."""
     data = text.encode("utf-8", "backslashreplace")
     return (data[at:at + SECRET_MIN] for at in range(len(data) - SECRET_MIN + 1))
@@ -113,18 +113,18 @@ class Namer:
     """Names the tests in the results. A name is the same in every process, and leads the caller to one id."""
 
     def __init__(self, top: str, secrets: Iterable[str]) -> None:
-        self.tops = spellings(top)
-        self.masked = {piece for secret in secrets for piece in pieces_of(secret)}
+        self.tops = id_forms(top)
+        self.masked = {piece for secret in secrets for piece in substrings_of(secret)}
 
     def name(self, module: str, nodeid: str, rank: int, is_equal: bool) -> str:
         if not is_equal:
             return f"{module}::{split(nodeid)[0]}[...] {BY_POSITION}{rank}"
         name = plain_name(module, nodeid)
-        return name if self._arrives_as_callers(name) else f"{name} {BY_DIGEST}{rank}"
+        return name if self._is_usable_unchanged(name) else f"{name} {BY_DIGEST}{rank}"
 
-    def _arrives_as_callers(self, name: str) -> bool:
+    def _is_usable_unchanged(self, name: str) -> bool:
         if len(name) > PLAIN_MAX or not name.isprintable() or RANKED.search(name):
             return False
         parameters = name.partition("[")[2]
-        is_masked = self.masked and not self.masked.isdisjoint(pieces_of(parameters))
+        is_masked = self.masked and not self.masked.isdisjoint(substrings_of(parameters))
         return not is_masked and not any(top in parameters for top in self.tops)

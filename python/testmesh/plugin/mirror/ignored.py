@@ -33,32 +33,32 @@ class Folder:
     def __init__(self, path: Path) -> None:
         self.path = str(path)
         self.prefixes = {os.path.normcase(os.path.join(each, "")) for each in (path, os.path.realpath(path))}
-        self.entered = {"": True}
+        self.searched = {"": True}
 
     def names(self, paths: Iterable[str]) -> set[str]:
         """Returns the names of the paths that are in this folder and in no environment, cache or linked folder."""
         names = {path[len(prefix):].replace(os.sep, "/") for path in paths for prefix in self.prefixes
                  if os.path.normcase(path + os.sep).startswith(prefix)}
-        return {name for name in names if self._enters(name.rpartition("/")[0])}
+        return {name for name in names if self._is_searched(name.rpartition("/")[0])}
 
     def locate(self, name: str) -> str:
         return os.path.join(self.path, *name.split("/"))
 
-    def _enters(self, name: str) -> bool:
-        if name not in self.entered:
+    def _is_searched(self, name: str) -> bool:
+        if name not in self.searched:
             parent, _, last = name.rpartition("/")
             path = self.locate(name)
-            self.entered[name] = self._enters(parent) and not (
+            self.searched[name] = self._is_searched(parent) and not (
                 last in tree.FOLDERS or os.path.islink(path) or is_environment(path))
-        return self.entered[name]
+        return self.searched[name]
 
-    def _in_packages(self, packages: set[str]) -> Iterator[str]:
+    def _list_package_code(self, packages: set[str]) -> Iterator[str]:
         """Any folder can be imported as a namespace package, so only the subfolders of a regular package count."""
-        left = [(name, os.path.isfile(os.path.join(self.locate(name), "__init__.py"))) for name in packages]
-        seen = set(left)
-        while left:
-            folder, is_regular = left.pop()
-            if not self._enters(folder):
+        pending = [(name, os.path.isfile(os.path.join(self.locate(name), "__init__.py"))) for name in packages]
+        seen = set(pending)
+        while pending:
+            folder, is_regular = pending.pop()
+            if not self._is_searched(folder):
                 continue
             for entry in list_entries(self.locate(folder)):
                 name = f"{folder}/{entry.name}".lstrip("/")
@@ -67,14 +67,14 @@ class Folder:
                 if is_loadable(name):
                     yield name
                 elif is_regular and entry.is_dir(follow_symlinks=False) and (name, True) not in seen:
-                    left.append((name, True))
+                    pending.append((name, True))
 
     def choose(self, loaded: Loaded, sent: set[str], above: str) -> dict[str, str]:
         """Returns the paths of the files to add to `sent`, by name. `above` counts as the beginning of each name.
 
         A link never brings a file along, but it may give a second name to a file that is sent anyway, as libfast.so
         does to libfast.so.1."""
-        needed = self.names(loaded.files).union(self._in_packages(self.names(loaded.packages)))
+        needed = self.names(loaded.files).union(self._list_package_code(self.names(loaded.packages)))
         paths = {name: self.locate(name) for name in needed - sent if not sensitive.is_like_settings(above + name)}
         links = {name: os.path.realpath(path) for name, path in paths.items() if os.path.islink(path)}
         chosen = {name: path for name, path in paths.items() if name not in links and os.path.isfile(path)}

@@ -18,7 +18,7 @@ EGG_FILES = ("PKG-INFO", "SOURCES.txt", "entry_points.txt", "namespace_packages.
 LINK_TREE = "__editable__."  # setuptools' strict mode installs into a folder of links (contents.py)
 
 
-class Start(NamedTuple):
+class InitialPath(NamedTuple):
     """The import path before a conftest.py or a test has changed it; they do that again on the mesh."""
 
     entries: list[Path]
@@ -33,7 +33,7 @@ class ImportPath(NamedTuple):
     unsent: list[Path]  # such as a current folder outside of the project
 
 
-def read_start(config: pytest.Config) -> Start:
+def read_initial_path(config: pytest.Config) -> InitialPath:
     configured = config.getini("pythonpath")
     entries = [entry for entry in sys.path if isinstance(entry, str)]
     if hasattr(config, "_configure_python_path"):  # since 8.4, pytest has inserted them by now
@@ -41,10 +41,10 @@ def read_start(config: pytest.Config) -> Start:
             if entry in entries:
                 entries.remove(entry)
     inherited = os.environ["PYTHONPATH"].split(os.pathsep) if os.environ.get("PYTHONPATH") else []
-    return Start(*([Path(path).resolve() for path in paths] for paths in (entries, inherited, configured)))
+    return InitialPath(*([Path(path).resolve() for path in paths] for paths in (entries, inherited, configured)))
 
 
-def as_in(path: Path, top: Path) -> Path:
+def resolve_below(path: Path, top: Path) -> Path:
     """Resolves the links in a path, except for those that lead to the project's top."""
     path = path.resolve()
     return top / path.relative_to(top.resolve()) if path.is_relative_to(top.resolve()) else path
@@ -70,7 +70,7 @@ def list_egg_infos(folders: list[Path]) -> list[Path]:
     return [info / name for info in infos for name in EGG_FILES if (info / name).is_file()]
 
 
-def sort_entries(start: Start, top: Path) -> ImportPath:
+def sort_entries(start: InitialPath, top: Path) -> ImportPath:
     top, library = top.resolve(), Path(os.__file__).parent.resolve()
     outside = [folder for folder in start.configured if not folder.is_relative_to(top)]  # pytest would not find them
     entries = [entry for entry in dict.fromkeys(outside + start.entries) if os.path.exists(entry)]
@@ -79,8 +79,8 @@ def sort_entries(start: Start, top: Path) -> ImportPath:
     for entry in entries:
         if entry != top and is_provided(entry, found.sites):
             continue
-        is_asked_for = entry not in early or entry in start.inherited + outside
-        if entry.is_relative_to(top) or (is_asked_for and entry != OWN_FOLDER.parent):
+        is_explicit = entry not in early or entry in start.inherited + outside
+        if entry.is_relative_to(top) or (is_explicit and entry != OWN_FOLDER.parent):
             (found.first if entry in early else found.last).append(entry)
         else:
             found.unsent.append(entry)

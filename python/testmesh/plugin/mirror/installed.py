@@ -55,20 +55,20 @@ def list_folder(folder: Path) -> list[str]:
         return []
 
 
-def fields(headers: str, name: str) -> list[str]:
+def header_values(headers: str, name: str) -> list[str]:
     return [value.strip() for value in re.findall(rf"^{name}:(.*)", headers, re.I | re.M)]
 
 
 class Package:
     """One .dist-info or .egg-info. Each of its files is read when it is first needed."""
 
-    def __init__(self, info: Path, of_conda: set[str]) -> None:
+    def __init__(self, info: Path, conda_packages: set[str]) -> None:
         self.info, self.site = info, info.parent
         headers = (self.read("METADATA") or self.read("PKG-INFO") or read_text(info)).partition("\n\n")[0]
-        self.name = normalise("".join(fields(headers, "Name")[:1]))
-        self.version = "".join(fields(headers, "Version")[:1])
-        self.requires = fields(headers, "Requires-Dist")
-        self.is_of_conda = normalise(f"{self.name}-{self.version}") in of_conda
+        self.name = normalise("".join(header_values(headers, "Name")[:1]))
+        self.version = "".join(header_values(headers, "Version")[:1])
+        self.requires = header_values(headers, "Requires-Dist")
+        self.is_from_conda = normalise(f"{self.name}-{self.version}") in conda_packages
 
     def read(self, name: str) -> str:
         return read_text(self.info / name)
@@ -78,7 +78,7 @@ class Package:
 
     @cached_property
     def tags(self) -> list[str]:
-        return sorted(fields(self.read("WHEEL"), "Tag"))
+        return sorted(header_values(self.read("WHEEL"), "Tag"))
 
     @cached_property
     def direct_url(self) -> dict[str, Any]:
@@ -98,7 +98,7 @@ class Package:
     def origin(self) -> Origin:
         installer = self.read("INSTALLER").strip().lower()
         is_managed = installer in MANAGERS or (
-            not installer and (self.is_of_conda or str(self.site).startswith(SYSTEM_FOLDERS)))
+            not installer and (self.is_from_conda or str(self.site).startswith(SYSTEM_FOLDERS)))
         if table(self.direct_url, "dir_info").get("editable"):
             return Origin.EDITABLE
         if not VERSION.fullmatch(self.version):
@@ -154,13 +154,13 @@ class Package:
 
 def find_packages(sites: Iterable[Path]) -> dict[str, Package]:
     """Returns them by name, without testmesh. Of two with one name, Python imports the one in the earlier folder."""
-    of_conda = {normalise(name.rpartition("-")[0]) for name in list_folder(Path(sys.prefix, "conda-meta"))}
+    conda_packages = {normalise(name.rpartition("-")[0]) for name in list_folder(Path(sys.prefix, "conda-meta"))}
     found: dict[str, Package] = {}
     for site in sites:
         infos = [site / name for name in list_folder(site) if name.endswith((".dist-info", ".egg-info"))]
         # An interrupted upgrade leaves the old metadata behind, and pip marks its own remains with a tilde.
         for info in sorted(infos, key=lambda info: (info.suffix, -info.lstat().st_mtime)):
-            package = Package(info, of_conda)
+            package = Package(info, conda_packages)
             if package.name not in ("", OWN_NAME) and not info.name.startswith("~"):
                 found.setdefault(package.name, package)
     return dict(sorted(found.items()))
@@ -172,7 +172,7 @@ def module_names(entries: Iterable[str]) -> set[str]:
     return set(filter(str.isidentifier, names)) - {"__pycache__", OWN_NAME}
 
 
-def are_entangled(one: Package, other: Package) -> bool:
+def share_package(one: Package, other: Package) -> bool:
     """Whether both have files in one regular package, which Python imports from a single folder."""
     shared = (one.tops & other.tops) - {"..", "tests", "test", "docs", "examples"}
     if not shared:

@@ -36,11 +36,11 @@ class Loaded:
 
         def audit(event: str, arguments: tuple[Any, ...]) -> None:  # Python calls a function faster than a method
             if event in events:
-                self._notice(event, arguments[0])
+                self._record_event(event, arguments[0])
 
         sys.addaudithook(audit)
 
-    def _notice(self, event: str, subject: Any) -> None:
+    def _record_event(self, event: str, subject: Any) -> None:
         """sys.modules lacks a module that has skipped itself, or that was loaded by its path."""
         path = getattr(subject, "co_filename", None) if event == "exec" else subject
         if isinstance(path, (str, bytes, os.PathLike)):

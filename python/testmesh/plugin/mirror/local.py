@@ -7,11 +7,11 @@ from typing import Callable
 
 import pytest
 
-from testmesh.plugin.declared import find_home, read_settings
+from testmesh.plugin.declared import find_settings_folder, read_settings
 from testmesh.plugin.ini import without_comment
 from testmesh.plugin.mirror.excuse import SKIP, excuse_of
-from testmesh.plugin.mirror.proof import Proof
-from testmesh.plugin.mode import listed
+from testmesh.plugin.mirror.totals import Totals
+from testmesh.plugin.mode import join_names
 from testmesh.plugin.remote import Remote
 from testmesh.plugin.verdict import Record
 
@@ -26,11 +26,11 @@ def flags_of(item: pytest.Item) -> str | None:
     return None if item.get_closest_marker(MARKER) else excuse_of(item)
 
 
-def find_objection(config: pytest.Config) -> str | None:
+def why_not_local(config: pytest.Config) -> str | None:
     """Says why only marked tests may run here. A test that expects a server of the mesh could damage a real one."""
     if config.option.mesh_no_local:
         return "--mesh-no-local is given"
-    services = read_settings(find_home(config), "testmesh").get("services", "")
+    services = read_settings(find_settings_folder(config), "testmesh").get("services", "")
     named = re.findall(r"\w+", without_comment(services).lower())
     if config.option.mesh_service or set(named) - {"none"}:
         return "the run names a service of the mesh"
@@ -41,12 +41,12 @@ def note_skips(pairs: list[tuple[pytest.Item, Record | None]]) -> list[str]:
     """A test may skip itself for lack of a program or a network that this machine has."""
     ids = [item.nodeid for item, record in pairs
            if record and record["outcome"] == "skipped" and excuse_of(item) != SKIP]
-    return [f"these tests skipped themselves on the mesh, and were not tried here: {listed(ids)}"] if ids else []
+    return [f"these tests skipped themselves on the mesh, and were not tried here: {join_names(ids)}"] if ids else []
 
 
-class Local:
-    def __init__(self, remote: Remote, proof: Proof) -> None:
-        self.remote, self.proof = remote, proof
+class LocalRunner:
+    def __init__(self, remote: Remote, totals: Totals) -> None:
+        self.remote, self.totals = remote, totals
         self.reasons: dict[str, str] = {}  # by the id of a test or collector
         self.refusal = ""                  # the error of the current test
 
@@ -72,19 +72,19 @@ class Local:
     def run(self, session: pytest.Session, items: list[pytest.Item], why_missing: Callable[[pytest.Item], str]) -> None:
         """Runs the items as pytest's loop does. After a fault on the mesh, a missing result alone is no reason."""
         items = [item for item in items if not self.remote.faults or self._find_reason(item)]
-        objection = find_objection(session.config)
+        prohibition = why_not_local(session.config)
         ran: dict[str, list[str]] = {}  # ids, by reason
         session.config.pluginmanager.register(self)
         try:
             for item, following in zip(items, [*items[1:], None]):
                 reason, self.refusal = self._find_reason(item) or why_missing(item), ""
-                if objection and flags_of(item) not in (None, SKIP):
+                if prohibition and flags_of(item) not in (None, SKIP):
                     self.refusal = (f"The test cannot run on the mesh, because {reason}.\n"
-                                    f"It runs here only with the marker {MARKER}, because {objection}.")
-                    self.proof.refused += 1
+                                    f"It runs here only with the marker {MARKER}, because {prohibition}.")
+                    self.totals.refused += 1
                 else:
                     ran.setdefault(reason, []).append(item.nodeid)
-                    self.proof.here += 1
+                    self.totals.here += 1
                 item.config.hook.pytest_runtest_protocol(item=item, nextitem=following)
                 if session.shouldfail:
                     raise session.Failed(session.shouldfail)
@@ -93,7 +93,7 @@ class Local:
         finally:
             for reason, ids in ran.items():
                 lines = self.remote.summary.details if reason == MARKED else self.remote.summary.notes
-                lines.append(f"ran here, because {reason}: {listed(ids)}")
+                lines.append(f"ran here, because {reason}: {join_names(ids)}")
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_setup(self) -> None:

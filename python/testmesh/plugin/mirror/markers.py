@@ -15,8 +15,8 @@ LINUX = {"os_name": "posix", "sys_platform": "linux", "platform_system": "Linux"
 REQUIREMENT = re.compile(r"\s*([\w.-]+)\s*(?:\[(.*?)\])?([^;]*);?(.*)")  # packaging's parser is too slow for thousands
 
 
-class Need(NamedTuple):
-    by: str
+class Dependency(NamedTuple):
+    parent: str
     name: str
     line: str  # the requirement without its marker
 
@@ -26,7 +26,7 @@ class Difference(NamedTuple):
     dropped: list[str]  # names
 
 
-def find_needs(requires: Mapping[str, list[str]], system: dict[str, str]) -> set[Need]:
+def find_dependencies(requires: Mapping[str, list[str]], system: dict[str, str]) -> set[Dependency]:
     """The requirements that hold on a system, with those of each extra that a package asks for."""
 
     @functools.lru_cache(maxsize=None)
@@ -38,12 +38,12 @@ def find_needs(requires: Mapping[str, list[str]], system: dict[str, str]) -> set
 
     needs = set()
     wanted = [(name, "") for name in requires]
-    for by, extra in wanted:  # the list grows by the extras
-        for found in filter(None, map(REQUIREMENT.match, requires.get(by, ()))):
+    for parent, extra in wanted:  # the list grows by the extras
+        for found in filter(None, map(REQUIREMENT.match, requires.get(parent, ()))):
             name, extras = normalise(found[1]), re.findall(r"[\w.-]+", found[2] or "")
             if holds(found[4].strip(), extra):
                 line = name + (f"[{','.join(extras)}]" if extras else "") + re.sub(r"[\s()]", "", found[3])
-                needs.add(Need(by, name, line))
+                needs.add(Dependency(parent, name, line))
                 wanted += [(name, each) for each in extras if (name, each) not in wanted]
     return needs
 
@@ -51,15 +51,15 @@ def find_needs(requires: Mapping[str, list[str]], system: dict[str, str]) -> set
 def compare_with_linux(requires: Mapping[str, list[str]], system: dict[str, str]) -> Difference:
     """`requires` has the Requires-Dist lines of each installed package. `system` overrides the marker variables of this
     machine. A package is dropped if only requirements for the caller's system lead to it."""
-    here, there = find_needs(requires, system), find_needs(requires, LINUX)
-    doubtful = reach({need.name for need in here - there}, here)
-    kept = reach(set(requires) - doubtful, there)
+    here, on_linux = find_dependencies(requires, system), find_dependencies(requires, LINUX)
+    doubtful = close_over({need.name for need in here - on_linux}, here)
+    kept = close_over(set(requires) - doubtful, on_linux)
     known = set(requires) | {need.name for need in here}  # a package that is missing here stays missing
-    added = {need.line for need in there if need.by in kept and need.name not in known and "@" not in need.line}
+    added = {need.line for need in on_linux if need.parent in kept and need.name not in known and "@" not in need.line}
     return Difference(sorted(added), sorted(set(requires) - kept))
 
 
-def reach(names: set[str], needs: set[Need]) -> set[str]:
+def close_over(names: set[str], needs: set[Dependency]) -> set[str]:
     """Returns these packages with all that they need, directly or not."""
-    more = {need.name for need in needs if need.by in names} - names
-    return reach(names | more, needs) if more else names
+    more = {need.name for need in needs if need.parent in names} - names
+    return close_over(names | more, needs) if more else names

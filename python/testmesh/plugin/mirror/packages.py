@@ -12,7 +12,7 @@ from typing import Any
 from testmesh.plugin import verdict
 from testmesh.plugin.layout import Layout
 from testmesh.plugin.mirror import import_path, markers, relocate
-from testmesh.plugin.mirror.import_path import Start, as_in
+from testmesh.plugin.mirror.import_path import InitialPath, resolve_below
 from testmesh.plugin.mirror.installed import Origin, Package, find_packages, list_folder, module_names
 from testmesh.plugin.mirror.plan import Plan
 from testmesh.plugin.mirror.rejected import DIFFERENT, MISSING, NATIVE, Rejected, identify
@@ -20,7 +20,7 @@ from testmesh.plugin.mirror.upload import FOLDER, Upload
 from testmesh.plugin.mode import Fallback
 from testmesh.plugin.verdict import Record
 
-OF_STARTUP = {"sitecustomize", "usercustomize", "_virtualenv"}
+STARTUP_MODULES = {"sitecustomize", "usercustomize", "_virtualenv"}
 
 
 class NewPlan(Exception):
@@ -34,7 +34,7 @@ def read_comparison(document: Record) -> dict[str, Any]:
 class Packages:
     """Made after the collection, which has loaded the files `loaded`."""
 
-    def __init__(self, start: Start, layout: Layout, rejected: Rejected, loaded: set[str]) -> None:
+    def __init__(self, start: InitialPath, layout: Layout, rejected: Rejected, loaded: set[str]) -> None:
         self.start, self.layout, self.rejected, self.loaded = start, layout, rejected, loaded
         self.path = import_path.sort_entries(start, layout.top)
         self.installed = list(find_packages(self.path.sites).values())
@@ -72,17 +72,17 @@ class Packages:
         layout, path = self.layout, self.path
         parts = {"first": path.first, "last": path.last,
                  "inherited": [folder for folder in self.start.inherited if folder in path.first]}
-        parts = {key: [as_in(folder, layout.top) for folder in folders] for key, folders in parts.items()}
+        parts = {key: [resolve_below(folder, layout.top) for folder in folders] for key, folders in parts.items()}
         for folder in itertools.chain(*(contents.folders for contents in self.plan.sent.values()), *parts.values()):
             layout.add_folder(folder)
         for file in import_path.list_egg_infos(parts["first"] + parts["last"]):
-            layout.files.setdefault(layout.place(file), upload.store(relocate.without_passwords(file.read_bytes())))
-        return {key: list(map(layout.place, folders)) for key, folders in parts.items()}
+            layout.files.setdefault(layout.mesh_name(file), upload.store(relocate.without_passwords(file.read_bytes())))
+        return {key: list(map(layout.mesh_name, folders)) for key, folders in parts.items()}
 
     def _refuse_extensions(self) -> None:
         """Detect mode can build a project for Linux."""
         for file in sorted(file for file in self.loaded if file.endswith(tuple(EXTENSION_SUFFIXES))):
-            path = as_in(Path(file), self.layout.top)
+            path = resolve_below(Path(file), self.layout.top)
             if any(map(path.is_relative_to, self.layout.folders)) and not path.is_relative_to(sys.prefix) and \
                     not any(map(path.resolve().is_relative_to, self.path.sites)):
                 raise Fallback(f"the tests need {self.layout.name(path)}, which is not compiled for Linux")
@@ -93,7 +93,7 @@ class Packages:
         loose = [name for folder in self.path.sites + self.path.unsent for name in list_folder(folder)
                  if name not in owned and ("." in name or name in sys.modules
                                            or "__init__.py" in list_folder(folder / name))]
-        return (module_names(loose) - OF_STARTUP).union(
+        return (module_names(loose) - STARTUP_MODULES).union(
             *(itertools.accumulate(name.split("."), "{}.{}".format)
               for package in self.plan.left_out for name in package.modules))
 

@@ -7,10 +7,10 @@ from typing import Any, Iterator
 
 from testmesh.plugin.layout import Layout
 from testmesh.plugin.mirror.contents import Contents, Obstacle
-from testmesh.plugin.mirror.installed import Origin, Package, are_entangled, find_edited
+from testmesh.plugin.mirror.installed import Origin, Package, share_package, find_edited
 from testmesh.plugin.mirror.markers import Difference
 from testmesh.plugin.mirror.rejected import NATIVE, Rejected
-from testmesh.plugin.mode import listed
+from testmesh.plugin.mode import join_names
 
 
 class Plan:
@@ -26,7 +26,7 @@ class Plan:
                        and package.name not in self.edited and not rejected.reason_of(package)]
         others = [package for package in packages if package not in self.wheels]
         for package in others:  # the list grows by the wheels that must be in the same folder
-            partners = [wheel for wheel in self.wheels if are_entangled(package, wheel)]
+            partners = [wheel for wheel in self.wheels if share_package(package, wheel)]
             try:
                 if any(rejected.reason_of(each) == NATIVE for each in (package, *partners)):
                     raise Obstacle("its compiled code does not suit the mesh")
@@ -51,24 +51,24 @@ class Plan:
                 "native": {"machine": platform.machine(), "glibc": newest} if glibc else None}
 
     def count_sent_whole(self) -> int:
-        return sum(not contents.withheld and not contents.elsewhere for contents in self.sent.values())
+        return sum(not contents.withheld and not contents.outside_site for contents in self.sent.values())
 
     def notes(self, uncompared: list[str]) -> Iterator[str]:
         """`uncompared` names the wheels that the node installed without a comparison."""
-        of_system = [wheel.name for wheel in self.wheels if wheel.origin is Origin.SYSTEM]
+        from_system = [wheel.name for wheel in self.wheels if wheel.origin is Origin.SYSTEM]
         topics = {
-            "installed here by conda or the system, and on the mesh from the index": of_system,
-            "not compared, since the mesh has the wheel for another platform": sorted(set(uncompared) - {*of_system}),
+            "installed here by conda or the system, and on the mesh from the index": from_system,
+            "not compared, since the mesh has the wheel for another platform": sorted(set(uncompared) - {*from_system}),
             "sent as installed, since the mesh's index has no equal wheel": [
                 package.name for package in self.sent
                 if package.origin in (Origin.INDEX, Origin.SYSTEM) and package.name not in self.edited],
             "edited after the installation": sorted(self.edited.values()),
             "sent without their files outside of site-packages": [
-                package.name for package, contents in self.sent.items() if contents.elsewhere],
+                package.name for package, contents in self.sent.items() if contents.outside_site],
             "the installed copies of these ignored files are sent only with --mesh-include": [
                 original for contents in self.sent.values() for original in contents.withheld.values()],
             "added for Linux": self.added,
             "required on Linux, but not to be had": [line for line in self.linux.added if line not in self.added],
             "dropped for Linux": self.linux.dropped}
-        yield from (f"{topic}: {listed(names)}" for topic, names in topics.items() if names)
+        yield from (f"{topic}: {join_names(names)}" for topic, names in topics.items() if names)
         yield from (f"{package.name} is left out: {obstacle}" for package, obstacle in self.left_out.items())

@@ -7,16 +7,16 @@ from typing import Any, Iterator
 
 import pytest
 
-from testmesh.plugin.early import is_failure
-from testmesh.plugin.journals import Output
+from testmesh.plugin.early_failures import is_failure
+from testmesh.plugin.journals import WorkerOutput
 from testmesh.plugin.mirror import roles, serial
 from testmesh.plugin.mirror.restore import restore
-from testmesh.plugin.mode import listed
+from testmesh.plugin.mode import join_names
 from testmesh.plugin.remote import Remote
 from testmesh.plugin.verdict import Record
 
 
-def name_losses(item: pytest.Item, record: Record) -> Iterator[str]:
+def note_missing_features(item: pytest.Item, record: Record) -> Iterator[str]:
     """Notes on the help that plain pytest gives for this failure, and that no report carries."""
     if item.get_closest_marker("hypothesis"):
         yield "Hypothesis has saved no failing example here; a run without --mesh does"
@@ -29,7 +29,7 @@ def name_losses(item: pytest.Item, record: Record) -> Iterator[str]:
 class WorkerNode:
     """The argument of pytest_testnodedown(), with the fields of pytest-xdist's that describe a finished worker."""
 
-    def __init__(self, remote: Remote, output: Output) -> None:
+    def __init__(self, remote: Remote, output: WorkerOutput) -> None:
         self.config, self.workerinput = remote.config, output.workerinput
         self.workeroutput = serial.decode(output.workeroutput, remote.translator.localise)
         self.gateway = SimpleNamespace(id=self.workerinput.get("workerid"))
@@ -48,7 +48,7 @@ class Playback:
         test again."""
         plugins = self.config.pluginmanager
         others = [hook.plugin for hook in self.config.hook.pytest_runtest_protocol.get_hookimpls()
-                  if not self.remote.command.resident.has(hook.plugin)]
+                  if not self.remote.command.local_plugins.has(hook.plugin)]
         plugins.register(self)
         protocol = plugins.subset_hook_caller("pytest_runtest_protocol", others)
         try:
@@ -63,7 +63,7 @@ class Playback:
             if self.rebuilt:
                 self.remote.summary.notes.append(
                     "the reports of these tests lack subtests and the fields of plugins, because of a limit or a node "
-                    f"of an older release: {listed(self.rebuilt)}")
+                    f"of an older release: {join_names(self.rebuilt)}")
 
     @pytest.hookimpl(trylast=True)
     def pytest_runtest_protocol(self, item: Any) -> bool:
@@ -71,14 +71,14 @@ class Playback:
         if not reports and self.record["outcome"] != "error":  # a crash explains itself
             self.rebuilt.append(item.nodeid)
         if is_failure(self.record):
-            self.remote.summary.notes += name_losses(item, self.record)
+            self.remote.summary.notes += note_missing_features(item, self.record)
         self.remote.replay(self.record, item, reports)
         return True
 
     def report_workers(self) -> None:
         """Called after the reports, as pytest-xdist does."""
         remote, outputs = self.remote, self.remote.journals.outputs
-        node_down = roles.own_node_down(self.config, str(remote.layout.top))
+        node_down = roles.project_node_down(self.config, str(remote.layout.top))
         if not node_down.get_hookimpls():
             if outputs:
                 remote.summary.warn("no plugin of the project has pytest_testnodedown(), so workeroutput is ignored")

@@ -8,9 +8,9 @@ import pytest
 
 from testmesh.plugin.mirror.installed import Package
 
-KEY = "testmesh/rejected"
-ROWS = pytest.StashKey[dict[str, tuple[str, float]]]()  # a fallback needs them even if the cache is disabled
-LIFE_S = 24 * 3600  # an index may get a missing wheel, and a mesh other nodes
+CACHE_KEY = "testmesh/rejected"
+STASH_KEY = pytest.StashKey[dict[str, tuple[str, float]]]()  # a fallback needs them even if the cache is disabled
+EXPIRY_S = 24 * 3600  # an index may get a missing wheel, and a mesh other nodes
 
 # The first two are fields of a project's "mirror" in the evaluation, and the third is its reason.
 DIFFERENT, MISSING, NATIVE = "different", "missing", "native-code"
@@ -25,9 +25,9 @@ class Rejected:
 
     def __init__(self, config: pytest.Config) -> None:
         self.cache = getattr(config, "cache", None)
-        stored = self.cache.get(KEY, {}) if self.cache else {}
-        self.rows = config.stash.setdefault(ROWS, {key: (reason, since) for key, (reason, since) in stored.items()
-                                                   if reason == DIFFERENT or abs(time.time() - since) < LIFE_S})
+        stored = self.cache.get(CACHE_KEY, {}) if self.cache else {}
+        self.rows = config.stash.setdefault(STASH_KEY, {key: (reason, since) for key, (reason, since) in stored.items()
+                                                        if reason == DIFFERENT or abs(time.time() - since) < EXPIRY_S})
 
     def reason(self, key: str) -> str | None:
         return self.rows[key][0] if key in self.rows else None
@@ -41,5 +41,5 @@ class Rejected:
         new = {key: (reason, time.time()) for key, reason in reasons.items() if self.reason(key) != reason}
         self.rows.update(new)
         if new and self.cache:
-            self.cache.set(KEY, self.rows)
+            self.cache.set(CACHE_KEY, self.rows)
         return bool(new)

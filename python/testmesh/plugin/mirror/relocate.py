@@ -19,7 +19,7 @@ def relocate_pth(content: bytes) -> bytes:
     return b"".join(line for line in content.splitlines(True) if not re.match(rb"([A-Za-z]:)?[/\\]|\.\.", line))
 
 
-def relocate_finder(source: bytes, place: Callable[[str], str | None]) -> bytes:
+def relocate_finder(source: bytes, translate: Callable[[str], str | None]) -> bytes:
     """Rewrites a module that maps the names of an editable package to its files. `place` translates an absolute path
     into one that is relative to the module's folder on the mesh, or returns None to keep the string."""
 
@@ -30,11 +30,11 @@ def relocate_finder(source: bytes, place: Callable[[str], str | None]) -> bytes:
             return node
 
         def visit_Constant(self, node: ast.Constant) -> ast.AST:
-            placed = isinstance(node.value, str) and ABSOLUTE.fullmatch(node.value) and place(node.value)
-            if not placed:
+            translated = isinstance(node.value, str) and ABSOLUTE.fullmatch(node.value) and translate(node.value)
+            if not translated:
                 return node
             self.is_changed = True
-            return ast.parse(f"__import__('os').path.normpath(__file__ + {'/../' + placed!r})", mode="eval").body
+            return ast.parse(f"__import__('os').path.normpath(__file__ + {'/../' + translated!r})", mode="eval").body
 
     paths = Paths()
     module = paths.visit(ast.parse(source))

@@ -9,13 +9,13 @@ from typing import Any, Callable
 
 import pytest
 
-from testmesh.plugin.early import is_failure
+from testmesh.plugin.early_failures import is_failure
 from testmesh.plugin.mirror import serial
 from testmesh.plugin.reports import PHASES, Text
 from testmesh.plugin.verdict import Record
 
 # A field must not hide a method, replace the id, or pose as a worker of pytest-xdist.
-RESERVED = frozenset((*dir(pytest.TestReport), *serial.OF_ITEM, "_id", "node", "self"))
+RESERVED = frozenset((*dir(pytest.TestReport), *serial.ITEM_FIELDS, "_id", "node", "self"))
 SUBTEST = "_subtest.context"
 
 
@@ -24,8 +24,8 @@ def is_well_formed(report: Any) -> bool:
     longrepr, crash = report.longrepr, getattr(report.longrepr, "reprcrash", None)
     texts = [report.outcome, report.head_line, getattr(report, "wasxfail", ""), crash.message if crash else "",
              str(longrepr), *(part for title, text in report.sections for part in (title, text))]
-    is_place = isinstance(longrepr, tuple) and list(map(type, longrepr)) in ([str, int, str], [str, type(None), str])
-    if report.skipped and not hasattr(report, "wasxfail") and not is_place:
+    is_location = isinstance(longrepr, tuple) and list(map(type, longrepr)) in ([str, int, str], [str, type(None), str])
+    if report.skipped and not hasattr(report, "wasxfail") and not is_location:
         return False
     return (isinstance(report, pytest.TestReport) and report.when in PHASES
             and all(map(math.isfinite, (report.duration, report.start, report.stop)))  # type: ignore[attr-defined]
@@ -48,7 +48,7 @@ def restore_one(item: pytest.Item, keywords: list[str], line: str, localise: Cal
     return report
 
 
-def stand_in_for_teardown(first: Any) -> Any:
+def make_teardown_report(first: Any) -> Any:
     """-x stops at the failure, and pytest-html shows a test only after its teardown."""
     report = copy.copy(first)
     vars(report).update(when="teardown", outcome="passed", longrepr=None, duration=0.0)
@@ -73,5 +73,5 @@ def restore(item: pytest.Item, record: Record, localise: Callable[[str], str]) -
     if crash and message.startswith(crash.message):  # the harness appends the cause, such as a limit of the sandbox
         crash.message = message
     if is_failure(record) and all(report.when != "teardown" for report in reports):
-        reports.append(stand_in_for_teardown(reports[0]))
+        reports.append(make_teardown_report(reports[0]))
     return reports

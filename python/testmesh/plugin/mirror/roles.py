@@ -37,7 +37,7 @@ def file_of(plugin: Any) -> str:
     return os.path.realpath(path) if path else ""
 
 
-def is_own(plugin: Any, top: str) -> bool:
+def is_project_plugin(plugin: Any, top: str) -> bool:
     """Whether it is a part of the project whose folder is `top`."""
     path, prefix = file_of(plugin), os.path.join(os.path.realpath(top), "")
     return module_of(plugin).rpartition(".")[2] == "conftest" or (
@@ -60,7 +60,7 @@ def find_final_checks(config: Any, top: str) -> list[FinalCheck]:
     for plugin in plugins.values():
         package = module_of(plugin).partition(".")[0]
         fixtures = set() if package == "_pytest" else set(list_fixtures(plugin))
-        if fixtures and not is_own(plugin, top):
+        if fixtures and not is_project_plugin(plugin, top):
             found.append(FinalCheck(package.strip("_").replace("_", "-"), plugin, fixtures))
     return found
 
@@ -85,7 +85,8 @@ def declare_node_down(config: Any) -> None:
         config.pluginmanager.add_hookspecs(NodeDown)
 
 
-def own_node_down(config: Any, top: str) -> Any:
+def project_node_down(config: Any, top: str) -> Any:
     """The hook without the installed plugins, which trust a worker: syrupy would delete the paths that it names."""
-    others = [hook.plugin for hook in config.hook.pytest_testnodedown.get_hookimpls() if not is_own(hook.plugin, top)]
+    others = [hook.plugin for hook in config.hook.pytest_testnodedown.get_hookimpls()
+              if not is_project_plugin(hook.plugin, top)]
     return config.pluginmanager.subset_hook_caller("pytest_testnodedown", others)

@@ -8,11 +8,11 @@ import pytest
 
 from testmesh.plugin import verdict
 from testmesh.plugin.mirror.files import Files
-from testmesh.plugin.mirror.import_path import read_start
-from testmesh.plugin.mirror.local import Local, flags_of, note_skips
+from testmesh.plugin.mirror.import_path import read_initial_path
+from testmesh.plugin.mirror.local import LocalRunner, flags_of, note_skips
 from testmesh.plugin.mirror.packages import NewPlan, Packages
 from testmesh.plugin.mirror.playback import Playback
-from testmesh.plugin.mirror.proof import Proof
+from testmesh.plugin.mirror.totals import Totals
 from testmesh.plugin.mirror.rejected import Rejected
 from testmesh.plugin.mirror.tests import Tests
 from testmesh.plugin.mirror.upload import Upload
@@ -24,19 +24,19 @@ class Mirror:
 
     def __init__(self, config: pytest.Config) -> None:
         self.config = config
-        self.proof = Proof()
-        self.start = read_start(config)
+        self.totals = Totals()
+        self.start = read_initial_path(config)
         self.files = Files(config)
         self.tests = Tests(config)
 
     def begin(self, remote: Remote) -> None:
         """Called before the collection."""
-        remote.evaluation.send_ahead()
+        remote.evaluation.start_early_upload()
 
     def run(self, session: pytest.Session, remote: Remote) -> None:
         """Takes the place of pytest's loop over `session.items`, which is not empty."""
         upload = Upload(self.config, remote.layout.files)
-        local = Local(remote, self.proof)
+        local = LocalRunner(remote, self.totals)
         try:
             self._evaluate(session, remote, upload)
         except KeyboardInterrupt:
@@ -71,7 +71,7 @@ class Mirror:
             with contextlib.suppress(NewPlan):
                 document = remote.evaluate().document
                 break
-        self.proof.equal = packages.count_equal(document)
+        self.totals.equal = packages.count_equal(document)
         remote.summary.details += packages.notes(document)
 
     def _report(self, session: pytest.Session, remote: Remote) -> list[pytest.Item]:

@@ -11,7 +11,7 @@ from __future__ import annotations
 from typing import Any, Callable
 
 COLUMNS = ("when", "duration", "start", "stop")
-OF_ITEM = ("nodeid", "location", "keywords")  # they contain the test's id, which may have a secret
+ITEM_FIELDS = ("nodeid", "location", "keywords")  # they contain the test's id, which may have a secret
 DEFAULTS: dict[str, Any] = {"$report_type": "TestReport", "outcome": "passed", "longrepr": None, "sections": [],
                             "user_properties": []}
 NEW_KEYWORDS = "$keywords"  # a field with the markers that the test got while it ran

@@ -11,23 +11,23 @@ from typing import Any, Callable, Generator, Iterable
 import pytest
 
 from testmesh.plugin import checks
-from testmesh.plugin.early import is_failure
+from testmesh.plugin.early_failures import is_failure
 from testmesh.plugin.layout import Layout
-from testmesh.plugin.mirror.identity import BY_POSITION, RANKED, Census, plain_name, split
-from testmesh.plugin.mode import listed
+from testmesh.plugin.mirror.identity import BY_POSITION, RANKED, CaseCounter, plain_name, split
+from testmesh.plugin.mode import join_names
 from testmesh.plugin.reports import is_collector
 from testmesh.plugin.verdict import Record
 
 EXAMPLES = ".hypothesis/examples"  # inputs that have failed; a new search may miss them
-UNCHOSEN = "default:"  # begins the default values of pytest-random-order
+DEFAULT_PREFIX = "default:"  # begins the default values of pytest-random-order
 
 
 def read_seeds(option: Any) -> dict[str, Any]:
     """The seeds that plugins drew for this run. Other seeds, such as that of Hypothesis, are among the arguments."""
     seeds = {"randomly_seed": option.randomly_seed} if hasattr(option, "randomly_seed") else {}
     if getattr(option, "random_order_enabled", False) or \
-            not getattr(option, "random_order_bucket", UNCHOSEN).startswith(UNCHOSEN):
-        seeds["random_order_seed"] = option.random_order_seed.removeprefix(UNCHOSEN)
+            not getattr(option, "random_order_bucket", DEFAULT_PREFIX).startswith(DEFAULT_PREFIX):
+        seeds["random_order_seed"] = option.random_order_seed.removeprefix(DEFAULT_PREFIX)
     return seeds
 
 
@@ -38,7 +38,7 @@ class Tests:
 
     def __init__(self, config: pytest.Config) -> None:
         self.config = config
-        self.census = Census()
+        self.census = CaseCounter()
         self.read: set[Path] = set()
         self.skipped: set[Path] = set()     # modules that skip themselves
         self.items: list[pytest.Item] = []  # by rank
@@ -72,13 +72,14 @@ class Tests:
             if flags is not None and module in layout.files:
                 modules.setdefault(module, []).append((rank, flags, *identity))
                 self.ids[plain_name(module, item.nodeid)] = item.nodeid
-        for module in self._name_sent(self.skipped):  # the mesh finds out whether it would skip them, too
+        for module in self._list_sent_names(self.skipped):  # the mesh finds out whether it would skip them, too
             modules.setdefault(module, [])
-        return {"modules": modules, "read": [name for name in self._name_sent(self.read) if name not in modules],
-                "selected": len(items), "fixtures": sorted(checks.find_used(self.config, str(layout.top), items)),
+        return {"modules": modules, "read": [name for name in self._list_sent_names(self.read) if name not in modules],
+                "selected": len(items),
+                "fixtures": sorted(checks.find_used_fixtures(self.config, str(layout.top), items)),
                 "seeds": read_seeds(self.config.option)}
 
-    def _name_sent(self, paths: Iterable[Path]) -> list[str]:
+    def _list_sent_names(self, paths: Iterable[Path]) -> list[str]:
         return sorted(name for name in map(self.layout.name, paths) if name in self.layout.files)
 
     def _find_id(self, name: str) -> str | None:
@@ -114,11 +115,11 @@ class Tests:
 
     def notes(self, modules: dict[str, Record]) -> list[str]:
         """`modules` are the results of the evaluation, by their paths on the mesh."""
-        only_here = [self.layout.local_id(name) for name in self._name_sent(self.skipped)
+        only_here = [self.layout.local_id(name) for name in self._list_sent_names(self.skipped)
                      if modules.get(name, {}).get("outcome") == "no_tests"]
         saved = list(self.layout.here.glob(EXAMPLES + "/*/*"))
-        unsent = [EXAMPLES] if saved and not self._name_sent(saved) else []
+        unsent = [EXAMPLES] if saved and not self._list_sent_names(saved) else []
         lists = {"Hypothesis did not repeat its saved examples, which only --mesh-include sends": unsent,
                  "these modules are skipped only on this machine, so they did not run on the mesh either": only_here,
                  "these tests were matched by position, and may have had other values on the mesh": self.changed}
-        return [f"{text}: {listed(names)}" for text, names in lists.items() if names]
+        return [f"{text}: {join_names(names)}" for text, names in lists.items() if names]

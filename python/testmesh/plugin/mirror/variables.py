@@ -11,8 +11,8 @@ CATEGORIES = ("ALL", "COLLATE", "CTYPE", "MESSAGES", "MONETARY", "NUMERIC", "TIM
               "MEASUREMENT", "NAME", "PAPER", "TELEPHONE")  # other LC_* variables carry arbitrary data through ssh
 FORWARDED = ("DJANGO_SETTINGS_MODULE", "TZ", "LANG", "LANGUAGE", *("LC_" + name for name in CATEGORIES))
 # The sandbox (runner/job/wire.c), the harness, pytest or any shell sets these.
-SET_THERE = frozenset(("PATH", "HOME", "TMPDIR", "USER", "LOGNAME", "PYTHONPATH", "PYTEST_VERSION",
-                       "PYTEST_CURRENT_TEST", "_", "OLDPWD", "SHLVL"))
+SET_ON_MESH = frozenset(("PATH", "HOME", "TMPDIR", "USER", "LOGNAME", "PYTHONPATH", "PYTEST_VERSION",
+                         "PYTEST_CURRENT_TEST", "_", "OLDPWD", "SHLVL"))
 SYSTEM_ZONE = "/etc/localtime"
 ZONE_MAX = 1 << 16
 
@@ -24,7 +24,7 @@ def forwarded(environ: Mapping[str, str], secrets: Iterable[str]) -> dict[str, s
 
 
 def withheld(environ: Mapping[str, str], sent: Iterable[str]) -> list[str]:
-    return sorted(set(environ).difference(sent, SET_THERE))
+    return sorted(set(environ).difference(sent, SET_ON_MESH))
 
 
 def read_by_models(base: Any, names: list[str]) -> Iterator[str]:
@@ -43,12 +43,12 @@ def read_by_models(base: Any, names: list[str]) -> Iterator[str]:
 def name_system_zone() -> str:
     """Returns the value of TZ that means the system's time zone. Without a file for it, that is today's offset."""
     if not os.path.exists(SYSTEM_ZONE):
-        return spell_offset(time.localtime().tm_gmtoff)
+        return format_offset(time.localtime().tm_gmtoff)
     target = os.readlink(SYSTEM_ZONE) if os.path.islink(SYSTEM_ZONE) else ""
     return target.partition("/zoneinfo/")[2] or ":" + SYSTEM_ZONE
 
 
-def spell_offset(east_s: int) -> str:
+def format_offset(east_s: int) -> str:
     """POSIX counts the offset to the west."""
     hours, minutes = divmod(abs(east_s) // 60, 60)
     east, west = "+-" if east_s > 0 else "-+"

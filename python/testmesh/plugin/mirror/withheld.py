@@ -16,7 +16,7 @@ from testmesh.plugin import tree
 from testmesh.plugin.mirror.ignored import Folder, is_environment, list_entries
 from testmesh.plugin.paths import join
 from testmesh.plugin.request import REPORTS
-from testmesh.plugin.unignored import LITTER
+from testmesh.plugin.unignored import TEMPORARY_FILE
 
 NAMES_MAX = 5000
 CACHES = (tree.FOLDERS | tree.FILES | {".benchmarks", ".idea", ".vscode"}) - {"node_modules"}
@@ -34,21 +34,21 @@ def parents(name: str) -> Iterator[str]:
 
 def list_outputs(config: pytest.Config) -> set[Path]:
     """Returns the reports and caches that this run of pytest writes."""
-    words = [getattr(config.option, name, None) for name in OUTPUT_OPTIONS]
+    paths = [getattr(config.option, name, None) for name in OUTPUT_OPTIONS]
     reports = getattr(config.option, "cov_report", None)
     if isinstance(reports, dict):
-        words += [path or REPORTS.get(kind) for kind, path in reports.items()]
+        paths += [path or REPORTS.get(kind) for kind, path in reports.items()]
     if config.pluginmanager.hasplugin("logging"):
-        words.append(config.getini("log_file"))
+        paths.append(config.getini("log_file"))
     if config.pluginmanager.hasplugin("cacheprovider"):
-        words.append(config.rootpath / config.getini("cache_dir"))
-    return {join(config.invocation_params.dir, str(word)) for word in words if word}
+        paths.append(config.rootpath / config.getini("cache_dir"))
+    return {join(config.invocation_params.dir, str(path)) for path in paths if path}
 
 
-def has_only(path: str, outputs: set[str]) -> bool:
+def has_only_outputs(path: str, outputs: set[str]) -> bool:
     """Whether the path is an output, or a folder that was made for outputs."""
     return path in outputs or (any(output.startswith(path + os.sep) for output in outputs)
-                               and all(has_only(entry.path, outputs) for entry in list_entries(path)))
+                               and all(has_only_outputs(entry.path, outputs) for entry in list_entries(path)))
 
 
 def list_unsent(folder: Folder, sent: set[str], outputs: set[Path]) -> Iterator[str]:
@@ -59,24 +59,24 @@ def list_unsent(folder: Folder, sent: set[str], outputs: set[Path]) -> Iterator[
     for parent in entered:
         for entry in list_entries(folder.locate(parent)):
             name = f"{parent}/{entry.name}".lstrip("/")
-            if name in sent or name in entered or entry.name in CACHES or LITTER.fullmatch(entry.name):
+            if name in sent or name in entered or entry.name in CACHES or TEMPORARY_FILE.fullmatch(entry.name):
                 continue
             is_folder = os.path.isdir(entry.path)
-            if not has_only(entry.path, written) and not (is_folder and is_environment(entry.path)):
+            if not has_only_outputs(entry.path, written) and not (is_folder and is_environment(entry.path)):
                 yield name + "/" if is_folder else name
 
 
-def shorten(names: Iterable[str], most: int = NAMES_MAX) -> list[str]:
+def shorten(names: Iterable[str], limit: int = NAMES_MAX) -> list[str]:
     """Replaces the names in the most crowded folders by these folders, until at most `most` are left. Pure.
 
     The top, "./", is the last resort, because every file that is absent on the mesh then seems withheld."""
     left = set(names)
-    while len(left) > most:
-        crowds = Counter(next(parents(name)) for name in left)
-        if crowds.pop("", 0) > most:
+    while len(left) > limit:
+        counts = Counter(next(parents(name)) for name in left)
+        if counts.pop("", 0) > limit:
             return ["./"]
-        excess, folded = len(left) - most, set()
-        for folder, size in sorted(crowds.items(), key=lambda crowd: (-crowd[1], crowd[0])):
+        excess, folded = len(left) - limit, set()
+        for folder, size in sorted(counts.items(), key=lambda pair: (-pair[1], pair[0])):
             if excess > 0:
                 folded.add(folder)
                 excess -= size - 1

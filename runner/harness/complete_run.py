@@ -25,39 +25,40 @@ class Recorder(given.Together):
         super().__init__(stream, root, job)
         self.root, self.import_ms = root, job["given"]["import_ms"]
         self.names: list[str] = job["formats"]["modules"]  # as the node knows them
-        self.open: dict[str, int] = {}  # by name: the places of the modules that no earlier process has finished
-        for place, known in enumerate(job["together"]["known"]):
+        self.unfinished: dict[str, int] = {}  # by name: the places of the modules that no earlier process has finished
+        for position, known in enumerate(job["together"]["known"]):
             if known is not None:
-                self.open[self.names[place]] = place
-                self.counts[place] = self._read_known(known)
-        self.places = {self.files[place]: place for place in self.open.values()}
-        self.untold = {place: self.sources[self.files[place]].part(name) for name, place in self.open.items()}
+                self.unfinished[self.names[position]] = position
+                self.counts[position] = self._read_known(known)
+        self.positions = {self.files[position]: position for position in self.unfinished.values()}
+        self.unsent_sources = {position: self.sources[self.files[position]].part(name)
+                               for name, position in self.unfinished.items()}
         self.done: dict[int, pytest.Item] = {}  # by id(): the items that ran in an earlier process
         self.resumed: set[str] = set()          # the node ids that an earlier process has announced
         self.plain_ids = self.ids
-        self.ids = job["bridge"].PartIds(self.plain_ids, lambda: self.names[self.now])
+        self.ids = job["bridge"].PartIds(self.plain_ids, lambda: self.names[self.active])
 
-    def _list_parts(self, place: int) -> list[int]:
+    def _list_parts(self, position: int) -> list[int]:
         """The modules of the same file. `place` is the last."""
-        return [other for other in self.open.values() if self.files[other] == self.files[place] and other != place] + [
-            place]
+        return [other for other in self.unfinished.values()
+                if self.files[other] == self.files[position] and other != position] + [position]
 
-    def _place_of_item(self, item: Any) -> int:
+    def _position_of_item(self, item: Any) -> int:
         name = "" if id(item) in self.done else self.formats.frame.name_module(item)
-        return self.open.get(name, together.NOBODY)
+        return self.unfinished.get(name, together.NO_MODULE)
 
-    def _collect(self, place: int) -> None:
+    def _collect(self, position: int) -> None:
         """Each file has the whole time limit of an import."""
         self.alarm.stop()
-        for part in self._list_parts(place):
+        for part in self._list_parts(position):
             super()._collect(part)
         self.alarm = late.Alarm(self.root, self.import_ms)
 
     def _tell_problem(self, report: Any) -> None:
         if report.passed:
             return
-        for part in self._list_parts(self.now):
-            self._turn(part, r.COLLECTS)
+        for part in self._list_parts(self.active):
+            self._enter_stage(part, r.COLLECTS)
             super()._tell_problem(report)
 
     def _end_collection(self, session: pytest.Session) -> None:
@@ -74,5 +75,5 @@ class Recorder(given.Together):
                 self.indexes.setdefault(item.nodeid, []).append(known[0])
                 self.resumed.add(item.nodeid)
 
-    def _announce_of(self, place: int, nodeids: list[str]) -> None:
-        super()._announce_of(place, [nodeid for nodeid in nodeids if nodeid not in self.resumed])
+    def _announce_tests(self, position: int, nodeids: list[str]) -> None:
+        super()._announce_tests(position, [nodeid for nodeid in nodeids if nodeid not in self.resumed])

@@ -15,34 +15,35 @@ from typing import Any
 import _pytest.config as config
 
 # Who has one of these gets other plugins, or other defaults.
-LOOKED_AT = ("PYTEST_DEBUG", "TOX_ENV_DIR")
+CONFIG_VARIABLES = ("PYTEST_DEBUG", "TOX_ENV_DIR")
 
 
-class Beginning:
+class PrebuiltConfig:
     def __init__(self) -> None:
-        self.begin = config.get_config
-        names = inspect.signature(self.begin).parameters
-        self.words = {"prog": "pytest.main()"} if "prog" in names else {}
-        self.made = self.begin([], None, **self.words)
+        self.get_config = config.get_config
+        names = inspect.signature(self.get_config).parameters
+        self.kwargs = {"prog": "pytest.main()"} if "prog" in names else {}
+        self.made = self.get_config([], None, **self.kwargs)
 
     def offer(self) -> None:
         """To the next run in this process."""
         config.get_config = self._take
 
-    def _take(self, args: Any = None, plugins: Any = None, **words: Any) -> Any:
-        config.get_config = self.begin
-        if words != self.words or any(word.startswith("-p") for word in args) or any(map(os.environ.get, LOOKED_AT)):
-            return self.begin(args, plugins, **words)
+    def _take(self, args: Any = None, plugins: Any = None, **kwargs: Any) -> Any:
+        config.get_config = self.get_config
+        if kwargs != self.kwargs or any(arg.startswith("-p") for arg in args) or \
+                any(map(os.environ.get, CONFIG_VARIABLES)):
+            return self.get_config(args, plugins, **kwargs)
         self.made.invocation_params = config.Config.InvocationParams(args=args, plugins=plugins, dir=pathlib.Path.cwd())
         return self.made
 
 
-def prepare(payload: types.ModuleType) -> Beginning | None:
+def prepare(payload: types.ModuleType) -> PrebuiltConfig | None:
     """None where pytest has other insides."""
     main, arguments = sys.modules["__main__"], sys.argv[:]
     payload.pose_as_main([])  # whose name the parser of options keeps
     try:
-        return Beginning()
+        return PrebuiltConfig()
     except Exception:
         return None
     finally:

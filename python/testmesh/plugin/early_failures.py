@@ -10,54 +10,54 @@ from typing import Any, Callable
 
 import pytest
 
-from testmesh.plugin.choice import Choice
+from testmesh.plugin.ordering import Ordering
 from testmesh.plugin.layout import Layout
 from testmesh.plugin.reports import Translator
 
 Record = dict[str, Any]
 
-KEY = "testmesh/independent"  # the whole suite has run, and no verdict has depended on the order of the files
-DEFERRED = "lacked the files before"  # in the reason for a repeat (node/eval/slot_run.c)
+CACHE_KEY = "testmesh/independent"  # the whole suite has run, and no verdict has depended on the order of the files
+DEFERRED = "lacked the files before"  # in the reason for a repeat (node/eval/shift.c)
 SHOWN_MAX = 20
 MESSAGE_MAX = 200
-SHORT_S = 60  # of a longer suite the mesh does not repeat a failure after the files before it
+SHORT_SUITE_S = 60  # of a longer suite the mesh does not repeat a failure after the files before it
 
 
 def is_failure(record: Record) -> bool:
     return record["outcome"] in ("failed", "error")
 
 
-class Early:
-    def __init__(self, config: pytest.Config, layout: Layout, choice: Choice, translator: Translator,
+class EarlyFailures:
+    def __init__(self, config: pytest.Config, layout: Layout, ordering: Ordering, translator: Translator,
                  write: Callable[[str], None]) -> None:
-        self.layout, self.choice, self.translator, self.write = layout, choice, translator, write
+        self.layout, self.ordering, self.translator, self.write = layout, ordering, translator, write
         self.cache = getattr(config, "cache", None)
         self.is_lenient = config.option.mesh_lenient
-        self.is_independent: bool | None = self.cache.get(KEY, None) if self.cache else None  # None: not known
+        self.is_independent: bool | None = self.cache.get(CACHE_KEY, None) if self.cache else None  # None: not known
         self.records: dict[str, Record] = {}  # by their ids on the mesh
         self.failed: set[str] = set()
         self.in_order: set[str] = set()  # failed after all files before them
-        self.ever: set[str] = set()  # local ids of all that failed in any run
+        self.ever_failed: set[str] = set()  # local ids of all that failed in any run
         self.shown: list[str] = []  # local ids
-        self.since = 0.0  # of the first event
+        self.first_event_at = 0.0  # of the first event
 
-    def forget(self) -> None:
+    def reset(self) -> None:
         """Before each evaluation. Only the local ids stay."""
-        self.records, self.failed, self.in_order, self.since = {}, set(), set(), 0.0
+        self.records, self.failed, self.in_order, self.first_event_at = {}, set(), set(), 0.0
 
-    def take(self, event: Record) -> None:
+    def add_event(self, event: Record) -> None:
         record = {**event["result"], "module": event["module"]}
         test, name = record["test"], self.layout.local_id(record["test"])
-        self.since = self.since or time.monotonic()
+        self.first_event_at = self.first_event_at or time.monotonic()
         self.records[test] = record
         if not is_failure(record):
             self.failed.discard(test)
             return
         self.failed.add(test)
-        self.ever.add(name)
+        self.ever_failed.add(name)
         if event["in_order"]:
             self.in_order.add(test)
-        if name not in self.shown and len(self.shown) < SHOWN_MAX and not self.choice.is_left_out(name):
+        if name not in self.shown and len(self.shown) < SHOWN_MAX and not self.ordering.is_left_out(name):
             self.shown.append(name)
             message = self.translator.localise(record.get("message", "")).partition("\n")[0][:MESSAGE_MAX]
             self.write(f"{record['outcome'].upper()} {name}" + (f" - {message}" if message else ""))
@@ -68,7 +68,7 @@ class Early:
         """The failures that may end the run: those that the mesh is not expected to take back."""
         if self.is_lenient:
             return 0
-        is_sure = self.is_independent or time.monotonic() - self.since >= SHORT_S
+        is_sure = self.is_independent or time.monotonic() - self.first_event_at >= SHORT_SUITE_S
         return len(self.failed if is_sure else self.failed & self.in_order)
 
     def records_outside(self, modules: set[str]) -> list[Record]:
@@ -79,19 +79,19 @@ class Early:
     def remember(self, tests: list[Record], modules: dict[str, Record], is_whole: bool) -> None:
         """One verdict that depended on the order is remembered for good: the next division may hide it."""
         passed = [module for module in modules.values() if module.get("outcome") == "passed"]
-        depends = any("passes_only" in record or (record["test"] in self.ever and not is_failure(record))
+        depends = any("passes_only" in record or (record["test"] in self.ever_failed and not is_failure(record))
                       for record in tests) or any(DEFERRED in module.get("repeated", "") for module in passed)
         if self.cache and (depends or (is_whole and self.is_independent is None)):
             self.is_independent = not depends
-            self.cache.set(KEY, self.is_independent)
+            self.cache.set(CACHE_KEY, self.is_independent)
 
-    def doubts(self, used: list[Record]) -> list[str]:
+    def list_order_notes(self, used: list[Record]) -> list[str]:
         """Notes on the early failures that the report has in place of results."""
         return [f"{self.layout.local_id(record['test'])} failed without the modules before it; "
                 "--mesh-dist=no shows whether it needs them"
                 for record in used if is_failure(record) and record["test"] not in self.in_order]
 
-    def retractions(self, tests: list[Record], reported: set[str]) -> list[str]:
+    def list_retractions(self, tests: list[Record], reported: set[str]) -> list[str]:
         """Notes on the failures that were printed and that the report lacks."""
         outcomes = {record["test"]: record for record in tests}
         notes = []

@@ -5,12 +5,12 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 
-def count(number: int, noun: str) -> str:
+def pluralise(number: int, noun: str) -> str:
     return f"{number} {noun}" + ("" if number == 1 else "s")
 
 
 @dataclass
-class Proof:
+class Totals:
     collected: int = 0
     on_mesh: int = 0  # tests that were reported with a result of the mesh
     nodes: int = 0
@@ -20,6 +20,6 @@ class Proof:
 
     def __str__(self) -> str:
         left = self.collected - self.on_mesh - self.here - self.refused
-        return (f"{self.collected} collected, {self.on_mesh} ran on {count(self.nodes, 'node')}, {self.here} here"
+        return (f"{self.collected} collected, {self.on_mesh} ran on {pluralise(self.nodes, 'node')}, {self.here} here"
                 + (f", {self.refused} refused" if self.refused else "")
-                + (f", {left} not reported" if left else "") + f"; {count(self.equal, 'package')} equal")
+                + (f", {left} not reported" if left else "") + f"; {pluralise(self.equal, 'package')} equal")

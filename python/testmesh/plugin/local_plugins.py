@@ -27,12 +27,12 @@ def is_part(plugin: Any, module: str) -> bool:
     return (roles.module_of(plugin) + ".").startswith(module + ".")
 
 
-class Resident:
+class LocalPlugins:
     """Made after pytest_configure(). `names` are the values of -p and PYTEST_PLUGINS; `top` is the project's folder."""
 
     def __init__(self, config: pytest.Config, names: Iterable[str], top: Path) -> None:
         self.config = config
-        self.names = [name for name in dict.fromkeys(names) if self._stays(name, top)]
+        self.names = [name for name in dict.fromkeys(names) if self._stays_local(name, top)]
         parser = pytest.Parser(_ispytest=True)
         for hook in config.hook.pytest_addoption.get_hookimpls():
             if any(is_part(hook.plugin, name) for name in self.names):
@@ -40,10 +40,10 @@ class Resident:
         self.options = {name for group in (*parser._groups, parser._anonymous)
                         for option in group.options for name in option.names()}
 
-    def _stays(self, name: str, top: Path) -> bool:
+    def _stays_local(self, name: str, top: Path) -> bool:
         plugins = self.config.pluginmanager
         plugin = plugins.get_plugin(name)
-        if plugin is None or not roles.file_of(plugin) or roles.is_own(plugin, str(top)):
+        if plugin is None or not roles.file_of(plugin) or roles.is_project_plugin(plugin, str(top)):
             return False
         parts = [part for part in plugins.get_plugins() if is_part(part, name)]
         if any(any(roles.list_fixtures(part)) for part in parts) or getattr(plugin, "pytest_plugins", None):

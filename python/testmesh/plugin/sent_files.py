@@ -11,7 +11,7 @@ import pytest
 
 from testmesh.plugin import listing
 
-KEY = "testmesh/sent"
+CACHE_KEY = "testmesh/sent"
 SETTLED_NS = 2_000_000_000  # a file that changed just now may change again without a new time
 JSON_MAX = 16000            # that the node takes about a change
 
@@ -25,33 +25,33 @@ class Change(NamedTuple):
     is_rerun: bool = True  # False: the new evaluation takes only files from the earlier one
 
 
-def stamp(found: os.stat_result) -> list[int]:
+def stamp(info: os.stat_result) -> list[int]:
     """A program can restore the size and the mtime of a file, but not its ctime."""
-    return [found.st_size, found.st_mtime_ns, found.st_ctime_ns, found.st_ino, found.st_mode]
+    return [info.st_size, info.st_mtime_ns, info.st_ctime_ns, info.st_ino, info.st_mode]
 
 
-def is_settled(found: os.stat_result, now_ns: int) -> bool:
+def is_settled(info: os.stat_result, now_ns: int) -> bool:
     """Whether any change after `now_ns` will change the stamp."""
-    return now_ns - max(found.st_mtime_ns, found.st_ctime_ns) > SETTLED_NS
+    return now_ns - max(info.st_mtime_ns, info.st_ctime_ns) > SETTLED_NS
 
 
-class Memory:
+class SentFiles:
     def __init__(self, config: pytest.Config) -> None:
         self.cache = getattr(config, "cache", None)
-        kept = (self.cache.get(KEY, None) if self.cache else None) or {}
+        kept = (self.cache.get(CACHE_KEY, None) if self.cache else None) or {}
         self.before: dict[str, Any] = {**kept, "files": json.loads(kept["rows"])} if "rows" in kept else {}
         self.files: dict[str, Row] = {}
 
-    def look(self, files: dict[str, str]) -> None:
+    def scan(self, files: dict[str, str]) -> None:
         """Reads only the files whose stamp is new."""
         known = self.before.get("files", {})
         now = time.time_ns()
         self.files = {}
         for name, path in files.items():
-            found = os.lstat(path)
+            info = os.lstat(path)
             row = known.get(name)
-            if not row or row[3:] != stamp(found):
-                row = listing.read_file(path) + (stamp(found) if is_settled(found, now) else [])
+            if not row or row[3:] != stamp(info):
+                row = listing.read_file(path) + (stamp(info) if is_settled(info, now) else [])
             self.files[name] = row
 
     def change(self) -> Change | None:
@@ -63,7 +63,8 @@ class Memory:
                    if known.get(path) is not row and known.get(path, [])[:3] != row[:3]]
         return Change(self.before["evaluation"], changed, [path for path in known if path not in self.files])
 
-    def keep(self, evaluation: str | None) -> None:
+    def save(self, evaluation: str | None) -> None:
         """`None`: the mesh has not all of the files, and the next run sends them again."""
         if self.cache:  # The rows are one text, because the cache indents lists, which is slow.
-            self.cache.set(KEY, {"evaluation": evaluation, "rows": json.dumps(self.files)} if evaluation else None)
+            self.cache.set(CACHE_KEY,
+                           {"evaluation": evaluation, "rows": json.dumps(self.files)} if evaluation else None)

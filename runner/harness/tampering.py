@@ -9,10 +9,10 @@ import pytest
 
 Function = Callable[..., Any]
 
-EXCUSES = ("skip", "skipif", "xfail")
+EXCUSING_MARKS = ("skip", "skipif", "xfail")
 # Hooks that run a test's code and say what came of it: those of the project are not called.
-JUDGING = ("pytest_pyfunc_call", "pytest_runtest_call", "pytest_runtest_makereport",
-           "pytest_runtest_logreport")
+OUTCOME_HOOKS = ("pytest_pyfunc_call", "pytest_runtest_call", "pytest_runtest_makereport",
+                 "pytest_runtest_logreport")
 
 
 class Owner:
@@ -58,7 +58,7 @@ def is_excuse(error: object) -> bool:
 
 def excuses_of(item: pytest.Item) -> set[int]:
     """The marks that may excuse it."""
-    return {id(mark) for mark in item.iter_markers() if mark.name in EXCUSES}
+    return {id(mark) for mark in item.iter_markers() if mark.name in EXCUSING_MARKS}
 
 
 def path_of(hook: Any) -> str:
@@ -67,7 +67,7 @@ def path_of(hook: Any) -> str:
     return path or getattr(sys.modules.get(type(hook.plugin).__module__), "__file__", None) or ""
 
 
-def is_pytests(plugin: object) -> bool:
+def is_builtin_plugin(plugin: object) -> bool:
     """Or that of a format of the tests."""
     name = getattr(plugin, "__name__", None) or type(plugin).__module__
     return name.startswith(("_pytest.", "testmesh_formats."))
@@ -77,37 +77,37 @@ def is_wrapper(hook: Any) -> bool:
     return hook.hookwrapper or getattr(hook, "wrapper", False)
 
 
-def lost(before: list[pytest.Item], items: list[pytest.Item]) -> list[pytest.Item]:
+def list_removed(before: list[pytest.Item], items: list[pytest.Item]) -> list[pytest.Item]:
     left = {id(item) for item in items}
     return [item for item in before if id(item) not in left]
 
 
-def silence(hook: Any) -> None:
+def disable_hook(hook: Any) -> None:
     def wrap(*args: Any) -> Any:
         return (yield)
 
     hook.function = wrap if is_wrapper(hook) else lambda *args: None
 
 
-class Watch:
+class HookMonitor:
     def __init__(self, owner: Owner, has_settings: bool) -> None:
         self.owner, self.has_settings = owner, has_settings
         self.trusted = False  # whoever takes tests out just now may
-        self.takers: dict[int, str] = {}         # id of an item -> who took it out, or marked it
+        self.culprits: dict[int, str] = {}         # id of an item -> who took it out, or marked it
         self.accepted: dict[int, set[int]] = {}  # id of an item -> marks that may excuse it
 
     def begin(self, config: pytest.Config) -> None:
         """Before anything is collected."""
         for hook in config.hook.pytest_collection_modifyitems.get_hookimpls():
             if not is_wrapper(hook) and "items" in hook.argnames:
-                hook.function = self._watch(hook)  # type: ignore[misc]
+                hook.function = self._wrap_hook(hook)  # type: ignore[misc]
 
-    def silence_judges(self, config: pytest.Config) -> None:
+    def disable_outcome_hooks(self, config: pytest.Config) -> None:
         """Before anything runs."""
-        for name in JUDGING:
+        for name in OUTCOME_HOOKS:
             for hook in getattr(config.hook, name).get_hookimpls():
                 if self.owner.is_projects(path_of(hook)):
-                    silence(hook)
+                    disable_hook(hook)
 
     def accept(self, item: pytest.Item) -> None:
         """Its marks are those of the source."""
@@ -120,24 +120,24 @@ class Watch:
         if where:
             return "the code of the project skips it at %s: %s" % (where, error)
         if excuses_of(item) - self.accepted.get(id(item), set()):
-            return "%s marks it as skipped or as an expected failure" % self.name_taker(item)
+            return "%s marks it as skipped or as an expected failure" % self.name_culprit(item)
         return None
 
-    def name_taker(self, item: pytest.Item) -> str:
-        return "the project's " + self.takers.get(id(item), "conftest or plugin")
+    def name_culprit(self, item: pytest.Item) -> str:
+        return "the project's " + self.culprits.get(id(item), "conftest or plugin")
 
-    def _watch(self, hook: Any) -> Function:
-        function, place, path = hook.function, hook.argnames.index("items"), path_of(hook)
-        if is_pytests(hook.plugin):
-            return self._trusting(function)
+    def _wrap_hook(self, hook: Any) -> Function:
+        function, items_at, path = hook.function, hook.argnames.index("items"), path_of(hook)
+        if is_builtin_plugin(hook.plugin):
+            return self._wrap_trusted(function)
         if self.owner.is_projects(path):
-            return self._noting(function, place, os.path.relpath(path, self.owner.root))
+            return self._wrap_recording(function, items_at, os.path.relpath(path, self.owner.root))
         if self.has_settings or self.owner.is_given(path):
-            return self._accepting(self._trusting(function), place, lambda items, gone: None)
+            return self._wrap_accepting(self._wrap_trusted(function), items_at, lambda items, gone: None)
         # A plugin that the project's settings may tell to choose.
-        return self._accepting(function, place, lambda items, gone: items.extend(gone))
+        return self._wrap_accepting(function, items_at, lambda items, gone: items.extend(gone))
 
-    def _trusting(self, function: Function) -> Function:
+    def _wrap_trusted(self, function: Function) -> Function:
         def call(*args: Any) -> Any:
             self.trusted = True
             try:
@@ -146,24 +146,24 @@ class Watch:
                 self.trusted = False
         return call
 
-    def _noting(self, function: Function, place: int, name: str) -> Function:
+    def _wrap_recording(self, function: Function, items_at: int, name: str) -> Function:
         def call(*args: Any) -> Any:
-            before = [(item, excuses_of(item)) for item in args[place]]
+            before = [(item, excuses_of(item)) for item in args[items_at]]
             try:
                 return function(*args)
             finally:
-                left = {id(item) for item in args[place]}
-                self.takers.update((id(item), name) for item, marks in before
-                                   if id(item) not in left or excuses_of(item) - marks)
+                left = {id(item) for item in args[items_at]}
+                self.culprits.update((id(item), name) for item, marks in before
+                                     if id(item) not in left or excuses_of(item) - marks)
         return call
 
-    def _accepting(self, function: Function, place: int, mend: Function) -> Function:
+    def _wrap_accepting(self, function: Function, items_at: int, restore: Function) -> Function:
         def call(*args: Any) -> Any:
-            before = [(item, excuses_of(item)) for item in args[place]]
+            before = [(item, excuses_of(item)) for item in args[items_at]]
             try:
                 return function(*args)
             finally:
-                mend(args[place], lost([item for item, _ in before], args[place]))
+                restore(args[items_at], list_removed([item for item, _ in before], args[items_at]))
                 for item, marks in before:
                     self.accepted.setdefault(id(item), set()).update(excuses_of(item) - marks)
         return call

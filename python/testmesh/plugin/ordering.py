@@ -11,32 +11,33 @@ from testmesh.plugin.paths import join, relative
 PATHS_MAX = 32  # that the mesh takes; more are chosen here
 
 
-def _below(config: pytest.Config, word: str) -> str:
+def _to_nodeid(config: pytest.Config, arg: str) -> str:
     """The node id below the rootdir for a word of the command line."""
-    path, separator, rest = word.partition("::")
+    path, separator, rest = arg.partition("::")
     return relative(join(config.invocation_params.dir, path), config.rootpath) + separator + rest
 
 
-def contains(asked: str, nodeid: str) -> bool:
+def contains(selector: str, nodeid: str) -> bool:
     """Whether a folder, a file, a class or a test stands for this test."""
-    return asked == "." or nodeid == asked or (nodeid.startswith(asked) and nodeid[len(asked)] in "/:[")
+    return selector == "." or nodeid == selector or (nodeid.startswith(selector) and nodeid[len(selector)] in "/:[")
 
 
-class Choice:
+class Ordering:
     def __init__(self, config: pytest.Config) -> None:
         cache = getattr(config, "cache", None)
-        self.order = [_below(config, word) for word in config.args]
-        self.before = {nodeid for nodeid in (cache.get("cache/lastfailed", {}) if cache else ()) if nodeid}
+        self.order = [_to_nodeid(config, arg) for arg in config.args]
+        self.last_failed = {nodeid for nodeid in (cache.get("cache/lastfailed", {}) if cache else ()) if nodeid}
         self.is_failed_first = bool(config.getoption("failedfirst", False))
         is_last_failed = config.getoption("lf", False)
-        self.is_nothing = is_last_failed and not self.before and config.getoption("last_failed_no_failures") == "none"
-        self.failed = {nodeid for nodeid in self.before  # empty: all tests count
+        self.selects_nothing = is_last_failed and not self.last_failed and \
+            config.getoption("last_failed_no_failures") == "none"
+        self.failed = {nodeid for nodeid in self.last_failed  # empty: all tests count
                        if is_last_failed and (config.rootpath / nodeid.partition("::")[0]).exists()}
 
-    def place(self, nodeid: str) -> tuple[bool, int]:
+    def sort_key(self, nodeid: str) -> tuple[bool, int]:
         """By --ff, then by the word of the command line, or of `testpaths`, that comes to this test first."""
-        return (self.is_failed_first and nodeid not in self.before,
-                next((at for at, word in enumerate(self.order) if contains(word, nodeid)), len(self.order)))
+        return (self.is_failed_first and nodeid not in self.last_failed,
+                next((at for at, arg in enumerate(self.order) if contains(arg, nodeid)), len(self.order)))
 
     def is_left_out(self, nodeid: str) -> bool:
         """By --lf: it passed the last time."""
@@ -52,7 +53,7 @@ class Choice:
     def is_deselected(self, nodeid: str) -> bool:
         """Whether pytest counts what --lf leaves out: functions of files that are not named it never collects."""
         path, _, name = nodeid.partition("::")
-        return "::" in name.partition("[")[0] or any(word.partition("::")[0] == path for word in self.order)
+        return "::" in name.partition("[")[0] or any(arg.partition("::")[0] == path for arg in self.order)
 
     def paths(self) -> list[str]:
         """The files that are enough to run, relative to the rootdir; empty: all."""

@@ -19,38 +19,39 @@ from typing import Any, Iterator
 
 from testmesh.plugin import tree
 from testmesh.plugin.client import Node, StreamedForm
-from testmesh.plugin.memory import is_settled, stamp
+from testmesh.plugin.sent_files import is_settled, stamp
 
 BYTES_MIN = 4 << 20  # packing less takes no longer than starting the child
-CHILD = f"import sys; sys.path += sys.argv[1:]; import {__name__} as ahead; ahead.send()"
+CHILD_SCRIPT = f"import sys; sys.path += sys.argv[1:]; import {__name__} as ahead; ahead.send()"
 
 
-class Ahead:
+class EarlyUpload:
     """The side of pytest. After any failure the caller uploads as usual, which reports the cause if it lasts."""
 
     def __init__(self, node: Node) -> None:
         self.node = node
         self.child: subprocess.Popen[bytes] | None = None
-        self.begun: dict[str, tuple[str, list[int]]] = {}  # the path and the stamp of each name
+        self.started_files: dict[str, tuple[str, list[int]]] = {}  # the path and the stamp of each name
 
     def begin(self, files: dict[str, str]) -> None:
         with contextlib.suppress(OSError):
             now = time.time_ns()
-            settled = {name: found for name, path in files.items() if is_settled(found := os.lstat(path), now)}
-            if sum(found.st_size for found in settled.values()) < BYTES_MIN:
+            settled = {name: info for name, path in files.items() if is_settled(info := os.lstat(path), now)}
+            if sum(info.st_size for info in settled.values()) < BYTES_MIN:
                 return
-            self.begun = {name: (files[name], stamp(found)) for name, found in settled.items()}
+            self.started_files = {name: (files[name], stamp(info)) for name, info in settled.items()}
             self.child = subprocess.Popen(
-                [sys.executable, "-I", "-c", CHILD, str(Path(__file__).parents[2]), *map(str, sys.path)],
+                [sys.executable, "-I", "-c", CHILD_SCRIPT, str(Path(__file__).parents[2]), *map(str, sys.path)],
                 stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, env=self.node.environ)
-            self._tell(self.node.url, {name: files[name] for name in settled})
+            self._send_to_child(self.node.url, {name: files[name] for name in settled})
 
     def finish(self, files: dict[str, str], fields: dict[str, str]) -> dict[str, Any] | None:
         """Returns the node's response. None: nothing was begun, a file has changed, or the request failed."""
         with contextlib.closing(self), contextlib.suppress(OSError, ValueError):
-            if self.child and self.child.stdout and all(files.get(name) == path and stamp(os.lstat(path)) == then
-                                                        for name, (path, then) in self.begun.items()):
-                self._tell({name: path for name, path in files.items() if name not in self.begun}, fields)
+            if self.child and self.child.stdout and all(files.get(name) == path and stamp(os.lstat(path)) == old_stamp
+                                                        for name, (path, old_stamp) in self.started_files.items()):
+                self._send_to_child({name: path for name, path in files.items() if name not in self.started_files},
+                                    fields)
                 response, sent = json.loads(self.child.stdout.readline())
                 self.node.sent += sent
                 return dict(response)
@@ -62,7 +63,7 @@ class Ahead:
             child.kill()
             child.communicate()
 
-    def _tell(self, *values: object) -> None:
+    def _send_to_child(self, *values: object) -> None:
         assert self.child and self.child.stdin
         self.child.stdin.write(json.dumps(values).encode() + b"\n")
         self.child.stdin.flush()
@@ -88,6 +89,6 @@ def send() -> None:
 
     threading.Thread(target=pack, daemon=True).start()
     try:
-        print(json.dumps([Node(url).ask("POST", "/evaluation", form), form.sent]), flush=True)
+        print(json.dumps([Node(url).request("POST", "/evaluation", form), form.sent]), flush=True)
     finally:
         os._exit(0)  # Python aborts at its exit if a thread is still reading the standard input

@@ -10,30 +10,31 @@ from typing import Any
 
 import pytest
 
-from testmesh.plugin.client import SILENCE_S, Node, NoNode, Refused
+from testmesh.plugin.client import READ_TIMEOUT_S, Node, NoNode, Refused
 
 REQUESTS_AT_ONCE = 8
 # The header and the totals of a pytest on the mesh, and lines that only show its progress.
-OF_PYTEST = re.compile(r"^(=+ (test session starts|.* in [0-9.]+s.*) =+|platform \w+ -- Python .*|collected \d+ item.*"
-                       r"|(rootdir|configfile|testpaths|plugins|cachedir): .*|\S+\.py [.sxXFE]+|\.+)(\n|\Z)", re.M)
+PYTEST_LINES = re.compile(
+    r"^(=+ (test session starts|.* in [0-9.]+s.*) =+|platform \w+ -- Python .*|collected \d+ item.*"
+    r"|(rootdir|configfile|testpaths|plugins|cachedir): .*|\S+\.py [.sxXFE]+|\.+)(\n|\Z)", re.M)
 
 
-def is_asked_for(config: pytest.Config) -> bool:
+def is_requested(config: pytest.Config) -> bool:
     return config.getoption("capture", None) in ("no", "tee-sys") or bool(config.getoption("log_cli_level", None))
 
 
 def fetch(node: Node, evaluation: str, document: dict[str, Any]) -> dict[str, str]:
     """Returns the text of each module that printed some, by its path on the mesh."""
 
-    def read(place: str) -> str:
+    def fetch_log(log_path: str) -> str:
         try:
-            with node.open("GET", f"/evaluation/{evaluation}/logs/{urllib.parse.quote(place)}", None, SILENCE_S,
+            with node.open("GET", f"/evaluation/{evaluation}/logs/{urllib.parse.quote(log_path)}", None, READ_TIMEOUT_S,
                            {}) as response:
-                return OF_PYTEST.sub("", response.read().decode(errors="replace")).strip("\n")
+                return PYTEST_LINES.sub("", response.read().decode(errors="replace")).strip("\n")
         except (OSError, http.client.HTTPException, NoNode, Refused) as error:
             return "" if "printed nothing" in str(error) else f"mesh: the output is not available: {error}"
 
-    places = {path: f"{project}/{path}" for project, modules in document.get("module_results", {}).items()
-              for path, module in modules.items() if module.get("outcome") != "cancelled"}
+    log_paths = {path: f"{project}/{path}" for project, modules in document.get("module_results", {}).items()
+                 for path, module in modules.items() if module.get("outcome") != "cancelled"}
     with ThreadPoolExecutor(REQUESTS_AT_ONCE) as pool:
-        return {path: text for path, text in zip(places, pool.map(read, places.values())) if text}
+        return {path: text for path, text in zip(log_paths, pool.map(fetch_log, log_paths.values())) if text}

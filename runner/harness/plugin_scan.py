@@ -23,7 +23,7 @@ def _may_be_fixture(name: str, value: Any) -> bool:
     return type(value) is FIXTURE and (FIXTURE is not types.FunctionType or bool(vars(value)))
 
 
-class Names:
+class FilteredDir:
     """Takes the place of dir() where plugins are read. `own` are modules and classes of which it leaves out what is
     not wanted; of anything else, a project's above all, it says the same as dir()."""
 
@@ -32,37 +32,37 @@ class Names:
         self.is_wanted = is_wanted
         self.known: dict[tuple[int, int], list[str]] = {}
 
-    def of_owner(self, owner: Any) -> list[str]:
+    def list_cached(self, owner: Any) -> list[str]:
         """It is read again when somebody has added a name."""
         key = id(owner), len(vars(owner))
         if key not in self.known:
-            self.known[key] = self.of_place(vars(owner))
+            self.known[key] = self.list_wanted(vars(owner))
         return self.known[key]
 
-    def of_place(self, place: Mapping[str, Any]) -> list[str]:
-        return [name for name, value in place.items() if self.is_wanted(name, value)]
+    def list_wanted(self, namespace: Mapping[str, Any]) -> list[str]:
+        return [name for name, value in namespace.items() if self.is_wanted(name, value)]
 
     def __call__(self, holder: Any) -> list[str]:
         kind = type(holder)
         owners = (holder,) if kind is types.ModuleType else kind.__mro__[:-1]
         if not all(id(owner) in self.own for owner in owners):
             return dir(holder)
-        names = {name for owner in owners for name in self.of_owner(owner)}
+        names = {name for owner in owners for name in self.list_cached(owner)}
         if kind is not types.ModuleType:
-            names.update(self.of_place(getattr(holder, "__dict__", {})))
+            names.update(self.list_wanted(getattr(holder, "__dict__", {})))
         return sorted(names)
 
 
-def look_at_fewer(ours: Iterable[types.ModuleType], will_serve: bool) -> None:
+def install_filter(ours: Iterable[types.ModuleType], will_serve: bool) -> None:
     """In every fork of this process. `ours` have plugins beside pytest's own. A server reads them once for all."""
     modules = [module for name, module in sys.modules.items() if name.split(".")[0] == "_pytest"]
     modules += ours
-    places = {module.__name__ for module in modules}
+    module_names = {module.__name__ for module in modules}
     own = modules + [value for module in modules for value in vars(module).values()
-                     if isinstance(value, type) and value.__module__ in places]
+                     if isinstance(value, type) and value.__module__ in module_names]
     for reader, is_wanted in (("pluggy._manager", _may_be_hook), ("_pytest.fixtures", _may_be_fixture)):
         if reader in sys.modules:
-            vars(sys.modules[reader])["dir"] = names = Names(own, is_wanted)
+            vars(sys.modules[reader])["dir"] = names = FilteredDir(own, is_wanted)
             if will_serve:
                 for owner in own:
-                    names.of_owner(owner)
+                    names.list_cached(owner)

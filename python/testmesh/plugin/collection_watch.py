@@ -14,10 +14,10 @@ from _pytest.junitxml import LogXML
 
 from testmesh.plugin import declared, mode
 from testmesh.plugin.layout import find_top
-from testmesh.plugin.mode import Failure, Fallback, Offer
+from testmesh.plugin.mode import Failure, Fallback, Additions
 
 
-def causes(error: BaseException | None) -> Iterator[BaseException]:
+def walk_causes(error: BaseException | None) -> Iterator[BaseException]:
     seen = set()
     while error is not None and id(error) not in seen:
         seen.add(id(error))
@@ -34,13 +34,13 @@ def is_found(module: str) -> bool:
     return bool(spec and spec.origin)
 
 
-def describe(error: BaseException, top: Path) -> Failure:
+def describe_failure(error: BaseException, top: Path) -> Failure:
     module = error.name or "" if isinstance(error, ImportError) else ""
     paths = {Path(frame.f_code.co_filename) for frame, _ in traceback.walk_tb(error.__traceback__)}
-    own = sorted(path for path in paths if path.is_relative_to(top) and "site-packages" not in path.parts)
+    project_files = sorted(path for path in paths if path.is_relative_to(top) and "site-packages" not in path.parts)
     text = "" if isinstance(error, (SyntaxError, NameError, ImportError, pytest.Collector.CollectError)) else str(error)
     is_absent = isinstance(error, ModuleNotFoundError) and ("." not in module or not is_found(module))
-    return Failure(text, module, not is_absent, "\n".join(map(declared.read_text, own)))
+    return Failure(text, module, not is_absent, "\n".join(map(declared.read_text, project_files)))
 
 
 def withdraw_collection(session: pytest.Session) -> None:
@@ -55,7 +55,7 @@ def withdraw_collection(session: pytest.Session) -> None:
             xml.node_reporters_ordered.clear()
 
 
-class Attempt:
+class CollectionWatch:
     """A plugin that is registered if pytest collects locally."""
 
     def __init__(self, config: pytest.Config, fall_back: Callable[[str | None], None]) -> None:
@@ -75,8 +75,8 @@ class Attempt:
             self.fall_back(reason)
 
     @functools.cached_property
-    def offer(self) -> Offer:
-        return declared.find_offer(self.top, bool(self.config.known_args_namespace.mesh_service))
+    def additions(self) -> Additions:
+        return declared.estimate_additions(self.top, bool(self.config.known_args_namespace.mesh_service))
 
     def explain_runner(self) -> str | None:
         is_ci = os.environ.get("CI", "").lower() not in ("", "0", "false")
@@ -88,7 +88,7 @@ class Attempt:
             return str(error)
         if isinstance(error, (KeyboardInterrupt, pytest.Session.Failed)):
             return None
-        reasons = (mode.by_failure(describe(cause, self.top), self.offer) for cause in causes(error))
+        reasons = (mode.by_failure(describe_failure(cause, self.top), self.additions) for cause in walk_causes(error))
         return next(filter(None, reasons), None)
 
     @pytest.hookimpl(tryfirst=True)
@@ -100,9 +100,9 @@ class Attempt:
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_collection(self) -> Generator[None, Any, None]:
-        self.rescue((yield))
+        self.fall_back_on_error((yield))
 
-    def rescue(self, outcome: Any) -> bool:
+    def fall_back_on_error(self, outcome: Any) -> bool:
         """Replaces the exception of a hook with a fallback, if that helps. Returns whether it did."""
         reason = self.explain(outcome.excinfo[1]) if outcome.excinfo else None
         if reason:
