@@ -23,9 +23,9 @@ if TYPE_CHECKING:  # server.py supplies these at run time
     import seeds
     import source
     import standard_names
+    import tampering
     import titles
     import together
-    import tampering
 
 r = records
 load_whole: Any = None  # server.py sets it

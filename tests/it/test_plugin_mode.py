@@ -17,7 +17,7 @@ sys.path.insert(0, str(Path(ROOT, "python")))
 
 import describe_settings
 from testmesh.plugin import declared, ini, mode
-from testmesh.plugin.mode import Failure, Additions
+from testmesh.plugin.mode import Additions, Failure
 
 KEY = Additions(variables=frozenset({"KEY"}))
 SHOP = Additions(modules=frozenset({"shop"}))

@@ -14,7 +14,7 @@ from _pytest.junitxml import LogXML
 
 from testmesh.plugin import declared, mode
 from testmesh.plugin.layout import find_top
-from testmesh.plugin.mode import Failure, Fallback, Additions
+from testmesh.plugin.mode import Additions, Failure, Fallback
 
 
 def walk_causes(error: BaseException | None) -> Iterator[BaseException]:

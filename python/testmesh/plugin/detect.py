@@ -12,8 +12,8 @@ from types import SimpleNamespace
 import pytest
 
 from testmesh.plugin import request, returned, verdict
-from testmesh.plugin.ordering import Ordering
 from testmesh.plugin.early_failures import is_failure
+from testmesh.plugin.ordering import Ordering
 from testmesh.plugin.remote import Remote
 from testmesh.plugin.reports import is_collector
 from testmesh.plugin.verdict import Record

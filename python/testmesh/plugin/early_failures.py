@@ -10,8 +10,8 @@ from typing import Any, Callable
 
 import pytest
 
-from testmesh.plugin.ordering import Ordering
 from testmesh.plugin.layout import Layout
+from testmesh.plugin.ordering import Ordering
 from testmesh.plugin.reports import Translator
 
 Record = dict[str, Any]

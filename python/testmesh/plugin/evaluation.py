@@ -14,9 +14,9 @@ from typing import IO, Any, Callable, Iterator, NamedTuple
 import pytest
 
 from testmesh.plugin import base, listing, mode, tree
-from testmesh.plugin.early_upload import EarlyUpload
-from testmesh.plugin.client import OUTAGE_RETRY_S, BUSY_RETRY_S, Busy, Form, Node, NoNode, Refused
+from testmesh.plugin.client import BUSY_RETRY_S, OUTAGE_RETRY_S, Busy, Form, Node, NoNode, Refused
 from testmesh.plugin.early_failures import EarlyFailures
+from testmesh.plugin.early_upload import EarlyUpload
 from testmesh.plugin.sent_files import JSON_MAX, Change, SentFiles
 
 SERVER_ERROR = 500

@@ -8,8 +8,7 @@ from typing import Any, Callable
 
 import pytest
 
-from testmesh.plugin import addopts, notices, uncaptured, request, returned, signals, verdict
-from testmesh.plugin.ordering import Ordering
+from testmesh.plugin import addopts, notices, request, returned, signals, uncaptured, verdict
 from testmesh.plugin.client import Node
 from testmesh.plugin.command import Command
 from testmesh.plugin.early_failures import EarlyFailures, is_failure
@@ -17,6 +16,7 @@ from testmesh.plugin.evaluation import Evaluation, Results
 from testmesh.plugin.journals import Journals
 from testmesh.plugin.layout import PROJECT, Layout
 from testmesh.plugin.mode import join_names
+from testmesh.plugin.ordering import Ordering
 from testmesh.plugin.reports import Translator
 from testmesh.plugin.summary import Summary
 from testmesh.plugin.verdict import Fault, Record

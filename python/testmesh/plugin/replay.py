@@ -17,11 +17,11 @@ from typing import Any, Iterator, NamedTuple, NoReturn
 import pytest
 
 from testmesh.plugin import environ, paths, write_line
-from testmesh.plugin.ordering import contains
 from testmesh.plugin.client import DEFAULT_URL, Node, NoNode, Refused
 from testmesh.plugin.evaluation import Evaluation, MeshFault
 from testmesh.plugin.layout import find_top
 from testmesh.plugin.mirror.identity import CaseCounter, Identity, pair
+from testmesh.plugin.ordering import contains
 from testmesh.plugin.returned import JOURNAL, unpack
 
 RESTARTED = "mesh-replay"  # an -X option, which prevents a second restart

@@ -11,20 +11,20 @@ from typing import Any, Collection, Generator, Iterator
 import pytest
 
 from testmesh.plugin import checks, environ, mode, namesakes, notices, verdict, write_line
-from testmesh.plugin.collection_watch import CollectionWatch, withdraw_collection
-from testmesh.plugin.ordering import Ordering
 from testmesh.plugin.client import Node, NoNode, Refused
+from testmesh.plugin.collection_watch import CollectionWatch, withdraw_collection
 from testmesh.plugin.command import TOLERATED, Command
 from testmesh.plugin.detect import Detect
 from testmesh.plugin.evaluation import SERVER_ERROR, MeshFault
 from testmesh.plugin.layout import find_top
+from testmesh.plugin.local_plugins import LocalPlugins
 from testmesh.plugin.mirror import roles
 from testmesh.plugin.mirror.local import why_not_local
 from testmesh.plugin.mirror.run import Mirror
 from testmesh.plugin.mode import Fallback
+from testmesh.plugin.ordering import Ordering
 from testmesh.plugin.remote import Remote
 from testmesh.plugin.reports import add_faults_to_junit
-from testmesh.plugin.local_plugins import LocalPlugins
 from testmesh.plugin.summary import Summary
 
 INTERNAL_ERROR = 3

@@ -7,7 +7,7 @@ from typing import Any, Iterator
 
 from testmesh.plugin.layout import Layout
 from testmesh.plugin.mirror.contents import Contents, Obstacle
-from testmesh.plugin.mirror.installed import Origin, Package, share_package, find_edited
+from testmesh.plugin.mirror.installed import Origin, Package, find_edited, share_package
 from testmesh.plugin.mirror.markers import Difference
 from testmesh.plugin.mirror.rejected import NATIVE, Rejected
 from testmesh.plugin.mode import join_names

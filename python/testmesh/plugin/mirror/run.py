@@ -12,9 +12,9 @@ from testmesh.plugin.mirror.import_path import read_initial_path
 from testmesh.plugin.mirror.local import LocalRunner, flags_of, note_skips
 from testmesh.plugin.mirror.packages import NewPlan, Packages
 from testmesh.plugin.mirror.playback import Playback
-from testmesh.plugin.mirror.totals import Totals
 from testmesh.plugin.mirror.rejected import Rejected
 from testmesh.plugin.mirror.tests import Tests
+from testmesh.plugin.mirror.totals import Totals
 from testmesh.plugin.mirror.upload import Upload
 from testmesh.plugin.remote import Remote
 
