@@ -1,4 +1,7 @@
-"""Starts the program, if this installation has it."""
+"""The `testmesh` command of the Python package: replaces this process with the compiled program in bin/.
+
+An installation without that program prints how to get it. The pytest plugin in plugin/ works either way.
+"""
 
 from __future__ import annotations
 
@@ -32,7 +35,7 @@ def main() -> typing.NoReturn:
               file=sys.stderr)
         sys.exit(EXIT_USAGE)
     environment = dict(os.environ)
-    uv = pathlib.Path(sysconfig.get_path("scripts"), "uv")  # a package that this one requires
+    uv = pathlib.Path(sysconfig.get_path("scripts"), "uv")  # uv is a dependency of this package
     if uv.exists():
         environment.setdefault("TESTMESH_UV", str(uv))
     os.execve(PROGRAM, ["testmesh", *sys.argv[1:]], environment)

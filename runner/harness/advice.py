@@ -1,6 +1,8 @@
-"""Notes for the project, from tests that miss an optional package or the folder .git.
+"""Advises the user when tests fail or are skipped for lack of an optional package or of the folder .git.
 
-runner/describe/describe_advice.py says which option installs a module. A note travels as a warning of CATEGORY.
+plugin.py passes pytest's reports to an Adviser, which searches their texts. The option that installs a module, such as
+`--group NAME`, was found when the project was prepared (runner/describe/describe_advice.py). Each note is sent to the
+node as a warning of CATEGORY.
 """
 from __future__ import annotations
 
@@ -22,7 +24,8 @@ IMPORTED = r"""(?m)(?:^[ \t]*(?:try: *)?(?:import|from) +|(?:importorskip|find_s
 
 
 class Adviser:
-    """For one job. `settings` is run["advice"]."""
+    """Advises for one job. `settings` has the `options` that install each module, and says whether the project was
+    given by URL. `stream` leads to the node, and `records` is the module records.py."""
 
     def __init__(self, settings: dict[str, Any], stream: Any, records: Any) -> None:
         self.options: dict[str, str] = settings["options"]
@@ -36,7 +39,8 @@ class Adviser:
         return INSTALLS % option if option else ""
 
     def read_report(self, report: Any, message: str, text: str) -> None:
-        """Call it in the turn of the report's module, with the report's short and long explanation."""
+        """Sends the notes for a report, given its short and long explanation. The node attributes them to the current
+        module, so call it while that is the report's module."""
         if report.outcome == "failed":
             self.read_failure(message + "\n" + text)
         elif isinstance(report.longrepr, tuple):
@@ -50,7 +54,8 @@ class Adviser:
             self._send_note(NO_GIT)
 
     def _read_skip(self, path: str, reason: str) -> None:
-        """A reason that names no module may follow from an optional import of its file."""
+        """Sends the notes for a skip. If the reason names no module, an optional import of the file may be the
+        cause."""
         if (path, reason) in self.skips:
             return
         self.skips.add((path, reason))
@@ -86,5 +91,5 @@ def read_imports(path: str) -> list[str]:
     try:
         with open(path, "rb") as file:
             return re.findall(IMPORTED, file.read(SOURCE_MAX).decode("utf-8", "replace"))
-    except Exception:  # likewise
+    except Exception:  # a test may have replaced open()
         return []

@@ -1,5 +1,8 @@
-"""Compiles one program. What the compiler makes goes to the output folder, or what it says of it. A job with a service
-makes that service's initial data instead."""
+"""A sandboxed job that compiles one program of a stress test, which rounds.py runs later.
+
+It stores the binary as FOLDER/NAME in the job's output folder, or the compiler's messages as FOLDER/NAME.errors. If the
+job names a service, such as PostgreSQL, it makes that service's initial data instead.
+"""
 from __future__ import annotations
 
 import os
@@ -14,7 +17,7 @@ MESSAGES_MAX = 65536
 
 
 def build(job: dict[str, typing.Any]) -> typing.Any:
-    """`args`: the program's name, the folder that it is made in, then the compiler's words."""
+    """Runs the job. job["args"] has the program's name, then the compiler's command, with {program} for the output."""
     if job["services"]:
         return services.make_template(job)
     name, *argv = job["args"]

@@ -1,4 +1,7 @@
-"""Fills caches of the standard library in the server, so that its forks need not. No answer changes by that."""
+"""Fills caches of the standard library in the server, the warm Python process from which the jobs are forked.
+
+Each job then inherits them. This only saves time, and changes no result.
+"""
 from __future__ import annotations
 
 import argparse

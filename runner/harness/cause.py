@@ -1,7 +1,10 @@
-"""What an exception comes to in one line, and where in the project: "KeyError: 'API_KEY' at conftest.py:3".
+"""Explains an exception in one line, with its location in the project: "KeyError: 'API_KEY' at conftest.py:3".
 
-For whatever keeps pytest from starting, a module from being imported, or pytest from going on. Found by
-the exception and its frames, never by what was printed.
+plugin.py and payload.py use it for errors that stop pytest or the import of a module. The explanation comes from the
+exception and its frames, never from printed output.
+
+The hint_for_*() functions recognise common causes, also for failed tests: a missing module, file, variable or server,
+or a limit of the node. Each returns a text to append to the message, which begins with "; ", or "".
 """
 import errno
 import linecache
@@ -20,15 +23,15 @@ if TYPE_CHECKING:  # server.py supplies these at run time
     import services
 
 CODE_SHOWN = 80
-PAYLOAD_PID = 2  # in a sandbox (runner/jail/confine.h)
+PAYLOAD_PID = 2  # the pid of the tests' process if it is in a sandbox (runner/jail/confine.h)
 STDLIB = os.path.dirname(os.__file__)
 SETTINGS = ("pytest.toml", ".pytest.toml", "pytest.ini", ".pytest.ini", "pyproject.toml", "tox.ini",
             "setup.cfg")
 UTF16_MARKS = ((b"\xff\xfe", "UTF-16"), (b"\xfe\xff", "UTF-16"))
 BYTE_ORDER_MARK = b"\xef\xbb\xbf"
-# What pytest wraps around the exception that says it.
+# The exceptions that pytest wraps around the real error.
 WRAPPERS = ("ConftestImportFailure", "PluginImportFailure", "CollectError")
-# Whose options they are, by how those begin.
+# The beginnings of well-known options, each with the package that declares it.
 PLUGINS = (
     ("--cov", "pytest-cov"), ("--no-cov", "pytest-cov"),
     ("--numprocesses", "pytest-xdist"), ("-n", "pytest-xdist"), ("--dist", "pytest-xdist"),
@@ -45,7 +48,7 @@ PLUGINS = (
 
 # How python-decouple, Starlette and environs name a variable that is not set.
 UNSET = r"(\w+) not found\. Declare it as envvar|Config '(\w+)' is missing|Environment variable \"(\w+)\" not set"
-# KEY = os.getenv("SHOP_KEY"): the name that gets the value, if any, and the variable.
+# Matches `KEY = os.getenv("SHOP_KEY")`. The groups are the name that gets the value, if any, and the variable.
 GETENV = r"""(?:\b(\w+)["'\]]*(?:: ?\w+)? ?[=:] ?(?:\w+\()?(?:os\.)?)?""" \
          r"""(?:getenv|environ\.get)\(\s*["'](\w+)["']\s*\)(?! or)"""
 NAMES_SHOWN = 10
@@ -58,7 +61,7 @@ GENERATED = (
     (r"^(?!.*test).*\.py$", r"""["'/]NAME\.py["']\)?(, *(mode=)?["']w|\.write_)"""),
     (r"(^|/)\.gitignore$", r"^([^#!\s]*/)?NAME\.py\s*$"),
 )
-# The same for signs that its package is listed.
+# Signs, in the same form, that the project lists a module's package among its requirements.
 PACKAGE = r"(py|python-)?NAME(-python|-binary)?"
 LISTED = (
     (r"(?i)(^|[/_.-])(req|dep).*\.(txt|in|pip)$|\.list$|(^|/)(Pipfile|setup\.cfg|tox\.ini|pyproject\.toml)$",
@@ -67,13 +70,14 @@ LISTED = (
      r"""(?i)(^|[\[,])(?<!modules=\[)(?<!packages=\[)[ \t]*["']""" + PACKAGE + r""" *["'<>=!~;@\[]"""),
 )
 
-Frame = Tuple[str, int, str]  # file below the root, line, its code
+Frame = Tuple[str, int, str]  # path relative to the project, line number, source text
 
-adviser: Any = None  # of advice.py; payload.py sets it for a project that is installed as its author does
+# An Adviser of advice.py, which knows the options that install optional packages. payload.py may set it.
+adviser: Any = None
 
 
 def is_url() -> bool:
-    """Whether the sender can give options, but cannot change a file."""
+    """Whether the project was given by its URL, so that the user can add options but cannot change a file."""
     return bool(adviser and adviser.is_url)
 
 
@@ -84,7 +88,7 @@ def hint_for_option(error: BaseException) -> str:
 
 
 class Causes:
-    """Says it for one project."""
+    """Explains the exceptions of the project whose folder is `root`."""
 
     def __init__(self, root: str, is_given: bool = False) -> None:
         """`is_given`: the tests are an instructor's."""
@@ -94,9 +98,9 @@ class Causes:
         self.advice: Dict[str, str] = {}  # by missing module
 
     def of(self, error: BaseException) -> Tuple[str, str]:
-        """The line, and all there is to say about it."""
+        """Returns the one-line explanation and the details, which are usually a traceback."""
         inner = unwrap(error)
-        try:  # an exception of the project's may fail to say itself, and so may Python without its library
+        try:  # The str() of a project's exception may raise, and the standard library may be unusable.
             message = self._explain_settings(error)
             if message:
                 return message, str(error)
@@ -109,13 +113,12 @@ class Causes:
             return message, ""
 
     def explain_collect_error(self, error: BaseException) -> Optional[str]:
-        """As above for what a collector raised; None where pytest's own words say it better."""
+        """Returns the one-line explanation of a collector's error, or None if pytest's own message is better."""
         has_pytest_message = type(unwrap(error)).__name__ in ("CollectError", "Failed", "Skipped")
         return None if has_pytest_message else self.of(error)[0]
 
     def hint_for_missing(self, error: BaseException) -> str:
-        """What is to be known of a file that another module may have written, of a module that is in no
-        package here, or of a variable that is not set; "" for any other error."""
+        """Returns a hint on a missing file, module or variable, or on an unsuitable Python; "" for any other error."""
         python_hint = interpreter.explain_import(chain(error)) or interpreter.explain_syntax(error, self.is_given)
         if python_hint:
             return python_hint
@@ -162,7 +165,7 @@ class Causes:
                                self._hint_for_variables(error))
 
     def _hint_for_module(self, error: BaseException) -> str:
-        """Where a module that is not found lies, or under which name."""
+        """Says whether a missing module is in another folder, has a similar file name, or must be installed."""
         if not isinstance(error, ModuleNotFoundError) or not error.name or "." in error.name:
             return ""
         if hint_for_option(error):
@@ -185,7 +188,8 @@ class Causes:
         return self._hint_for_left_out(error) or alone + self._hint_for_unlisted(error)
 
     def _hint_for_unlisted(self, error: ModuleNotFoundError) -> str:
-        """Advice for a module that is neither Python's nor the project's. An instructor's test asks for the latter."""
+        """Advises on a missing module that is neither Python's nor in the project. An import in an instructor's test
+        gets no advice, since it asks for a module that the student should have written."""
         name, frame = error.name or "_", self._last_project_frame(error)
         if "." in name or name[0] == "_" or name in getattr(sys, "stdlib_module_names", ()) or frame is None or \
                 self.is_given and re.search(r"(^|/)(test|conftest)|_test\.py$", frame[0]) or \
@@ -270,7 +274,7 @@ class Causes:
                 if name in words or holder in words and (holder.isupper() or path in files)]
 
     def _hint_for_left_out(self, error: ModuleNotFoundError) -> str:
-        """What the project requires and could not be installed: it may have had the module."""
+        """Names the requirements that could not be installed, one of which may have had the missing module."""
         try:
             with open(os.path.join(self.root, ".testmesh", "left-out"), encoding="utf-8") as file:
                 lines = [line.strip() for line in file if " is left out" in line]
@@ -285,14 +289,14 @@ class Causes:
         return text.replace(self.root + os.sep, "")
 
     def _project_path(self, path: str) -> Optional[str]:
-        """A file's name below the root, None for one elsewhere and for installed packages."""
+        """Returns a file's path relative to the root, or None for a file elsewhere or in an installed package."""
         if path.startswith("<"):  # <string>, <frozen importlib._bootstrap>
             return None
         name = os.path.relpath(os.path.join(self.root, path), self.root)
         return None if name.startswith(".") or "site-packages" in name else name
 
     def _last_project_frame(self, error: BaseException) -> Optional[Frame]:
-        """The last line of the project that was at work."""
+        """Returns the innermost frame of the traceback that is in a file of the project."""
         found = None
         for frame, line in walk_frames(error.__traceback__):
             name = self._project_path(frame)
@@ -301,7 +305,8 @@ class Causes:
         return found
 
     def _explain_shadowing(self, error: BaseException) -> str:
-        """Where code of others met a module of the project in place of Python's own."""
+        """Returns a prefix for the message if other code failed because the project shadows a standard module; else
+        ""."""
         frames = [file for file, _ in walk_frames(error.__traceback__)]
         if frames and self._project_path(frames[-1]):
             return ""
@@ -312,7 +317,7 @@ class Causes:
         return ""
 
     def _format_traceback(self, error: BaseException) -> str:
-        """A traceback from the project's first line on: what is before it is pytest's and ours."""
+        """Formats the traceback from the project's first frame on. Earlier frames belong to pytest and the harness."""
         start = error.__traceback__
         while start and self._project_path(start.tb_frame.f_code.co_filename) is None:
             start = start.tb_next
@@ -391,7 +396,8 @@ def hint_for_service(error: BaseException) -> str:
 
 
 def find_limit(error: BaseException) -> Optional[Tuple[str, str]]:
-    """(what is limited, the option). An exception from a `raise` statement, as in a mock, was not the kernel's."""
+    """Returns the exhausted resource and the node's option for it, or None. An exception from a `raise` statement, as
+    in a mock, does not count, since the kernel did not cause it."""
     frames = list(walk_frames(error.__traceback__))
     if not frames or not isinstance(error, (OSError, RuntimeError, MemoryError)):
         return None
@@ -430,7 +436,7 @@ def explain_encoding(name: str, data: bytes, at: int) -> str:
 
 
 def explain_usage(text: str) -> str:
-    """What argparse says behind its summary, and which package would know the option."""
+    """Returns argparse's error without the usage text, and names the packages that declare the unknown options."""
     line = text.rsplit(": error: ", 1)[-1].split("\n")[0]
     if line.startswith("unrecognized arguments: "):
         wanted = {package: None for word in line.split()[2:] for start, package in PLUGINS
@@ -441,7 +447,7 @@ def explain_usage(text: str) -> str:
 
 
 def unwrap(error: BaseException) -> BaseException:
-    """The exception below what pytest made of it."""
+    """Returns the original exception inside of pytest's WRAPPERS."""
     while type(error).__name__ in WRAPPERS:
         inner = getattr(error, "cause", None) or error.__cause__
         before_8 = getattr(error, "excinfo", None)
@@ -486,7 +492,7 @@ def walk_files(root: str) -> Iterator[str]:
 
 
 def is_waiting_for_input(error: BaseException) -> bool:
-    """input(), with or without pytest's own standard input."""
+    """Whether the error comes from reading the standard input, as by input(), with or without pytest's capture."""
     files: List[str] = [file for file, _ in walk_frames(error.__traceback__)]
     return isinstance(error, EOFError) or \
         isinstance(error, OSError) and files[-1].endswith(os.path.join("_pytest", "capture.py"))

@@ -27,20 +27,22 @@ if TYPE_CHECKING:  # server.py supplies these at run time
 
 TASK = ".testmesh-task"
 RESERVED_FOLDER = ".testmesh"
-DEPTH_MAX = 100  # each level takes two descriptors
-FOLDER_BYTES_MAX = 2048  # of a path, so that the node can open each file for the manifest
-ENTRY_BYTES = 1024  # the least that an entry counts
+DEPTH_MAX = 100  # of nested folders; copying takes two descriptors for each level
+# The longest path of a folder. The node must be able to open each file when it lists the stored tree.
+FOLDER_BYTES_MAX = 2048
+ENTRY_BYTES = 1024  # each file or folder counts at least this much against bytes_max
 PR_SET_DUMPABLE = 4
 NODE_ERRNOS = (errno.ENOSPC, errno.EDQUOT, errno.EIO, errno.EROFS, errno.ENFILE)
 SETTINGS = re.compile(r"conftest\.py|\.?pytest\.(ini|toml)|pyproject\.toml|tox\.ini|setup\.cfg")
-IMPORTED_FIRST = re.compile(r"(.*?)(/__init__\.pyc?|(/__init__)?(\.[\w-]+)?\.so)")  # a package, a compiled module
+# Matches a package or a compiled module, which Python imports in preference to NAME.py. The first group is NAME.
+IMPORTED_FIRST = re.compile(r"(.*?)(/__init__\.pyc?|(/__init__)?(\.[\w-]+)?\.so)")
 TESTS = re.compile(r"(?i)(.*[-_ ]|unit|py)?(test|prueba).*")  # a folder of tests
 MODULE = re.compile(r"test_.*\.py|.*_test\.py")
 
 
 def run(root: str, job: dict[str, Any], record_fd: int) -> dict[str, Any]:
     """Returns {} for success, {"error": text} for the project's fault, or {"fault": text} for the node's."""
-    ctypes.CDLL(None).prctl(PR_SET_DUMPABLE, 0, 0, 0, 0)  # or the commands find our descriptors in /proc
+    ctypes.CDLL(None).prctl(PR_SET_DUMPABLE, 0, 0, 0, 0)  # otherwise the commands could open our descriptors in /proc
     output = job["output_fd"]
     with open(os.open(TASK, os.O_RDONLY, dir_fd=output), "rb") as file:
         task = json.load(file)
@@ -50,6 +52,8 @@ def run(root: str, job: dict[str, Any], record_fd: int) -> dict[str, Any]:
     settings, modules = payload.read_run(root), list_modules(root)
 
     def is_protected(path: str) -> bool:
+        """Whether the path is stored before the commands run. payload.VAULT is the private folder of the test
+        formats."""
         return path.split("/")[0] in (RESERVED_FOLDER, payload.VAULT) or path in given or \
             overrides(root, path, given, folders)
 
@@ -74,8 +78,8 @@ def run(root: str, job: dict[str, Any], record_fd: int) -> dict[str, Any]:
 
 
 def list_given(root: str, task: dict[str, Any]) -> set[str]:
-    """The instructor's files. Only a format lists them all; otherwise they are the Python files and the folder of
-    tests."""
+    """Returns the instructor's files. Only tests in another grader's format come with a complete list. Otherwise these
+    are the task's files and everything in their folder of tests."""
     if task["has_formats"]:
         with open(os.path.join(root, payload.VAULT, "formats.json"), "rb") as file:
             paths = set(json.load(file)["given"])
@@ -103,7 +107,8 @@ def overrides(root: str, path: str, given: set[str], folders: set[str]) -> bool:
 
 
 def run_in_child(root: str, task: dict[str, Any], private_fds: tuple[int, int]) -> str:
-    """Returns why a command failed, or "". Even the tests' import path may run code of the project, in a .pth file."""
+    """Runs the commands, and returns why one failed, or "". The child closes `private_fds` first, because even setting
+    up the import path may run code of the project, in a .pth file."""
     reader, writer = os.pipe()
     child = os.fork()
     if child == 0:
@@ -147,7 +152,7 @@ def list_modules(root: str) -> set[str]:
 
 
 def update_lists(root: str, settings: dict[str, Any], created: set[str], output: int) -> None:
-    """The description may have listed the test files, before the commands created or removed some."""
+    """Updates the lists of test files in run.json, which were made before the commands created or removed some."""
     def updated(paths: list[str], more: set[str]) -> list[str]:
         return [path for path in paths if os.path.exists(os.path.join(root, path))] + sorted(more)
 

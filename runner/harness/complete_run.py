@@ -1,7 +1,10 @@
-"""Records a complete run of the instructor's tests, or its second run (node/doc/doc_runs.h).
+"""Records a complete run, in which an instructor's visible and hidden tests share one process (node/doc/doc_runs.h).
 
-A file is collected once, but its visible and its hidden part are two modules for the node, which take turns. If a test
-ends the process, the next process collects all files again, and runs the remaining tests in the same order.
+It also records the second run, which repeats the visible tests alone for students to read. given.py loads it for both.
+
+A file is collected once, but its visible and its hidden part are two modules for the node, each with its position in
+the job's list. If a test ends the process, the next process collects all files again, and runs the remaining tests in
+the same order. `known` then lists the tests that earlier processes have announced, and whether each has finished.
 """
 from __future__ import annotations
 
@@ -24,8 +27,8 @@ class Recorder(given.Together):
     def __init__(self, stream: Any, root: str, job: dict[str, Any]) -> None:
         super().__init__(stream, root, job)
         self.root, self.import_ms = root, job["given"]["import_ms"]
-        self.names: list[str] = job["formats"]["modules"]  # as the node knows them
-        self.unfinished: dict[str, int] = {}  # by name: the places of the modules that no earlier process has finished
+        self.names: list[str] = job["formats"]["modules"]  # the node's name of each module
+        self.unfinished: dict[str, int] = {}  # name -> position, for the modules that no earlier process has finished
         for position, known in enumerate(job["together"]["known"]):
             if known is not None:
                 self.unfinished[self.names[position]] = position
@@ -34,12 +37,12 @@ class Recorder(given.Together):
         self.unsent_sources = {position: self.sources[self.files[position]].part(name)
                                for name, position in self.unfinished.items()}
         self.done: dict[int, pytest.Item] = {}  # by id(): the items that ran in an earlier process
-        self.resumed: set[str] = set()          # the node ids that an earlier process has announced
+        self.resumed: set[str] = set()  # the node ids that an earlier process has announced
         self.plain_ids = self.ids
         self.ids = job["bridge"].PartIds(self.plain_ids, lambda: self.names[self.active])
 
     def _list_parts(self, position: int) -> list[int]:
-        """The modules of the same file. `place` is the last."""
+        """Returns the positions of the unfinished modules of the same file, with `position` last."""
         return [other for other in self.unfinished.values()
                 if self.files[other] == self.files[position] and other != position] + [position]
 
@@ -48,7 +51,7 @@ class Recorder(given.Together):
         return self.unfinished.get(name, together.NO_MODULE)
 
     def _collect(self, position: int) -> None:
-        """Each file has the whole time limit of an import."""
+        """Begins the collection of all parts of a file. Each file gets the whole time limit of an import."""
         self.alarm.stop()
         for part in self._list_parts(position):
             super()._collect(part)

@@ -1,12 +1,13 @@
-"""The end of a run of pytest: its coverage, the files that go back to the caller, and the exit of Python.
+"""Finishes a run of pytest in the sandbox: checks the coverage, returns files to the client, and exits Python.
 
-The files travel as one zip:
+plugin.py registers an Ending beside the recorder, the plugin that sends the results to the node. payload.py calls
+leave() last. The files are sent as one zip:
 
-    files/PATH      what the tests wrote, of the patterns in `fetch`
-    deleted         what they deleted of those, a path on each line
-    coverage        the data file of coverage.py, if the caller combines it
+    files/PATH      the files that the tests wrote and that match the request's `fetch` patterns
+    deleted         the matching files that they deleted, a path on each line
+    coverage        the data file of coverage.py, if the client combines it
     coverage.txt    the report that pytest-cov printed, if this process made it
-    journal.json    see journal.py
+    journal.json    further facts about the process, for `pytest --mesh` (journal.py)
 """
 from __future__ import annotations
 
@@ -38,7 +39,7 @@ def threshold_of(config: Any) -> float:
 
 
 def skip_report(config: Any) -> None:
-    """Of a part of the suite neither the total nor the warnings of coverage.py mean anything."""
+    """Turns off pytest-cov's report, threshold and warnings, which mean nothing for a part of the suite."""
     plugin = coverage_of(config)
     if plugin:
         plugin.options.cov_fail_under = 0
@@ -79,7 +80,7 @@ class Ending:
         self.before = self._stat_fetchable()
 
     def _stat_fetchable(self) -> dict[str, tuple[int, int]]:
-        """Size and time of the files that may be fetched."""
+        """Returns the size and modification time of each file that matches the `fetch` patterns."""
         if not self.patterns:
             return {}
         import pathlib
@@ -104,7 +105,7 @@ class Ending:
 
     @pytest.hookimpl(hookwrapper=True, trylast=True)
     def pytest_runtestloop(self, session: pytest.Session) -> Iterator[None]:
-        """pytest-cov makes its report when this returns."""
+        """Adjusts pytest-cov after the last test, just before it makes its report."""
         yield
         self.stream.flush()
         self.coverage = coverage_of(session.config)
@@ -117,7 +118,8 @@ class Ending:
                 cov.set_option("report:omit", [*(cov.get_option("report:omit") or ()), RUNTIME + "/*"])
 
     def finish(self, status: int, watcher: Any) -> None:
-        """Called after pytest.main(). `watcher` tells what went wrong outside of the tests."""
+        """Sends the coverage and the files, after pytest.main(). `watcher` reports errors outside of the tests to the
+        node: tell() takes an exception, and say() a text."""
         files: dict[str, bytes] = {}
         try:
             if self.coverage:
@@ -187,12 +189,14 @@ def has_compiled_package(before: frozenset[str]) -> bool:
 
 
 def leave(status: int, is_strict: bool, before: frozenset[str], is_worker: bool) -> NoReturn:
-    """Ends the process as Python would, so that an abort at its exit shows. `before`: the server's modules.
+    """Ends the process as Python would, so that a crash at exit is noticed. `before` names the modules that were loaded
+    before the job began.
 
-    Taking the interpreter apart costs as much as the run of a small project, and it waits for threads that a test left
-    behind. So outside strict mode it is done only where compiled code could crash in it.
+    Finalising the interpreter costs as much as the run of a small project, and it waits for threads that a test left
+    behind. So outside of strict mode (the rules for CI) it is done only if compiled code could crash in it.
 
-    A worker (worker.py) waits for no thread or child: the hook that would stop them may be guarded by `workerinput`."""
+    With `is_worker`, the process has posed as a worker of pytest-xdist. It then waits for no thread or child, because
+    the project's hook that would stop them may do nothing in a worker."""
     threading = sys.modules.get("threading")
     has_threads = threading is not None and sum(not thread.daemon for thread in threading.enumerate()) > 1
     try:

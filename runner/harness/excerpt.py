@@ -9,11 +9,11 @@ import sys
 from typing import Any, Callable
 
 LONG_FILE_LINES = 300  # lines; a shorter file is parsed as a whole
-CONTINUATION = " \t\f#)]}"  # no statement of a module begins with one of these
+CONTINUATION = " \t\f#)]}"  # no top-level statement begins with one of these
 
 
 def block_around(lines: list[str], at: int) -> tuple[int, int]:
-    """The lines from the module's own statement that has line `at` to the next one."""
+    """Returns the range of lines of the top-level statement around line `at`, judging by the indentation."""
     first, end = at, at + 1
     while first > 0 and (not lines[first] or lines[first][0] in CONTINUATION):
         first -= 1
@@ -23,7 +23,7 @@ def block_around(lines: list[str], at: int) -> tuple[int, int]:
 
 
 def has_triple_quotes(lines: list[str]) -> bool:
-    """In a block that begins within a text, the code up to the next text looks like one."""
+    """Such lines are not trusted: if a block begins inside of a string, code and strings are taken for each other."""
     return any("'''" in line or '"""' in line for line in lines)
 
 
@@ -41,13 +41,13 @@ class Statements:
                 _, start, stop = self.find(lineno - first, source[first:end])
                 if not has_triple_quotes(source.lines[start + first:stop + first]):
                     return None, start + first, stop + first
-            except Exception:  # a line of a text, perhaps, that looks like a statement
+            except Exception:  # perhaps a line of a string looked like a statement
                 pass
         return self.find(lineno, source, astnode=astnode)
 
 
 def parse_less() -> None:
-    """In every fork of this process."""
+    """Installs the replacement. server.py calls it once, and every forked job inherits it."""
     code = sys.modules.get("_pytest._code.code")
     find = getattr(code, "getstatementrange_ast", None)
     if code and find:

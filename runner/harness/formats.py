@@ -1,6 +1,10 @@
-"""Connects a job of the instructor's tests with the formats of runner/formats, which are in describe.zip.
+"""Connects a job of an instructor's tests with the formats: the adapters for other graders' tests (runner/formats).
 
-Loaded only where the survey of the tests or of the project has found a format.
+payload.py loads it only if a format was found in the tests or the project. The formats come from describe.zip, and read
+their private data from the vault, a folder that is deleted before the project's code runs.
+
+A file with visible and hidden tests is two modules for the node. The hidden one, its twin, has a prefix before the
+path. In a complete run (state["run"]), several such modules share one process.
 """
 from __future__ import annotations
 
@@ -20,12 +24,12 @@ if TYPE_CHECKING:  # server.py supplies these at run time
 r = records
 
 PACKAGE = "testmesh_formats"
-# With these, a project could have pytest load its code.
+# With these variables, a project could make pytest load its code.
 PYTEST_VARIABLES = ("PYTEST_ADDOPTS", "PYTEST_PLUGINS")
 
 
 def load(name: str) -> Any:
-    """A module of the package. The zip has other libraries too, so it stays off sys.path."""
+    """Imports a module of the formats' package. The zip has other libraries too, so it stays off sys.path."""
     if PACKAGE not in sys.modules:
         spec: Any = importlib.machinery.PathFinder.find_spec(
             PACKAGE, [os.path.join(os.path.dirname(__file__), "describe.zip")])
@@ -35,8 +39,8 @@ def load(name: str) -> Any:
 
 
 def begin(job: dict[str, Any], root: str, modules: Sequence[str], more: Sequence[str]) -> None:
-    """Before any code of the project runs. Afterwards the job names its modules by their paths in the tree, and only
-    files as the instructor's that are not the student's."""
+    """Reads the vault into job["formats"] and prepares the tree, before any code of the project runs. Afterwards the
+    job names its modules by their real paths, and its list of the instructor's files has no file of the student."""
     jobs, given = load("_job"), job["given"]
     state = job["formats"] = jobs.read_vault(root, modules, given["has_formats"], more, given["has_real_runners"],
                                              is_complete=bool(given["hidden_seed"]))
@@ -54,7 +58,7 @@ def begin(job: dict[str, Any], root: str, modules: Sequence[str], more: Sequence
 
 
 def load_formats(job: dict[str, Any], root: str) -> None:
-    """In the interpreter that runs the tests, before the project is on its path."""
+    """Imports the job's formats. Call it in the interpreter that runs the tests, before the project is on sys.path."""
     jobs, state = load("_job"), job["formats"]
     if state["own"]:
         jobs.close_memory()
@@ -65,7 +69,7 @@ def load_formats(job: dict[str, Any], root: str) -> None:
 
 
 class Source(source.Source):
-    """Lists the functions of the part that runs here, also those that only the survey knows."""
+    """Lists the tests of the visible or hidden part that runs here, including those that only a format has found."""
     listed: dict[str, list[str]]
 
     def __init__(self, tree: ast.Module | None, state: Any, path: str) -> None:
@@ -89,7 +93,7 @@ class Source(source.Source):
 
 
 class PartIds:
-    """The node knows the hidden part of a module by another path. `current` names the module whose turn it is."""
+    """Wraps `ids`, which names the tests for the node, to add a twin's prefix. `current` returns the running module."""
 
     def __init__(self, ids: Any, current: Callable[[], str]) -> None:
         self.configure, self.ids, self.current = ids.configure, ids, current
@@ -101,7 +105,7 @@ class PartIds:
 
 
 class Bridge:
-    """What the recorder of given.py needs of the formats."""
+    """The interface of the formats for `recorder`, the plugin of given.py that sends the results to the node."""
 
     def __init__(self, recorder: Any, root: str, state: Any) -> None:
         self.recorder, self.root, self.state = recorder, root, state
@@ -109,7 +113,7 @@ class Bridge:
         self.frame = self.plugin.Frame(root, state, grades, self._restart_clock)
         recorder.helpers += self.frame.list_plugins()
         self.is_whole = bool(state["run"])
-        if state["is_twin"] and recorder.module:  # whole.py names the tests of modules that share a process
+        if state["is_twin"] and recorder.module:  # complete_run.py does this for modules that share a process
             recorder.ids = PartIds(recorder.ids, lambda: state["modules"][0])
 
     def is_hidden(self, path: str, name: str) -> bool:
@@ -119,6 +123,7 @@ class Bridge:
         return all(jobs.name_module(self.state, path, test) in self.state["hidden_modules"] for test in inner or [name])
 
     def _restart_clock(self, item: Any, may_interrupt: bool = False) -> None:
+        """Makes the node start the test's time limit again."""
         self.recorder.stream.send_turn(self.recorder._index(item.nodeid, r.CALL), 2 if may_interrupt else 1)
         self.recorder.stream.flush()
 

@@ -1,12 +1,11 @@
-"""A job in an interpreter of its own, where the server's would show.
+"""Restarts a job in a new interpreter if a fork of the server would behave differently from `python -m pytest`.
 
-The server has imported many modules of the standard library, and pytest with what it needs. `python -m pytest`
-finds a project's own queue.py before Python's, and so does pytest itself: a process that has the other one
-already never looks. So a job whose project has a file of such a name begins anew, as that command does, and
-whatever comes of the name there comes of it here. So does a job with a variable such as PYTHONHASHSEED. All others keep
-what the server has read for them.
+Jobs are forked from a server that has imported pytest and much of the standard library. `python -m pytest` would find a
+project's queue.py before Python's own, but a process that has already imported `queue` never looks. So a job whose
+project shadows a loaded module starts again through exec. So does a job with a variable that is read only at the start,
+such as PYTHONHASHSEED. payload.py calls begin_anew() before pytest runs.
 
-Folders that pytest or the project put on the path come too late for what pytest itself imports.
+Folders that pytest or the project add to the path later cannot shadow the modules that pytest itself imports.
 """
 import marshal
 import os
@@ -19,8 +18,11 @@ READ_AT_START = ("PYTHON", "LANG", "LC_", "TZ", "LD_", "OPENSSL_")
 
 
 def begin_anew(job: Dict[str, Any], fds: Tuple[int, ...], root: str, folders: List[str], parts: Dict[str, Any]) -> None:
-    """Becomes `server.py --anew` where that is needed; else returns. `folders` are on the path from the start."""
-    pending = set(job["variables"]).difference(job.get("adopted", ()))  # see locales.py
+    """Replaces the process with `server.py --anew` if that is needed, and otherwise returns.
+
+    `folders` are on sys.path from the start. `parts` has the server's harness modules and its lists of imports."""
+    # locales.py has put the adopted variables into effect without a restart.
+    pending = set(job["variables"]).difference(job.get("adopted", ()))
     if "plugin" not in parts or not (any(name.startswith(READ_AT_START) for name in pending) or
                                      has_shadowing_module(root, folders, parts)):
         return
@@ -37,8 +39,8 @@ def begin_anew(job: Dict[str, Any], fds: Tuple[int, ...], root: str, folders: Li
 
 
 def has_shadowing_module(root: str, first: List[str], parts: Dict[str, Any]) -> bool:
-    """Whether the server has imported, or tried to import, a name that an import would find in the tree. Any folder may
-    come onto the path, but what is in a package is not imported by its bare name."""
+    """Whether the project has a module whose name the server has imported, or tried to import. `first` are the folders
+    on sys.path. Any other folder may be added later, except a package, whose modules have dotted names."""
     folders = [root, *(folder for folder in first if "." in folder[len(root):])]  # the walk skips names with a dot
     while folders:
         folder = folders.pop()
@@ -65,8 +67,8 @@ def entries_of(folder: str) -> List["os.DirEntry[str]"]:
 
 
 def is_loaded(name: str, exempt: AbstractSet[str]) -> bool:
-    """A module of the standard library, or of a package that pytest needs, that would still be looked for on the
-    path, not being `taken`: the project may be that package. A pytest.py takes nobody's place here."""
+    """Whether `name` is loaded from the standard library or from an installed package, which the project itself may be.
+    Names in `exempt` do not count, because they are imported before the folder is searched. Nor does a pytest.py."""
     spec = getattr(sys.modules.get(name), "__spec__", None)
     origin = getattr(spec, "origin", None) or ""
     is_exempt = name in exempt or name == "pytest"

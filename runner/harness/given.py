@@ -1,8 +1,10 @@
-"""Modules of the instructor's: the project that they test has no say in what is run and what counts.
+"""Runs an instructor's tests (the "given" tests) so that the tested project cannot change what runs and what counts.
 
-Settings of the project that choose tests do not apply. What its code takes away otherwise (a conftest
-that drops tests, a skip in the code under test) is reported as failed. What the instructor wrote, and
-the arguments of whoever asked for this run, count as they are.
+The project's settings that select tests do not apply. A test that its code removes or skips, in a conftest.py or in the
+code under test, is reported as failed. The instructor's own skips and the arguments of the request are honoured.
+
+payload.py calls run(). The classes extend the recorder, the pytest plugin that sends the results to the node as
+records. Alone runs one module, and Together several in one process.
 """
 from __future__ import annotations
 
@@ -28,27 +30,28 @@ if TYPE_CHECKING:  # server.py supplies these at run time
     import together
 
 r = records
-load_whole: Any = None  # server.py sets it
+load_whole: Any = None  # loads complete_run.py; server.py sets it
 
-# Options of pytest's that choose tests, end a run early or do something else than run: only those of
-# whoever asked for the run count.
+# pytest's options that select tests, end a run early or do not run the tests. The project cannot set them.
 SELECTING_OPTIONS = """keyword markexpr deselect ignore ignore_glob maxfail collectonly lf failedfirst newfirst
     stepwise stepwise_skip setuponly setupplan runxfail doctestmodules strict_markers strict_config strict
     showfixtures show_fixtures_per_test markers version help cacheshow usepdb trace""".split()
-# Settings likewise, with pytest's own values; the second ones from a version on.
+# The settings that the project cannot change, with pytest's defaults. NEWER_SETTINGS exist from the given version on.
 DEFAULT_SETTINGS = {"python_files": "test_*.py *_test.py", "python_classes": "Test", "python_functions": "test",
                     "testpaths": "", "required_plugins": "", "xfail_strict": "false"}
 NEWER_SETTINGS = {(8, 4): {"collect_imported_tests": "true"}, (9, 0): {"strict": "false"}}
-MARKER_MAX_MS = 2**32 - 1  # as in runner/job/record.c
+MARKER_MAX_MS = 2**32 - 1  # the longest timeout that a record can hold (runner/job/record.c)
 
 
 def run(job: dict[str, Any], root: str, stream: Any) -> int:
+    """Runs pytest on the job's modules in the project's folder `root`, and returns its exit status."""
     kind = Alone if not job["together"] else load_whole().Recorder if job["together"]["known"] else Together
     recorder = kind(stream, root, job)
     if payload.is_isolated(job):
         recorder.arguments[:0] = recorder.formats.isolate()
         payload.pose_as_main(recorder.arguments)
-        if job["given"]["has_real_runners"]:  # without a note: a pytest that a command starts does load them
+        # The user gets no note on the blocked plugins, since a pytest that a test's command starts does load them.
+        if job["given"]["has_real_runners"]:
             recorder.helpers.append(own_plugins.Blocker(own_plugins.Origins(root), lambda note: None))
     else:
         payload.pose_as_pytest(root, recorder.arguments)
@@ -78,7 +81,7 @@ def default_overrides() -> list[str]:
 
 
 def keep_builtin_plugins() -> None:
-    """`-p no:NAME` in the project's addopts does not take away what pytest itself has."""
+    """Makes pytest ignore --noconftest, and `-p no:NAME` for its built-in plugins, in the project's addopts."""
     import _pytest.config as config
 
     validate = getattr(config.Config, "_validate_args", None)
@@ -108,16 +111,17 @@ def trees_of(root: str, sources: dict[str, Any]) -> list[Any]:
 
 
 class Timeouts:
-    """@pytest.mark.timeout where pytest-timeout is absent. The node keeps the time, as for test_timeout."""
+    """A plugin that provides @pytest.mark.timeout if pytest-timeout is absent. The node enforces the limit."""
 
     def __init__(self, recorder: Any) -> None:
         self.recorder = recorder
         self.is_needed = False
-        self.ms = 0  # of the test that runs; 0: none
+        self.ms = 0  # the limit of the running test; 0 for none
         self.is_call_only = False
 
     def pytest_configure(self, config: pytest.Config) -> None:
-        self.is_needed = not hasattr(config.option, "timeout_method")  # the plugin's, under whichever name it is loaded
+        # This option reveals pytest-timeout, under whichever name it is loaded.
+        self.is_needed = not hasattr(config.option, "timeout_method")
         if self.is_needed:
             config.addinivalue_line("markers", "timeout(seconds, func_only=False): time limit of a test")
 
@@ -139,12 +143,13 @@ class Timeouts:
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_call(self, item: pytest.Item) -> None:
         if self.ms and self.is_call_only:
-            self.recorder.stream.send_turn(self.recorder._index(item.nodeid, r.CALL), 1)  # its time begins again
+            self.recorder.stream.send_turn(self.recorder._index(item.nodeid, r.CALL), 1)  # restarts the test's clock
             self._send_limit(self.ms)
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_makereport(self, call: Any) -> None:
-        """Explaining a failure takes time that is not the test's."""
+        """Lifts the limit at the test's end, or at a failure: formatting a traceback must not count as the test's
+        time."""
         if call.excinfo or call.when == ("call" if self.is_call_only else "teardown"):
             self._send_limit(0)
             self.ms = 0
@@ -156,31 +161,35 @@ class Timeouts:
 
 
 class Guard(plugin.Recorder):
-    """What holds whether the modules run alone or together."""
+    """The protections that Alone and Together share. `has_settings` means that the instructor has settings for pytest,
+    `owner` tells the instructor's files from the project's, and `formats` adapts the tests of other graders."""
 
     def __init__(self, stream: Any, root: str, job: dict[str, Any]) -> None:
         super().__init__(stream, root, job)
         self.modules = list(job["sources"])
         self.sources = {os.path.join(root, path): each for path, each in job["sources"].items()}
         self.formats: Any = job["bridge"].Bridge(self, root, job["formats"]) if "formats" in job else None
-        own = job["formats"]["own"] if self.formats else ()  # such a path may be that of the student's file
+        # A format collects these modules itself, and such a path may be that of a student's file.
+        own = job["formats"]["own"] if self.formats else ()
         self.owner = tampering.Owner(root, [path for path in self.modules if path not in own], job["given"]["files"])
         self.notes: list[str] = job["formats"]["notes"] if self.formats else []  # not sent yet
         self.has_settings = job["given"]["has_settings"]
         self.arguments = list(job["args"]) + plugin.as_arguments(self.modules)
-        self.has_project_options = False  # the project's settings have options
+        self.has_project_options = False  # the project's addopts has added arguments
         self.monitor = tampering.HookMonitor(self.owner, self.has_settings)
-        self.excuses: dict[tuple[str, str], str | None] = {}  # (nodeid, when) -> what the project did to excuse it
-        self.foreign: list[pytest.Item] = []  # kept, so that no other object gets their ids
+        # By (nodeid, phase): how the project tried to skip or xfail the test, or None.
+        self.excuses: dict[tuple[str, str], str | None] = {}
+        # The items that _is_foreign() has removed, kept so that their id() is not reused.
+        self.foreign: list[pytest.Item] = []
         self.reports_missing = job["given"]["has_real_runners"]
-        self.error: BaseException | None = None  # of the phase that is reported next
+        self.error: BaseException | None = None  # the exception of the phase that is reported next
         self.alarm = late.Alarm(root, job["given"]["import_ms"])
         self.titles = titles.Titles() if job["given"]["keeps_ids"] else None
         if self.titles:
             self.helpers.append(self.titles)
 
     def _send_notes(self) -> None:
-        """In the turn of a module."""
+        """Sends the pending notes. Call it only while a module is current, since the node attributes them to one."""
         while self.notes:
             self.stream.send(r.WARNED, "", "Note", r.cut(self.notes.pop(0), r.MESSAGE_MAX), "", 0)
 
@@ -248,7 +257,7 @@ class Guard(plugin.Recorder):
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_collectreport(self, report: Any) -> None:
-        """A module may skip itself where the instructor wrote that."""
+        """Turns a module's skip into a failure if the project's code raised it. The instructor's code may skip."""
         where = self.owner.find_project(self.collecting) if report.outcome == "skipped" else None
         if where:
             report.outcome = "failed"
@@ -271,8 +280,8 @@ class Guard(plugin.Recorder):
             super().pytest_deselected(items)
 
     def _is_foreign(self, item: pytest.Item) -> bool:
-        """A test of the project's own, by a star import, or one that its plugins add; or one of the module's other
-        part."""
+        """Whether an item must not run here: a test of the project that a star import or its plugins have added, or a
+        test of the file's other part, if it has a visible and a hidden one."""
         if self.formats and not self.formats.frame.is_in_part(item):
             return True
         if self.formats and self.formats.is_case(item):
@@ -301,7 +310,7 @@ class Guard(plugin.Recorder):
     def pytest_runtest_makereport(self, item: pytest.Item, call: Any) -> Iterator[None]:
         errors = [call.excinfo and call.excinfo.value]
         yield from super().pytest_runtest_makereport(item, call)
-        errors.append(call.excinfo and call.excinfo.value)  # that of a unittest stands there only now
+        errors.append(call.excinfo and call.excinfo.value)  # a unittest's exception is set only by now
         self.error = errors[-1]
         self.excuses[item.nodeid, call.when] = self.monitor.explain(item, errors)
 
@@ -337,6 +346,7 @@ class Alone(Guard):
         return tampering.list_removed(self.seen, kept)
 
     def _tell_gone(self, item: pytest.Item, index: int, done: bool) -> None:
+        """Reports a collected test that will not run: as removed if it was properly deselected, or else as failed."""
         if id(item) in self.deselected:
             self.stream.send(r.REMOVED, index)
         elif not done:
@@ -348,12 +358,13 @@ class Alone(Guard):
 
 
 class Together(Guard, together.Recorder):
-    """What the project removes is never reported, so its module runs alone, where the cause is named."""
+    """Runs several modules. A test that the project removes gets no result here, so the node runs its module again
+    alone, where the cause is reported."""
 
     def __init__(self, stream: Any, root: str, job: dict[str, Any]) -> None:
         super().__init__(stream, root, job)
         self.unsent_sources = dict(enumerate(self.sources.values()))
-        self.excused: dict[int, list[str]] = {}  # by module: nodeids that were deselected by somebody who may
+        self.excused: dict[int, list[str]] = {}  # by module: the ids that trusted code has deselected
 
     def _enter_stage(self, position: int, stage: int) -> None:
         super()._enter_stage(position, stage)
@@ -374,7 +385,8 @@ class Together(Guard, together.Recorder):
         return [item for item in tampering.list_removed(self.seen, kept) if id(item) not in self.deselected]
 
     def _announce_found(self, position: int) -> None:
-        """A function without any test would have failed."""
+        """Also announces the properly deselected tests, as removed. The node would fail a function that is in the
+        source but has no test."""
         super()._announce_found(position)
         first = self.counts[position]
         self._announce_tests(position, self.excused.pop(position, []))

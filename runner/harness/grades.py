@@ -1,20 +1,22 @@
-"""What a format says of a test besides its outcome: its points, how many were earned, and what students may see.
+"""Holds the grading data of each test besides its outcome: its points, the points earned, and what students may see.
 
-tell() only notes the values, so it also works under plain pytest. plugin.py sends them to the node when the test is
-announced and before each of its reports. The rules for marks are in node/score/weights.h.
+The adapters for other graders' tests (runner/formats) set them with tell(). That only stores the values, so it also
+works under plain pytest. plugin.py sends them to the node when the test is announced and before each of its reports.
+The rules for marks are in node/score/weights.h.
 """
 from __future__ import annotations
 
 from typing import Any
 
-# In the order of enum visibility (proto/base/credit.h), whose units these are, too.
+# The order of the visibilities, and the number of units in a point, are those of proto/base/credit.h.
 VISIBILITIES = VISIBLE, NO_MESSAGES, AFTER_PUBLISHED, HIDDEN = "visible", "no messages", "after published", "hidden"
 POINT = 10**9
 POINTS_MAX = 10**6
 
 
 class Grade:
-    """Of one test. None: it was not told."""
+    """The grading data of one test. A field is None until tell() sets it. `is_sent` is False while a change is
+    unsent."""
 
     def __init__(self) -> None:
         self.points: float | None = None
@@ -28,26 +30,26 @@ class Grade:
         self.is_sent = True
 
     def earned(self) -> float | None:
-        """In points, of which a test has one unless it was told otherwise. None: the outcome decides."""
+        """Returns the points earned, or None if the outcome decides. A test is worth one point by default."""
         if self.fraction is None:
             return self.score
         return self.fraction * (1 if self.points is None else self.points)
 
     def numbers(self) -> tuple[int | None, int | None, int, int]:
-        """Points, earned points, visibility and whether it is withheld, as a record has them."""
+        """Returns points, earned points, visibility and whether the mark is withheld, as integers for the node."""
         points, earned = (None if value is None else round(max(-POINTS_MAX, min(value, POINTS_MAX)) * POINT)
                           for value in (self.points, self.earned()))
         return points, earned, VISIBILITIES.index(self.visibility), int(self.is_withheld)
 
 
 def of(item: Any) -> Grade:
-    """What has been told of a pytest item. Items with the same node id share it."""
+    """Returns the Grade of a pytest item, and creates it if necessary. Items with the same node id share it."""
     grades: dict[str, Grade] = vars(item.config).setdefault("testmesh_grades", {})
     return grades.setdefault(item.nodeid, Grade())
 
 
 def _check_range(label: str, value: float, minimum: float = -POINTS_MAX) -> float:
-    if not minimum <= value <= POINTS_MAX:  # NaN, too
+    if not minimum <= value <= POINTS_MAX:  # this also rejects NaN
         raise ValueError("%s must be between %d and %d, not %r" % (label, minimum, POINTS_MAX, value))
     return float(value)
 

@@ -1,10 +1,11 @@
-"""In mirror mode, hands the tests that cannot run faithfully back to the caller (plugin/mirror/local.py).
+"""Hands the tests that cannot run faithfully on the mesh back to the caller, `pytest --mesh`, which runs them itself.
 
-Such a test gets no result. It is aborted at its first use of a withheld thing, so that it takes no path that it would
-not take on the caller's machine, and leaves no wrong value in a cache or a module. The next test that needs the value
-repeats the use. A use that belongs to no test, and the read of a variable, is only reported.
+In mirror mode the caller lists the files, packages and variables that it has withheld, and observer.py notices each use
+of one. A test is aborted at its first use and gets no result. So it takes no path that it would not take on the
+caller's machine, and leaves no wrong value in a cache or a module. The next test that needs the value repeats the use.
+A use that belongs to no test, and the read of a variable, cause only a warning.
 
-Reasons, warnings and notes travel as warnings of special categories.
+Reasons, warnings and notes are sent as warnings of special categories, which plugin/mirror/local.py reads.
 """
 from __future__ import annotations
 
@@ -33,7 +34,7 @@ USES = {"file": "uses {0}, which is not sent (--mesh-include sends it)",
 
 
 def to_callers_path(name: str) -> str:
-    """Names a file outside of the project as the caller does."""
+    """Converts the uploaded name of a file outside of the project back to a relative path such as ../lib/a.py."""
     top, *parts = name.split("/")
     return "/".join(".." if part == "_" else part for part in parts) if top == plugin.OUTSIDE else name
 
@@ -47,25 +48,27 @@ def list_fixtures(item: pytest.Item) -> Iterator[Any]:
 
 
 class Handback:
-    """A plugin beside the recorder. It also delivers the sentences in job["warnings"] and job["notes"]."""
+    """A pytest plugin that works with `recorder`, the plugin that sends the results to the node. It also delivers the
+    sentences in job["warnings"] and job["notes"]."""
 
     def __init__(self, root: str, job: dict[str, Any], recorder: Any) -> None:
         self.recorder = recorder
         self.texts = {WARNING: job.setdefault("warnings", []), NOTE: job.setdefault("notes", [])}
         self.warned: set[str] = set()
-        self.delivered: dict[tuple[str, str], int] = {}  # numbers of texts, by module and category
+        self.delivered: dict[tuple[str, str], int] = {}  # how many texts were sent, by module and category
         self.main = getpid(), get_ident()
-        self.uses: list[str] = []            # of the current test or collector
-        self.is_attributed = False                # a use belongs to that test or collector now
+        self.uses: list[str] = []  # the reasons to hand back the current test or collector
+        self.is_attributed = False  # that test or collector is running, so a use is attributed to it
         self.may_abort = False
-        self.ends_shared = False             # the current test tears down a shared fixture
-        self.tainted: dict[Any, str] = {}    # the use of each shared fixture that has one
-        self.differing: dict[Any, str] = {}  # for each item, the mark that holds on one side only
+        self.ends_shared = False  # the current test tears down a shared fixture
+        self.tainted: dict[Any, str] = {}  # shared fixtures whose set-up used something withheld, with that use
+        # Items with a skip or xfail mark that holds on one side only, with the reason.
+        self.differing: dict[Any, str] = {}
         with open(os.path.join(root, plugin.MIRROR, "withheld.json"), encoding="utf-8") as file:
             self.observer = observer.Observer(root, json.load(file), self._on_use)
 
     def _on_use(self, kind: str, name: str) -> None:
-        """The observer calls this from any thread."""
+        """Records a use, and aborts the test if possible. The observer calls this from any thread."""
         use = USES[kind].format(to_callers_path(name))
         if kind == "variable" or not self.is_attributed:
             self._warn("the suite " + use)
@@ -84,8 +87,8 @@ class Handback:
         self.recorder.stream.send(records.WARNED, name, category, records.cut(text, records.MESSAGE_MAX), "", 0)
 
     def _deliver_texts(self, nodeid: str) -> None:
-        """The node takes warnings only during the turn of a module. Each module gets all of them, because a module that
-        moves to another slot loses its records of this process."""
+        """Sends the warnings and notes that the module of `nodeid` lacks; the node accepts them only for a module. Each
+        module gets all of them, because one that is moved to another process loses its records from this one."""
         for category, texts in self.texts.items():
             key = nodeid.partition("::")[0], category
             for text in texts[self.delivered.get(key, 0):]:
@@ -100,7 +103,7 @@ class Handback:
         return outcome
 
     def pytest_addhooks(self) -> None:
-        """pytest calls this before it loads the project's plugins."""
+        """Starts the observer. pytest calls this hook before it loads the project's plugins."""
         self.observer.install()
 
     # Collection
@@ -128,7 +131,7 @@ class Handback:
 
     @pytest.hookimpl(hookwrapper=True)
     def pytest_runtestloop(self, session: pytest.Session) -> Iterator[None]:
-        """The caller has evaluated the marks at the same point."""
+        """Compares the skip and xfail marks with those of the caller, which has evaluated them at the same point."""
         for item in session.items:
             on_caller, on_mesh = self.recorder.selection.flags_of(item), excuse.excuse_of(item)
             if on_caller != on_mesh:
@@ -158,7 +161,7 @@ class Handback:
 
     @pytest.hookimpl(hookwrapper=True, trylast=True)
     def pytest_runtest_teardown(self) -> Wrapper:
-        """Later tests need the cleanup, so it is never aborted."""
+        """A teardown is never aborted, because later tests need the cleanup."""
         yield from self._attribute_uses(may_abort=False)
 
     @pytest.hookimpl(hookwrapper=True)
@@ -176,7 +179,7 @@ class Handback:
     def _end_shared(self) -> None:
         """The other tests of the fixture have their results, so a use in its teardown can only be reported."""
         self.ends_shared = True
-        if not self.may_abort:  # else a set-up replaces the fixture's parameter
+        if not self.may_abort:  # otherwise a test's set-up is replacing the fixture for another parameter
             self.is_attributed = False
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
@@ -199,4 +202,5 @@ class Handback:
         if report.failed:
             if self.ends_shared:  # the caller may not repeat this error
                 self._warn("a shared fixture's teardown may have failed on the mesh: " + plugin._explain(report)[0])
-            report.outcome, report.longrepr = "skipped", (plugin.path_of(item), 1, reason)  # for --maxfail
+            # The failure must not count for --maxfail.
+            report.outcome, report.longrepr = "skipped", (plugin.path_of(item), 1, reason)

@@ -1,5 +1,8 @@
-"""Takes the instructor's hidden modules out of a job's copy of the tree, before anything of the project runs: its code
-could read them and put them into the message of a test that students see."""
+"""Deletes the instructor's hidden test modules from a job's copy of the project.
+
+payload.py calls it before any code of the project runs. That code could otherwise read the modules, and put them into
+the message of a test that students see.
+"""
 from __future__ import annotations
 
 import ast
@@ -11,7 +14,8 @@ if TYPE_CHECKING:  # server.py supplies it at run time
 
 
 def remove(root: str, hidden: Sequence[str], given: Sequence[str]) -> None:
-    """Those stay that one of the other `given` files needs by an import."""
+    """Deletes the `hidden` files and their byte code, except those that another of the instructor's files (`given`)
+    imports, directly or indirectly."""
     unused = set(hidden)
     readers = list(set(given) - unused)
     while readers and unused:
@@ -36,7 +40,7 @@ def name_of(path: str) -> str:
 
 
 def imported_by(path: str) -> set[str]:
-    """Every part of every name in its imports."""
+    """Returns every component of every dotted name in the file's import statements."""
     tree = source.parse(path)
     names: set[str] = set()
     if not tree:

@@ -1,7 +1,7 @@
-"""Gives a job in mirror mode the caller's import path, and the packages that the caller sent.
+"""Gives a job the import path of the machine that ran `pytest --mesh` in mirror mode, and the packages that it sent.
 
-python/testmesh/plugin/mirror/packages.py writes the files. They are as untrusted as the project's code, and only a job
-that runs this code reads them.
+python/testmesh/plugin/mirror/packages.py puts the files into FOLDER. They are as untrusted as the project's code, and
+only a job that runs this code reads them.
 """
 from __future__ import annotations
 
@@ -17,6 +17,9 @@ SHEBANG = b"#!python\n"
 
 
 class ImportPath:
+    """The folders in `first` precede the standard library, those in `last` follow the installed packages, and those in
+    `inherited` were in the user's PYTHONPATH."""
+
     def __init__(self, root: str) -> None:
         self.site, self.commands = os.path.join(root, FOLDER, "site"), os.path.join(root, FOLDER, "bin")
         with open(os.path.join(root, FOLDER, "environment.json"), "rb") as file:
@@ -28,7 +31,8 @@ class ImportPath:
         self.is_used = False
 
     def use(self, scratch: str, start_children_with: Callable[[str], None]) -> None:
-        """Only the first call counts. `scratch` is a folder of the job outside of the project."""
+        """Sets sys.path, PYTHONPATH and PATH; later calls do nothing. `scratch` is a folder of the job outside of the
+        project. `start_children_with` registers code that child interpreters run at their start."""
         if self.is_used:
             return
         self.is_used = True

@@ -1,4 +1,8 @@
-"""Counts the test modules that pytest can import, and runs no test (node/prepare/stage_imports.c)."""
+"""A job that counts the test modules that pytest can import, and runs no test.
+
+For an old commit or a project with a syntax error, the node decides from the counts whether to retry the preparation
+(node/prepare/stage_imports.c).
+"""
 import json
 from typing import TYPE_CHECKING, Any, Dict, Generator, List
 
@@ -10,7 +14,8 @@ if TYPE_CHECKING:  # server.py supplies these at run time
 
 
 class Importer(plugin.Discoverer):
-    """Its report has the numbers of `modules`, of `imported` and of `failed` ones, and the most frequent `error`."""
+    """A pytest plugin. Its report counts all `modules`, the `imported` and the `failed` ones, and has the most frequent
+    `error`."""
 
     def __init__(self, stream: Any, root: str, job: Dict[str, Any]) -> None:
         super().__init__(stream, root, job)
@@ -34,7 +39,8 @@ class Importer(plugin.Discoverer):
             self.errors.append(self.causes.of(raised.value)[0])
 
     def finish(self, status: int, watcher: Any) -> None:
-        """If pytest could not start, the suite counts as one failed module, and the watcher has sent the error."""
+        """Sends the report to the node. If pytest could not start, `watcher` has sent that error (`told`), and the
+        suite counts as one failed module."""
         outcomes = list(self.outcomes.values()) or (["failed"] if watcher.told else [])
         report: Dict[str, object] = {"modules": len(outcomes), "imported": outcomes.count("passed"),
                                      "failed": outcomes.count("failed")}

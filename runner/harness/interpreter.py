@@ -1,8 +1,11 @@
-"""Advice for errors that the node's Python may have caused: newer syntax, or a standard module that it lacks."""
+"""Hints for errors that the node's Python may have caused: newer syntax, or a standard module that it lacks.
+
+cause.py appends them to the message of a failure.
+"""
 import sys
 from typing import Iterable
 
-# Standard modules that a build or a distribution may leave out, by the Debian package that has them.
+# Standard modules that a build or a distribution may leave out, each with the Debian package that has it.
 PACKAGED = {"tkinter": "python3-tk", "_tkinter": "python3-tk", "turtle": "python3-tk", "_gdbm": "python3-gdbm",
             "ensurepip": "python3-venv", "idlelib": "idle"}
 if sys.version_info < (3, 12):

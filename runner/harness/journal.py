@@ -35,7 +35,8 @@ _scandir, _dumps = os.scandir, json.dumps  # a suite may replace these names, an
 
 
 def find_written(root: str, since_ns: int) -> Iterator[str]:
-    """Yields paths relative to `root`. It goes by the time of the inode, which a copy does not preserve."""
+    """Yields the files that changed after `since_ns`, relative to `root`. It reads the ctime, which a copy does not
+    preserve."""
     folders = [root]
     for folder in folders:
         try:
@@ -58,7 +59,8 @@ def limits_warnings(config: pytest.Config) -> bool:
 
 
 class Journal:
-    """A plugin beside the recorder, as is its `census`. The recorder's `ids` name the tests in the results."""
+    """A pytest plugin that gathers the journal. `ids` gives a test its name in the results. `census`, which numbers the
+    cases of each function, must be registered as a plugin too."""
 
     def __init__(self, root: str, job: dict[str, Any], ids: Any, census: identity.CaseCounter | None) -> None:
         self.root, self.ids = root, ids

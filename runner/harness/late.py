@@ -1,6 +1,9 @@
-"""An import that does not end, such as a loop outside of any function: stopped where it is, so that the
-module's cause is that line. The node keeps the time and sends SIGURG (runner/job/job_time.c). It stops what this
-cannot, at the module's limit."""
+"""Interrupts an import that does not end, such as a student's loop outside of any function.
+
+given.py sets an Alarm for the collection. The node keeps the time, and sends SIGURG at the limit
+(runner/job/job_time.c). The handler raises an exception in the project's code, so the traceback shows the busy line. If
+that does not help, the node stops the process at the module's time limit.
+"""
 from __future__ import annotations
 
 import os
@@ -8,7 +11,7 @@ from types import FrameType
 
 import _signal as signal  # type: ignore[import-not-found]  # the built-in part: a project may have a signal.py
 
-REPEAT_S = 0.05  # a bare `except` in a loop takes the first ones
+REPEAT_S = 0.05  # the exception is raised repeatedly, since a bare `except` in a loop may swallow it
 
 
 class ImportTimeout(BaseException):
@@ -16,7 +19,7 @@ class ImportTimeout(BaseException):
 
 
 class Alarm:
-    """Until stop() nothing of the project's may run longer than `limit_ms`; 0: as long as it likes."""
+    """Until stop(), turns the node's signal into an ImportTimeout. A `limit_ms` of 0 means no limit."""
 
     def __init__(self, root: str, limit_ms: int) -> None:
         self.root = root + os.sep
@@ -39,7 +42,7 @@ class Alarm:
             signal.signal(signal.SIGALRM, signal.SIG_DFL)
 
     def _interrupt_project(self, number: int, frame: FrameType | None) -> None:
-        while frame:  # pytest itself is not disturbed
+        while frame:  # raise only if the project's code is on the stack, so that pytest itself is not disturbed
             if frame.f_code.co_filename.startswith(self.root):
                 raise self.error
             frame = frame.f_back

@@ -1,4 +1,9 @@
-"""Follows the leading imports of a file into the project's modules, up to the first other statement. Runs no code."""
+"""Finds the heavy packages, such as numpy, that a file imports before it does anything else. Runs no code.
+
+preload.py may have these imported in advance, because no statement of the project can have affected them. The scanner
+follows the imports at the top of the file into the project's own modules. It stops at the first other statement, and at
+the first import of an unknown package.
+"""
 from __future__ import annotations
 
 import ast
@@ -29,11 +34,11 @@ def find_spec(name: str) -> ModuleSpec | None:
 
 
 class ImportScanner:
-    """`root` is the project's folder, and `heavy` names the packages that a server may import."""
+    """`root` is the project's folder, and `heavy` names the packages that may be imported in advance."""
 
     def __init__(self, root: str, heavy: Collection[str]) -> None:
         self.root, self.heavy = root + os.sep, heavy
-        self.heavy_imports: list[str] = []  # the heavy imports in their order: "module" or "package:submodule"
+        self.heavy_imports: list[str] = []  # in their order, each as "module" or "package:submodule"
         self.outside: list[tuple[str, Sequence[str]]] = []  # (module, names) of each import that leaves the project
         self.entered: set[str] = set()
 
@@ -51,7 +56,7 @@ class ImportScanner:
         with open(path, "rb") as file, warnings.catch_warnings():
             warnings.simplefilter("error")
             tree = ast.parse(file.read())
-            if self.entered:  # Python has compiled only the first file
+            if self.entered:  # Python has compiled only the first file, so check the others for errors
                 compile(tree, path, "exec", dont_inherit=True)
         for node in tree.body:
             if isinstance(node, ast.Import):

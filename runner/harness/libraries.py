@@ -1,6 +1,6 @@
-"""Names the caller's compiled libraries that cannot run on this node.
+"""Warns of compiled libraries that `pytest --mesh` has uploaded in mirror mode, and that cannot run on this node.
 
-A project often catches that error and falls back on other code, whose tests would then pass without a word.
+A project often catches that error and falls back on other code, so its tests would pass without testing the library.
 """
 from __future__ import annotations
 
@@ -24,7 +24,8 @@ def read_target(path: str) -> bytes:
 
 
 def watch(job: dict[str, Any], root: str) -> None:
-    """Precedes the project's code. Adds to job["warnings"], now and whenever a listed library fails to load."""
+    """Adds to job["warnings"], now and whenever a listed library fails to load. Call it before the project's code
+    runs."""
     try:
         with open(os.path.join(root, LIST_FILE), "rb") as file:
             names = {os.path.realpath(os.path.join(root, name)): name for name in json.load(file)}
@@ -41,7 +42,7 @@ def watch(job: dict[str, Any], root: str) -> None:
                 return load(subject, *more)
             except (OSError, ImportError) as error:
                 requested = os.fsdecode(getattr(subject, "origin", subject) or "")
-                for path in list(names):  # the caller may have found a bare name through LD_LIBRARY_PATH
+                for path in list(names):  # the user's machine may find a bare name through LD_LIBRARY_PATH
                     if path == os.path.realpath(requested) or os.path.basename(names[path]) == requested:
                         warn(path, error)
                 raise

@@ -1,4 +1,8 @@
-"""Gives a forked process the caller's time zone and locale, so that it need not become a new interpreter."""
+"""Gives a job the time zone and locale of the machine that ran `pytest --mesh` in mirror mode.
+
+Python reads these variables at its start, but a job is a fork of a running interpreter. Applying them here saves the
+restart that fresh.py would otherwise make.
+"""
 from __future__ import annotations
 
 import _locale  # the project may have a locale.py
@@ -15,7 +19,8 @@ NAMES = ("LANG", *("LC_" + category for category in CATEGORIES))
 
 
 def adopt(job: dict[str, Any], root: str) -> None:
-    """Follows the job's variables, and lists those that are now in effect in job["adopted"]. Twice is harmless."""
+    """Applies the variables in os.environ, and lists those that are now in effect in job["adopted"]. A locale that the
+    node lacks is replaced with DEFAULT. A second call is harmless."""
     adopt_zone(os.path.join(root, SENT_ZONE))
     lacking = {name: os.environ[name] for name in NAMES if os.environ.get(name) and not try_locale(os.environ[name])}
     os.environ.update(dict.fromkeys(lacking, DEFAULT))
@@ -28,7 +33,8 @@ def adopt(job: dict[str, Any], root: str) -> None:
 
 
 def adopt_zone(sent: str) -> None:
-    """The name of a zone stays if the node knows it, because libraries read it from TZ."""
+    """Applies TZ. The uploaded zone file `sent` is used only if the node lacks the zone: libraries read its name from
+    TZ."""
     name = os.environ.get("TZ", "").lstrip(":")
     if os.path.isfile(sent) and (os.path.isabs(name) or not os.path.isfile(os.path.join(ZONES, name))):
         os.environ["TZ"] = ":" + sent

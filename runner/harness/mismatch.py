@@ -1,6 +1,7 @@
-"""Recognises a failure of the harness itself, as when a new pytest has renamed a private method.
+"""Recognises a failure of the harness, testmesh's own code around pytest, so that the project is not blamed for it.
 
-Only a failure before any code of the project has run counts: afterwards, that code may have caused it.
+A typical cause is a new pytest that has renamed a private method. Only a failure before any code of the project has run
+counts: afterwards, that code may have caused it.
 """
 import os
 import re
@@ -12,10 +13,10 @@ if TYPE_CHECKING:  # server.py supplies these at run time
     import records
 
 HARNESS = os.path.dirname(__file__)
-# The project's files and the limits cause other types: OSError, SyntaxError, UnicodeError, MemoryError.
+# A changed interface raises these. The project's files and the limits cause others, such as OSError or SyntaxError.
 INTERFACE_ERRORS = (AttributeError, TypeError, LookupError, NameError, ImportError)
 
-root = ""  # ends with a slash; empty in a job without pytest
+root = ""  # the project's folder with a final slash; empty in a job without pytest
 given: Set[str] = set()  # the paths of the instructor's files
 
 
@@ -44,7 +45,8 @@ def is_harness_error(error: BaseException) -> bool:
     if type(error).__name__ == "PluginValidationError":  # A hook has another name or other parameters.
         return type(vars(error)["plugin"]).__module__.startswith("testmesh_")
     call = re.match(r"(?:\S+\.)?(\w*[a-z])\(\) (takes|got|missing) ", str(error))
-    if isinstance(error, TypeError) and call and harness_defines(call[1]):  # The traceback ends in the caller of our wrapper.
+    # If a function of the harness is called with wrong arguments, the traceback ends in its caller.
+    if isinstance(error, TypeError) and call and harness_defines(call[1]):
         return True
     path, _ = list(cause.walk_frames(error.__traceback__))[-1]
     return os.path.dirname(path) == HARNESS and (isinstance(error, INTERFACE_ERRORS)
@@ -61,7 +63,8 @@ def harness_defines(function: str) -> bool:
 
 
 def has_project_run(error: BaseException) -> bool:
-    """A module whose import has failed is only in the tracebacks."""
+    """Whether code of the project has run. A module whose import failed is not in sys.modules, only in the
+    tracebacks."""
     loaded = {str(getattr(module, "__dict__", {}).get("__file__")) for module in list(sys.modules.values())} - given
     running = {path for each in cause.chain(error) for path, _ in cause.walk_frames(each.__traceback__)}
     return any(path.startswith(root) for path in loaded | running)

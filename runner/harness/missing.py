@@ -1,6 +1,6 @@
-"""Reports the imports in the instructor's files that fail because no such module exists.
+"""Reports the imports in an instructor's files that fail because no such module exists. given.py calls it on failures.
 
-The node withholds the marks if one import fails for the whole class (node/score/symptoms.h).
+The node withholds the marks if one import fails for all students (node/score/symptoms.h).
 """
 from __future__ import annotations
 
@@ -12,7 +12,8 @@ if TYPE_CHECKING:  # server.py supplies these at run time
     import cause
     import records
 
-AUTOGRADER = r"(?:/|/work/\.)autograder/source/(.*)"  # the link in a sandbox, or its target
+# Matches a path in the folder of a Gradescope autograder, through the link in a sandbox or through its target.
+AUTOGRADER = r"(?:/|/work/\.)autograder/source/(.*)"
 IMPORTLIB = ("<frozen importlib", os.path.join(os.path.dirname(os.__file__), "importlib", ""))
 # A frame of a printed traceback, in the styles of Python and of pytest; or the error, behind which pytest may name
 # the last frame.
@@ -46,9 +47,10 @@ def list_printed(*texts: str) -> Iterator[tuple[str, str, int]]:
 
 
 def report_imports(stream: Any, owner: Any, module: str, error: BaseException) -> None:
-    """In the turn of a module that `error` has failed. `owner` is that of watch.py. An autograder's folder is the
-    folder of `module`."""
-    details = vars(error) if type(error).__module__ == "testmesh_formats" else {}  # see Failure there
+    """Sends the failed imports behind `error` to the node, while the failed test `module` is current. `owner` tells the
+    instructor's files from the project's. Paths of an autograder are relative to the folder of `module`."""
+    # A Failure of runner/formats may carry `earlier` tracebacks, and a pattern `given_code` for the instructor's code.
+    details = vars(error) if type(error).__module__ == "testmesh_formats" else {}
     for name, file, line in [*list_imports(error), *list_printed(*details.get("earlier", ()))]:
         inside = re.fullmatch(AUTOGRADER, file)
         path = os.path.normpath(os.path.join(owner.root, *(os.path.dirname(module), inside[1]) if inside else [file]))

@@ -1,7 +1,10 @@
-"""Notices when this process uses a file, a package, a variable or the git history that the caller withheld.
+"""Notices when the tests use a file, package, variable or git history that `pytest --mesh` has withheld from its
+upload.
 
-Withheld things are absent, so most checks run only after a lookup has failed. The observer does not see compiled code,
-nor more of a child process than its command line.
+handback.py then returns the test to the user's machine. The observer has four sensors: an audit hook, wrappers around
+os.stat() and its relatives, an import finder that comes last, and a dictionary under os.environ. Withheld things are
+absent, so most checks run only after a lookup has failed. The call stack shows whether the tests need the thing, or a
+tool is merely looking around. Compiled code is not observed, and of a child process only the command line is.
 """
 from __future__ import annotations
 
@@ -88,8 +91,8 @@ class Probe:
 
 
 class Observer:
-    """Calls `tell` with the kind ("file", "package", "git", "variable") and the name of each use. An exception from
-    `tell` aborts the use."""
+    """Calls `on_use` with the kind ("file", "package", "git", "variable") and the name of each use. An exception from
+    `on_use` aborts the use. `listed` is the content of withheld.json."""
 
     def __init__(self, root: str, listed: dict[str, Any], on_use: Callable[[str, str], None]) -> None:
         self.root, self.on_use = root, on_use
@@ -98,8 +101,8 @@ class Observer:
         self.modules = frozenset(listed.get("modules", ()))
         self.variables = frozenset(map(os.fsencode, listed.get("variables", ())))
         self.replaced: set[str] = set()  # withheld paths that this process wrote or removed
-        self.unset: set[bytes] = set()   # variables that the current test has removed
-        self.busy: set[int] = set()      # threads that are inside of the observer
+        self.unset: set[bytes] = set()  # variables that the current test has removed
+        self.busy: set[int] = set()  # threads that are inside of the observer
 
     def install(self) -> None:
         """Observes until the process ends."""
@@ -113,7 +116,8 @@ class Observer:
         return frame.f_code.co_filename.startswith(self.root + "/")
 
     def _check_use(self, find: Callable[..., str | None], *arguments: Any) -> None:
-        """Runs a function that returns the withheld file which an operation needs."""
+        """Calls `find`, which returns the withheld file that an operation needs or None, and reports that use. The
+        observer's own file operations are not checked."""
         thread = get_ident()
         if thread in self.busy:
             return
@@ -249,7 +253,7 @@ class Observer:
     # Imports
 
     def find_spec(self, module: str, path: Sequence[str] | None = None, target: object = None) -> None:
-        """Python calls the last finder for modules that the others lack."""
+        """Reports the import of a withheld module. Python calls this last finder only if the others have failed."""
         if module in self.modules:
             self.on_use("package", module)
         self._check_use(self._find_imported, module.rpartition(".")[2], sys.path if path is None else path)
@@ -263,7 +267,7 @@ class Observer:
     # Variables
 
     def _watch_variables(self) -> None:
-        """Only the lookup of an absent name reaches the observer, so a copy of the environment does not."""
+        """Observes the lookups of absent names in os.environ. Lookups in a copy of the environment are not seen."""
         observer = self
 
         class Variables(dict):  # type: ignore[type-arg]
@@ -276,7 +280,8 @@ class Observer:
         os.environ._data = os.environb._data = Variables(os.environ._data)  # type: ignore[attr-defined]
 
     def _miss_variable(self, key: bytes) -> None:
-        """The project reads a variable if it does so itself, through READERS, or passes its name to a library."""
+        """Reports a withheld variable if the project reads it: directly, through READERS, or by passing its name to a
+        library."""
         name, is_direct = fsdecode(key), True
         for frame in list_callers():
             module, function = module_of(frame), frame.f_code.co_name

@@ -23,8 +23,8 @@ import pytest
 if "blake2b" not in globals():  # server.py hands it over, because an import could find or hide a file of the project
     from _blake2 import blake2b
 
-GIVEN = ".testmesh/given"  # see runner/intake/reserved.h
-# The names of pytest's settings, and the text that makes such a file count; as in runner/intake/given.c.
+GIVEN = ".testmesh/given"  # lists the hash of the path of each file of the instructor (runner/intake/reserved.h)
+# pytest's settings files, each with the text that makes it count; as in runner/intake/given.c.
 SETTINGS = {"pytest.toml": b"", ".pytest.toml": b"", "pytest.ini": b"", ".pytest.ini": b"",
             "pyproject.toml": b"[tool.pytest", "tox.ini": b"[pytest]", "setup.cfg": b"[tool:pytest]"}
 HIDDEN_SUFFIX = ".testmesh-aside"
@@ -62,8 +62,9 @@ class Origins:
 
 def list_plugins(root: str, modules: Sequence[str], has_settings: bool, is_allowed: bool,
                  note: Callable[[str], None]) -> list[object]:
-    """Call it right before pytest.main(), and pass the result to that. `has_settings`: the instructor is known to have
-    settings for pytest. `is_allowed`: the key own_plugins."""
+    """Returns the plugins to pass to pytest.main(); call it right before that. `has_settings`: the instructor is known
+    to have settings for pytest. `is_allowed`: testmesh.ini has own_plugins = yes. `note` takes messages for the
+    user."""
     origins = Origins(root)
     settings = list(filter(has_section, list_above(root, modules, SETTINGS)))
     competing = [path for path in settings if origins.is_projects(path)]
@@ -91,7 +92,7 @@ def has_section(path: str) -> bool:
 
 
 def hide_settings(paths: Sequence[str]) -> None:
-    """The files are absent while the next run of pytest chooses its settings."""
+    """Makes these files absent while the next run of pytest chooses its settings, by renaming them for that time."""
     names = vars(_pytest.config)
     choose = names["determine_setup"]
 
@@ -107,7 +108,8 @@ def hide_settings(paths: Sequence[str]) -> None:
 
 
 def drop_unknown_options(config: Any, parser: Any, args: list[str]) -> None:
-    """The project's addopts may have options of plugins that are not loaded."""
+    """Removes unknown options from `args`, since the project's addopts may have options of plugins that are not
+    loaded."""
     try:
         _, unknown = parser.parse_known_and_unknown_args(list(args), type(config.option)(**vars(config.option)))
     except Exception:
@@ -172,15 +174,16 @@ class Blocker:
 
 
 class Filter:
-    """A pytest plugin that wraps each method by which pytest loads other plugins."""
+    """A pytest plugin that skips the project's plugins, by wrapping each method with which pytest loads one."""
 
     def __init__(self, origins: Origins, note: Callable[[str], None]) -> None:
         self.origins = origins
-        self.note_skipped = functools.lru_cache(maxsize=None)(lambda what: note(NOT_LOADED % what))  # once for each
+        # The cache makes each note appear only once.
+        self.note_skipped = functools.lru_cache(maxsize=None)(lambda what: note(NOT_LOADED % what))
         self.config: Any = None
 
     def pytest_addoption(self, pluginmanager: Any) -> None:
-        """pytest calls this hook when it registers the plugin, before it reads any settings."""
+        """Installs the wrappers. pytest calls this hook when it registers the plugin, before it reads any settings."""
         self.config = pluginmanager.get_plugin("pytestconfig")
         for owner, name, wrapper in ((pluginmanager, "_importconftest", self._import_conftest),
                                      (pluginmanager, "import_plugin", self._import_plugin),
@@ -190,8 +193,8 @@ class Filter:
 
     @pytest.hookimpl(hookwrapper=True)
     def pytest_load_initial_conftests(self, early_config: Any, parser: Any, args: list[str]) -> Iterator[None]:
-        """The project's settings may name the fixtures, keys and options of its plugins. They must not turn off the
-        instructor's conftest.py either."""
+        """Disregards the fixtures, keys and options in the project's settings that may belong to its skipped plugins.
+        Those settings must not turn off the instructor's conftest.py either."""
         is_projects = self._has_projects_settings()
         if is_projects:
             early_config.getini("usefixtures").clear()
@@ -212,7 +215,7 @@ class Filter:
         return types.ModuleType("conftest")
 
     def _import_plugin(self, load: Any, name: str, *rest: Any, **kwargs: Any) -> None:
-        """For `pytest_plugins`, PYTEST_PLUGINS and -p."""
+        """Loads a plugin of `pytest_plugins`, PYTEST_PLUGINS or -p, unless it is the project's."""
         if name not in _pytest.config.builtin_plugins and self.origins.is_projects(find_file(name)):
             self.note_skipped("the project's plugin " + name)
         else:

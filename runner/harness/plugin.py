@@ -26,7 +26,7 @@ load_handback = None  # returns handback.py
 load_journal = None  # returns journal.py
 load_worker = None  # returns worker.py
 load_reporter = None  # returns reporter.py
-beginning = None  # begin.py's, where the server has made one
+beginning = None  # prebuilt_config.py's, where the server has made one
 
 _WHENS = {}
 _NO_GRADES = {}

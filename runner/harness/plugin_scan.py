@@ -1,7 +1,7 @@
-"""Makes pytest look at fewer names of its own plugins.
+"""Speeds up pytest's search for hooks and fixtures in its built-in plugins and in those of the harness.
 
-At each start pytest asks every name in every plugin whether it is a hook or a fixture. Most of a plugin's names are
-neither, as a look at the name or the type tells; the questions cost a fifth of what the run of a small project does.
+At each start, pytest inspects every attribute of every plugin, which takes a fifth of the run of a small project. The
+name or the type rules out most of them. So this module replaces dir() in the two modules that do the search.
 """
 from __future__ import annotations
 
@@ -19,13 +19,13 @@ def _may_be_hook(name: str, value: Any) -> bool:
 
 
 def _may_be_fixture(name: str, value: Any) -> bool:
-    """Every version marks a fixture by an attribute of the function, or makes another object of it."""
+    """Every version of pytest marks a fixture by an attribute of the function, or wraps it in another object."""
     return type(value) is FIXTURE and (FIXTURE is not types.FunctionType or bool(vars(value)))
 
 
 class FilteredDir:
-    """Takes the place of dir() where plugins are read. `own` are modules and classes of which it leaves out what is
-    not wanted; of anything else, a project's above all, it says the same as dir()."""
+    """A replacement for dir() that lists only the wanted names of the modules and classes in `own`. For anything else,
+    such as a project's plugins, it returns the same as dir()."""
 
     def __init__(self, own: Iterable[Any], is_wanted: Callable[[str, Any], bool]) -> None:
         self.own = {id(owner) for owner in own}
@@ -33,7 +33,7 @@ class FilteredDir:
         self.known: dict[tuple[int, int], list[str]] = {}
 
     def list_cached(self, owner: Any) -> list[str]:
-        """It is read again when somebody has added a name."""
+        """Returns the wanted names of a module or class. They are cached until the number of its attributes changes."""
         key = id(owner), len(vars(owner))
         if key not in self.known:
             self.known[key] = self.list_wanted(vars(owner))
@@ -54,7 +54,8 @@ class FilteredDir:
 
 
 def install_filter(ours: Iterable[types.ModuleType], will_serve: bool) -> None:
-    """In every fork of this process. `ours` have plugins beside pytest's own. A server reads them once for all."""
+    """Installs the filter for this process and its forks. `ours` are the harness's modules with plugins. With
+    `will_serve`, jobs will be forked from this process, so the cache is filled now."""
     modules = [module for name, module in sys.modules.items() if name.split(".")[0] == "_pytest"]
     modules += ours
     module_names = {module.__name__ for module in modules}

@@ -1,7 +1,7 @@
-"""What every run of pytest begins with, done once before the first fork.
+"""Builds pytest's initial Config once in the server, the warm Python process from which the jobs are forked.
 
-pytest.main() first registers its own plugins with their options: a third of what the run of a small project costs, and
-the same each time. The first run in a fork takes what the server has made of that, later ones begin by themselves.
+pytest.main() first registers its own plugins with their options. That is the same each time, and takes a third of the
+run of a small project. The first run in a fork therefore takes the server's Config; later ones build their own.
 """
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from typing import Any
 
 import _pytest.config as config
 
-# Who has one of these gets other plugins, or other defaults.
+# With these variables pytest has other plugins or defaults, so the prebuilt Config does not fit.
 CONFIG_VARIABLES = ("PYTEST_DEBUG", "TOX_ENV_DIR")
 
 
@@ -26,7 +26,7 @@ class PrebuiltConfig:
         self.made = self.get_config([], None, **self.kwargs)
 
     def offer(self) -> None:
-        """To the next run in this process."""
+        """Makes the next pytest.main() in this process take the prebuilt Config, if its arguments allow that."""
         config.get_config = self._take
 
     def _take(self, args: Any = None, plugins: Any = None, **kwargs: Any) -> Any:
@@ -39,9 +39,9 @@ class PrebuiltConfig:
 
 
 def prepare(payload: types.ModuleType) -> PrebuiltConfig | None:
-    """None where pytest has other insides."""
+    """Builds the Config. Returns None if this version of pytest has other internals. `payload` is payload.py."""
     main, arguments = sys.modules["__main__"], sys.argv[:]
-    payload.pose_as_main([])  # whose name the parser of options keeps
+    payload.pose_as_main([])  # look like `python -m pytest`, since the option parser keeps the program's name
     try:
         return PrebuiltConfig()
     except Exception:

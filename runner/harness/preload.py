@@ -20,14 +20,14 @@ if TYPE_CHECKING:  # server.py supplies it at run time
     import leading
 
 HEAVY = ("numpy", "pandas", "scipy", "sklearn", "matplotlib", "sympy")
-# Private modules and the packages' own tests and scripts are not made for importing.
+# The imports that a request may name. It excludes private modules and the packages' own tests and scripts.
 IMPORT = r"(%s)([.:](?!(tests|benchmarks|conftest|setup|distutils|f2py)\b)[A-Za-z]\w*)*(:\*)?" % "|".join(HEAVY)
 VARIABLE = r"[A-Z]+_NUM_THREADS=\d{1,2}|MPLBACKEND=\w+|TZ=\w[\w/+-]*|(LANG|LC_[A-Z]+)=\w[\w.-]*"
 REQUEST_MAX = 2000  # bytes: WIRE_PRELOAD_MAX in runner/job/wire.h
 # The beginnings of file names of code that is not the project's.
 INSTALLED = (sys.prefix + os.sep, os.path.dirname(os.__file__) + os.sep, os.path.dirname(__file__) + os.sep,
              "<frozen ", "<string>", "<attrs ")
-# A collection that ran no code of the project ends the watch, too.
+# If the collection runs no code of the project, the tracing ends at this hook of plugin.py.
 LAST_HOOK, WITH_LAST_HOOK = "pytest_collection_finish", os.path.join(os.path.dirname(__file__), "plugin.py")
 
 
@@ -42,7 +42,7 @@ def is_possible() -> bool:
 
 
 def is_index_wheel(info: str) -> bool:
-    """An index accepts no wheel with the platform tag of a local build."""
+    """Whether the .dist-info is that of a wheel from an index, which accepts none with a local build's platform tag."""
     try:
         with open(os.path.join(info, "WHEEL"), "rb") as file:
             return b"-linux_" not in file.read() and {"direct_url.json", "uv_build.json"}.isdisjoint(os.listdir(info))
@@ -62,21 +62,24 @@ def is_measured() -> bool:
 
 
 def move(record: int, request: Sequence[str] = ()) -> NoReturn:
-    """Ends the process. The node restarts the job on the server for `words`; without them, on the ordinary one."""
+    """Ends the process. The node restarts the job on the server for `request`, or on the ordinary one if that is
+    empty."""
     os.write(record, b"preload " + " ".join(request).encode())
     os._exit(0)
 
 
 class Chooser:
-    """`record` is the record socket. `preloaded` is the server's Preloaded, or None in the ordinary server."""
+    """Decides at the project's first line whether the job must move. `record` is the socket to the node. `preloaded`
+    describes this server's heavy imports, and is None in the ordinary server."""
 
     def __init__(self, job: dict[str, Any], root: str, record: int, preloaded: Any) -> None:
         self.secrets, self.root, self.record, self.preloaded = job["secrets"], root, record, preloaded
-        self.installed: set[str] = set()  # file names that need no second look
+        self.installed: set[str] = set()  # file names that are known not to be the project's
 
     def watch(self) -> None:
-        """A trace function sees code however it was loaded, and leaves no frame in tracebacks. It is hidden from
-        plugins, which would take it for a debugger, or put it back after their own."""
+        """Starts to wait for the project's first line. A trace function sees code however it was loaded, and leaves no
+        frame in tracebacks. It is hidden from plugins, which would take it for a debugger, or put it back after their
+        own."""
         installed = self.installed
 
         def trace(frame: FrameType, event: str, argument: object) -> None:
@@ -98,7 +101,7 @@ class Chooser:
         is_import = code.co_name == "<module>" and frame.f_globals.get("__file__") == code.co_filename
         if is_import and scanner.follow(code.co_filename, frame.f_globals.get("__package__") or "") and \
                 not scanner.heavy_imports:
-            return  # such as an empty __init__.py
+            return  # the file has no effect, like an empty __init__.py, so keep tracing
         sys.settrace(None)
         sys.gettrace = gettrace
         request = self._make_request(scanner.heavy_imports)

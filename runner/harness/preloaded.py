@@ -1,8 +1,9 @@
-"""Imports heavy packages in a server, and makes a fork look as if it had imported them itself. See preload.py.
+"""Imports heavy packages, such as numpy, once in a server: a warm Python process from which jobs are forked.
 
-The server notes what the imports read (variables, names of modules) and what they changed (variables, warning filters,
-files). A fork compares the former with its own state and repeats the latter. If the imports did something that a fork
-cannot repeat, the server names that problem and gets no jobs.
+Each fork must look as if it had imported them itself. So the server notes what the imports read (variables, names of
+modules) and what they changed (variables, warning filters, files). A fork compares the former with its own state and
+repeats the latter. If the imports did something that a fork cannot repeat, the server names that problem and gets no
+jobs. preload.py decides which jobs come here.
 """
 from __future__ import annotations
 
@@ -29,7 +30,7 @@ from unittest import mock
 if TYPE_CHECKING:  # server.py supplies it at run time
     import preload
 
-HOME = "/tmp/home"  # of a job in a sandbox: put_environment() in runner/job/wire.c
+HOME = "/tmp/home"  # a job's home folder in the sandbox: put_environment() in runner/job/wire.c
 # The beginnings of variables that compiled code or fc-list reads, which os.environ does not see.
 NATIVE = ("OMP_", "GOMP_", "KMP_", "MKL_", "OPENBLAS", "GOTO", "GFORTRAN_", "NPY_", "NUMPY_", "SCIPY_", "DUCC",
           "ARROW_", "FREETYPE_", "FONTCONFIG_", "FC_", "XDG_", "TZ", "LANG", "LC_")
@@ -54,15 +55,17 @@ class Stream:
 
 
 class Preloaded:
-    """`words` come from a job, so they are not trusted. `problem` is "" if forks can use the imports."""
+    """Does the imports. `request` lists variables ("NAME=value") and imports; it comes from a job, so it is not
+    trusted. `problem` is "" if forks can use the imports."""
 
     def __init__(self, request: list[str]) -> None:
         self.request, self.problem = request, ""
         self.stdout: Any = Stream()
         self.stderr: Any = Stream()
         self.path = set(sys.path)
-        self.read: set[str] = set()  # names of variables
-        # Names of modules. A leading import of the standard library may load any other part of it.
+        self.read: set[str] = set()  # the variables that the imports have read
+        # The modules that the imports looked for, which a project must not shadow. The whole standard library counts,
+        # because a project's import of one part may load any other.
         self.sought = {name.partition(".")[0] for name in os.listdir(os.path.dirname(os.__file__))} - {"test"}
         modules, peak = set(sys.modules), peak_bytes()
         try:
@@ -114,7 +117,8 @@ class Preloaded:
 
     @contextlib.contextmanager
     def _note_filters(self) -> Iterator[None]:
-        """Imports that never warn do the same under any filters of a job."""
+        """Records the warning filters that the imports add, and refuses imports that warn. Imports that never warn do
+        the same under any filters of a job."""
         with warnings.catch_warnings(record=True) as caught:
             warnings.resetwarnings()
             warnings.simplefilter("always")
@@ -127,7 +131,8 @@ class Preloaded:
 
     @contextlib.contextmanager
     def _forbid_output(self) -> Iterator[None]:
-        """During collection, pytest has its own streams and a handler for log records."""
+        """Refuses imports that print. It replaces the streams and adds a log handler, as pytest does for the
+        collection."""
         handler = logging.NullHandler()
         logging.root.addHandler(handler)
         with contextlib.redirect_stdout(self.stdout), contextlib.redirect_stderr(self.stderr):
@@ -139,7 +144,8 @@ class Preloaded:
     # In a fork
 
     def adopt(self, imports: Sequence[tuple[str, Sequence[str]]]) -> bool:
-        """Called before the project runs `imports`, which are (module, names). After False the process must end."""
+        """Repeats the effects of the server's imports in this fork, before the project runs `imports`, which are
+        (module, names). Returns False if the result could differ from real imports; the process must then end."""
         try:
             if self._has_other_variables() or self._is_shadowed() or os.listdir(HOME) or os.path.exists("matplotlibrc"):
                 return False
@@ -156,7 +162,8 @@ class Preloaded:
         return any(name in self.read or name.startswith(NATIVE) for name in names)
 
     def _is_shadowed(self) -> bool:
-        """A folder without __init__.py counts only if no module has its name."""
+        """Whether a folder that the job added to sys.path would supply a module that the imports looked for. A folder
+        without __init__.py counts only if no module has its name."""
         folders = [folder or "." for folder in sys.path if folder not in self.path and os.path.exists(folder or ".")]
         names = {name.partition(".")[0] for folder in folders for name in os.listdir(folder)} - {"__pycache__"}
         specs = ((PathFinder.find_spec(name), PathFinder.find_spec(name, folders)) for name in names & self.sought)
@@ -189,7 +196,8 @@ def describe_process() -> dict[str, object]:
 
 
 def keeps_threads() -> bool:
-    """OpenBLAS ends its threads before a fork. unshare(CLONE_VM) does nothing, but fails while there are threads."""
+    """Whether other threads remain after a fork, before which OpenBLAS ends its own. unshare(CLONE_VM) does nothing,
+    but fails while there are threads."""
     with warnings.catch_warnings():
         warnings.simplefilter("ignore")
         os.waitpid(os.fork() or os._exit(0), 0)
@@ -212,7 +220,8 @@ def find_pools() -> list[Callable[[], object]]:
 
 
 def find_start(library: ctypes.CDLL) -> Callable[[], object]:
-    """Setting the number of threads starts them. Wheels add a prefix and a suffix to the names."""
+    """Returns a function that starts the library's threads, by setting their number. Wheels add a prefix and a suffix
+    to the names of the symbols."""
     for name in (f"{prefix}openblas_%s_num_threads{suffix}" for prefix in ("scipy_", "") for suffix in ("64_", "")):
         if hasattr(library, name % "set"):
             return functools.partial(library[name % "set"], library[name % "get"]())
@@ -233,7 +242,8 @@ def renew_state() -> None:
 
 
 def all_succeed(imports: Sequence[tuple[str, Sequence[str]]]) -> bool:
-    """After an import that fails, the later ones would not have happened. May raise instead of returning False."""
+    """Whether the imports succeed without a warning; it may also raise. If one fails, the project would never have
+    reached the later ones, which the server has done."""
     with warnings.catch_warnings(record=True) as caught:
         warnings.simplefilter("always")
         for name, names in imports:

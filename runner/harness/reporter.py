@@ -1,4 +1,8 @@
-"""In mirror mode, sends the reports of each test as pytest serialises them (plugin/mirror/serial.py)."""
+"""Sends pytest's complete reports of each test to the node, for `pytest --mesh` in mirror mode.
+
+The node passes them on unread, and the user's pytest gives them to its plugins. plugin/mirror/serial.py has the
+format.
+"""
 from __future__ import annotations
 
 import json
@@ -10,19 +14,20 @@ if TYPE_CHECKING:  # server.py supplies these at run time
     import records
     from testmesh.plugin.mirror import serial
 
-LOST = "null\n"  # in place of a report; the caller then rebuilds all reports of that test
+LOST = "null\n"  # replaces a report that cannot be sent; the client then rebuilds all reports of that test
 
 _dumps = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encode  # a suite may replace json.dumps
 
 
 class Reporter:
-    """A plugin beside the recorder, which has a journal. It passes each report on to the recorder."""
+    """A pytest plugin. It passes each report on to `recorder`, the plugin that sends the outcomes to the node. The
+    recorder must have a journal, whose mask() hides secrets."""
 
     def __init__(self, recorder: Any) -> None:
         self.recorder = recorder
         self.mask = recorder.ending.journal.mask
-        self.lines: dict[int, list[str]] = {}  # not sent yet, by the index of their test
-        self.keywords: set[str] = set()        # that the running test had at its start
+        self.lines: dict[int, list[str]] = {}  # serialised reports that are not sent yet, by the index of their test
+        self.keywords: set[str] = set()  # the keywords that the running test had at its start
 
     @pytest.hookimpl(hookwrapper=True, trylast=True)
     def pytest_runtest_protocol(self, item: pytest.Item) -> Iterator[None]:
@@ -32,8 +37,8 @@ class Reporter:
 
     @pytest.hookimpl(hookwrapper=True, trylast=True)
     def pytest_runtest_logreport(self, report: Any) -> Iterator[None]:
-        """The caller gets the report as the other hooks leave it: they fail the parent of a failed subtest. The node
-        judges it as it was before them. Its record goes last, because a failure may stop the evaluation."""
+        """The client gets the report as the other hooks leave it, since they fail the parent of a failed subtest. The
+        recorder gets it as it was before them, and gets it last, because a failure may stop the evaluation."""
         original = object.__new__(type(report))
         vars(original).update(vars(report))
         yield

@@ -1,4 +1,8 @@
-"""Gives pytest the byte code of installed plugins that was made with the environment (runner/env/plugins.py)."""
+"""Saves pytest from rewriting the assertions of installed plugins in every job.
+
+The rewritten byte code was made when the environment was built (runner/env/plugins.py). FILE maps each source path to
+that code, or to None if the file has no assertion.
+"""
 from __future__ import annotations
 
 import marshal
@@ -11,7 +15,8 @@ FILE = ".rewritten"  # BUILD_REWRITTEN in runner/env/build_inner.h
 
 
 def offer() -> None:
-    """In every fork of this process. Where there is none, or pytest has other insides, it rewrites them itself."""
+    """Makes pytest use that byte code, in this process and its forks. If FILE is missing or pytest has other internals,
+    pytest rewrites the plugins as usual."""
     try:
         rewrite = vars(sys.modules["_pytest.assertion.rewrite"])
         read_original = rewrite["_read_pyc"]

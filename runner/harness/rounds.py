@@ -1,8 +1,12 @@
-"""One batch of a search: seed after seed, until the programs disagree.
+"""Runs one batch of a stress test, which searches for an input on which two programs disagree.
 
-Each run is a child of this process: a fork that becomes the Python program, or another program. It has an empty
-folder, its own limits and no relatives left, so that no round decides the next one. What is found is told as lines of
-JSON: before each run who runs, in case that it ends all of this, and what it came to.
+In each round, a generator makes an input from the next seed, and the reference and the tested program both read it.
+Their outputs are compared, by a checker if there is one. A failing round is repeated to confirm it, and then later
+seeds are tried for a shorter input.
+
+Each program runs in a child process with an empty folder and its own limits. Its descendants are killed afterwards, so
+that no round affects the next. The node gets lines of JSON: the seed and program before each run, in case that run
+kills this process, and finally the result. payload.py calls run().
 """
 from __future__ import annotations
 
@@ -20,13 +24,13 @@ import warnings
 
 TEXT_MAX = 16384
 OUTPUT_MAX = 16 << 20
-SHRINK_TRIES, SHRINK_S = 100, 5  # for a smaller example
+SHRINK_TRIES, SHRINK_S = 100, 5  # limits of the search for a shorter failing input
 MIB = 1 << 20
-CHECKER_FAILED = 3  # how a checker says that it cannot judge; 1 and 2: the output is wrong
+CHECKER_FAILED = 3  # the exit status of a checker that cannot judge; 1 and 2 mean a wrong output
 PR_SET_CHILD_SUBREAPER = 36
-POLL_S = 0.05  # between two looks at a running program
-PAUSE_S = 0.2  # a longer gap between them is a pause of the node
-SLOWEST = 40  # OWN_TIME_SLOWEST in runner/job/own_time.h
+POLL_S = 0.05  # between two samples of a running program
+PAUSE_S = 0.2  # a longer gap between samples means that the node was paused
+SLOWEST = 40  # the most that a busy node may stretch a time limit: OWN_TIME_SLOWEST in runner/job/own_time.h
 TICKS = os.sysconf("SC_CLK_TCK")
 
 
@@ -41,11 +45,12 @@ class Failure(typing.NamedTuple):
     error: str | None = None
 
     def is_like(self, other: Failure | None) -> bool:
+        """Whether both failures have the same verdict and program."""
         return other is not None and self[:2] == other[:2]
 
 
 class Program:
-    """One of the programs, ready to run, or with what is wrong with it."""
+    """A Python program, or a binary that build.py has compiled. `error` is the compiler's message if that failed."""
 
     def __init__(self, name: str, root: str) -> None:
         self.name = name
@@ -71,7 +76,7 @@ class Program:
 
 
 class File:
-    """What a run writes to or reads from, used again by the next one."""
+    """A file for the input or output of a program, which is reused in every round."""
 
     def __init__(self, path: str) -> None:
         self.path = path
@@ -91,15 +96,17 @@ class File:
 
 
 class Exit(typing.NamedTuple):
-    status: int | None  # exit code, or the negative number of a signal; None: its time was over
-    description: str  # for people
+    status: int | None  # exit code, or the negative number of a signal; None after a timeout
+    description: str  # for the user
 
 
 class Rounds:
+    """One batch: `count` seeds from `first` on. `stream` leads to the node, and `parts` has the harness's modules."""
+
     def __init__(self, job: dict[str, typing.Any], root: str, stream: typing.Any, parts: dict[str, typing.Any]) -> None:
         self.first, self.count, self.size, self.time_ms, self.memory_mb = map(int, job["args"])
         self.stream, self.parts, self.main = stream, parts, parts["run_main"]()
-        self.is_sandboxed = not job["temp"]  # no process but its own is in sight
+        self.is_sandboxed = not job["temp"]  # then kill(-1) reaches only the processes of this job
         self.temp = os.environ["TMPDIR"]
         self.folder = os.path.join(self.temp, "run")
         files_folder = os.path.join(root, ".rounds")
@@ -110,11 +117,11 @@ class Rounds:
         self.input, self.expected, self.got, self.stderr, self.discarded = (
             File(os.path.join(files_folder, name)) for name in ("input", "expected", "got", "said", "unread"))
         self.null_fd = os.open(os.devnull, os.O_RDONLY)
-        # An interpreter takes some memory itself, which is not its program's.
+        # The interpreter's own memory does not count against the limit of a Python program.
         with open("/proc/self/statm") as file:
             self.own_bytes = int(file.read().split()[0]) * resource.getpagesize()
         os.environ.update(HOME=self.folder, TMPDIR=self.folder)
-        gc.freeze()  # a child that collects writes to nothing of ours
+        gc.freeze()  # so that garbage collection in a child does not write to the inherited pages
         become_reaper()
         signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGCHLD])
         self.reset_folder()
@@ -122,7 +129,7 @@ class Rounds:
     # ---- one run ----
 
     def reset_folder(self) -> None:
-        """An empty folder, and nothing beside it."""
+        """Leaves an empty working folder, and nothing else in the temporary folder."""
         for name in os.listdir(self.temp):
             if name != "run":
                 remove(os.path.join(self.temp, name))
@@ -151,7 +158,7 @@ class Rounds:
         return ended
 
     def spawn(self, program: Program, arguments: list[str], fds: tuple[int, int, int]) -> int:
-        """A fork of an interpreter would cost three times as much."""
+        """Starts a compiled program, and returns its pid. Forking the interpreter would cost three times as much."""
         pid = os.posix_spawn(
             program.path, [program.name] + arguments, os.environ, setpgroup=0, setsigmask=[],
             setsigdef=[signal.SIGPIPE, signal.SIGXFSZ],
@@ -167,7 +174,7 @@ class Rounds:
         return [(resource.RLIMIT_AS, memory), (resource.RLIMIT_FSIZE, OUTPUT_MAX)]
 
     def run_in_child(self, program: Program, arguments: list[str], fds: tuple[int, int, int], seed: int) -> None:
-        """In the child; does not return."""
+        """Runs a Python program in the forked child. Does not return."""
         os.setpgid(0, 0)
         for number, fd in enumerate(fds):
             os.dup2(fd, number)
@@ -181,8 +188,10 @@ class Rounds:
         self.main.run(self.parts["script"], program.code, program.source, arguments, error_status)
 
     def wait(self, pid: int) -> Exit:
-        """The limit is CPU time. With the time that it sleeps and the CPU time of its children, a program has three
-        times as much. Waiting for a CPU, or in a paused node, does not count, up to SLOWEST times that."""
+        """Waits for a program, and kills it at its limit of CPU time.
+
+        A second limit, about three times as high, also counts sleeping and the CPU time of children. Waiting for a CPU,
+        or in a paused node, does not count, until the real time exceeds SLOWEST times the second limit."""
         limit_s = self.time_ms / 1000
         wall_s = 3 * limit_s + 1
         begin = last = time.monotonic()
@@ -214,7 +223,7 @@ class Rounds:
         return Exit(code, "exit status %d" % code)
 
     def kill_leftovers(self) -> None:
-        """Ends what a run left behind."""
+        """Kills and reaps the processes that a program has left behind."""
         try:
             while os.waitpid(-1, os.WNOHANG) != (0, 0):
                 pass
@@ -278,9 +287,10 @@ class Rounds:
             first = self.run_round(seed)
             if first is None:
                 continue
-            self.send_report(self.report(passed, first, first, False))  # what runs now may end all of this
+            # Send the failure now, in case one of the next runs kills this process.
+            self.send_report(self.report(passed, first, first, False))
             again = self.run_round(seed)
-            # The machine may have been busy: of time limits the second one counts.
+            # A timeout may be due to a busy machine, so the result of the repetition counts instead.
             failure = again if first.verdict == "time_limit" else first
             if failure:
                 return self.report(passed, failure, self.shrink(failure), first.is_like(again))
@@ -330,7 +340,7 @@ def read_cpu_s(pid: int) -> float:
 
 
 def sample_tree(pid: int) -> tuple[bool, float]:
-    """Of a process and its descendants: whether a thread has or wants a CPU, and their CPU time in seconds."""
+    """Returns whether any thread of a process or its descendants is runnable, and their CPU time in seconds."""
     is_runnable, ticks, folders = False, 0, ["/proc/%d" % pid]
     for folder in folders:
         with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # it has ended
@@ -353,7 +363,7 @@ def read(path: str) -> bytes | None:
 def remove(path: str) -> None:
     if os.path.isdir(path) and not os.path.islink(path):
         os.chmod(path, 0o700)
-        for folder, names, _ in os.walk(path):  # which lists each folder after it was opened to us
+        for folder, names, _ in os.walk(path):  # os.walk() enters each folder after it was made readable
             for name in names:
                 if not os.path.islink(os.path.join(folder, name)):
                     os.chmod(os.path.join(folder, name), 0o700)
@@ -363,7 +373,7 @@ def remove(path: str) -> None:
 
 
 def become_reaper() -> None:
-    """Whoever loses his parent becomes our child."""
+    """Makes orphaned descendants children of this process, so that it can kill and reap them."""
     import ctypes
 
     ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)

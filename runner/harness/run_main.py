@@ -1,4 +1,7 @@
-"""Runs the text of a program as `python FILE ARGUMENTS` would, in a process that was forked for it."""
+"""Runs a compiled Python program as `python FILE ARGUMENTS` would, in a process that was forked for it.
+
+rounds.py uses it for the many short runs of a stress test, which then need no new interpreter.
+"""
 from __future__ import annotations
 
 import os
@@ -7,8 +10,8 @@ import types
 
 
 def run(script: types.ModuleType, code: types.CodeType, source: bytes, arguments: list[str], error_status: int) -> None:
-    """Does not return: the process ends as the program's own would; with `raised` after an exception. `script` is
-    script.py, whose programs come one by one."""
+    """Runs `code` and exits with its status, or with `error_status` after an uncaught exception. `source` is its text,
+    for tracebacks. `script` is the module script.py."""
     name = code.co_filename
     open_streams()
     main = script.pose_as_main(name, [name] + arguments)
@@ -25,7 +28,7 @@ def run(script: types.ModuleType, code: types.CodeType, source: bytes, arguments
 
 
 def open_streams() -> None:
-    """Those of this process read from where the server's were."""
+    """Opens the standard streams again, because the inherited objects were made for the server's files."""
     sys.stdin = open(0, encoding="utf-8", errors="surrogateescape", closefd=False)
     sys.stdout = open(1, "w", encoding="utf-8", errors="surrogateescape", closefd=False)
     sys.stderr = open(2, "w", 1, encoding="utf-8", errors="backslashreplace", closefd=False)
@@ -33,7 +36,7 @@ def open_streams() -> None:
 
 
 def print_traceback(name: str, source: bytes) -> None:
-    """The traceback, from the program's first line on."""
+    """Prints the current exception, without this module's frame."""
     import linecache
 
     text = source.decode("utf-8", "replace")
@@ -45,7 +48,7 @@ def print_traceback(name: str, source: bytes) -> None:
 
 
 def finalise(status: int) -> int:
-    """What an interpreter does before it ends: waits for threads, calls atexit's functions, flushes."""
+    """Waits for threads, calls atexit's functions and flushes, as Python does at its exit. Returns the final status."""
     import atexit
 
     if "threading" in sys.modules:

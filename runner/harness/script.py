@@ -1,6 +1,6 @@
-"""A script, run as `python -u FILE ARGUMENTS` runs it, but in a process that is forked.
+"""Runs a user's script (/execute and /eval) as `python -u FILE ARGUMENTS` would, but in a fork of a warm interpreter.
 
-Nothing is sent back: the node sees what it prints, how it ends and what is left in its folder.
+No result is sent: the node sees the script's output, its exit status and the files left in its folder.
 """
 import array
 import io
@@ -12,7 +12,9 @@ from typing import Any, Dict, List, Optional, Sequence
 
 
 def place(job: Dict[str, Any], record: int, fds: Sequence[int], records: types.ModuleType) -> None:
-    """In init: puts the script into its folder, which the node gets a descriptor of: it outlives the sandbox."""
+    """Writes the script into the working folder; the sandbox's init process calls this. `fds` are the script's source
+    and its standard input. The node gets a descriptor of the folder over the socket `record`, which keeps the folder
+    readable after the sandbox has ended."""
     source, stdin = fds
     with open(job["script"]["name"], "wb") as file:
         file.write(os.pread(source, os.fstat(source).st_size, 0))
@@ -28,7 +30,7 @@ def place(job: Dict[str, Any], record: int, fds: Sequence[int], records: types.M
 
 
 def run(job: Dict[str, Any], root: str) -> None:
-    """The payload; does not return."""
+    """Runs the script as __main__, and ends the process."""
     path = os.path.join(root, job["script"]["name"])
     arguments = [path] + job["script"]["args"]
     open_streams()
@@ -39,7 +41,7 @@ def run(job: Dict[str, Any], root: str) -> None:
 
 
 def open_streams() -> None:
-    """As -u has them: what was printed is seen, whatever ends the script."""
+    """Makes the output unbuffered, as -u does, so that none is lost if the script is killed."""
     replace_stream("stdin", io.BufferedReader(io.FileIO(0, "r", closefd=False)), "r")
     replace_stream("stdout", io.FileIO(1, "w", closefd=False), "w")
     replace_stream("stderr", io.FileIO(2, "w", closefd=False), "w")
@@ -98,7 +100,7 @@ def status_of(code: Optional[object]) -> int:
 
 
 def exit_interpreter(status: int) -> None:
-    """As every interpreter ends: waits for threads, runs what was registered, closes what is open."""
+    """Exits as Python does: waits for threads, calls atexit's functions and closes open files."""
     import ctypes
 
     ctypes.pythonapi.Py_Exit(status)

@@ -23,8 +23,10 @@ if TYPE_CHECKING:  # server.py supplies these at run time
 
 
 class Seeder:
-    """The plugin that opens the scopes. `formats` is the Bridge of formats.py, or None. Paths are relative to the
-    tree."""
+    """The pytest plugin that opens the scopes; given.py registers it. Paths are relative to the project.
+
+    `owner` tells the instructor's files from the project's. `formats` is the Bridge of formats.py, or None. In a
+    complete run, visible and hidden tests share one process, and the hidden ones have a seed of their own."""
 
     def __init__(self, job: dict[str, Any], owner: Any, formats: Any) -> None:
         self.seed, self.hidden_seed = job["given"]["seed"], job["given"]["hidden_seed"]
@@ -34,15 +36,16 @@ class Seeder:
         self.randomly_seed: object = None
         self.scopes = Scopes(self.seed)
         self.libraries = Libraries(self.scopes, owner)
-        # A process runs these once, so later modules take the resulting states from here.
+        # A process runs each import and shared fixture once, so later modules take the resulting states from here.
         self.after_import: dict[str, States] = {}
         self.after_fixture: dict[str, States] = {}
-        self.carried: dict[str, States] = {}     # by module
-        self.used: set[tuple[str, str]] = set()  # (module, fixture)
+        self.carried: dict[str, States] = {}  # the states of the instructor's seeded generators, by module
+        self.used: set[tuple[str, str]] = set()  # (module, fixture) for which after_fixture has been applied
         self.libraries.watch_imports((SourceFileLoader, AssertionRewritingHook), self._enter_file)
 
     def _choose_seed(self, path: str = "", name: str = "") -> int:
-        """Visible tests have the same seed in a complete run as in its second run, which lacks the hidden seed."""
+        """Returns the hidden seed only for hidden tests. Visible tests must get the same numbers when they run again
+        for the student's feedback, without the hidden seed."""
         return int(self.hidden_seed if self.hidden_seed and self.formats.is_hidden(path, name) else self.seed)
 
     # Imports
@@ -84,12 +87,13 @@ class Seeder:
     @pytest.hookimpl(tryfirst=True)
     def pytest_configure(self, config: Any) -> None:
         if self.libraries.obeys_randomly:
-            config.option.randomly_seed = self.randomly_seed  # run_all_in_order() has replaced it
+            config.option.randomly_seed = self.randomly_seed  # given.py has replaced it through run_all_in_order()
 
     def _module_of(self, node: Any) -> str:
         return str(plugin.path_of(node)[len(self.owner.root):])
 
     def _run_node(self, node: Any, is_test: bool) -> Generator[None, Any, None]:
+        """Wraps a hook for a test or a collector in a scope, and carries the seeded states on to the next one."""
         module = self._module_of(node)
         if module not in self.needs:
             yield
@@ -118,14 +122,15 @@ class Seeder:
 
     @pytest.hookimpl(hookwrapper=True, trylast=True)
     def pytest_runtest_call(self) -> Iterator[None]:
-        """Hooks of the project may have drawn numbers during the setup."""
+        """Gives the test's body a scope of its own, because hooks of the project may have drawn numbers in the
+        set-up."""
         self.scopes.enter(derive(self.scopes.top.seed, "call"), self.scopes.read_seeded())
         yield
         self.scopes.leave(True)
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_fixture_setup(self, fixturedef: Any, request: Any) -> Iterator[None]:
-        """The seed does not depend on the test that happens to need the fixture first."""
+        """Gives a fixture a scope whose seed does not depend on the test that happens to need the fixture first."""
         is_shared = fixturedef.scope in ("session", "package")
         location = () if is_shared else (self._module_of(request.node), name_of(request.node))
         # The names of the fixtures for setup_module() and the like end in the module's name, which the project affects.

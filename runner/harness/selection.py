@@ -1,7 +1,7 @@
-"""In mirror mode, makes a process run the tests that the caller selected, in the caller's order and with its seeds.
+"""Makes a process run the tests that the caller, `pytest --mesh` in mirror mode, has selected on its own machine.
 
-The project's hooks run as usual, for their markers and other effects. But they see only the modules of this process,
-so their selection and their order are discarded.
+The caller's tests.json gives the tests, their order (rank) and the seeds. The project's hooks run as usual, for their
+markers and other effects. But they see only the modules of this process, so their selection and order are discarded.
 """
 from __future__ import annotations
 
@@ -17,7 +17,8 @@ if TYPE_CHECKING:  # server.py supplies these at run time
 
 
 class Selection:
-    """A plugin beside the recorder. `modules` are those of the job, and `slicer` divides them, unless it is None."""
+    """A pytest plugin. `modules` are the job's files. `slicer`, unless it is None, keeps this process's part of
+    them."""
 
     def __init__(self, root: str, job: dict[str, Any], modules: list[str], slicer: Any) -> None:
         with open(os.path.join(root, plugin.MIRROR, "tests.json"), encoding="utf-8") as file:
@@ -25,14 +26,15 @@ class Selection:
         listed = json.loads(text)
         self.digest = identity.digest(text)
         self.selected, self.fixtures = listed.get("selected", 0), listed.get("fixtures", ())
-        self.first_rank = 0                 # of the tests of this process
+        self.first_rank = 0  # the rank of the first test of this process
         self.root, self.slicer, self.seeds = root, slicer, listed["seeds"]
         self.rows = {module: listed["modules"][module] for module in modules}
         self.read = {os.path.join(root, path) for path in (*listed["modules"], *listed["read"])}
         self.census = identity.CaseCounter()
         self.namer = identity.Namer(root, job["secrets"].values())
-        self.items: list[pytest.Item] = []  # to run
-        self.names: dict[str, str] = {}     # by node id, as are the flags
+        self.items: list[pytest.Item] = []  # the tests to run, in their order
+        # By node id: the test's name in the results, and in `flags` whether the caller found a skip or xfail mark.
+        self.names: dict[str, str] = {}
         self.flags: dict[str, str] = {}
         if slicer:
             slicer.is_divided_by_selection = True
@@ -42,7 +44,7 @@ class Selection:
 
     @pytest.hookimpl(hookwrapper=True)
     def pytest_cmdline_main(self, config: pytest.Config) -> Iterator[None]:
-        """Files are collected whole, because an id among the arguments may not exist here."""
+        """Applies the seeds, and reduces test ids among the arguments to their files, since an id may differ here."""
         vars(config.option).update(self.seeds)
         files = [arg.partition("::")[0] for arg in config.args]
         config.args = files if config.args == files else list(dict.fromkeys(files))
@@ -54,7 +56,8 @@ class Selection:
 
     @pytest.hookimpl(hookwrapper=True)
     def pytest_make_collect_report(self, collector: pytest.Collector) -> Generator[None, Any, None]:
-        """An error of collection fails nothing here: the caller has reported it already, or runs the tests itself."""
+        """Turns an error of the collection into a skip: the caller has reported it already, or runs the tests
+        itself."""
         outcome = yield
         if not outcome.excinfo and outcome.get_result().failed:
             report = outcome.get_result()
@@ -62,7 +65,8 @@ class Selection:
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_collection_finish(self, session: pytest.Session) -> Iterator[None]:
-        """No pytest_collection_modifyitems() comes later, and plugins that note the selection see the right one."""
+        """Replaces the selection. This runs after every pytest_collection_modifyitems(), and before the plugins that
+        note the selection."""
         kept = set(map(id, session.items))
         files: dict[str, list[pytest.Item]] = {}
         for item in (*session.items, *(item for item in self.census.items if id(item) not in kept)):
@@ -77,6 +81,7 @@ class Selection:
         yield
 
     def _match_tests(self, module: str, items: list[pytest.Item]) -> Iterator[tuple[int, pytest.Item]]:
+        """Yields the rank and the item of each test of the caller that is among the module's `items`."""
         rows = self.rows[module]
         wanted, found = [identity.Identity(*row[2:]) for row in rows], self.census.identify(items, self.root)
         for theirs, ours in identity.pair(wanted, found).items():

@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING, Any, Iterable
 if TYPE_CHECKING:  # server.py supplies it at run time
     import describe_servers as servers
 
-DATA = "/work/.services"  # also /var/run (runner/jail/jail.c)
+DATA = "/work/.services"  # the servers' data folders; the sandbox also shows it as /var/run (runner/jail/jail.c)
 TEMPLATES = os.path.join(os.path.dirname(__file__), "services")
 OTHER_PORTS = {1433: "SQL Server", 3306: "MySQL", 5672: "RabbitMQ", 9092: "Kafka", 9200: "Elasticsearch",
                11211: "Memcached", 27017: "MongoDB"}
@@ -42,7 +42,7 @@ def list_hosts(job: dict[str, Any]) -> bytes:
 
 
 class Script:
-    """One run of a service's script."""
+    """Starts a service's script with `args`, after the shell commands in `preamble`. wait() raises if it fails."""
 
     def __init__(self, service: dict[str, Any], preamble: str, *args: str) -> None:
         import subprocess
@@ -85,7 +85,7 @@ def make_template(job: dict[str, Any]) -> dict[str, str]:
 
 
 def start(job: dict[str, Any]) -> None:
-    """Returns when all servers are ready. None of them is a child of this process."""
+    """Starts the job's servers, and returns when all are ready. None of them is a child of this process."""
     services = read_services(job)
     scripts = [Script(service, 'cp -r "$TEMPLATE/data/." . || exit\n', "start", *service["accounts"])
                for service in services]
@@ -97,7 +97,8 @@ def start(job: dict[str, Any]) -> None:
 
 
 def start_relay(listeners: dict[socket.socket, int]) -> None:
-    """Leaves a process that passes on connections to the servers' ports, as for the published ports of a container."""
+    """Starts a background process that forwards each listener to a server's port, like a container's published
+    ports."""
     child = os.fork()
     if child == 0:
         status = 1
@@ -143,11 +144,12 @@ def relay(listeners: dict[socket.socket, int]) -> None:
 
 
 def explain(errors: Iterable[BaseException], is_url: bool = False) -> str:
-    """The end of a failure's message, if an exception of its chain misses a server, a table or Docker; else ""."""
+    """Returns a hint for a failure's message if its exceptions miss a server, a table or Docker; else "". With `is_url`
+    the user cannot edit the project, so the hint names only an option."""
     try:
         text = "\n".join("%s: %.2000s" % (type(error).__name__, error) for error in errors)
         ports = {int(port) for port in re.findall(r"(?:port |[:,] ?|PGSQL\.)(\d{4,5})\b", text)}
-    except Exception:  # an exception of the project's may fail to say itself
+    except Exception:  # the str() of a project's exception may raise
         return ""
     if NO_DOCKER.search(text):
         return "; tests that need Docker are not supported"

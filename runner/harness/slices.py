@@ -1,7 +1,11 @@
-"""Chooses the tests of a file that run in this process, and times them (proto/base/slices.h).
+"""Divides a long test file between processes, and measures the time of its tests.
 
-Every process that collects the same tests puts them into the same slices. The digest of that assignment goes to the
-node, which compares it between the parts of a file.
+The node does not know the tests, so it gives each part of a file a range of its 64 slices (proto/base/slices.h). Every
+process collects the whole file, puts the tests into slices in the same way, and keeps those of its range. A digest of
+that assignment goes to the node, which compares it between the parts.
+
+Slices normally follow the order of the source. A file without known times is dealt like cards instead, because slow
+tests are often neighbours.
 """
 from __future__ import annotations
 
@@ -15,13 +19,14 @@ if TYPE_CHECKING:  # server.py supplies it at run time
 
 SLICES = 64
 TEST_US = 300  # pytest's own time for a test
-SHARED_SCOPES = ("session", "package", "module")  # fixtures that every part pays for
+# Every part sets up the fixtures of these scopes, so their time does not count for a test.
+SHARED_SCOPES = ("session", "package", "module")
 
 _clock = time.perf_counter  # a suite may replace the name
 
 
 def labels_of(item: Any, name: str) -> list[str]:
-    """Tests with a common label stay together."""
+    """Returns a test's class and xdist groups, or else its name. Tests with a common label stay in one slice."""
     classes = [node.nodeid for node in item.listchain() if isinstance(node, pytest.Class)]
     groups = ["@%s" % (mark.args[0] if mark.args else mark.kwargs.get("name", "default"))
               for mark in item.iter_markers("xdist_group")]
@@ -48,7 +53,7 @@ def assign(tests: Sequence[tuple[str, str, list[str]]], dealt: int = 0) -> list[
         for label in labels[1:]:
             if find_root(label) != find_root(labels[0]):
                 parents[find_root(label)] = find_root(labels[0])
-    groups: dict[str, int] = {}  # how many tests each has, in the order of their first tests
+    groups: dict[str, int] = {}  # the number of tests in each group of connected labels, in the order of the tests
     for _, _, labels in sorted(tests, key=lambda test: (firsts[test[0]], len(test[1]), test[1])):
         group = find_root(labels[0])
         groups[group] = groups.get(group, 0) + 1
@@ -61,24 +66,25 @@ def assign(tests: Sequence[tuple[str, str, list[str]]], dealt: int = 0) -> list[
 
 
 def digest(lines: set[str]) -> int:
-    """Never 0."""
+    """Returns a 64-bit hash of the lines that is never 0."""
     text = "\n".join(sorted(lines)).encode("utf-8", "backslashreplace")
     return int.from_bytes(blake2b(text, digest_size=8).digest(), "big") | 1
 
 
 class Slicer:
-    """A plugin beside the recorder. `paths` are the job's modules, and `ranges` has three bytes for each of them."""
+    """A pytest plugin. `paths` are the job's modules. `ranges` has three bytes for each: its first slice, the end of
+    its range, and the number of parts if the file is dealt."""
 
     def __init__(self, paths: list[str], ranges: bytes, path_of: Callable[[Any], str]) -> None:
         self.path_of = path_of
-        self.ranges: dict[str, list[tuple[int, int, int]]] = {}  # path -> (from, to, place of the module)
+        self.ranges: dict[str, list[tuple[int, int, int]]] = {}  # path -> (from, to, position in `paths`)
         for position, path in enumerate(paths):
             self.ranges.setdefault(path, []).append((ranges[3 * position], ranges[3 * position + 1], position))
         self.dealt = dict(zip(paths, ranges[2::3]))
-        self.order: dict[int, int] = {}        # id() of an item -> its place in the collection
-        self.slices: dict[str, int] = {}       # by nodeid; a test that a hook adds later is in slice 0
-        self.timed: dict[str, int] = {}        # the same, as if no file were dealt
-        self.lines: dict[str, set[str]] = {}   # path -> what its digest is made of
+        self.order: dict[int, int] = {}  # id() of an item -> its place in the collection
+        self.slices: dict[str, int] = {}  # by nodeid; a test that a hook adds later is in slice 0
+        self.timed: dict[str, int] = {}  # like `slices`, but as if no file were dealt; times are reported by these
+        self.lines: dict[str, set[str]] = {}  # path -> the lines of which its digest is made
         self.problems: dict[str, set[str]] = {}  # path -> its classes that could not be collected
         self.shared_seconds = 0.0
         self.is_divided_by_selection = False  # selection.py calls divide()
@@ -87,7 +93,7 @@ class Slicer:
         return self.ranges[path][0][:2] != (0, SLICES)
 
     def position_of(self, item: Any) -> int | None:
-        """The module of the job that runs this test."""
+        """Returns the position in `paths` of the part that has this test, or None if it runs in another process."""
         own_slice = self.slices.get(item.nodeid, 0)
         return next((position for start, end, position in self.ranges.get(self.path_of(item), ())
                      if start <= own_slice < end), None)
@@ -100,7 +106,8 @@ class Slicer:
                     if (self.position_of(item) is not None if self.path_of(item) in self.ranges else has_first)]
 
     def is_reported_elsewhere(self, collector: Any) -> bool:
-        """A class that cannot be collected counts in the first part of its file."""
+        """Notes a class that cannot be collected. Returns True unless this process has the file's first part, which
+        reports it."""
         path = self.path_of(collector)
         if path not in self.ranges or isinstance(collector, pytest.File):
             return False
@@ -108,7 +115,7 @@ class Slicer:
         return self.ranges[path][0][0] > 0
 
     def digest_of(self, path: str) -> int:
-        """0 for a file without tests."""
+        """Returns the digest of a file's assignment to slices, or 0 for a file without tests."""
         return digest(self.lines[path] | self.problems.get(path, set())) if path in self.lines else 0
 
     def spent(self, report: Any) -> tuple[int, int]:
@@ -127,7 +134,8 @@ class Slicer:
             self.divide(items, {item.nodeid: item.nodeid for item in items})
 
     def divide(self, items: list[Any], names: dict[str, str]) -> None:
-        """`names`, by node id, must be the same in all processes."""
+        """Assigns the items to slices, and removes those of other parts. `names` gives each node id a name that is the
+        same in all processes."""
         files: dict[str, list[Any]] = {}
         for item in sorted(items, key=lambda item: self.order.get(id(item), len(self.order))):
             files.setdefault(self.path_of(item), []).append(item)

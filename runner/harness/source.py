@@ -1,7 +1,8 @@
-"""What the source of a test module says, read before any line of a project runs.
+"""Finds the tests and imports of an instructor's module in its syntax tree, before any code of the project runs.
 
-Only what is certain is listed: a function that stands in an `if`, or under a decorator that may turn
-it into something else, appears when it is collected.
+The node thus knows the tests even if the project keeps them from being collected. Only certain ones are listed: a
+function inside of an `if`, or with a decorator that may turn it into something else, appears when pytest collects it.
+The last functions find the folders in which a student has put the imported modules.
 """
 from __future__ import annotations
 
@@ -15,7 +16,7 @@ if TYPE_CHECKING:  # server.py supplies it at run time
     import describe_skip as skip
 
 FUNCTIONS, CLASSES = ("test",), ("Test",)  # pytest's own patterns
-# Decorators that leave a test a test, beside marks.
+# Besides pytest's marks, these decorators are known to keep a test function a test.
 KNOWN_DECORATORS = frozenset("patch given settings example skip skipIf skipUnless expectedFailure "
                              "override_settings weight partial_credit visibility hide_errors number tags".split())
 FOLDERS_MAX = 2000
@@ -26,17 +27,18 @@ Names = Dict[str, Optional[Definition]]
 
 
 class Source:
-    """A given module, for the time of its job."""
+    """One module of the instructor. `listed` maps the name of each test function to its markers."""
 
     def __init__(self, tree: ast.Module | None) -> None:
         self.tree = tree
         self.find(FUNCTIONS, CLASSES)
 
     def find(self, functions: Sequence[str], classes: Sequence[str]) -> None:
-        """Lists its test functions by these patterns."""
+        """Fills `listed`, by the patterns of pytest's settings python_functions and python_classes."""
         self.listed = dict(list_functions(self.tree, functions, classes)) if self.tree else {}
 
     def tell(self, stream: Any, r: Any) -> None:
+        """Sends the listed functions to the node. `r` is the module records.py."""
         for name, markers in self.listed.items():
             if len(name) * 4 < r.MESSAGE_MAX and len(markers) <= r.MARKERS_MAX:
                 stream.send(r.LISTED, name, [r.cut(mark, r.MARKER_MAX) for mark in markers])
@@ -53,12 +55,13 @@ def parse(path: str) -> ast.Module | None:
 
 def list_functions(tree: ast.Module, functions: Sequence[str] = FUNCTIONS,
                    classes: Sequence[str] = CLASSES) -> list[tuple[str, list[str]]]:
-    """[(name as behind the module's path, names of its markers)], in the order of the source."""
+    """Returns the name of each test, such as "TestA::test_b", with its markers, in the order of the source."""
     return _Lister(tree, functions, classes).found
 
 
 def _dotted_name(node: ast.AST) -> list[str]:
-    """["pytest", "mark", "slow"] of `@pytest.mark.slow(1)`; [] of anything else."""
+    """Returns ["pytest", "mark", "slow"] for `pytest.mark.slow(1)`, and [] for anything but a dotted name or its
+    call."""
     if isinstance(node, ast.Call):
         node = node.func
     parts = []
@@ -69,7 +72,8 @@ def _dotted_name(node: ast.AST) -> list[str]:
 
 
 def _bindings(body: list[ast.stmt]) -> Names:
-    """What each name of a body is in the end: a function, a class, or None for anything else."""
+    """Maps each name that a block binds to its final definition, or to None unless that is surely a function or
+    class."""
     names: Names = {}
     for node in body:
         if isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)):
@@ -95,7 +99,7 @@ class _Lister:
     def __init__(self, tree: ast.Module, functions: Sequence[str], classes: Sequence[str]) -> None:
         self.functions, self.classes = functions, classes
         self.names = _bindings(tree.body)
-        self.aliases: dict[str | None, str | None] = {}  # `slow = pytest.mark.slow`
+        self.aliases: dict[str | None, str | None] = {}  # names for markers, as in `slow = pytest.mark.slow`
         self.found: list[tuple[str, list[str]]] = []
         for node in tree.body:
             if isinstance(node, ast.Assign) and len(node.targets) == 1:
@@ -111,7 +115,7 @@ class _Lister:
         return self.aliases.get(path[0]) if len(path) == 1 else None
 
     def _own_marks(self, body: list[ast.stmt]) -> list[str]:
-        """Those of `pytestmark`."""
+        """Returns the markers that a module or class assigns to `pytestmark`."""
         marks = []
         for node in body:
             if isinstance(node, ast.Assign) and _dotted_name(node.targets[0]) == ["pytestmark"]:
@@ -120,7 +124,7 @@ class _Lister:
         return marks
 
     def _decorators(self, node: Definition) -> list[str] | None:
-        """Its marks; None where a decorator may make something else of it."""
+        """Returns the markers of a definition, or None if an unknown decorator may turn it into something else."""
         marks = [self._marker(decorator) for decorator in node.decorator_list]
         for mark, decorator in zip(marks, node.decorator_list):
             if not mark and not KNOWN_DECORATORS.intersection(_dotted_name(decorator)):
@@ -148,7 +152,8 @@ class _Lister:
             self._list_tests(names, prefix + node.name + "::", marks + own, is_unittest)
 
     def _members(self, node: ast.ClassDef, depth: int) -> tuple[Names, list[str], bool] | None:
-        """(names, marks, whether it is unittest's) with what it inherits; None: not certain."""
+        """Returns a class's names and markers, with the inherited ones, and whether it is a TestCase. None if
+        unsure."""
         own = self._decorators(node)
         bindings = _bindings(node.body)
         if own is None or node.keywords or "__test__" in bindings or depth > 16:
@@ -174,7 +179,7 @@ class _Lister:
 
 
 def list_imports(tree: ast.Module) -> set[str]:
-    """The top names of all that a module imports."""
+    """Returns the top-level names of the modules that a module imports, also by importorskip() or import_module()."""
     names: set[str] = set()
     for node in ast.walk(tree):
         if isinstance(node, ast.Import):
@@ -215,8 +220,8 @@ def _has_module(folder: str, name: str) -> bool:
 
 
 def find_code(root: str, names: Iterable[str], is_given: Callable[[str], bool]) -> list[str]:
-    """Folders of modules that tests import by a name that the project's root does not have: each where
-    no other folder has one of that name."""
+    """Returns the folders to add to sys.path for the imported `names` that are neither in the root nor in src/. A name
+    counts only if exactly one folder has it. `is_given` recognises the instructor's folders, which are skipped."""
     known = getattr(sys, "stdlib_module_names", sys.builtin_module_names)
     missing = [name for name in sorted(names) if name not in known and name != "pytest"
                and not _has_module(root, name) and not _has_module(os.path.join(root, "src"), name)]
@@ -229,7 +234,7 @@ def find_places(root: str, names: Sequence[str], is_given: Callable[[str], bool]
     if not names:
         return places
     for count, (folder, inner, _) in enumerate(os.walk(root)):
-        # What is found comes onto the path: never from a folder that may be the rest of a virtual environment.
+        # The result is put on sys.path, so skip folders that may be the remains of a virtual environment.
         inner[:] = sorted(name for name in inner if skip.is_searched(name) and name not in ("venv", "env")
                           and not is_given(os.path.join(folder, name)))
         for name in names:

@@ -19,7 +19,8 @@ if TYPE_CHECKING:  # server.py supplies these at run time
 
     started: frozenset[str] = frozenset()  # the modules that every interpreter has before its first line
 
-NOT_IMPORTED = "%s: not imported, because %s; the tests get Python's own module %s"  # see node/score/doubts_runs.c
+# node/score/doubts_runs.c looks for this wording.
+NOT_IMPORTED = "%s: not imported, because %s; the tests get Python's own module %s"
 
 
 def is_standard(name: str) -> bool:
@@ -47,7 +48,8 @@ def list_used(trees: Sequence[ast.Module], module: str) -> set[str]:
 
 
 def defines_any(folder: str, module: str, names: set[str]) -> bool:
-    """A file with a syntax error counts if its text has such a definition, so that the tests report the error."""
+    """Whether the module defines one of `names`, and does not import its standard namesake. A file with a syntax error
+    counts if its text has such a definition, so that the tests report the error."""
     path = file_of(folder, module)
     tree = source.parse(path)
     if tree:
@@ -58,11 +60,12 @@ def defines_any(folder: str, module: str, names: set[str]) -> bool:
 
 
 class Finder:
-    """A pytest plugin and an import finder. `trees` are the tests, and `imported` the top names that they import."""
+    """A pytest plugin and an import finder. `trees` are the syntax trees of the tests, and `imported` the top-level
+    names that they import. `recorder`, from given.py, knows the instructor's files and takes notes for the user."""
 
     def __init__(self, root: str, trees: Sequence[ast.Module], imported: Collection[str], recorder: Any) -> None:
         self.root, self.trees, self.imported, self.recorder = root, trees, imported, recorder
-        self.folders: dict[str, str] = {}  # by the module's name
+        self.folders: dict[str, str] = {}  # the chosen folder of each submitted module
         names = sorted(filter(is_standard, imported))
         for name, folders in source.find_places(root, names, recorder.owner.is_given).items():
             if not any(recorder.owner.is_given(file_of(folder, name)) for folder in folders):
@@ -72,12 +75,14 @@ class Finder:
         return folder[len(self.root):].split(os.sep)[1:]
 
     def _is_in_imported_package(self, folder: str) -> bool:
-        """Tests that import both `shop.queue` and `queue` mean two modules."""
+        """Whether the tests import the folder as a package. With both `shop.queue` and `queue` they mean two
+        modules."""
         return any(part in self.imported and not os.path.isfile(file_of(folder, part))
                    for part in self._parts_of(folder))
 
     def _is_tested_folder(self, folder: str) -> bool:
-        """part2/ is the folder of both part2/test_queue.py and tests/part2/test_queue.py."""
+        """Whether tests belong to the folder, as both part2/test_queue.py and tests/part2/test_queue.py do to
+        part2/."""
         test_folders = [module.split("/")[:-1] for module in self.recorder.modules]
         return self._parts_of(folder) in test_folders + [parts[1:] for parts in test_folders]
 
@@ -87,7 +92,7 @@ class Finder:
         is_fixed = name in started or name in sys.builtin_module_names
         first = importlib.machinery.PathFinder.find_spec(name)
         if not is_fixed and first and str(first.origin).startswith(self.root + os.sep):
-            return  # it precedes the standard library; see fresh.py
+            return  # the project's file already precedes the standard library on sys.path
         used = list_used(self.trees, name)
         fitting = [folder for folder in folders if defines_any(folder, name, used)]
         meant = list(filter(self._is_tested_folder, fitting if name in sys.modules else folders)) or fitting
@@ -101,7 +106,7 @@ class Finder:
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_load_initial_conftests(self) -> None:
-        """pytest and the plugins are imported by now, and keep the standard modules."""
+        """Activates the finder. pytest and its plugins are imported by now, and keep the standard modules."""
         if not self.folders:
             return
         importlib.import_module("pdb")  # pytest imports it later, and it needs `cmd` and `code`

@@ -1,4 +1,4 @@
-"""Finds syntax errors in the instructor's files, before any code of the project runs.
+"""Finds syntax errors in an instructor's files. payload.py reports them before any code of the project runs.
 
 Only the files that a test module needs are read: other files may be broken on purpose, as data for a test.
 """

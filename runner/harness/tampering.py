@@ -1,4 +1,9 @@
-"""Whose code takes an instructor's test out, excuses it or judges it: the project's may not."""
+"""Detects a project's attempts to remove or skip an instructor's tests, and keeps its hooks from changing outcomes.
+
+given.py uses it to fail such tests and to name the responsible file. Code is attributed by its file: the instructor's
+("given") files and pytest itself are trusted. Each plain pytest_collection_modifyitems() is wrapped, to compare the
+tests and their marks before and after it. To excuse a test is to skip it or to expect its failure.
+"""
 from __future__ import annotations
 
 import os
@@ -10,13 +15,14 @@ import pytest
 Function = Callable[..., Any]
 
 EXCUSING_MARKS = ("skip", "skipif", "xfail")
-# Hooks that run a test's code and say what came of it: those of the project are not called.
+# These hooks run a test or report its outcome. The project's implementations of them are disabled.
 OUTCOME_HOOKS = ("pytest_pyfunc_call", "pytest_runtest_call", "pytest_runtest_makereport",
                  "pytest_runtest_logreport")
 
 
 class Owner:
-    """Whose a file of the tree is."""
+    """Tells the instructor's files from the project's. Without a list of `files`, the instructor owns the test
+    `modules` and a folder named test or tests above them."""
 
     def __init__(self, root: str, modules: Sequence[str], files: Sequence[str]) -> None:
         self.root = root + os.sep
@@ -36,7 +42,7 @@ class Owner:
         return path.startswith(self.root) and not self.is_given(path)
 
     def find_project(self, error: object) -> str | None:
-        """Where the project's code had a hand in `error`: "calc.py:3", or None."""
+        """Returns the project's innermost line in the traceback of `error`, such as "calc.py:3", or None."""
         while isinstance(error, BaseException):
             trace = error.__traceback__
             found = None
@@ -57,7 +63,7 @@ def is_excuse(error: object) -> bool:
 
 
 def excuses_of(item: pytest.Item) -> set[int]:
-    """The marks that may excuse it."""
+    """Returns the id() of each skip, skipif and xfail mark of the item."""
     return {id(mark) for mark in item.iter_markers() if mark.name in EXCUSING_MARKS}
 
 
@@ -68,7 +74,7 @@ def path_of(hook: Any) -> str:
 
 
 def is_builtin_plugin(plugin: object) -> bool:
-    """Or that of a format of the tests."""
+    """Whether the plugin belongs to pytest, or to testmesh's adapters for other graders' tests."""
     name = getattr(plugin, "__name__", None) or type(plugin).__module__
     return name.startswith(("_pytest.", "testmesh_formats."))
 
@@ -90,31 +96,34 @@ def disable_hook(hook: Any) -> None:
 
 
 class HookMonitor:
+    """`has_settings` means that pytest's settings are the instructor's, so installed plugins are trusted too."""
+
     def __init__(self, owner: Owner, has_settings: bool) -> None:
         self.owner, self.has_settings = owner, has_settings
-        self.trusted = False  # whoever takes tests out just now may
-        self.culprits: dict[int, str] = {}         # id of an item -> who took it out, or marked it
-        self.accepted: dict[int, set[int]] = {}  # id of an item -> marks that may excuse it
+        self.trusted = False  # True while a hook runs that is allowed to remove tests
+        self.culprits: dict[int, str] = {}  # id() of an item -> the project's file that removed or marked it
+        self.accepted: dict[int, set[int]] = {}  # id() of an item -> the id() of its legitimate excusing marks
 
     def begin(self, config: pytest.Config) -> None:
-        """Before anything is collected."""
+        """Wraps the hooks that select tests. Call it before the collection."""
         for hook in config.hook.pytest_collection_modifyitems.get_hookimpls():
             if not is_wrapper(hook) and "items" in hook.argnames:
                 hook.function = self._wrap_hook(hook)  # type: ignore[misc]
 
     def disable_outcome_hooks(self, config: pytest.Config) -> None:
-        """Before anything runs."""
+        """Disables the project's OUTCOME_HOOKS. Call it before the first test runs."""
         for name in OUTCOME_HOOKS:
             for hook in getattr(config.hook, name).get_hookimpls():
                 if self.owner.is_projects(path_of(hook)):
                     disable_hook(hook)
 
     def accept(self, item: pytest.Item) -> None:
-        """Its marks are those of the source."""
+        """Accepts the marks of a newly collected item, which come from the instructor's source."""
         self.accepted[id(item)] = excuses_of(item)
 
     def explain(self, item: pytest.Item, errors: Sequence[object]) -> str | None:
-        """What the project did to excuse a test, should it be skipped or expected to fail; or None."""
+        """Returns how the project has tried to excuse a test, or None. `errors` are the exceptions of the current
+        phase."""
         error = next(filter(is_excuse, errors), None)
         where = self.owner.find_project(error)
         if where:
@@ -134,7 +143,8 @@ class HookMonitor:
             return self._wrap_recording(function, items_at, os.path.relpath(path, self.owner.root))
         if self.has_settings or self.owner.is_given(path):
             return self._wrap_accepting(self._wrap_trusted(function), items_at, lambda items, gone: None)
-        # A plugin that the project's settings may tell to choose.
+        # The project's settings may tell an installed plugin to select tests, so the tests that it removes are put
+        # back.
         return self._wrap_accepting(function, items_at, lambda items, gone: items.extend(gone))
 
     def _wrap_trusted(self, function: Function) -> Function:
@@ -147,6 +157,7 @@ class HookMonitor:
         return call
 
     def _wrap_recording(self, function: Function, items_at: int, name: str) -> Function:
+        """Wraps a hook of the project's file `name`, to record the tests that it removes or marks."""
         def call(*args: Any) -> Any:
             before = [(item, excuses_of(item)) for item in args[items_at]]
             try:
@@ -158,6 +169,7 @@ class HookMonitor:
         return call
 
     def _wrap_accepting(self, function: Function, items_at: int, restore: Function) -> Function:
+        """Wraps a hook whose new marks are legitimate. `restore` gets the remaining and the removed items."""
         def call(*args: Any) -> Any:
             before = [(item, excuses_of(item)) for item in args[items_at]]
             try:

@@ -16,7 +16,8 @@ ID_FIELD = "_id" if hasattr(Node, "_id") else "_nodeid"  # renamed in pytest 9.2
 
 
 class FirstId:
-    """The descriptor of a node's id. It has no __get__(), so reads go straight to the node's dictionary."""
+    """A descriptor that keeps the first id of a pytest node, and makes a later one its title. It has no __get__(), so
+    reads go straight to the node's dictionary."""
 
     def __set__(self, node: Node, value: object) -> None:
         if vars(node).setdefault(ID_FIELD, value) != value:
@@ -29,7 +30,7 @@ def set_title(node: Node, title: object) -> None:
 
 
 class Titles:
-    """A plugin beside the recorder. Create it before pytest creates its first node."""
+    """A pytest plugin, which given.py registers. Create it before pytest creates its first node."""
 
     def __init__(self) -> None:
         self.items: dict[str, pytest.Item] = {}  # by id
@@ -37,14 +38,14 @@ class Titles:
 
     @pytest.hookimpl(hookwrapper=True)
     def pytest_runtest_makereport(self, item: pytest.Item) -> Generator[None, Any, None]:
-        """The id is a field of the report, because the reports of subtests are copies."""
+        """Saves the true id in a field of the report, which the copies that are made for subtests then have too."""
         result = yield
         if not result.excinfo:
             self.items[item.nodeid] = item
             result.get_result().testmesh_id = item.nodeid
 
     def restore(self, report: Any) -> None:
-        """Call it before reading the id of a test's report, which hooks may have changed too."""
+        """Restores the id of a report if a hook has changed it. Call it before reading that id."""
         nodeid = getattr(report, "testmesh_id", report.nodeid)
         if report.nodeid != nodeid:
             set_title(self.items[nodeid], report.nodeid)

@@ -1,7 +1,11 @@
-"""Several modules of a project in one run of pytest, as whoever types `python -m pytest` in its folder has them.
+"""Runs several test modules in one pytest process, as `python -m pytest` would, but reports each one separately.
 
-Each keeps what is its own: the records behind a `stage` are that module's, and so is what is printed behind a
-mark. Between two modules it leaves out those that run elsewhere by now, and it ends early when the node says so.
+The node knows a module by its position in the job's list. A stage record (COLLECTS, RUNS, OVER) tells the node which
+module's turn it is, and the records and time that follow belong to that module. A marker in the standard output does
+the same for printed text. A module's tests are announced, which gives each an index, in its own turn.
+
+The node may revoke modules that have not begun, to run them elsewhere or to end this process early. The recorder checks
+for that after each module.
 """
 from __future__ import annotations
 
@@ -22,13 +26,13 @@ if TYPE_CHECKING:  # server.py supplies these at run time
 r = records
 
 NO_MODULE = -1
-REVOKE_ALL = 0xFFFFFFFF  # among the modules to leave out: all that have not begun
+REVOKE_ALL = 0xFFFFFFFF  # sent in place of a position: revokes all modules that have not begun
 # Bound now: a suite may replace these names while it runs.
 _clock, _write, _getpid = time.perf_counter, os.write, os.getpid
 
 
 def _receive_revoked(stream: Any) -> set[int]:
-    """The modules that the node wants left out, as far as it has said since (job_together.c)."""
+    """Returns the positions that the node has revoked since the last call (job_together.c). Does not block."""
     positions: set[int] = set()
     while _getpid() == stream.pid:
         node = _socket.socket(_socket.AF_UNIX, _socket.SOCK_SEQPACKET, 0, stream.fd)
@@ -45,6 +49,8 @@ def _receive_revoked(stream: Any) -> set[int]:
 
 
 class Recorder(plugin.Recorder):
+    """Extends the pytest plugin that sends the results of a single module to the node."""
+
     counted: bool  # collection is over
     picks: bool
     paths: set[str]
@@ -56,11 +62,12 @@ class Recorder(plugin.Recorder):
         super().__init__(stream, root, job)
         self.has_others = has_others
         self.must_end = False
-        self.shared_depth = 0                        # fixtures that outlive a module, and are set up or torn down now
+        self.shared_depth = 0  # set-ups and teardowns of session or package fixtures that are in progress
         self.shared_since = 0.0
         self.mark = job["together"]["mark"]
-        self.files = [os.path.join(root, path) for path in job["together"]["modules"]]  # a divided one may repeat
-        self.positions: dict[str, int] = {}        # path -> its first module
+        # The path of each module. A file that is divided into parts may appear more than once.
+        self.files = [os.path.join(root, path) for path in job["together"]["modules"]]
+        self.positions: dict[str, int] = {}  # path -> the position of its first part
         for position, path in enumerate(self.files):
             self.positions.setdefault(path, position)
         self.paths = set(self.positions)
@@ -68,19 +75,19 @@ class Recorder(plugin.Recorder):
         self.is_as_pytest = self.is_own and job["asked"]["is_as_pytest"]
         self.active = NO_MODULE
         self.turn_start = _clock()
-        self.seconds = [0.0] * len(self.files)  # that each had
-        self.counts = [0] * len(self.files)     # indexes given away
-        self.deselections = [0] * len(self.files)       # deselected
-        self.remaining = [0] * len(self.files)       # items to run
-        self.found: list[list[str]] = [[] for _ in self.files]  # nodeids, until it is its turn
+        self.seconds = [0.0] * len(self.files)  # for each module: its time so far
+        self.counts = [0] * len(self.files)  # its announced tests
+        self.deselections = [0] * len(self.files)  # its deselected tests
+        self.remaining = [0] * len(self.files)  # its tests that have yet to run
+        self.found: list[list[str]] = [[] for _ in self.files]  # its node ids that are not announced yet
         self.begun: set[int] = set()
-        self.sliced: set[int] = set()           # their digests are sent
-        self.warned: dict[int, list[Any]] = {}  # of its collection, until it is its turn
+        self.sliced: set[int] = set()  # modules for which the digest of their division into parts has been sent
+        self.warned: dict[int, list[Any]] = {}  # each module's warnings from the collection, kept until its turn
         self.collected: set[int] = set()
-        self.collector = NO_MODULE                 # whose file, or class, is collected
-        self.test_positions: dict[str, int] = {}         # nodeid -> module
+        self.collector = NO_MODULE  # the module whose file or class is being collected
+        self.test_positions: dict[str, int] = {}  # node id -> the position of its module
 
-    # Whose records these are
+    # Attributing records, time and output to modules
 
     def _enter_stage(self, position: int, stage: int) -> None:
         now = _clock()
@@ -92,27 +99,28 @@ class Recorder(plugin.Recorder):
         self.stream.send_stage(position, stage, taken, self.deselections[position])
 
     def _end_turn(self) -> None:
-        """What happens next is no module's fault."""
+        """Tells the node that no module is active, so that none is blamed for what happens next."""
         if self.active != NO_MODULE:
             self.seconds[self.active] += _clock() - self.turn_start
             self.active = NO_MODULE
             self.stream.send_stage(0, r.NOBODY, 0, 0)
 
     def _mark_output(self, position: int) -> None:
-        """What is printed from now on is that module's."""
+        """Prints the marker that attributes the following output to the module at `position`."""
         reporter = self.config.pluginmanager.getplugin("terminalreporter")
         try:
             reporter.ensure_newline()
             reporter.flush()
         except Exception:
-            pass  # another reporter: its last words may stand one module further on
+            pass  # with another reporter, buffered text may be attributed to the next module
         _write(1, b"\x1e%s%08x\n" % (self.mark, position + 1))
 
     def _position_of(self, path: Any) -> int:
         return self.positions.get(str(path), NO_MODULE)
 
     def _position_of_item(self, item: Any) -> int:
-        """A plugin's test that has no file goes with the first module; such a suite is not divided."""
+        """Returns the position of a test's module. A plugin's test without a file belongs to the first module; such a
+        suite is not divided."""
         path = plugin.path_of(item)
         if self.slicer and path in self.positions:
             position = self.slicer.position_of(item)
@@ -124,7 +132,8 @@ class Recorder(plugin.Recorder):
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_cmdline_main(self, config: Any) -> None:
-        """All of it, once, in one process and in an order that does not depend on chance."""
+        """Keeps all tests in this process. Unless the run must be exactly like plain pytest, it also makes each test
+        run once, in an order that does not depend on chance."""
         self.config = config
         plugin.run_in_this_process(config.option)
         if not self.is_as_pytest:
@@ -216,7 +225,7 @@ class Recorder(plugin.Recorder):
             self._warn(warning, "")
 
     def pytest_warning_recorded(self, warning_message: Any, when: str, nodeid: str) -> None:
-        """pytest tells those of the collection at its end: they go with a module that has tests to run."""
+        """Keeps a warning of the collection, which pytest reports at its end, for a module that has tests to run."""
         if when != "collect":
             super().pytest_warning_recorded(warning_message, when, nodeid)
             return
@@ -252,7 +261,8 @@ class Recorder(plugin.Recorder):
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_fixture_setup(self, fixturedef: Any, request: Any) -> Iterator[None]:
-        """A fixture that outlives the module is part of the start of the process, and so is its teardown."""
+        """Counts the set-up and teardown of a session or package fixture as overhead of the process, not of the
+        module."""
         if fixturedef.scope not in ("session", "package"):
             yield
             return
@@ -278,7 +288,8 @@ class Recorder(plugin.Recorder):
             self.stream.flush()
 
     def _find_revoked(self) -> set[int]:
-        """The modules that run elsewhere: the node took them away, or wants this process to end."""
+        """Returns the modules to drop: those that the node has revoked, or all waiting ones if this process must
+        end."""
         revoked = _receive_revoked(self.stream)
         self.must_end = self.must_end or REVOKE_ALL in revoked
         if not self.must_end or any(self.remaining[position] for position in self.begun):
@@ -289,7 +300,8 @@ class Recorder(plugin.Recorder):
         return waiting
 
     def _leave_out(self, item: pytest.Item, positions: set[int]) -> None:
-        """pytest has kept the fixtures that `item` shares with the next one, which may be gone now."""
+        """Drops the tests of these modules, after `item` has run. pytest has kept the fixtures that `item` shares with
+        the next test, so they are torn down now if that test is dropped."""
         if not positions:
             return
         items = item.session.items
@@ -306,7 +318,8 @@ class Recorder(plugin.Recorder):
             self._tear_down(item, following)
 
     def _tear_down(self, item: pytest.Item, following: pytest.Item | None) -> None:
-        """What fails here is an error of `item`, as if pytest had known what follows it."""
+        """Tears down the fixtures that `following` does not need. A failure is an error of `item`, as in plain
+        pytest."""
         index = self._index(item.nodeid, r.TEARDOWN)
         self.stream.send_turn(index, 1)
         self.stream.flush()
@@ -316,7 +329,7 @@ class Recorder(plugin.Recorder):
         self.stream.send_turn(index, 0)
 
     def _index(self, nodeid: str, when: int) -> int:
-        if nodeid not in self.indexes and self.active != NO_MODULE:  # made while running; a plugin's own item
+        if nodeid not in self.indexes and self.active != NO_MODULE:  # a plugin made this test during the run
             self.test_positions[nodeid] = self.active
             self._announce_tests(self.active, [nodeid])
         return super()._index(nodeid, when)  # type: ignore[no-any-return]

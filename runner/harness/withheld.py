@@ -1,6 +1,7 @@
-"""Decides whether a path, a pattern or a command needs something that the caller has and did not send. Pure.
+"""Decides whether a path, a pattern or a command needs a file that `pytest --mesh` has withheld from its upload.
 
-All paths are absolute and normalised. A function returns the name from withheld.json that is needed, or None.
+observer.py calls it for the operations of the tests. It does no I/O, and all paths are absolute and normalised. The
+find methods return the needed name as the client has listed it in withheld.json, or None.
 """
 from __future__ import annotations
 
@@ -36,7 +37,8 @@ class Files:
         return self.names.get(path)
 
     def find(self, path: str) -> str | None:
-        """The path is absent on the mesh. It may be a folder that has only withheld files."""
+        """Finds the withheld name for a path that is absent on the mesh. That may be a folder with only withheld
+        files."""
         name = self.children.get(dirname(path), {}).get(basename(path)) or self.find_above(path)
         return None if "/__pycache__" in path else name
 

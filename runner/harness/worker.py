@@ -1,7 +1,11 @@
-"""Ends the session of a process of `pytest --mesh`, whose main process is on the caller's machine.
+"""Adapts the end of a pytest session on the mesh for `pytest --mesh`, whose main process is on the user's machine.
 
-The process is plain pytest until its last test has run. pytest-xdist's workers share a disk and sockets with their
-controller, so set-up that is guarded by `workerinput` would be missing here.
+Plugins such as syrupy make a final check that is right only if they saw all tests, so it is skipped otherwise. In
+mirror mode the process also poses as a worker of pytest-xdist, so that the project's hooks can return `workeroutput`.
+Both results reach the user in the journal (journal.py).
+
+The process is plain pytest until its last test has run. Real workers share a disk and sockets with their controller, so
+set-up that is guarded by `workerinput` would be missing here.
 """
 from __future__ import annotations
 
@@ -16,14 +20,15 @@ if TYPE_CHECKING:  # server.py supplies these at run time
 
 
 class FinalChecks:
-    """A plugin beside the recorder, in both modes. It applies the rule of roles.py, and tells the journal."""
+    """A pytest plugin that skips the final checks unless all tests ran here. `recorder` is the plugin that sends the
+    results to the node."""
 
     def __init__(self, root: str, recorder: Any) -> None:
         os.environ.pop(roles.VARIABLE, None)
         self.root, self.recorder, self.journal = root, recorder, recorder.ending.journal
         self.is_resumed = bool(recorder.known)  # an earlier process has run some tests
-        self.used: set[str] = set()             # names of fixtures
-        self.ran: set[int] = set()              # the id() of each item that ran to its end
+        self.used: set[str] = set()  # the names of the fixtures that the tests use
+        self.ran: set[int] = set()  # the id() of each item that ran to its end
 
     def pytest_fixture_post_finalizer(self, fixturedef: Any) -> None:
         self.used.add(fixturedef.argname)
@@ -59,7 +64,7 @@ class FinalChecks:
                 self._keep_summary(session.config, check)
 
     def _keep_summary(self, config: Any, check: roles.FinalCheck) -> None:
-        """Redirects the plugin's summary to the caller, where the plugin has seen no test."""
+        """Redirects the plugin's summary into the journal, since its copy on the user's machine has seen no test."""
         def summarise(function: Any, *arguments: Any) -> None:
             writer, text = config.get_terminal_writer(), io.StringIO()
             file, writer._file = writer._file, text
@@ -75,16 +80,19 @@ class FinalChecks:
 
 
 class Worker(FinalChecks):
-    """In mirror mode, the process also becomes a worker. The recorder has a journal and a selection."""
+    """The variant for mirror mode, which also poses as a worker. The recorder must have a journal and a selection."""
 
     @pytest.hookimpl(hookwrapper=True)
     def pytest_collection(self, session: pytest.Session) -> Iterator[None]:
         roles.declare_node_down(session.config)
         yield
-        session.config.pluginmanager.register(SessionFinisher(self))  # after each conftest.py, so its wrapper is the outermost
+        # It is registered after every conftest.py, so that its wrapper is the outermost.
+        session.config.pluginmanager.register(SessionFinisher(self))
 
 
 class SessionFinisher:
+    """Provides `workerinput` and `workeroutput` during pytest_sessionfinish(), and stores them in the journal."""
+
     def __init__(self, worker: Worker) -> None:
         self.worker = worker
 

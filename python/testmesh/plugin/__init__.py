@@ -1,7 +1,9 @@
-"""`pytest --mesh`: pytest as always, with the tests running on a mesh.
+"""The entry point of `pytest --mesh`, which runs the tests of a local project on a mesh of testmesh nodes.
 
-Without the option this module only adds its options and settings to pytest, and warns if the options are used. The
-other modules are imported when they are needed.
+pytest imports this module in every run. Without the option it only declares options and settings, and warns if they are
+used in vain. With it, pytest_load_initial_conftests() imports the other modules and hands over to run.py.
+
+Throughout this package, "here" is the user's machine, and an evaluation is one submitted run on the mesh.
 """
 
 from __future__ import annotations
@@ -14,7 +16,7 @@ import pytest
 
 from testmesh.plugin import settings
 
-OLDEST_PYTEST = 7  # for --mesh; beside older ones this module must still load
+OLDEST_PYTEST = 7  # The oldest major version in which --mesh works. This module must still load in older ones.
 HOST_AND_PORT = re.compile(r"[A-Za-z0-9.-]+:[0-9]+|\[[0-9A-Fa-f:]+\]:[0-9]+")
 
 
@@ -57,7 +59,8 @@ def pytest_configure(config: pytest.Config) -> None:
 
 
 def postpone_required_plugins(config: Any) -> None:
-    """`required_plugins` must be where the tests run. pytest checks them before it calls any other hook."""
+    """Skips the check of `required_plugins` in a run on a mesh, since they are needed only where the tests run. The
+    method is replaced because pytest calls it before any other hook."""
     check = getattr(config, "_validate_plugins", None)
     if check:
         config._validate_plugins = lambda: None if is_mesh_requested(config) else check()
@@ -72,7 +75,7 @@ def is_mesh_requested(config: pytest.Config) -> bool:
 
 
 def is_address(arg: str) -> bool:
-    """Whether the word behind `--mesh` is the node's, and not a file with tests."""
+    """Whether the argument after `--mesh` is a node's address, or a list of them, rather than a path with tests."""
     return all("://" in part or HOST_AND_PORT.fullmatch(part) for part in arg.replace(" ", "").split(",") if part)
 
 
@@ -85,7 +88,7 @@ def write_line(config: pytest.Config, text: str, **markup: bool) -> None:
 
 
 class Notes:
-    """Prints its lines at the end of a local run."""
+    """A pytest plugin that prints its lines at the end of a local run."""
 
     def __init__(self, lines: list[str]) -> None:
         self.lines = lines
@@ -96,7 +99,7 @@ class Notes:
 
 
 def warn_of_local_run(config: pytest.Config, args: list[str], reasons: list[str]) -> None:
-    """Names the options that need a mesh, without their values, which may be secrets."""
+    """Arranges to print `reasons` and the options that had no effect. Their values are omitted: they may be secrets."""
     names = dict.fromkeys(arg.partition("=")[0] for arg in args if arg.startswith("--mesh-"))
     names.pop("--mesh-or-local", None)
     lines = list(reasons)
@@ -109,6 +112,7 @@ def warn_of_local_run(config: pytest.Config, args: list[str], reasons: list[str]
 @pytest.hookimpl(hookwrapper=True, tryfirst=True)
 def pytest_load_initial_conftests(early_config: pytest.Config, parser: pytest.Parser,
                                   args: list[str]) -> Generator[None, Any, None]:
+    """Chooses between a local run, a replay and a run on the mesh, before any conftest.py is loaded."""
     options = early_config.known_args_namespace
     for index, arg in enumerate(args[:-1]):
         if arg == "--mesh" and not is_address(args[index + 1]):

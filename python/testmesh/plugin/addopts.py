@@ -1,7 +1,7 @@
-"""Keeps the secrets in PYTEST_ADDOPTS out of the stored request. Pure.
+"""Keeps the secrets in PYTEST_ADDOPTS out of the request, which the mesh stores. remote.py calls split(). No I/O.
 
-An option with a secret travels in a secret variable of that name. Its value is a secret variable too, so that the mesh
-masks it wherever it appears alone.
+An option that contains a secret is sent in a secret variable named PYTEST_ADDOPTS instead. The secret itself becomes a
+further secret variable, so that the mesh also masks it where it appears alone.
 """
 
 from __future__ import annotations
@@ -13,12 +13,13 @@ from typing import Iterator, Mapping
 from testmesh.plugin.command import Argument
 
 VARIABLE = "PYTEST_ADDOPTS"
-MASK_MIN = 8  # VARIABLES_MASK_MIN of node/prepare/variables.h
+MASK_MIN = 8  # A node does not mask shorter secrets (VARIABLES_MASK_MIN in node/prepare/variables.h).
 SECRET_NAME = re.compile(r"(token|secret|passw(or)?d|passphrase|credentials?|apikey|[-_](key|pass|auth|dsn))\Z", re.I)
 URL_PASSWORD = re.compile(r"://[^/:@\s]*:([^/\s]+)@")
 
 
 def find_secrets(name: str, value: str, known: list[str]) -> Iterator[str]:
+    """Yields the parts of an option's value that look like secrets, or that are among the `known` secrets."""
     key, _, assigned = value.partition("=")  # as in `-o api_key=...`
     if SECRET_NAME.search(name):
         yield value
@@ -30,9 +31,9 @@ def find_secrets(name: str, value: str, known: list[str]) -> Iterator[str]:
 
 def split(arguments: list[Argument], secrets: Mapping[str, str],
           environ: Mapping[str, str]) -> tuple[list[Argument], dict[str, str]]:
-    """Returns the words of the variable that must not be stored, and the secret variables that carry them instead.
+    """Returns the arguments that must not be stored, and the secret variables that carry them instead.
 
-    `secrets` are those of --mesh-env. If they have the variable itself, all its options are secret."""
+    `secrets` are the variables of --mesh-env. If PYTEST_ADDOPTS is one of them, all its options are secret."""
     known = [*secrets.values(), *(value for name, value in environ.items() if SECRET_NAME.search(name))]
     is_all_secret = secrets.get(VARIABLE) == environ.get(VARIABLE, "")
     hidden: list[Argument] = []

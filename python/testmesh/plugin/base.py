@@ -1,4 +1,7 @@
-"""Finds an earlier evaluation of the same name, so that a run without a memory need not send all files."""
+"""Finds an earlier evaluation with the project's name, so that only the differences from its files need be sent.
+
+evaluation.py uses this if pytest's cache has no usable list of the last upload, as in a fresh checkout.
+"""
 
 from __future__ import annotations
 
@@ -15,17 +18,19 @@ CANDIDATES_MAX = 3
 
 
 class Base(NamedTuple):
+    """An evaluation on the mesh, with the listing of its files."""
+
     evaluation: str
     files: dict[str, tuple[str, str]]  # the kind and the digest of each path
 
     def change(self, rows: dict[str, Row]) -> Change:
-        """`rows` describe the local files."""
+        """Returns the differences of the local files from this base. Each row begins with kind, size and digest."""
         changed = [name for name, row in rows.items() if self.files.get(name) != (row[0], row[2])]
         return Change(self.evaluation, changed, [name for name in self.files if name not in rows], is_rerun=False)
 
 
 def fetch_listing(node: Node, evaluation: str) -> Base | None:
-    """None if the files are gone or have no listing. Earlier releases refuse the query."""
+    """Returns None if the evaluation's files are deleted or have no listing, or if the node is too old to list them."""
     project = tree.ZIP_NAME.removesuffix(".zip")
     try:
         files = node.request("GET", f"/evaluation/{evaluation}/sources/{project}?part=listing")["files"]
@@ -35,7 +40,9 @@ def fetch_listing(node: Node, evaluation: str) -> Base | None:
 
 
 def find(node: Node, name: str, paths: dict[str, str]) -> Base | None:
-    """The node lists only evaluations that the caller may read. The upload reports a failure that lasts."""
+    """Returns a base among the evaluations called `name` that the user may read, unless the files in `paths` are small.
+
+    Errors yield None, since the upload that follows reports them if they persist."""
     try:
         if sum(os.lstat(path).st_size for path in paths.values()) < BYTES_MIN:
             return None

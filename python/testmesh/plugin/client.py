@@ -1,4 +1,8 @@
-"""Requests to a node, as the program's own client sends them (cli/http.c)."""
+"""The plugin's HTTP client for a node, with authentication, proxies, failover and retries.
+
+It behaves like the client of the compiled program (cli/http.c), which the plugin cannot rely on being installed. A
+failed request raises NoNode, Busy or Refused.
+"""
 
 from __future__ import annotations
 
@@ -21,12 +25,12 @@ from typing import IO, Any, Callable, Iterator
 
 DEFAULT_URL = "http://127.0.0.1:5001"
 CONNECT_S = 5
-READ_TIMEOUT_S = 30  # a stream has a comment every 15 s
-BUSY_RETRY_S = 600    # that a full mesh is asked again
-OUTAGE_RETRY_S = 60     # that nodes may be away while tests run
+READ_TIMEOUT_S = 30  # an idle event stream sends a comment every 15 s
+BUSY_RETRY_S = 600  # how long a request is retried while the mesh is full
+OUTAGE_RETRY_S = 60  # how long the nodes may be unreachable while tests run
 TOKEN_SPACE = " \t\r\n"
 CHUNK_BYTES = 1 << 16
-GATEWAY_ERRORS = (502, 503, 504)  # statuses of a proxy whose node is away
+GATEWAY_ERRORS = (502, 503, 504)  # a reverse proxy sends these if its node is down
 REDIRECTS = range(300, 400)
 UNAUTHORIZED = 401
 UNKNOWN_ISSUER = range(18, 22)  # codes of OpenSSL's verification
@@ -34,11 +38,11 @@ ACCEPT_GZIP_JSON = {"Accept": "application/json", "Accept-Encoding": "gzip"}
 
 
 class NoNode(Exception):
-    """Nobody answers."""
+    """No node could be reached, or the connection broke."""
 
 
 class Refused(Exception):
-    """The node answered with a problem."""
+    """The request was rejected. `code` is the node's error code, if any. `status` is 0 for an error on this side."""
 
     def __init__(self, status: int, code: str, text: str) -> None:
         super().__init__(text)
@@ -46,7 +50,7 @@ class Refused(Exception):
 
 
 class Form:
-    """A form with fields of text and one file."""
+    """A multipart request body with text fields and at most one zip file. It can be sent repeatedly."""
 
     def __init__(self, fields: dict[str, str], file: IO[bytes] | None, name: str = "") -> None:
         self.boundary = boundary = uuid.uuid4().hex
@@ -94,7 +98,7 @@ class StreamedForm(Form):
 
 
 class _NoRedirects(urllib.request.HTTPRedirectHandler):
-    """A token is for the node that was named."""
+    """Refuses redirects, so that the token reaches only the node that the user named."""
 
     def redirect_request(self, *unused: Any) -> None:
         return None
@@ -108,7 +112,8 @@ def is_loopback(host: str) -> bool:
 
 
 def proxies() -> dict[str, str]:
-    """As curl reads them: HTTP_PROXY in capitals is not one."""
+    """Returns the proxy for each scheme. It reads the environment as curl does, which ignores HTTP_PROXY in
+    capitals."""
     common = os.environ.get("all_proxy") or os.environ.get("ALL_PROXY") or ""
     found = {"http": os.environ.get("http_proxy") or common,
              "https": os.environ.get("https_proxy") or os.environ.get("HTTPS_PROXY") or common}
@@ -117,7 +122,7 @@ def proxies() -> dict[str, str]:
 
 @functools.lru_cache(maxsize=None)
 def tls_context() -> ssl.SSLContext:
-    """Trusts what the program's client trusts. Not every build of Python reads these variables by itself."""
+    """Trusts the same authorities as the compiled client. Not every build of Python reads these variables by itself."""
     variable = next((name for name in ("SSL_CERT_FILE", "CURL_CA_BUNDLE") if os.environ.get(name)), "")
     try:
         context = ssl.create_default_context(cafile=os.environ.get(variable) if variable else None)
@@ -130,7 +135,7 @@ def tls_context() -> ssl.SSLContext:
 
 
 def parse_retry_after(retry_after: str) -> int | None:
-    """Seconds; the header has those or a date."""
+    """Returns the seconds to wait for a Retry-After header, which has seconds or a date. None if it has neither."""
     if retry_after.isascii() and retry_after.isdigit():
         return int(retry_after)
     date = email.utils.parsedate_tz(retry_after)
@@ -155,14 +160,14 @@ def _read_refusal(error: urllib.error.HTTPError) -> Refused:
 
 
 class Node:
-    """The node that was named, or another of a list with commas."""
+    """A client for a comma-separated list of nodes. It uses the first, and moves on to the next when that one fails."""
 
     def __init__(self, addresses: str) -> None:
         self.urls = [self._parse_url(address.strip())
                      for address in addresses.split(",") if address.strip()] or [DEFAULT_URL]
-        self.sent = 0  # bytes of bodies
+        self.sent = 0  # bytes of request bodies
         self.bytes_received = 0
-        # These are read now, because [env] and the project's modules may change the variables.
+        # These are read now, because the [env] of testmesh.ini and the project's modules may change the variables.
         self.token = os.environ.get("TESTMESH_TOKEN", "").strip(TOKEN_SPACE)
         self.proxies = proxies()
         self.environ = dict(os.environ)
@@ -181,7 +186,7 @@ class Node:
 
     @property
     def name(self) -> str:
-        """The URL without what may be secret in it."""
+        """The current URL for messages, without credentials and query."""
         parts = urllib.parse.urlsplit(self.url)
         return urllib.parse.urlunsplit((parts.scheme, parts.netloc.rpartition("@")[2], parts.path, "", ""))
 
@@ -223,7 +228,7 @@ class Node:
             raise NoNode(f"no node answers at {self.name} ({error or type(error).__name__})") from None
 
     def open(self, method: str, path: str, body: Form | None, timeout: float, accept: dict[str, str]) -> Any:
-        """An answer to read. The nodes of the list take turns until one of them is there."""
+        """Returns the open response of the first node that is available. A node that fails moves to the list's end."""
         for left in range(len(self.urls) - 1, -1, -1):
             try:
                 return self._open(method, path, body, timeout, accept)
@@ -234,7 +239,7 @@ class Node:
         raise AssertionError
 
     def request(self, method: str, path: str, body: Form | None = None, timeout: float = READ_TIMEOUT_S) -> Any:
-        """The JSON of an answer, or the bytes of a zip."""
+        """Returns the parsed JSON of the response, or its bytes if it is a zip."""
         try:
             with self.open(method, path, body, timeout, ACCEPT_GZIP_JSON) as response:
                 text = response.read()
@@ -251,18 +256,19 @@ class Node:
             raise NoNode(f"the server at {self.name} is not a testmesh node") from None
 
     def ping(self) -> None:
-        with contextlib.suppress(Busy):  # it is there
+        with contextlib.suppress(Busy):  # a busy node is reachable
             self.request("GET", "/ping", timeout=CONNECT_S)
 
     @property
     def is_private(self) -> bool:
-        """Whether nobody on the way reads what is sent."""
+        """Whether all URLs use TLS or loopback, so that secrets cannot be read in transit."""
         return all(url.startswith("https:") or is_loopback(urllib.parse.urlsplit(url).hostname or "")
                    for url in self.urls)
 
     def request_retrying(self, method: str, path: str, body: Form | None = None,
                          on_busy: Callable[[str], None] | None = None) -> Any:
-        """Asks again while the mesh has no room, or is away for a moment."""
+        """Like request(), but retries while the mesh is busy, and passes the node's message to `on_busy`. A request
+        without a body is also retried while no node is reachable."""
         begin = time.monotonic()
         while True:
             waited = time.monotonic() - begin
@@ -280,7 +286,8 @@ class Node:
                 time.sleep(1)
 
     def stream_events(self, path: str) -> Iterator[tuple[str, Any]]:
-        """The events of a stream, until it ends or breaks. A comment is an event without a name."""
+        """Yields (name, data) for each server-sent event until the stream ends or breaks. A comment yields ("",
+        None)."""
         name, data = "", ""
         with self.open("GET", path, None, READ_TIMEOUT_S, {"Accept": "text/event-stream"}) as response:
             for raw in response:
@@ -300,7 +307,7 @@ class Node:
 
 
 class Busy(NoNode):
-    """The node asks for patience."""
+    """The node has refused for now, and asks for a retry after `seconds`."""
 
     def __init__(self, refused: Refused, seconds: int) -> None:
         super().__init__(str(refused))

@@ -1,4 +1,9 @@
-"""Watches the local collection for errors that detect mode would avoid, and withdraws its reports after a fallback."""
+"""Watches the local collection for errors that would not occur if the mesh installed the project's packages.
+
+A run normally collects the tests locally (mirror mode). If that fails for lack of a package, a build step or a
+variable, run.py falls back to detect mode, in which the mesh installs and collects. This module gathers the facts about
+each error, and mode.py decides.
+"""
 
 from __future__ import annotations
 
@@ -26,7 +31,7 @@ def walk_causes(error: BaseException | None) -> Iterator[BaseException]:
 
 
 def is_found(module: str) -> bool:
-    """Whether its top-level package exists. A namespace may lack any part, and does not count."""
+    """Whether the module's top-level package exists here. A namespace package does not count: it may lack any part."""
     try:
         spec = importlib.util.find_spec(module.partition(".")[0])
     except (ImportError, ValueError):
@@ -35,6 +40,7 @@ def is_found(module: str) -> bool:
 
 
 def describe_failure(error: BaseException, top: Path) -> Failure:
+    """Extracts the facts that mode.by_failure() needs. `top` is the project's folder."""
     module = error.name or "" if isinstance(error, ImportError) else ""
     paths = {Path(frame.f_code.co_filename) for frame, _ in traceback.walk_tb(error.__traceback__)}
     project_files = sorted(path for path in paths if path.is_relative_to(top) and "site-packages" not in path.parts)
@@ -44,7 +50,8 @@ def describe_failure(error: BaseException, top: Path) -> Failure:
 
 
 def withdraw_collection(session: pytest.Session) -> None:
-    """The mesh will report the skipped modules, errors, warnings and deselected tests again."""
+    """Clears the results of the local collection after a fallback, because the mesh will report the skipped modules,
+    errors, warnings and deselected tests again."""
     session.testsfailed = session.testscollected = 0
     plugins = session.config.pluginmanager
     getattr(plugins.getplugin("terminalreporter"), "stats", {}).clear()
@@ -56,7 +63,7 @@ def withdraw_collection(session: pytest.Session) -> None:
 
 
 class CollectionWatch:
-    """A plugin that is registered if pytest collects locally."""
+    """A pytest plugin for the local collection. It calls `fall_back` with the reason to switch to detect mode."""
 
     def __init__(self, config: pytest.Config, fall_back: Callable[[str | None], None]) -> None:
         self.config, self.fall_back = config, fall_back
@@ -65,7 +72,8 @@ class CollectionWatch:
         config._validate_config_options = self._check_settings  # type: ignore[method-assign]
 
     def _check_settings(self) -> None:
-        """pytest 7 raises these errors where no hook wrapper sees them."""
+        """Replaces pytest's check for unknown settings, whose errors pytest 7 raises where no hook wrapper sees
+        them."""
         try:
             pytest.Config._validate_config_options(self.config)
         except (pytest.UsageError, pytest.PytestConfigWarning) as error:
@@ -76,14 +84,16 @@ class CollectionWatch:
 
     @functools.cached_property
     def additions(self) -> Additions:
+        """The packages, modules and variables that detect mode would probably add to this machine's."""
         return declared.estimate_additions(self.top, bool(self.config.known_args_namespace.mesh_service))
 
     def explain_runner(self) -> str | None:
+        """Returns a reason for detect mode if this is a CI runner on which only pytest is installed."""
         is_ci = os.environ.get("CI", "").lower() not in ("", "0", "false")
         return mode.by_runner(declared.installed_names(), self.absent) if is_ci and self.absent else None
 
     def explain(self, error: BaseException) -> str | None:
-        """The reason for detect mode, or None for an error that the project has there, too."""
+        """Returns the reason to switch to detect mode, or None if the error would occur on the mesh too."""
         if isinstance(error, Fallback):
             return str(error)
         if isinstance(error, (KeyboardInterrupt, pytest.Session.Failed)):

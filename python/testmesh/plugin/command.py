@@ -1,4 +1,8 @@
-"""The words of the command line. Each option goes to the mesh, has its effect here, or is refused by name."""
+"""Parses pytest's command line, and divides it between the local pytest and the pytest on the mesh.
+
+Options that shape the report apply here, and the others are forwarded. Options of plugins that are not installed here
+are hidden from the local pytest. run.py also asks for the options that cannot work on a mesh, such as --pdb.
+"""
 
 from __future__ import annotations
 
@@ -18,18 +22,22 @@ LOCAL_GROUPS = frozenset(("mesh", "terminal reporting", "xdist", "reporting"))
 LOCAL_OPTIONS = frozenset(("--noconftest", "--lf", "--last-failed", "--ff", "--failed-first", "--nf", "--new-first",
                            "--lfnf", "--last-failed-no-failures", "--cache-clear", "-x", "--exitfirst", "--maxfail",
                            "--debug"))
-XDIST_OPTIONS = frozenset(("-n", "--numprocesses", "--maxprocesses", "--dist", "--max-worker-restart"))  # each has a value
+# These options of pytest-xdist each take a value.
+XDIST_OPTIONS = frozenset(("-n", "--numprocesses", "--maxprocesses", "--dist", "--max-worker-restart"))
 INTERACTIVE = {"usepdb": "--pdb", "trace": "--trace", "stepwise": "--stepwise", "stepwise_skip": "--stepwise-skip",
                "stepwise_reset": "--stepwise-reset", "looponfail": "--looponfail", "setuponly": "--setup-only",
                "setupplan": "--setup-plan"}
-UPDATE_PREFIXES = ("--snapshot-update", "--force-regen", "--regen-all", "--regen-from")  # beginnings of names
+UPDATE_PREFIXES = ("--snapshot-update", "--force-regen", "--regen-all", "--regen-from")  # these rewrite the checkout
 # The options of pytest-cov and pytest-xdist, which need not be installed here.
 TOLERATED = re.compile("|".join(("--(no-)?cov(-.+)?|-d|--(tx|maxschedchunk|(no-)?loadscope-reorder)", *XDIST_OPTIONS)))
 OWN_NAMES = ("testmesh", "testmesh.plugin")
 
 
 class Argument(NamedTuple):
-    """An option with its values, or without a name a path. `head` is what stands in one word with the first value."""
+    """An option with its values, or a positional argument if `name` is empty.
+
+    `head` is the text that is joined to the value, such as "--tb=" in "--tb=short". `is_known` is False for an option
+    that no local plugin declares."""
 
     name: str
     head: str
@@ -43,7 +51,9 @@ class Argument(NamedTuple):
 
 
 def without(arguments: Iterable[Argument], is_dropped: Callable[[Argument], bool]) -> list[Argument]:
-    """In `--cov -q tests` without `-q` the path would become a value, so such an option moves to the end."""
+    """Returns the arguments that are not dropped.
+
+    Dropping `-q` from `--cov -q tests` would make the path a value of --cov, so such an option moves to the end."""
     kept: list[Argument] = []
     moved: list[Argument] = []
     has_gap = False
@@ -69,22 +79,24 @@ def list_env_plugins() -> list[str]:
 
 
 class Command:
-    """Made before pytest reads conftest.py files: what those add is for the tests, in whichever group."""
+    """The command line of this run. Create it before pytest loads conftest.py files: their options must be forwarded,
+    whichever group they are in."""
 
-    local_plugins: LocalPlugins  # set before forwarded() is called
-    is_mirror = False  # the mesh has the plugins of this machine
+    local_plugins: LocalPlugins  # the plugins that are not sent; run.py sets this before forwarded() is called
+    is_mirror = False  # True in mirror mode, where the mesh has the plugins of this machine
 
     def __init__(self, config: pytest.Config, parser: Any, args: list[str]) -> None:
         self.config, self.parser, self.args = config, parser, list(args)
         grouped = {name for group in parser._groups if group.name in LOCAL_GROUPS
                    for option in group.options for name in option.names()}
         self.local = (grouped | LOCAL_OPTIONS | XDIST_OPTIONS) - {"--full-trace", "--allure-no-capture"}
-        self.settings: list[Argument] = []  # of `addopts`, which the mesh reads itself
-        self.typed: list[Argument] = []     # with those of PYTEST_ADDOPTS
-        self.hidden: list[Argument] = []    # those of `typed` that reach the mesh as secrets (addopts.py)
+        self.settings: list[Argument] = []  # from the setting `addopts`, which the mesh reads itself
+        self.typed: list[Argument] = []  # from PYTEST_ADDOPTS and the command line
+        self.hidden: list[Argument] = []  # the items of `typed` that are sent as secrets (addopts.py)
 
     def tolerate_settings(self) -> str | None:
-        """Settings may speak of packages that only the mesh installs. There they are checked. Names the first lack."""
+        """Drops the warning filters whose package is missing here, and checks `required_plugins`. Returns the first
+        problem, or None. These are not errors, since the mesh may install the packages and checks them again."""
         config: Any = self.config
         problems = []
         for filters in (config.getini("filterwarnings"), config.known_args_namespace.pythonwarnings or []):
@@ -97,23 +109,25 @@ class Command:
         return next(iter(problems), None)
 
     def list_unknown(self) -> list[str]:
-        """After read(): the options that belong to no local plugin."""
+        """Returns the options that no local plugin declares. Call read() first."""
         return [arg.name for arg in self.settings + self.typed
                 if not arg.is_known and not arg.name.startswith("--mesh")]
 
     def read_addopts(self, text: str) -> list[Argument]:
-        """After read(): the items of `typed` that come from this value of PYTEST_ADDOPTS, and are for the mesh."""
+        """Returns the items of `typed` that come from `text`, the value of PYTEST_ADDOPTS, and are to be forwarded.
+        Call read() first."""
         return without(self.typed[:len(list(self._split(shlex.split(text))))], self._is_local)
 
     def read(self) -> list[str]:
-        """Returns the words for the pytest here: without the options of plugins that it lacks."""
+        """Fills `settings` and `typed`. Returns the arguments for the local pytest, without the unknown options."""
         count = len(self.config.getini("addopts"))
         self.settings, self.typed = list(self._split(self.args[:count])), list(self._split(self.args[count:]))
         arguments = without(self.settings + self.typed, lambda arg: not (arg.is_known or arg.name.startswith("--mesh")))
         return [text for arg in arguments for text in arg.to_argv()]
 
     def _split(self, args: Iterable[str]) -> Iterator[Argument]:
-        """As argparse does. The value of an unknown option looks like a path, and keeps its place."""
+        """Groups options with their values as argparse does. An unknown option's value is taken for a positional
+        one."""
         actions = (getattr(self.parser, "optparser", None) or self.parser._getparser())._option_string_actions
         left = list(args)
         while left:
@@ -128,7 +142,7 @@ class Command:
             name = text.partition("=")[0] if is_long else text[:2]
             action, rest = actions.get(name), text[len(name):]
             nargs = action.nargs if action else None if name in XDIST_OPTIONS else 0
-            if rest and action and nargs == 0 and not is_long:  # -vx
+            if rest and action and nargs == 0 and not is_long:  # combined flags, such as -vx
                 left.insert(0, "-" + rest)
                 yield Argument(name, "", [])
             elif rest:
@@ -163,17 +177,17 @@ class Command:
         return set(text.split(",")) - {"", "disable"}
 
     def find_interactive_option(self) -> str | None:
-        """An option that needs this terminal."""
+        """Returns the name of a given option that needs this terminal, or None."""
         return next((name for dest, name in INTERACTIVE.items() if getattr(self.config.option, dest, False)),
                     "--inline-snapshot=review" if "review" in self._inline_flags() else None)
 
     def find_update_option(self) -> str | None:
-        """An option that rewrites files of the checkout."""
+        """Returns the name of a given option that rewrites files of the checkout, or None."""
         return next((arg.name for arg in self.settings + self.typed if arg.name.startswith(UPDATE_PREFIXES)),
                     "--inline-snapshot" if self._inline_flags() else None)
 
     def forwarded(self, stops_itself: bool) -> list[Argument]:
-        """The words for the mesh. Only with `stops_itself` the pytest there gets the limit of `--maxfail`."""
+        """Returns the arguments for the pytest on the mesh. It gets the limit of --maxfail only if `stops_itself`."""
         option = self.config.option
         arguments = without((*(Argument("-p", "", [name]) for name in list_env_plugins()), *self.typed), self._is_local)
         arguments = without(arguments, lambda arg: any(arg is hidden for hidden in self.hidden))
@@ -189,7 +203,7 @@ class Command:
         return arguments + list(self._traceback_options())
 
     def _traceback_options(self) -> Iterator[Argument]:
-        """Tracebacks and comparisons are worded where the tests run."""
+        """Yields the display options that the mesh needs too, because it formats tracebacks and comparisons."""
         option = self.config.option
         steps = {"-v": 1, "--verbose": 1, "-q": -1, "--quiet": -1}
         addopts_verbosity = sum(steps.get(arg.name, 0) for arg in self.settings)

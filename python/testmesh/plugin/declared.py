@@ -1,7 +1,8 @@
-"""Reads the packages and variables that a project declares, and compares them with this machine.
+"""Reads the packages and variables that a project declares, and compares them with those of this machine.
 
-This is a small part of the node's detection (runner/describe/). It serves a note and the choice of the mode, and never
-decides what is installed.
+The result helps to decide whether the mesh should install the project's packages itself (detect mode), and serves a
+note on missing packages. It is a rough version of the node's detection (runner/describe/), and never decides what is
+installed. `top` is always the project's folder.
 """
 
 from __future__ import annotations
@@ -15,7 +16,7 @@ from pathlib import Path
 from typing import Any, Iterator
 
 import pytest
-from packaging.requirements import Requirement  # pytest needs it, too
+from packaging.requirements import Requirement  # a dependency of pytest, so it is installed
 
 from testmesh.plugin import ini, tree
 from testmesh.plugin.layout import find_top, path_dependencies, read_toml, table
@@ -44,7 +45,8 @@ def read_text(path: Path) -> str:
 
 
 def find_settings_folder(config: pytest.Config) -> Path:
-    """The folder whose testmesh.ini the node takes in mirror mode: the nearest from pytest's start up to the top."""
+    """Returns the folder whose testmesh.ini applies in mirror mode: the nearest one at or above pytest's working
+    folder, or else the project's folder."""
     here = config.invocation_params.dir
     top = find_top(config.rootpath, here)
     start = here if here.is_relative_to(top) else config.rootpath
@@ -56,7 +58,7 @@ def read_settings(top: Path, section: str) -> dict[str, str]:
 
 
 def read_requirements(paths: list[Path]) -> Iterator[str]:
-    for path in paths:  # which grows by the lists that each includes
+    for path in paths:  # included files are appended during the loop
         for line in read_text(path).splitlines():
             included = re.match(r"\s*(?:-r|--requirement)[ =]*([^#]+)", line)
             if not included:
@@ -70,7 +72,7 @@ def first_group(*tables: dict[str, Any]) -> Any:
 
 
 def requirements(top: Path) -> Iterator[str]:
-    """The lines of the usual lists for tests. Some may be no requirements."""
+    """Yields the requirements for tests from the usual files. Some lines may be comments, options or invalid."""
     settings = read_settings(top, "testmesh")
     if "requirements" in settings or "dependencies" in settings:
         yield from settings.get("dependencies", "").splitlines()
@@ -106,9 +108,10 @@ def installed_names() -> frozenset[str]:
 
 
 def absent_packages(top: Path) -> list[str]:
+    """Returns the names of the declared packages that are not installed here."""
     names = set()
     for line in requirements(top):
-        with contextlib.suppress(ValueError, KeyError):  # of a line or a marker that is not valid
+        with contextlib.suppress(ValueError, KeyError):  # an invalid line or marker is skipped
             wanted = Requirement(ini.unquote(re.split(r"\s(#|--|\\)", line)[0]))
             if not wanted.marker or wanted.marker.evaluate({"extra": ""}):
                 names.add(normalise(wanted.name))
@@ -123,6 +126,7 @@ def is_built_only_on_mesh(top: Path) -> bool:
 
 
 def estimate_additions(top: Path, names_service: bool) -> Additions:
+    """Estimates what the mesh would install, build or set in detect mode. `names_service`: --mesh-service is given."""
     folders = [top, *(path for path in path_dependencies(top) if path.is_dir() and not path.is_relative_to(top))]
     files = [relative(folder / name, top) for folder in folders
              for name, (status, _) in tree.list_files(str(folder)).items() if status is not tree.Status.IGNORED]

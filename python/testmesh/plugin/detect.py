@@ -20,10 +20,12 @@ from testmesh.plugin.verdict import Record
 
 
 class Detect:
+    """run.py calls collect() in place of pytest's collection, and run() in place of its test loop."""
+
     def __init__(self, remote: Remote) -> None:
         self.remote, self.config = remote, remote.config
         self.tests: list[Record] = []
-        self.collects_more = False  # behind the last file that cannot be collected
+        self.collects_more = False  # another file sorts after the last one that could not be collected
 
     def collect(self, session: pytest.Session) -> None:
         remote, ordering = self.remote, self.remote.ordering
@@ -49,7 +51,7 @@ class Detect:
         self.remote.replay_all(session, self.tests)
 
     def _report_collection(self, session: pytest.Session, ordering: Ordering) -> None:
-        """Reports the collection, and keeps the tests for the loop."""
+        """Reports the errors, deselections and warnings of the collection, and keeps the results of tests for run()."""
         document, tests, warned = self.remote.results
         left_out = sum(module.get("deselected") or 0 for module in verdict.modules(document).values())
         tests.sort(key=lambda record: (ordering.sort_key(record["test"]), record["module"].split("/")))
@@ -63,9 +65,10 @@ class Detect:
         session.testscollected = len(self.tests)
 
     def _sort_records(self, records: list[Record], ordering: Ordering) -> int:
-        """Returns how many of them pytest would call deselected."""
+        """Reports the records of collectors, and adds those of selected tests to `tests`. Returns the number of tests
+        that pytest would count as deselected."""
         left_out = 0
-        collectors = set()  # each file below a broken folder tells of it
+        collectors = set()  # a folder's error comes once for each file below it, but is reported only once
         for record in records:
             if is_collector(record):
                 if record["test"] not in collectors:
@@ -82,7 +85,7 @@ class Detect:
         return left_out
 
     def _forget_collect_errors(self, modules: set[str]) -> None:
-        """--lf remembers files that could not be collected, until they can."""
+        """Reports a successful collection for the modules that --lf remembers as broken, so that it forgets them."""
         cache = getattr(self.config, "cache", None)
         for path in sorted(modules & set(cache.get("cache/lastfailed", {}) if cache else ())):
             self.config.hook.pytest_collectreport(report=pytest.CollectReport(path, "passed", None, []))

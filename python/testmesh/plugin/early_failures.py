@@ -1,6 +1,9 @@
-"""Failures as they happen: prints them, and decides whether they are enough for --maxfail.
+"""Prints failures while the mesh is still running, and counts them for --maxfail. evaluation.py supplies the events.
 
-They are no results. A file may run again, alone, after the files before it or on another node, and pass there.
+Such failures are provisional. The mesh divides the suite by files, so a test may fail only because the files before it
+did not run in its process. Its file may then run again (alone, after those files, or on another node) and pass. A
+failure therefore stops the run only if the mesh is not expected to retract it. For that, pytest's cache remembers
+whether this suite's files are independent of each other.
 """
 
 from __future__ import annotations
@@ -16,11 +19,13 @@ from testmesh.plugin.reports import Translator
 
 Record = dict[str, Any]
 
-CACHE_KEY = "testmesh/independent"  # the whole suite has run, and no verdict has depended on the order of the files
-DEFERRED = "lacked the files before"  # in the reason for a repeat (node/eval/shift.c)
+# True if the whole suite has run, and no outcome has depended on the order of the files.
+CACHE_KEY = "testmesh/independent"
+# The node puts this text into its reason for repeating a file after the files before it.
+DEFERRED = "lacked the files before"
 SHOWN_MAX = 20
 MESSAGE_MAX = 200
-SHORT_SUITE_S = 60  # of a longer suite the mesh does not repeat a failure after the files before it
+SHORT_SUITE_S = 60  # In a longer suite, the mesh does not repeat a failed file after the files before it.
 
 
 def is_failure(record: Record) -> bool:
@@ -34,15 +39,15 @@ class EarlyFailures:
         self.cache = getattr(config, "cache", None)
         self.is_lenient = config.option.mesh_lenient
         self.is_independent: bool | None = self.cache.get(CACHE_KEY, None) if self.cache else None  # None: not known
-        self.records: dict[str, Record] = {}  # by their ids on the mesh
+        self.records: dict[str, Record] = {}  # the latest record of each test, by its id on the mesh
         self.failed: set[str] = set()
-        self.in_order: set[str] = set()  # failed after all files before them
-        self.ever_failed: set[str] = set()  # local ids of all that failed in any run
-        self.shown: list[str] = []  # local ids
-        self.first_event_at = 0.0  # of the first event
+        self.in_order: set[str] = set()  # tests that failed although all earlier files had run before them
+        self.ever_failed: set[str] = set()  # local ids of the tests that failed in any evaluation
+        self.shown: list[str] = []  # local ids of the printed failures
+        self.first_event_at = 0.0  # monotonic time; 0 before the first event
 
     def reset(self) -> None:
-        """Before each evaluation. Only the local ids stay."""
+        """Prepares for a new evaluation. `ever_failed` and `shown` are kept."""
         self.records, self.failed, self.in_order, self.first_event_at = {}, set(), set(), 0.0
 
     def add_event(self, event: Record) -> None:
@@ -72,12 +77,14 @@ class EarlyFailures:
         return len(self.failed if is_sure else self.failed & self.in_order)
 
     def records_outside(self, modules: set[str]) -> list[Record]:
-        """The tests of other files, as far as they came."""
+        """Returns the provisional records of the files that are not in `modules`."""
         return [dict(record) for record in self.records.values()
                 if record["module"] not in modules and not self.is_lenient]
 
     def remember(self, tests: list[Record], modules: dict[str, Record], is_whole: bool) -> None:
-        """One verdict that depended on the order is remembered for good: the next division may hide it."""
+        """Stores in pytest's cache whether the files are independent. `is_whole`: the entire suite has run.
+
+        A dependence is never forgotten, because the next run may divide the suite in a way that hides it."""
         passed = [module for module in modules.values() if module.get("outcome") == "passed"]
         depends = any("passes_only" in record or (record["test"] in self.ever_failed and not is_failure(record))
                       for record in tests) or any(DEFERRED in module.get("repeated", "") for module in passed)
@@ -86,7 +93,7 @@ class EarlyFailures:
             self.cache.set(CACHE_KEY, self.is_independent)
 
     def list_order_notes(self, used: list[Record]) -> list[str]:
-        """Notes on the early failures that the report has in place of results."""
+        """Returns a note for each provisional failure in `used` that may be due to the lack of the files before it."""
         return [f"{self.layout.local_id(record['test'])} failed without the modules before it; "
                 "--mesh-dist=no shows whether it needs them"
                 for record in used if is_failure(record) and record["test"] not in self.in_order]

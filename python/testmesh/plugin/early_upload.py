@@ -1,8 +1,8 @@
-"""Begins a large first upload while pytest collects.
+"""Starts a large first upload while pytest is still collecting. evaluation.py uses it in mirror mode.
 
-A child process sends the request, because the collection runs the project's code, which may patch sockets, or fork.
-The request stays incomplete until finish() adds the remaining files and the options, so an abandoned one stores
-nothing. The child reads two lines of JSON, [URL, files] and [files, fields], and prints [response, bytes sent].
+A child process sends the request, because the collection runs the project's code, which may patch sockets, or fork. The
+request stays incomplete until finish() adds the remaining files and the options, so an abandoned one stores nothing.
+The child reads two lines of JSON, [URL, files] and [files, fields], and prints [response, bytes sent].
 """
 
 from __future__ import annotations
@@ -26,14 +26,17 @@ CHILD_SCRIPT = f"import sys; sys.path += sys.argv[1:]; import {__name__} as ahea
 
 
 class EarlyUpload:
-    """The side of pytest. After any failure the caller uploads as usual, which reports the cause if it lasts."""
+    """Controls the child from pytest's process. Failures are not reported: the caller then makes an ordinary upload,
+    which reports the cause if it persists."""
 
     def __init__(self, node: Node) -> None:
         self.node = node
         self.child: subprocess.Popen[bytes] | None = None
-        self.started_files: dict[str, tuple[str, list[int]]] = {}  # the path and the stamp of each name
+        # For each name in the upload: the local path, and its size, times and inode when the upload began.
+        self.started_files: dict[str, tuple[str, list[int]]] = {}
 
     def begin(self, files: dict[str, str]) -> None:
+        """Starts to send `files` (local paths by name), except those that changed too recently to trust their times."""
         with contextlib.suppress(OSError):
             now = time.time_ns()
             settled = {name: info for name, path in files.items() if is_settled(info := os.lstat(path), now)}
@@ -70,7 +73,7 @@ class EarlyUpload:
 
 
 def send() -> None:
-    """The side of the child."""
+    """The main function of the child. A thread writes the zip into a pipe, while the request streams from it."""
     url, first = json.loads(sys.stdin.readline())
     reader, writer = os.pipe()
     form = StreamedForm(os.fdopen(reader, "rb"), tree.ZIP_NAME)

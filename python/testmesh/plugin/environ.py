@@ -1,4 +1,7 @@
-"""Gives the local pytest the variables of [env] and --mesh-env, which the tests have on the mesh."""
+"""Sets the variables of --mesh-env and of the section [env] of testmesh.ini in the local process.
+
+The tests have these variables on the mesh, so the local collection and a replay need them too.
+"""
 
 from __future__ import annotations
 
@@ -13,7 +16,7 @@ import pytest
 from testmesh.plugin.declared import find_settings_folder, read_settings
 from testmesh.plugin.layout import PROJECT, find_top
 
-# Their values describe the sandbox. Here they could break git, or change which files it ignores.
+# These variables are not set here: their values describe the sandbox, and could break git or change what it ignores.
 ONLY_ON_MESH = re.compile(r"PATH|HOME|TMPDIR|XDG_CONFIG_HOME|LD_.*|GIT_(?!AUTHOR_|COMMITTER_).*")
 
 

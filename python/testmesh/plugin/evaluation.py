@@ -1,4 +1,11 @@
-"""One run on the mesh: sends the files, follows the run to its end, and fetches its results."""
+"""One evaluation, that is, one run on the mesh. remote.py calls submit(), follow() and fetch(), in that order.
+
+submit() sends as little as it can: the changes since this checkout's last run, or else the changes against an
+evaluation with the same name, or else all files. The node responds with a digest of the tree that it has assembled. If
+that differs from the local digest, the evaluation is cancelled and all files are sent again.
+
+The document is the JSON of GET /evaluation/ID.
+"""
 
 from __future__ import annotations
 
@@ -21,12 +28,13 @@ from testmesh.plugin.sent_files import JSON_MAX, Change, SentFiles
 
 SERVER_ERROR = 500
 PAGE_SIZE = 1000
-PROGRESS_INTERVAL_S = 10  # between two lines about the progress, where no line can be written over
-GRACE_S = 0.2  # before a run is cancelled for a failure: one that is nearly over ends with all its results
+PROGRESS_INTERVAL_S = 10  # between two progress lines, if the output is not a terminal
+# The wait before a run is cancelled for a failure, so that a nearly finished run delivers all its results.
+GRACE_S = 0.2
 SUGGESTION_MIN_S = 10  # a shorter evaluation gets no suggestion
 NAME_MAX = 100  # bytes of the name of an evaluation
-FIRST_VARIABLE = "TESTMESH_FIRST"  # node/doc/first.h
-FIRST_MAX = 2000          # bytes of its value
+FIRST_VARIABLE = "TESTMESH_FIRST"  # lists the files that the mesh starts first, separated by colons
+FIRST_MAX = 2000  # bytes of its value
 
 
 class Results(NamedTuple):
@@ -40,7 +48,7 @@ class MeshFault(Exception):
 
 
 class Progress:
-    """One line that changes, or one now and then where lines stay."""
+    """Shows the progress: in one rewritten line on a terminal, and otherwise in an occasional new line."""
 
     def __init__(self, config: pytest.Config) -> None:
         self.reporter: Any = config.pluginmanager.getplugin("terminalreporter")
@@ -62,7 +70,7 @@ class Progress:
             self.reporter.rewrite("")
 
     def alert(self, text: str, is_failure: bool = True) -> None:
-        """A line that stays, at every verbosity."""
+        """Prints a permanent line, at every verbosity."""
         self._erase()
         if self.reporter:
             self.reporter.write_line("mesh: " + text, red=is_failure)
@@ -88,11 +96,13 @@ def count_failures(projects: dict[str, Any]) -> int:
 
 
 def lacks_exact(error: Refused) -> bool:
-    """Whether the node has a release before 0.3.0."""
+    """Whether the node refused the option `exact`, as releases before 0.3.0 do."""
     return error.code == "bad-option" and 'unknown option "exact"' in str(error)
 
 
 class Evaluation:
+    """`files` maps each name in the upload to its local path. `secrets` are variables for the tests."""
+
     def __init__(self, config: pytest.Config, node: Node, files: dict[str, str], secrets: dict[str, str]) -> None:
         self.node, self.files = node, files
         self.secrets = {"env": json.dumps(secrets)} if secrets else {}  # a field of the form
@@ -118,7 +128,8 @@ class Evaluation:
             self.early_upload.begin(self.files)
 
     def submit(self, options: dict[str, Any], failed: list[str] | None) -> None:
-        """`failed`: the files with the last failures, which start first with the changed ones. None: no file does."""
+        """Uploads the files and starts the evaluation. The mesh begins with the files in `failed` and the changed test
+        files. If `failed` is None, no file is preferred."""
         self.sent_files.scan(self.files)
         first = "" if failed is None else self._choose_first(failed)
         if first:
@@ -131,14 +142,15 @@ class Evaluation:
             self._send_changes_or_all(options)
 
     def _send_exact(self, options: dict[str, Any]) -> None:
-        """Raises MeshFault if the mesh has other files even after it got all of them."""
+        """Submits, and verifies the node's digest. Raises MeshFault if it differs even after a full upload."""
         self._send_changes_or_all(options)
         if self._has_same_tree():
             return
         self.cancel()
         self.sent_files.save(None)
         with tree.pack(self.files) as archive:
-            self.sent_files.files = listing.read_zip(archive)  # a file that keeps changing is no fault of the mesh
+            # Compare with the bytes that are sent: a file that keeps changing is no fault of the mesh.
+            self.sent_files.files = listing.read_zip(archive)
             self._send("/evaluation", json.dumps(options), archive, **self.name_field)
         if not self._has_same_tree():
             self.cancel()
@@ -161,7 +173,8 @@ class Evaluation:
             self._send_all(options)
 
     def _diff_named_base(self) -> Change | None:
-        """None if more than half of the bytes differ."""
+        """Returns the changes against an evaluation of the same name. None if there is none, or if more than half of
+        the bytes differ."""
         if not self.named_base:
             return None
         rows = self.sent_files.files
@@ -170,7 +183,7 @@ class Evaluation:
         return change if is_small else None
 
     def _choose_first(self, failed: list[str]) -> str:
-        """The files that are most likely to fail, as many as the mesh takes."""
+        """Returns the value of FIRST_VARIABLE: the files that are most likely to fail, as many as fit."""
         change = self.sent_files.change()
         changed = [path for path in (change.changed if change else ())
                    if any(fnmatch.fnmatch(path.rpartition("/")[2], pattern) for pattern in self.patterns)]
@@ -191,12 +204,13 @@ class Evaluation:
             self._send("/evaluation", json.dumps(options), archive, **self.name_field)
 
     def _send_changes(self, options: dict[str, Any], change: Change | None) -> bool:
-        """The mesh has the files of an earlier run. False: not any more, or too much is new."""
+        """Submits only the changes against an earlier evaluation. Returns False if there is no such base, the list of
+        changes is too long, or the node refuses them."""
         if not change:
             return False
         request: dict[str, Any] = {"options": options}
         files = change.changed
-        if (change.removed or not change.is_rerun) and not files:  # an archive has at least one
+        if (change.removed or not change.is_rerun) and not files:  # an archive must have a file, so send the smallest
             files = [min(self.sent_files.files, key=lambda path: self.sent_files.files[path][1])]
         if not change.is_rerun:
             request = {**options, "changes": {"of": change.evaluation, "removed": change.removed}}
@@ -217,7 +231,7 @@ class Evaluation:
             is_older = lacks_exact(error) or (change.is_rerun and mode.by_refusal(error.code, str(error)))
             if error.status >= SERVER_ERROR or is_older:
                 raise
-            return False  # the whole is sent, and what is wrong with it is told of that
+            return False  # if the request itself is wrong, the full upload will report that
         finally:
             if archive:
                 archive.close()
@@ -230,8 +244,10 @@ class Evaluation:
         self.id, self.tree = str(response["id"]), response.get("tree")
 
     def follow(self, maxfail: int, early: EarlyFailures, waits: bool) -> bool:
-        """Until its end, or until so many tests have failed; 0: any number may. With `waits` only results count.
-        Returns whether early failures ended it."""
+        """Shows the progress until the evaluation ends, or cancels it after `maxfail` failures (0: no limit).
+
+        With `waits`, only the results of finished modules count, and not the provisional failures in `early`. Returns
+        whether provisional failures have stopped the run."""
         projects: dict[str, Any] = {}
         last_event_at = time.monotonic()
         while True:
@@ -243,7 +259,7 @@ class Evaluation:
                     if name == "test":
                         early.add_event(data)
                     elif name:
-                        projects.update(data.get("projects", {}))  # an event has those that are not as they were
+                        projects.update(data.get("projects", {}))  # an event lists only the changed projects
                         self.progress.show(describe_progress({**data, "projects": projects}))
                     if maxfail and count_failures(projects) >= maxfail:
                         self.cancel()
@@ -264,13 +280,13 @@ class Evaluation:
         try:
             self.node.request("DELETE", f"/evaluation/{self.id}")
         except (NoNode, Refused):
-            pass  # it ends by itself
+            pass  # the evaluation then runs to its end
 
     def fetch(self) -> Results:
         document = self.node.request_retrying("GET", f"/evaluation/{self.id}")
         for modules in document.get("module_results", {}).values():
             for module in modules.values():
-                if self.cancelled == self.id and not module.get("outcome"):  # the mesh takes a moment to say so
+                if self.cancelled == self.id and not module.get("outcome"):  # the document lags behind a cancellation
                     module["outcome"] = "cancelled"
         tests: list[dict[str, Any]] = []
         warned: list[dict[str, Any]] = []
@@ -286,7 +302,7 @@ class Evaluation:
         return Results(document, tests, warned)
 
     def suggestions(self, document: dict[str, Any], name: Callable[[str], str]) -> list[str]:
-        """The node's sentence on what limited the run, if dividing a module would help. `name` gives local paths."""
+        """Returns the node's advice if dividing a long module would shorten the run. `name` makes a path local."""
         if document.get("_run_info", {}).get("eval_time", 0) < SUGGESTION_MIN_S:
             return []
         try:

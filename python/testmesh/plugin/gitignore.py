@@ -1,4 +1,9 @@
-"""Applies .gitignore files outside of a checkout. Container images have such copies, and often no git."""
+"""Applies .gitignore files to a project that is not a git checkout, for the choice of the files to send.
+
+Container images often have such a copy, and no git. Consecutive patterns with the same effect are translated into one
+regular expression. As in git, the last matching pattern of the nearest file wins, and nothing below an ignored folder
+can be included again.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +23,7 @@ NEVER = "(?!)"
 
 
 def translate_set(text: str) -> str:
-    """`text` is the part between the brackets."""
+    """Translates a character class into a regular expression. `text` is the part between the brackets."""
     is_negated = text.startswith(("!", "^"))
     members = "".join(CLASSES.get(name, "") if name else f"{re.escape(low[-1])}-{re.escape(max(low[-1], high[-1:]))}"
                       for name, low, high in MEMBER.findall(text[1:] if is_negated else text))
@@ -56,7 +61,8 @@ class Rules:
 
     def __init__(self, top: Path) -> None:
         self.top = top
-        # The rules for each folder, each with the length of its own folder's name. None: the folder is ignored.
+        # For each folder, the rules in force, or None if the folder is ignored. A rule is (length of the name of the
+        # folder with its .gitignore, pattern, whether it ignores).
         self.folders: dict[str, list[tuple[int, re.Pattern[str], bool]] | None] = {"": self._read("")}
 
     def _read(self, folder: str) -> list[tuple[int, re.Pattern[str], bool]]:

@@ -1,6 +1,7 @@
-"""Reads the sections [testmesh] and [env] of a testmesh.ini as the node does (proto/base/ini.c and saved.c). Pure.
+"""Parses the sections [testmesh] and [env] of a project's testmesh.ini, for declared.py. No I/O.
 
-tests/it/test_plugin_mode.py compares the two.
+It must read the file as the node does (proto/base/ini.c and saved.c), which tolerates other encodings, curly quotes and
+invisible characters. A test compares the two parsers.
 """
 
 from __future__ import annotations
@@ -53,7 +54,8 @@ def read_key(text: str, section: str) -> str:
 
 
 def read_section(text: str, wanted: str) -> dict[str, str]:
-    """Only the keys of [env] keep their case, and only its values lose their comments and quotes."""
+    """Returns the keys and values of one section. Only in [env] do keys keep their case, and values lose their comments
+    and quotes."""
     values: dict[tuple[str, str], str] = {}
     section, key, key_indent, gap = "testmesh", "", 0, ""
     clean = without_comment if wanted == "env" else str

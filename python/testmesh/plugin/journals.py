@@ -1,4 +1,8 @@
-"""Adds the journals of the mesh's processes (runner/harness/journal.py) to the results of their tests."""
+"""Reads and merges the journals that the pytest processes on the mesh return, after an evaluation has ended.
+
+A journal (runner/harness/journal.py) has the facts that the results lack: recorded properties, counts of warnings,
+files that the tests wrote, the summaries of plugins, and `workeroutput` in the style of pytest-xdist.
+"""
 
 from __future__ import annotations
 
@@ -12,7 +16,7 @@ from testmesh.plugin.mirror import serial
 from testmesh.plugin.mode import join_names
 from testmesh.plugin.verdict import Fault, Record
 
-WARNINGS_MAX = 10_000_000  # of one test; pytest would need gigabytes to record them
+WARNINGS_MAX = 10_000_000  # for one test; pytest would need gigabytes to record more
 DROPPED_WARNING = {"category": "Warning", "message": "the mesh keeps only the first warnings of a module",
                    "path": "", "line": 0}
 
@@ -20,7 +24,7 @@ DROPPED_WARNING = {"category": "Warning", "message": "the mesh keeps only the fi
 class WorkerOutput(NamedTuple):
     workerinput: dict[str, Any]
     workeroutput: Any  # serial.decode() makes a dict of it
-    tests: int  # that the process ran
+    tests: int  # the number of tests that the process ran
 
 
 def parse_output(workerinput: Any, workeroutput: Any, tests: Any) -> WorkerOutput:
@@ -39,7 +43,8 @@ class Journal(NamedTuple):
 
 
 def parse(text: bytes) -> Journal | None:
-    """None if the journal is damaged; the process that writes it also runs the tests."""
+    """Returns None if the journal is damaged. It is not trusted, since the process that writes it also runs the
+    tests."""
     try:
         fields = json.loads(text)
         journal = Journal({test: [[str(name), str(value)] for name, value in pairs]
@@ -58,11 +63,13 @@ class Journals:
     def __init__(self, layout: Layout) -> None:
         self.layout = layout
         self.begin = time.time()
-        self.properties: dict[str, list[list[str]]] = {}  # by local id, as are the numbers of warnings
+        self.properties: dict[str, list[list[str]]] = {}  # by the test's local id, as is `warnings`
         self.warnings: dict[str, int] = {}
         self.written: set[str] = set()
         self.can_replay = False
-        self.checks: dict[str, str | None] = {}  # the summary of each plugin; None: all processes skipped its checks
+        # The closing summary of each plugin, or None if every process skipped that plugin's checks at the session's
+        # end.
+        self.checks: dict[str, str | None] = {}
         self.outputs: list[WorkerOutput] = []
 
     def read(self, texts: Iterable[bytes]) -> list[Fault]:
@@ -86,7 +93,8 @@ class Journals:
         return kept + [{**DROPPED_WARNING, "test": test}] * (self.warnings.get(test, 0) - len(kept))
 
     def note_written_files(self) -> list[str]:
-        """Called last of all, to leave out the files that this pytest has written too, such as its reports."""
+        """Returns a note on the files that the tests wrote on the mesh. Call it last, so that it omits the files that
+        the local pytest has written too, such as its reports."""
         names = [name for name in sorted(self.written) if not self._is_written_here(name)]
         return [f"the tests wrote {join_names(names)} on the mesh; --mesh-fetch downloads such files"] if names else []
 

@@ -1,4 +1,9 @@
-"""Which folder is the project on the mesh, what goes with it, and what paths are called on each side."""
+"""Decides which folder is sent as the project, lists its files, and translates paths between here and the mesh.
+
+Three folders matter: `top` is the folder that is sent, `root` is pytest's rootdir, which may be below it, and `here` is
+the working folder. Files outside of the top, such as path dependencies, are sent below the folder OUTSIDE. remote.py
+makes the Layout before the first upload.
+"""
 
 from __future__ import annotations
 
@@ -20,9 +25,9 @@ from testmesh.plugin.unignored import Selection
 if sys.version_info >= (3, 11):
     import tomllib
 else:
-    import tomli as tomllib  # pytest needs it, too
+    import tomli as tomllib  # a dependency of pytest, so it is installed
 
-PROJECT = "/work/project"  # as the tests see it
+PROJECT = "/work/project"  # the path of the top in a node's sandbox
 OUTSIDE = ".testmesh-outside"  # ../../lib is sent as OUTSIDE/_/_/lib (runner/describe/describe_local.py)
 TEST_FOLDERS = ("tests", "test", "testing")
 PATH_LINE = re.compile(r"^\s*(?:(?:-e|--editable)[ =]*)?(?:file:)?(\.\./[^\s\[;#]*)", re.M)
@@ -39,11 +44,11 @@ def read_toml(path: Path) -> dict[str, Any]:
     try:
         return table(tomllib.loads(path.read_text(encoding="utf-8-sig")))
     except (OSError, ValueError):
-        return {}  # the mesh says what is wrong with it
+        return {}  # the mesh will report an invalid file
 
 
 def list_uv_members(folder: Path) -> set[Path]:
-    """Of the uv workspace that begins here."""
+    """Returns the members of the uv workspace whose root is `folder`."""
     workspace = table(read_toml(folder / "pyproject.toml"), "tool", "uv", "workspace")
     listed, excluded = ({Path(path) for pattern in workspace.get(key, ())
                          for path in glob.glob(os.path.join(glob.escape(str(folder)), str(pattern)))}
@@ -52,7 +57,8 @@ def list_uv_members(folder: Path) -> set[Path]:
 
 
 def find_top(root: Path, here: Path) -> Path:
-    """The rootdir, unless it is only the folder of the tests or a member of a workspace."""
+    """Returns the folder to send: usually the nearest one at or above the rootdir that has a build file, or the root of
+    its uv workspace. The search for a build file does not go above both the checkout and the working folder."""
     folders = [root, *root.parents]
     checkout = next((folder for folder in folders if (folder / ".git").exists()), None)
     candidates = folders[:1 + max(at for at, folder in enumerate(folders) if folder in (root, here, checkout))]
@@ -99,7 +105,7 @@ def expand_include(top: Path, pattern: str) -> Iterator[Path]:
 
 
 def local_name(name: str) -> str:
-    """Reverses Layout.place() for a message: the result is relative to the top."""
+    """Reverses Layout.mesh_name() for a message: the result is relative to the top."""
     return re.sub(f"^{re.escape(OUTSIDE)}/((?:_/)*)", lambda found: found[1].replace("_", ".."), name)
 
 
@@ -107,16 +113,18 @@ class Layout:
     def __init__(self, config: pytest.Config) -> None:
         self.root, self.here = config.rootpath, config.invocation_params.dir
         self.top = find_top(self.root, self.here)
-        self.start = self.here if self.here.is_relative_to(self.top) else self.root  # of pytest on the mesh
-        self.known_id: Callable[[str], str | None] = lambda name: None  # of a test that was collected here
+        # The folder in which pytest starts on the mesh.
+        self.start = self.here if self.here.is_relative_to(self.top) else self.root
+        # Maps a test's name on the mesh to its local id. Mirror mode sets it, since it collects the tests here.
+        self.known_id: Callable[[str], str | None] = lambda name: None
         self.notes: list[str] = []
         self.details = [] if self.top == self.root else [f"the project is {self.top}, above the rootdir"]
-        self.files: dict[str, str] = {}  # the paths to send; all names here are those on the mesh
-        self.untracked: dict[str, tree.Status] = {}  # of the files that are sent unasked
-        self.withheld: set[str] = set()  # unless they are in `files`
+        self.files: dict[str, str] = {}  # local paths to send, by their names on the mesh
+        self.untracked: dict[str, tree.Status] = {}  # names of the automatically sent files that git does not track
+        self.withheld: set[str] = set()  # names that may hold secrets; not sent unless they are in `files` too
         self.misnamed: set[str] = set()  # files that are not sent, because no node can store their names
         self._add_project(self.top)
-        self.folders = [self.top]  # and, in mirror mode, those of the import path
+        self.folders = [self.top]  # mirror mode adds the folders of the import path
         self.included = self._include(config.option.mesh_include)
         self.add_files(self.top, self.included)
         if not self.files:
@@ -136,9 +144,9 @@ class Layout:
         self.add_selection(folder, selection)
 
     def add_dependencies(self) -> None:
-        """For detect mode. In mirror mode, the import path decides on the folders outside."""
+        """Adds the path dependencies outside of the top. Only detect mode calls it; mirror mode follows sys.path."""
         folders = [self.top]
-        for folder in folders:  # which grows by the dependencies of each
+        for folder in folders:  # their own dependencies are appended during the loop
             folders += [found for found in dict.fromkeys(path_dependencies(folder))
                         if found not in folders and found.is_dir()]
         for folder in folders:
@@ -156,7 +164,7 @@ class Layout:
         return included
 
     def add_files(self, folder: Path, files: dict[str, str]) -> None:
-        """The names in `files` are relative to the folder."""
+        """Adds files to the upload. `files` maps names that are relative to `folder` to local paths."""
         prefix = self.prefix(folder)
         named = {prefix + name: path for name, path in files.items()}
         self.misnamed.update(filter(NOT_ON_MESH.search, named))
@@ -185,11 +193,11 @@ class Layout:
         return "" if folder == self.top else self.mesh_name(folder) + "/"
 
     def name(self, path: Path) -> str:
-        """Relative to the top."""
+        """Returns the path relative to the top, with slashes. It may begin with ".."."""
         return relative(join(self.here, str(path)), self.top)
 
     def local_id(self, nodeid: str) -> str:
-        """Node ids are relative to the top on the mesh, and to the rootdir here."""
+        """Converts a node id of the mesh, which is relative to the top, to one that is relative to the rootdir."""
         known = self.known_id(nodeid)
         if known or self.top == self.root:
             return known or nodeid
@@ -197,11 +205,12 @@ class Layout:
         return relative(join(self.top, path), self.root) + separator + rest
 
     def arguments(self, args: list[Argument]) -> list[str]:
-        """With paths as they are right on the mesh."""
+        """Returns the command line with its paths translated for the mesh. Raises UsageError for tests that are not
+        sent."""
         if self.start != self.here and all(arg.name for arg in args):
             raise pytest.UsageError(f"--mesh: pytest would collect {self.here}, which is outside of {self.top}")
         texts: list[str] = []
-        is_value = False  # perhaps, of an unknown option
+        is_value = False  # the next argument may be the value of an unknown option
         for arg in args:
             if arg.name == "--basetemp" and not (self.here / "".join(arg.values)).resolve().is_relative_to(self.top):
                 self.notes.append("--basetemp is left out: on the mesh each process has a temporary folder of its own")

@@ -1,4 +1,7 @@
-"""Describes a tree as a node does (runner/intake/listing.h), to prove that both sides have the same files."""
+"""Computes the digests of files and of a whole upload, exactly as a node does (runner/intake/listing.h).
+
+The plugin finds changed files by the former, and verifies by the latter that the node has assembled the same tree.
+"""
 
 from __future__ import annotations
 
@@ -41,7 +44,7 @@ def read_zip(file: IO[bytes]) -> dict[str, Entry]:
 
 
 def digest(entries: Mapping[str, Entry]) -> str:
-    """Pure."""
+    """Returns the digest of a tree. It covers the header and name of each file and folder, in depth-first order."""
     headers = {name: HEADER.pack(KINDS[entry[0]], entry[1], bytes.fromhex(entry[2])) for name, entry in entries.items()}
     for name in entries:
         folder = name

@@ -1,4 +1,8 @@
-"""Finds the plugins that stay on this machine, such as the one by which an editor follows the run."""
+"""Finds the pytest plugins that stay on this machine, such as the one by which an editor follows the run.
+
+Such a plugin is named by -p or PYTEST_PLUGINS, belongs neither to the project nor to an installed package, and supplies
+no fixtures or further plugins. command.py forwards neither its name nor its options to the mesh.
+"""
 
 from __future__ import annotations
 
@@ -28,7 +32,8 @@ def is_part(plugin: Any, module: str) -> bool:
 
 
 class LocalPlugins:
-    """Made after pytest_configure(). `names` are the values of -p and PYTEST_PLUGINS; `top` is the project's folder."""
+    """Create it after pytest_configure(). `names` are the values of -p and PYTEST_PLUGINS; `top` is the project's
+    folder."""
 
     def __init__(self, config: pytest.Config, names: Iterable[str], top: Path) -> None:
         self.config = config
@@ -51,6 +56,6 @@ class LocalPlugins:
         return not is_distributed(Path(roles.file_of(plugin)))
 
     def has(self, plugin: Any) -> bool:
-        """The objects that were passed to pytest.main() cannot travel either."""
+        """Whether the plugin exists only here. That includes the objects that were passed to pytest.main()."""
         return any(is_part(plugin, name) for name in self.names) or any(
             plugin is given for given in self.config.invocation_params.plugins or ())

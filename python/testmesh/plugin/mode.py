@@ -1,11 +1,16 @@
-"""The reasons for detect mode. Each function returns one, or None if mirror mode may go on. Pure."""
+"""The rules for the choice between the plugin's two modes. No I/O.
+
+In mirror mode, the default, pytest collects here and the mesh reproduces the local packages. In detect mode the mesh
+installs the packages that the project declares, and collects itself. Each by_*() function returns a reason for detect
+mode, or None if mirror mode may go on.
+"""
 
 from __future__ import annotations
 
 import re
 from typing import Any, Iterable, NamedTuple, Sequence
 
-NAMES_MAX = 10  # in one line
+NAMES_MAX = 10  # the most names that a message lists
 # The packages of an environment in which only pytest and this plugin were installed.
 BARE_PACKAGES = frozenset(("pytest", "pluggy", "iniconfig", "packaging", "pygments", "colorama", "tomli",
                            "exceptiongroup", "typing-extensions", "attrs", "py", "testmesh", "uv", "pip", "setuptools",
@@ -22,19 +27,19 @@ class Failure(NamedTuple):
     """An exception of the local collection."""
 
     text: str
-    module: str = ""  # that an ImportError names
+    module: str = ""  # the module that an ImportError names
     is_found: bool = False  # the package of that module exists here
-    source: str = ""  # of the project's files in the traceback
+    source: str = ""  # the text of the project's files in the traceback
 
 
 class Additions(NamedTuple):
     """An estimate of the things that detect mode would add. It may be generous: a real error recurs on the mesh."""
 
     absent: Sequence[str] = ()  # declared packages that are not installed
-    lists: str = ""  # the text of all lists of packages, normalised like their names
+    lists: str = ""  # the text of all requirements and lock files, normalised like package names
     modules: frozenset[str] = frozenset()  # names of the project's modules and folders
     builds: bool = False  # a step on the mesh may generate modules
-    variables: frozenset[str] = frozenset()  # that are not set here
+    variables: frozenset[str] = frozenset()  # variables that the mesh may set, and that are not set here
 
 
 def normalise(name: str) -> str:
@@ -47,7 +52,7 @@ def join_names(names: Iterable[str], limit: int = NAMES_MAX) -> str:
 
 
 def by_options(option: Any, python: str) -> str | None:
-    """`python` is the local minor version."""
+    """Finds an option that only detect mode supports. `python` is the local version, such as "3.12"."""
     given = {"--mesh-mode=detect": option.mesh_mode == "detect", "--noconftest": option.noconftest,
              "--mesh-extra": option.mesh_extra, "--mesh-group": option.mesh_group,
              "--mesh-lenient": option.mesh_lenient,
@@ -62,12 +67,14 @@ def by_runner(installed: frozenset[str], absent: Sequence[str]) -> str | None:
 
 
 def by_refusal(code: str, text: str) -> str | None:
+    """Finds out from a node's error code and message whether it could accept the run in detect mode."""
     if code == "mesh-upgrading" or (code == "bad-option" and "unknown option" in text):
         return "a node runs an older release"
     return text.partition("; ")[0] if code == "python-missing" else None
 
 
 def by_failure(failure: Failure, additions: Additions) -> str | None:
+    """Finds out whether an addition of detect mode could cure an error of the local collection."""
     top = failure.module.partition(".")[0]
     if top and not failure.is_found and (additions.absent or top in additions.modules
                                          or normalise(top) in additions.lists):

@@ -1,6 +1,8 @@
-"""Keeps detect mode from taking a stranger's package from the index in place of a local one with the same name.
+"""Guards against dependency confusion in detect mode, where the mesh installs the project's requirements itself.
 
-The check precedes the submission, so it also protects against the nodes of earlier releases.
+A requirement that is installed here from a folder or a private index may have a namesake on the mesh's index: a
+stranger's package with the same name. run.py calls check() before it submits, so the guard also works with nodes of
+earlier releases.
 """
 
 from __future__ import annotations
@@ -22,7 +24,7 @@ from testmesh.plugin.tree import BUILD_FILES
 
 NAME = r"(\w[\w.-]*)"
 PROJECT_NAME = re.compile(rf"""\bname\s*=\s*["']?{NAME}""")
-# This finds the requirements in every kind of list, and some other words too.
+# This finds the requirements in every kind of dependency file, and some other words too.
 REQUIRED = re.compile(rf"""(?:^[ \t-]*|["']|[=:][ \t]*){NAME}(?=[ \t]*(?:["'\[(<>=!~;#\r]|$))""", re.M)
 WITH_SOURCE = re.compile(rf"""\b{NAME}(?:\[.*?\])?["']?[ \t]*"""
                          r"(?:@|=[\s\[]*\{.*\b(?:git|url|path|file|workspace|index|source)\s*=)")
@@ -34,14 +36,16 @@ def find_names(pattern: re.Pattern[str], text: str) -> set[str]:
 
 
 def taken_from_index(lists: str, requires: dict[str, list[str]]) -> set[str]:
-    """The names that the text of a project's lists may lead to, without those whose source it states. Pure."""
+    """Returns the packages that the mesh may take from its index: the direct and indirect requirements without a stated
+    source. `lists` is the text of the dependency files, and `requires` has each installed package's requirements."""
     required = find_names(REQUIRED, PROJECT_NAME.sub("", re.sub(r"(?m)(^|\s)#.*|#egg=\S*", "", lists)))
     sourced = find_names(WITH_SOURCE, lists)
     return markers.close_over(required | sourced, markers.find_dependencies(requires, markers.LINUX)) - sourced
 
 
 def not_uploaded(packages: list[Package], layout: Layout, lists: str) -> list[Package]:
-    """The node imports the project and its path dependencies from the upload (runner/describe/describe_local.py)."""
+    """Returns the packages that are neither the project nor its path dependencies, which the node takes from the
+    upload."""
     folders = [(layout.top / path).resolve() for path in (".", *FOLDER_LINE.findall(lists))]
     for folder in folders:  # the list grows by the dependencies of each
         folders += {found.resolve() for found in path_dependencies(folder)}.difference(folders)

@@ -1,4 +1,4 @@
-"""Tells the user which untracked files have left this machine, and which have not."""
+"""Adds notes to the final summary on the untracked files that were uploaded, and on the files that were held back."""
 
 from __future__ import annotations
 
@@ -24,7 +24,8 @@ def warn_of_names(layout: Layout, summary: Summary) -> None:
 
 
 def report_untracked(layout: Layout, earlier: Collection[str], summary: Summary) -> None:
-    """Called at the end of a run that sent files. `earlier` are those of the run before; none for a first upload."""
+    """Lists the newly sent untracked files and the withheld ones, at the end of a run. `earlier` has the names that the
+    previous run sent, and is empty after a full upload."""
     new = {name: status for name, status in layout.untracked.items() if name not in earlier and name in layout.files}
     if names := [display_name(name) for name, status in new.items() if status is Status.UNTRACKED]:
         lines = summary.details if earlier else summary.notes

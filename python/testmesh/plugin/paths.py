@@ -13,10 +13,10 @@ from typing import TypeVar
 
 Local = TypeVar("Local", bound=PurePath)
 
-# A drive or a stream, a wildcard, a name that loses its last character, or a device.
+# File names that Windows forbids or alters: with a drive, stream or wildcard, a final dot or space, or of a device.
 NOT_ON_WINDOWS = re.compile(r'.*([<>:"|?*\x00-\x1f].*|[. ])|(CON|PRN|AUX|NUL|CON(IN|OUT)\$|(COM|LPT)[0-9¹²³]) *(\..*)?',
                             re.I | re.S)
-# Bytes that are not UTF-8, control characters, a backslash, or a drive letter (runner/intake/name.c).
+# Names that a node refuses: not UTF-8, or with a control character, backslash or drive letter (runner/intake/name.c).
 NOT_ON_MESH = re.compile(r"[\ud800-\udfff\x00-\x1f\x7f-\x9f\\]|\A[A-Za-z]:")
 
 
@@ -25,13 +25,13 @@ def printable(name: str) -> str:
 
 
 def join(folder: Local, text: str) -> Local:
-    """The path that a word of the command line or of a setting names, without `..`."""
+    """Returns `text` as a path from `folder`, with each `..` resolved but no link followed."""
     rules = ntpath if isinstance(folder, PureWindowsPath) else posixpath
     return type(folder)(rules.normpath(str(folder / text)))
 
 
 def relative(path: PurePath, start: PurePath) -> str:
-    """With slashes; both arguments are absolute. A path on another drive stays absolute."""
+    """Returns `path` relative to `start`, with slashes. Both are absolute. A path on another drive stays absolute."""
     for steps, folder in enumerate((start, *start.parents)):
         if path.is_relative_to(folder):
             return "/".join([".."] * steps + list(path.relative_to(folder).parts)) or "."
@@ -39,13 +39,14 @@ def relative(path: PurePath, start: PurePath) -> str:
 
 
 def leaves(name: PurePath, target: str) -> bool:
-    """Whether the link `name`, a path relative to the project, would be broken on the mesh."""
+    """Whether the link `name`, relative to the project, has an absolute target or one outside of the project."""
     reached = join(name.parent, target)
     return bool(reached.anchor) or reached.parts[:1] == ("..",)
 
 
 def objection(name: str, top: PurePath, root: PurePath) -> str | None:
-    """Why no file may be written under a name that tests chose. The name is relative to `top`."""
+    """Returns why no file may be written under a name that the tests chose, or None. The name is relative to the
+    project's folder `top`, and must lie below `root`."""
     parts = name.split("/")
     if any(part in ("", ".", "..") or "\\" in part for part in parts):
         return "it is not below the rootdir"

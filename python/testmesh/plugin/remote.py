@@ -1,4 +1,10 @@
-"""The part that both modes share: evaluates the project on the mesh, and passes results to pytest's hooks."""
+"""Runs the project on the mesh, and passes the results to pytest's hooks. Mirror mode and detect mode both use it.
+
+Remote joins the parts of a run: the files to send (`layout`), the requests (`evaluation`), the provisional failures
+that arrive during the run (`early`), the further data that each process returns (`journals`), and the lines below
+pytest's totals (`summary`). A record is the mesh's JSON for one test or warning, and a fault is an error that belongs
+to no test.
+"""
 
 from __future__ import annotations
 
@@ -30,8 +36,9 @@ class Remote:
         self.config, self.node, self.command, self.ordering, self.summary = config, node, command, ordering, summary
         self.begin = time.monotonic()
         self.layout = Layout(config)
-        # The mesh also runs tests that --lf leaves out, and their failures must stop nothing.
-        self.stops_itself = request.is_plain_run(config) and not ordering.failed  # the mesh's pytest applies --maxfail
+        # `stops_itself` means that the pytest on the mesh applies --maxfail. It must not under --lf, because the mesh
+        # also runs tests that --lf leaves out, and their failures must stop nothing.
+        self.stops_itself = request.is_plain_run(config) and not ordering.failed
         self.options: dict[str, Any] = {}  # override those of request.make_options()
         self.secrets = request.read_secrets(config.option.mesh_env)
         added = command.read_addopts(node.environ.get(addopts.VARIABLE, ""))
@@ -40,14 +47,14 @@ class Remote:
         self.translator = Translator(PROJECT, str(self.layout.top), self.layout.files)
         self.evaluation = Evaluation(config, node, self.layout.files, self.secrets)
         self.early = EarlyFailures(config, self.layout, ordering, self.translator, self.evaluation.progress.alert)
-        self.check: Callable[[Record], None] = verdict.check  # raises if a document has no results
-        self.results = Results({}, [], [])  # of the last evaluation, also those that the report does not come to
-        self.reported: set[str] = set()  # the failures among them that it has
-        self.replayed: Counter[str] = Counter()  # by test
-        self.warned: dict[str, list[Record]] = {}  # by test
+        self.check: Callable[[Record], None] = verdict.check  # raises if the evaluation has produced no results
+        self.results = Results({}, [], [])  # all results of the last evaluation, even if the report stops early
+        self.reported: set[str] = set()  # ids of the failures that were passed to pytest
+        self.replayed: Counter[str] = Counter()  # how often each test was passed to pytest
+        self.warned: dict[str, list[Record]] = {}  # the warnings of each test
         self.journals = Journals(self.layout)
         self.faults: list[Fault] = []
-        self.is_cut_short = False  # files were cancelled
+        self.is_cut_short = False  # the evaluation was cancelled, so modules may lack results
         self.coverage_report = ""
         self.uncaptured: dict[str, str] = {}  # uncaptured output, by module
 
@@ -59,7 +66,8 @@ class Remote:
 
     @signals.interrupting()
     def evaluate(self, waits: bool = False) -> Results:
-        """After a KeyboardInterrupt, `results` has the tests that had ended. `waits`: no early failure stops it."""
+        """Submits the project, waits for the end and returns the results. With `waits`, no provisional failure stops
+        the run. After a KeyboardInterrupt, `results` has the tests that had ended."""
         layout, ordering, evaluation, options = self.layout, self.ordering, self.evaluation, self.make_options()
         self.summary.notes += layout.notes
         self.summary.details += layout.details
@@ -89,12 +97,12 @@ class Remote:
         self.early.remember(results.tests, verdict.modules(results.document),
                             not (self.is_cut_short or is_selection or options.get("dist") == "no"))
         if is_stopped and self.is_cut_short and sum(map(is_failure, results.tests)) < maxfail:
-            return self.evaluate(waits=True)  # a failure was taken back
+            return self.evaluate(waits=True)  # a provisional failure was retracted, so the run stopped too soon
         return results
 
     def _fetch(self, early: EarlyFailures | None) -> Results:
-        """With the node ids of here. A fault that the mesh counts as a test is none. `early` stands in for the files
-        that were cancelled."""
+        """Downloads the results, and converts their node ids to local ones. Records that only stand for a fault are
+        dropped. `early`, if given, supplies provisional records for the cancelled files."""
         evaluation, layout = self.evaluation, self.layout
         document, tests, warned = evaluation.fetch()
         evaluation.remember(document)
@@ -191,7 +199,8 @@ class Remote:
         hook.pytest_runtest_logfinish(nodeid=record["test"], location=location)
 
     def replay_all(self, session: pytest.Session, records: list[Record]) -> None:
-        shows_all = self.stops_itself and not self.options.get("mirror")  # detect mode does not know their real order
+        # If the mesh has applied --maxfail, detect mode reports all records, since it does not know their real order.
+        shows_all = self.stops_itself and not self.options.get("mirror")
         for record in records:
             self.replay(record)
             if session.shouldfail and (record is records[-1] or not shows_all):

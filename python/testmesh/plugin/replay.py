@@ -1,6 +1,7 @@
-"""`--mesh-replay`: runs one process of an evaluation locally, as its journal describes it (runner/harness/journal.py).
+"""`--mesh-replay`: repeats here one pytest process of an earlier evaluation, with the same tests, order and seeds.
 
-The evaluation may be somebody else's. So a journal supplies only numbers, and a choice among the local project's files.
+A process in which a test failed describes itself in a returned file, its journal (runner/harness/journal.py). The
+evaluation may be another user's, so a journal supplies only numbers, and a choice among the local project's files.
 """
 
 from __future__ import annotations
@@ -36,7 +37,7 @@ class Process(NamedTuple):
 
 
 def read_process(text: bytes, top: Path, root: Path) -> Process | None:
-    """Returns None for a process in which no test failed."""
+    """Parses a journal, for the project's folder `top` and the rootdir `root`. Returns None if no test failed."""
     try:
         fields = json.loads(text).get("replay")
         if not fields:
@@ -65,7 +66,7 @@ def fetch_processes(config: pytest.Config, id: str, top: Path) -> list[Process]:
 
 
 def restart(config: pytest.Config, hash_seed: int) -> NoReturn:
-    """Python reads PYTHONHASHSEED only when it starts."""
+    """Starts pytest again in a new interpreter, because Python reads PYTHONHASHSEED only when it starts."""
     script = f"import sys; sys.path[:] = {list(map(str, sys.path))!a}; import pytest; sys.exit(pytest.main())"
     flags = subprocess._args_from_interpreter_flags()  # type: ignore[attr-defined]
     argv = [sys.executable, *flags, "-X", RESTARTED, "-c", script, *map(str, config.invocation_params.args)]
@@ -76,7 +77,8 @@ def restart(config: pytest.Config, hash_seed: int) -> NoReturn:
 
 
 class Replay:
-    """A plugin. It is made before pytest captures output or loads a conftest.py, because it may restart pytest."""
+    """The plugin for a replay. It may restart pytest, so create it before pytest captures output or loads a
+    conftest.py."""
 
     def __init__(self, config: pytest.Config) -> None:
         id, _, test = config.known_args_namespace.mesh_replay.partition(":")
@@ -112,6 +114,7 @@ class Replay:
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_collection_finish(self, session: pytest.Session) -> Iterator[None]:
+        """Replaces pytest's selection with the tests of the recorded process, in their recorded order."""
         found, ranks = collections.defaultdict(list), collections.defaultdict(list)  # by module
         for item in {id(item): item for item in (*session.items, *self.census.items)}.values():
             found[item.path].append(item)

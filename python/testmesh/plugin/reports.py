@@ -1,4 +1,7 @@
-"""Translates the mesh's test results into the reports that pytest would have made."""
+"""Builds pytest's report objects from records, the JSON in which the mesh lists each test's outcome and traceback.
+
+remote.py uses them wherever the original reports are not available, which in detect mode is always.
+"""
 
 from __future__ import annotations
 
@@ -14,13 +17,16 @@ from _pytest.junitxml import LogXML, bin_xml_escape
 SKIPPED_AT = re.compile(r"(?P<path>.*?):(?P<line>\d+): (?P<reason>.*)", re.S)
 CRASHED_AT = re.compile(r"^(?P<path>\S.*?):(?P<line>\d+): ", re.M)
 CODE = re.compile(r"(@|def |async def |class )")
-SHORT_STYLE = re.compile(r"\S.*:\d+: in |Traceback ")  # forms of --tb that pytest writes without an empty line before them
+# Matches the styles of --tb that pytest writes without an empty line before them.
+SHORT_STYLE = re.compile(r"\S.*:\d+: in |Traceback ")
 PHASES = ("setup", "call", "teardown")
 PYTEST_OUTCOMES = {"passed": "passed", "xpassed": "passed", "failed": "failed", "error": "failed", "skipped": "skipped",
                    "xfailed": "skipped"}
 
 
 class Crash:
+    """The location and message of a failure, as pytest expects them in `longrepr.reprcrash`."""
+
     def __init__(self, path: str, lineno: int, message: str) -> None:
         self.path, self.lineno, self.message = path, lineno, message
 
@@ -43,10 +49,10 @@ class Text:
 
 
 class Traceback(Text):
-    """A traceback that was made elsewhere: pytest writes and summarises it as one of its own."""
+    """A traceback that was formatted on the mesh. pytest prints and summarises it like one of its own."""
 
     def __init__(self, text: str, message: str, location: re.Match[str]) -> None:
-        super().__init__("    " + text if CODE.match(text) else text)  # pytest strips it
+        super().__init__("    " + text if CODE.match(text) else text)  # pytest has stripped the first indentation
         self.reprcrash = Crash(location["path"], int(location["line"]), message)
 
     def toterminal(self, tw: Any) -> None:
@@ -58,15 +64,16 @@ class Traceback(Text):
 
 
 def is_doctest(nodeid: str) -> bool:
-    """A doctest is named after the documented object with its module, or after a text file.
-    A function may be named after its module, too: test_x() in test_x.py."""
+    """Guesses from the id: a doctest is named after the documented object with its module, or after a text file.
+
+    An ordinary function may be named after its module too, as is test_x() in test_x.py."""
     path, _, name = nodeid.partition("::")
     module = path[:-len("/__init__.py")] if path.endswith("/__init__.py") else os.path.splitext(path)[0]
     return "." in name.partition("[")[0] or (name == os.path.basename(module) and not name.startswith("test"))
 
 
 def headline(nodeid: str) -> str:
-    """`TestRing.test_turn[1::2]` of a node id."""
+    """Returns the title of a test in the report, such as `TestRing.test_turn[1::2]`."""
     if is_doctest(nodeid):
         return "[doctest] " + nodeid.partition("::")[2]
     name, bracket, values = nodeid.partition("::")[2].partition("[")
@@ -83,6 +90,7 @@ class Translator:
         self.remote, self.local = remote.rstrip("/") + "/", local.rstrip(os.sep) + os.sep
 
     def localise(self, text: str) -> str:
+        """Replaces the mesh's paths in a text with local ones."""
         if ".testmesh-" in text:
             text = self.from_outside.sub(lambda found: self.files.get(found[1], found[0]), text)
         return text.replace(self.remote, self.local)
@@ -114,7 +122,7 @@ class Translator:
         return report
 
     def tests(self, record: dict[str, Any]) -> Iterator[Any]:
-        """The reports of one test: of its set-up, its call and its teardown, as far as it came."""
+        """Yields the reports of one test, for each of set-up, call and teardown that it reached."""
         times = record.get("times") or [0.0, record["time"], 0.0]
         deciding_phase = record.get("phase", "call")
         other = record.get("other") or {}
@@ -127,7 +135,7 @@ class Translator:
                 yield self._make_report(record, when, "passed", {}, time)
 
     def collector(self, record: dict[str, Any]) -> pytest.CollectReport:
-        """A file or a class that could not be collected, or that skips itself."""
+        """Returns the report of a file or a class that could not be collected, or that skips itself."""
         outcome = "skipped" if record["outcome"] == "skipped" else "failed"
         longrepr = self._longrepr(outcome, record, has_location=False)
         return pytest.CollectReport(record["test"], outcome, longrepr, [])  # type: ignore[arg-type]

@@ -1,4 +1,4 @@
-"""The options and the secrets of a submission."""
+"""Builds the options and secret variables of a request to the mesh from pytest's options, for remote.py."""
 
 from __future__ import annotations
 
@@ -14,12 +14,14 @@ from testmesh.plugin.mirror import roles
 from testmesh.plugin.paths import join
 from testmesh.plugin.returned import ALLURE
 
-PUBLIC_VARIABLES = ("CI", "PYTEST_DISABLE_PLUGIN_AUTOLOAD", "PYTHONHASHSEED")  # variables that change what pytest does
+# These variables are always forwarded, because they change what pytest does.
+PUBLIC_VARIABLES = ("CI", "PYTEST_DISABLE_PLUGIN_AUTOLOAD", "PYTHONHASHSEED")
 REPORTS = {"xml": "coverage.xml", "html": "htmlcov", "json": "coverage.json", "lcov": "coverage.lcov",
-           "markdown": "coverage.md"}  # of --cov-report, with their usual names
+           "markdown": "coverage.md"}  # the default path of each kind of --cov-report
 
 
 def read_secrets(args: list[str]) -> dict[str, str]:
+    """Returns the variables of --mesh-env. A name without a value takes it from the environment."""
     secrets = {}
     for arg in args:
         name, has_value, value = arg.partition("=")
@@ -42,7 +44,8 @@ def public_variables() -> dict[str, str]:
 
 
 def coverage_form(config: pytest.Config, command: Command) -> str | None:
-    """pytest-cov makes its report here if it is installed here, otherwise on the mesh."""
+    """Returns what the mesh must send back: "data" if pytest-cov is installed here and makes the report, "report" if
+    only the mesh has it, or None without coverage."""
     if config.pluginmanager.hasplugin("_cov"):
         return "data" if getattr(config.pluginmanager.getplugin("_cov"), "cov_controller", None) else None
     is_unknown = not hasattr(config.option, "cov_source")
@@ -50,7 +53,7 @@ def coverage_form(config: pytest.Config, command: Command) -> str | None:
 
 
 def warn_of_coverage_run(options: dict[str, Any]) -> list[str]:
-    """A note for `coverage run -m pytest --mesh`."""
+    """Returns a warning for `coverage run -m pytest --mesh`, which does not measure the tests."""
     coverage = sys.modules.get("coverage")
     if "coverage" in options or not coverage or not hasattr(coverage, "Coverage") or not coverage.Coverage.current():
         return []
@@ -58,7 +61,7 @@ def warn_of_coverage_run(options: dict[str, Any]) -> list[str]:
 
 
 def fetch_patterns(config: pytest.Config, command: Command, layout: Layout) -> list[str]:
-    """Relative to the top."""
+    """Returns the patterns of the files that the mesh must send back, relative to the project's folder."""
     args = list(config.option.mesh_fetch)
     if coverage_form(config, command) == "report":
         reports = (value.partition(":") for value in command.values("--cov-report"))
@@ -73,10 +76,12 @@ def fetch_patterns(config: pytest.Config, command: Command, layout: Layout) -> l
 
 
 def is_plain_run(config: pytest.Config) -> bool:
+    """Whether the mesh runs the whole suite in one process, exactly as plain pytest would."""
     return bool(config.option.mesh_dist == "no" and not config.option.mesh_lenient)
 
 
 def make_options(config: pytest.Config, command: Command, layout: Layout, stops_itself: bool) -> dict[str, Any]:
+    """Returns the request's options. With `stops_itself`, the pytest on the mesh applies --maxfail."""
     option = config.option
     options = {
         "layout": "whole", "strict": not option.mesh_lenient, "dist": option.mesh_dist,

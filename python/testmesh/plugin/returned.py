@@ -1,4 +1,8 @@
-"""The files that tests wrote and the coverage data, as the mesh returns them (runner/harness/ending.py)."""
+"""Writes the files that the mesh returns: those of --mesh-fetch, Allure's results, and coverage data.
+
+Each pytest process may return a zip (runner/harness/ending.py), and remote.py passes them all here after the
+evaluation. The tests control their content, so every name is checked before a file is written.
+"""
 
 from __future__ import annotations
 
@@ -27,7 +31,7 @@ ALLURE_FILE = re.compile(r"[0-9a-f-]{36}-[\w.-]+|environment\.(properties|xml)|(
 
 
 def matches(pattern: Sequence[str], parts: Sequence[str]) -> bool:
-    """As pathlib globs; a folder stands for all that is in it."""
+    """Whether a glob pattern matches a path, or a folder above it. Both are split at their slashes."""
     if not pattern:
         return True
     if pattern[0] == "**":
@@ -36,7 +40,8 @@ def matches(pattern: Sequence[str], parts: Sequence[str]) -> bool:
 
 
 def stop_measuring(config: pytest.Config) -> Any:
-    """No test runs in this process. Returns the Coverage object of pytest-cov, which goes on to combine and report."""
+    """Stops pytest-cov's measurement, since no test runs here. Returns its Coverage, which still combines and
+    reports."""
     cov = config.pluginmanager.getplugin("_cov").cov_controller.cov  # type: ignore[union-attr]
     cov.stop()
     cov.save = lambda: None
@@ -44,7 +49,7 @@ def stop_measuring(config: pytest.Config) -> Any:
 
 
 def unpack(zips: Iterable[bytes], faults: list[str]) -> dict[str, set[bytes]]:
-    """The different contents of each entry. A zip that is too large adds to `faults` instead."""
+    """Returns the distinct contents of each entry in all zips. A zip that is too large adds to `faults` instead."""
     versions: dict[str, set[bytes]] = {}
     for data in zips:
         with zipfile.ZipFile(io.BytesIO(data)) as archive:
@@ -68,14 +73,14 @@ def is_measured(path: Path, settings: Any) -> bool:
 
 
 class Returned:
-    """Tests decide what is in the zips, so no name in them is trusted."""
+    """The entries of all zips. The methods add messages for the user to `notes`, and errors to `faults`."""
 
     def __init__(self, layout: Layout, zips: Iterable[bytes]) -> None:
         self.layout = layout
         self.notes: list[str] = []
         self.faults: list[str] = []
         self.versions = unpack(zips, self.faults)
-        self.written: dict[str, str] = {}  # names, by their lower case
+        self.written: dict[str, str] = {}  # the names of the written files, by their lower-case form
 
     def _why_unwritable(self, name: str) -> str | None:
         objection = paths.objection(name, self.layout.top, self.layout.root)
@@ -92,7 +97,8 @@ class Returned:
         return None
 
     def move_allure(self, folder: Path) -> None:
-        """Called before write_files(). The folder may be anywhere, so only names of Allure's form are written."""
+        """Writes Allure's results; call it before write_files(). The folder may be anywhere, so only names of Allure's
+        form are written."""
         entries = [entry for entry in self.versions if entry.startswith(f"files/{ALLURE}/")]
         if not entries:
             self.notes.append("warning: the mesh returned no results of Allure")
@@ -107,7 +113,8 @@ class Returned:
                 self.faults.append(f"the results of Allure cannot be written to {folder}: {error.strerror}")
 
     def write_files(self, patterns: list[str], is_report: bool) -> None:
-        """`is_report`: coverage.xml names the folder of the sources."""
+        """Writes the files that match the patterns. `is_report` means that the mesh made the coverage report, so the
+        source folder in XML files is replaced with the local one."""
         names = sorted(name[len("files/"):] for name in self.versions if name.startswith("files/"))
         found = {pattern: [name for name in names if matches(pattern.split("/"), name.split("/"))]
                  for pattern in patterns if pattern != ALLURE}
@@ -132,7 +139,7 @@ class Returned:
 
     @staticmethod
     def _write(path: Path, content: bytes) -> None:
-        """By a new name first, so that not even a hard link is written through."""
+        """Writes a temporary file and renames it, so that the other names of a hard-linked file keep their content."""
         path.parent.mkdir(parents=True, exist_ok=True)
         temporary = path.with_name(f".{uuid.uuid4().hex}.tmp")
         try:
@@ -162,7 +169,8 @@ class Returned:
             self.notes.append("the coverage leaves out packages that are installed on the mesh: " + ", ".join(packages))
 
     def _localise_coverage(self, database: sqlite3.Connection, settings: Any) -> list[str]:
-        """Returns the files that do not exist here, and takes them out."""
+        """Changes the paths in a coverage database to local ones. Removes and returns the files that cannot count
+        here."""
         foreign = []
         for number, path in database.execute("select id, path from file").fetchall():
             name = path[len(PROJECT) + 1:] if path.startswith(PROJECT + "/") else None
@@ -177,7 +185,7 @@ class Returned:
                     database.execute("update file set path = ? where id = ?", (os.path.realpath(local), number))
                     continue
                 self.notes.append(f"the coverage leaves out {name}, which exists only on the mesh")
-            elif not path.startswith("/"):  # relative_files
+            elif not path.startswith("/"):  # coverage.py's setting relative_files
                 continue
             foreign.append(path)
             for table, key in (("line_bits", "file_id"), ("arc", "file_id"), ("tracer", "file_id"), ("file", "id")):

@@ -1,4 +1,10 @@
-"""The hooks of a run on a mesh. They lead pytest through mirror mode, detect mode, or first one and then the other."""
+"""The pytest hooks of a run on a mesh. __init__.py creates a MeshRun once a node has responded.
+
+A run usually begins in mirror mode (mirror/run.py): pytest collects here, and the mesh runs those tests with this
+machine's packages. If that proves impossible before the first test is reported, the run falls back to detect mode
+(detect.py), in which the mesh installs the project's packages and collects itself. Options such as --pdb make all tests
+run here instead. The last hooks set the exit status and print the summary.
+"""
 
 from __future__ import annotations
 
@@ -34,7 +40,7 @@ PYTHON = "%d.%d" % sys.version_info[:2]
 
 @contextlib.contextmanager
 def exit_on_mesh_error() -> Iterator[None]:
-    """Ends pytest with the exit code that tells the mesh's faults from the user's."""
+    """Ends pytest with an internal error if the mesh fails, and with a usage error if it refuses the request."""
     try:
         yield
     except (MeshFault, NoNode) as error:
@@ -58,22 +64,22 @@ def has_too_many_warnings(config: pytest.Config) -> bool:
 
 
 class MeshRun:
-    """Made before pytest loads a conftest.py, and registered by start() after that."""
+    """The plugin. It is created before pytest loads a conftest.py, and start() registers it afterwards."""
 
     def __init__(self, config: pytest.Config, node: Node, command: Command) -> None:
         self.config, self.node, self.command = config, node, command
         self.is_forced = config.known_args_namespace.mesh_mode == "mirror"
         self.summary = Summary(self.is_forced)
-        self.reason: str | None = None  # for detect mode
+        self.reason: str | None = None  # why the run uses detect mode; None in mirror mode
         self.collection_watch: CollectionWatch | None = None
         self.mirror: Mirror | None = None
         self.detect: Detect | None = None
         self.remote: Remote | None = None
         self.session: pytest.Session | None = None
         self.mistyped: list[str] = []  # unknown options that no missing package explains
-        self.earlier: Collection[str] | None = None  # the files of the run before
+        self.earlier: Collection[str] | None = None  # the names of the files that the previous run sent
         self.local_line = ""  # says why all tests run here, unless mirror mode fails
-        self.skipped_checks: set[str] = set()  # names of plugins
+        self.skipped_checks: set[str] = set()  # plugins whose checks at the session's end were disabled here
         self._fall_back(mode.by_options(config.known_args_namespace, PYTHON))
         if not self.reason:
             environ.apply(config)
@@ -84,7 +90,8 @@ class MeshRun:
             self.mirror = Mirror(config)
 
     def start(self, loaded: Any, args: list[str]) -> None:
-        """`loaded` is the outcome of loading the first conftest.py files."""
+        """Registers the hooks, and removes unknown options from `args`. `loaded` is the outcome of the hook that loads
+        the first conftest.py files."""
         plugins = self.config.pluginmanager
         if self.collection_watch and self.collection_watch.fall_back_on_error(loaded):
             plugins._noconftest = True
@@ -95,7 +102,8 @@ class MeshRun:
             plugins.register(self.collection_watch, "mesh-attempt")
 
     def _check_unknown_options(self, names: list[str]) -> None:
-        """After a fallback, the plugin or the conftest.py that has an option may not be loaded."""
+        """Falls back if options are unknown here, and notes those that seem mistyped. After an earlier fallback it does
+        nothing, since the plugin or conftest.py that declares them may not be loaded."""
         if names and self.collection_watch and not self.reason:
             self.mistyped = [] if self.collection_watch.absent else [
                 name for name in names if not TOLERATED.fullmatch(name)]
@@ -119,11 +127,11 @@ class MeshRun:
             raise pytest.UsageError(f"--mesh: unrecognized arguments: {' '.join(self.mistyped)}; "
                                     "for a plugin that only the mesh installs, add --mesh-mode=detect")
         option = self.config.option
-        if hasattr(option, "numprocesses"):  # of pytest-xdist
+        if hasattr(option, "numprocesses"):  # turn off pytest-xdist
             option.numprocesses, option.dist, option.tx = None, "no", []
         self._choose_where_to_run()
         if self.local_line and any(getattr(option, name, None) for name in ("looponfail", "regen_from")):
-            print(self.local_line, flush=True)  # they start no session in this process
+            print(self.local_line, flush=True)  # these options start no session in this process
         yield
 
     def _choose_where_to_run(self) -> None:
@@ -180,7 +188,8 @@ class MeshRun:
         self.remote = self._make_remote(Ordering(self.config))
         self.remote.layout.add_dependencies()
         skipped = checks.skip(self.remote, None)
-        self.skipped_checks = skipped if self.config.option.mesh_lenient else set()  # else the journals name them
+        # Except in lenient mode, the processes on the mesh report the skipped checks themselves.
+        self.skipped_checks = skipped if self.config.option.mesh_lenient else set()
         is_chosen = bool(mode.by_options(self.config.known_args_namespace, PYTHON))
         for warning in namesakes.check(self.config, self.remote.layout, is_chosen):
             self.summary.warn(warning)
@@ -231,7 +240,8 @@ class MeshRun:
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_sessionfinish(self, session: pytest.Session, exitstatus: int) -> Generator[None, Any, None]:
-        """In detect mode, hooks had their say on the mesh; here they may only excuse a run without tests."""
+        """Makes errors outside of the tests count in the exit status. In detect mode, hooks could already change the
+        status on the mesh, so here they may only excuse a run without tests."""
         if self.remote and self.remote.replayed:
             checks.report_skipped(self.remote, self.skipped_checks, bool(self.mirror and self.mirror.totals.here))
         faults = self.summary.faults
@@ -263,7 +273,7 @@ class MeshRun:
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_unconfigure(self) -> Generator[None, Any, None]:
-        """Last of all, and also without a summary: the line of totals does not show a fault."""
+        """Prints the plugin's summary last, even if pytest prints none: its totals omit errors outside of the tests."""
         yield
         self.summary.has_failed = bool(self.session and self.session.exitstatus)
         if self.remote and self.node.sent:

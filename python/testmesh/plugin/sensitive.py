@@ -1,6 +1,6 @@
-"""Tells from its name whether a file that git does not track may hold secrets. Pure.
+"""Guesses from its name whether a file that git does not track may hold secrets, and so must not be uploaded.
 
-A name is a relative path with slashes. Each of its folders counts as well, and letter case does not.
+A name is a relative path with slashes. Each of its folders counts as well, and letter case does not. No I/O.
 """
 
 from __future__ import annotations
@@ -14,13 +14,13 @@ SECRET_STORE = re.compile(
     r"|\.terraform|.*\.(env|pem|key|p8|p12|pfx|ppk|jks|keystore|tfstate(\..*)?|tfvars(\.json)?)", re.I | re.S)
 TEMPLATES = (".example", ".sample", ".template")
 IN_ANY_FILE = re.compile(r"setting|secret|credential", re.I)
-# Build tools generate __config__.py.
+# These words count only in the paths of Python files. __config__.py is exempt, because build tools generate it.
 IN_SOURCE = re.compile(r"config(?!__)|passw|apikey|(?<![a-z])(conf|cfg|creds?|env|keys?|tokens?|local|private|prod"
                        r"|production)(?![a-z])", re.I)
 
 
 def is_secret_store(name: str) -> bool:
-    """Whether it is a usual place for secrets. This narrow rule is for files that are not ignored."""
+    """Whether the name is a usual place for secrets. This narrow rule is for files that git does not ignore."""
     folder, _, last = name.rpartition("/")
     return bool(SECRET_STORE.fullmatch(last) and not last.endswith(TEMPLATES)) or is_store_folder(folder)
 
@@ -31,6 +31,7 @@ def is_store_folder(name: str) -> bool:
 
 
 def is_like_settings(name: str) -> bool:
-    """This wide rule is for ignored files: the reason to ignore such a module is usually a secret in it."""
+    """Whether the name suggests settings or secrets. This wide rule is for ignored files, because the reason to ignore
+    such a module is usually a secret in it."""
     is_source = name.lower().endswith(".py")
     return is_secret_store(name) or bool(IN_ANY_FILE.search(name) or (is_source and IN_SOURCE.search(name)))

@@ -1,4 +1,8 @@
-"""The list of files that the last run sent, so that the next run sends only the changes. Kept in pytest's cache."""
+"""Remembers in pytest's cache which files the last run sent, so that evaluation.py can send only the changes.
+
+Files are compared by their digests. To avoid reading them all, a digest is reused while the file's stamp (size, times,
+inode and mode) is the same. A file that has just changed gets no stamp, and is read again in the next run.
+"""
 
 from __future__ import annotations
 
@@ -12,10 +16,10 @@ import pytest
 from testmesh.plugin import listing
 
 CACHE_KEY = "testmesh/sent"
-SETTLED_NS = 2_000_000_000  # a file that changed just now may change again without a new time
-JSON_MAX = 16000            # that the node takes about a change
+SETTLED_NS = 2_000_000_000  # a file that changed more recently may change again without getting a new time
+JSON_MAX = 16000  # the most bytes of JSON that a node accepts in a request with changes
 
-Row = list[Any]  # the three items of a listing.Entry, and the stamp() of a settled file
+Row = list[Any]  # kind, size and digest, followed by the stamp() if the file has settled
 
 
 class Change(NamedTuple):
@@ -26,7 +30,7 @@ class Change(NamedTuple):
 
 
 def stamp(info: os.stat_result) -> list[int]:
-    """A program can restore the size and the mtime of a file, but not its ctime."""
+    """Returns the fields that reveal a change. They include the ctime, which a program cannot restore."""
     return [info.st_size, info.st_mtime_ns, info.st_ctime_ns, info.st_ino, info.st_mode]
 
 
@@ -36,6 +40,8 @@ def is_settled(info: os.stat_result, now_ns: int) -> bool:
 
 
 class SentFiles:
+    """`before` describes the previous upload, and `files` the current one, after scan()."""
+
     def __init__(self, config: pytest.Config) -> None:
         self.cache = getattr(config, "cache", None)
         kept = (self.cache.get(CACHE_KEY, None) if self.cache else None) or {}
@@ -43,7 +49,7 @@ class SentFiles:
         self.files: dict[str, Row] = {}
 
     def scan(self, files: dict[str, str]) -> None:
-        """Reads only the files whose stamp is new."""
+        """Describes `files`, which are local paths by name. Reads only those whose stamp has changed."""
         known = self.before.get("files", {})
         now = time.time_ns()
         self.files = {}
@@ -64,7 +70,8 @@ class SentFiles:
         return Change(self.before["evaluation"], changed, [path for path in known if path not in self.files])
 
     def save(self, evaluation: str | None) -> None:
-        """`None`: the mesh has not all of the files, and the next run sends them again."""
+        """Stores the files as those of `evaluation`. None clears the cache, for a mesh that may not have all of
+        them."""
         if self.cache:  # The rows are one text, because the cache indents lists, which is slow.
             self.cache.set(CACHE_KEY,
                            {"evaluation": evaluation, "rows": json.dumps(self.files)} if evaluation else None)

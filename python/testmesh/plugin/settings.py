@@ -1,4 +1,7 @@
-"""Gives each option `--mesh-NAME` the key `mesh_NAME` in pytest's settings."""
+"""Lets a project set each option `--mesh-NAME` as `mesh_NAME` in pytest.ini or pyproject.toml.
+
+__init__.py declares these settings in every run, and turns them into arguments when a mesh is used.
+"""
 
 from __future__ import annotations
 
@@ -28,7 +31,7 @@ def declare(parser: pytest.Parser) -> None:
 
 
 def to_arguments(config: pytest.Config, parser: pytest.Parser) -> Iterator[str]:
-    """The settings as words of a command line. They must not depend on the current folder."""
+    """Yields the settings as arguments. Patterns of mesh_fetch become absolute, so that any working folder will do."""
     for name, key, _ in list_options(parser):
         value = config.getini(key)
         if isinstance(value, list):
@@ -40,7 +43,7 @@ def to_arguments(config: pytest.Config, parser: pytest.Parser) -> Iterator[str]:
 
 
 def apply(config: pytest.Config, parser: pytest.Parser, args: list[str]) -> None:
-    """Puts the settings in front of the typed words, which therefore replace a value and extend a list."""
+    """Inserts the settings before the user's arguments, which therefore replace a value and extend a list."""
     try:
         arguments = list(to_arguments(config, parser))
     except (TypeError, ValueError) as error:

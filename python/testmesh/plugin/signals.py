@@ -1,4 +1,7 @@
-"""Makes the signals of a cancelled CI job and of a closed terminal act as Ctrl-C."""
+"""Makes SIGTERM and SIGHUP act as Ctrl-C while an evaluation runs.
+
+A cancelled CI job or a closed terminal then also cancels the work on the mesh.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The lines that the plugin prints below pytest's totals."""
+"""Collects the notes, warnings and errors of a run, which run.py prints below pytest's totals."""
 
 from __future__ import annotations
 
@@ -9,17 +9,17 @@ from testmesh.plugin.verdict import Fault
 
 class Summary:
     def __init__(self, is_strict: bool) -> None:
-        self.is_strict = is_strict  # mirror mode is forced
+        self.is_strict = is_strict  # --mesh-mode=mirror is given, so warnings are errors
         self.mode = ""
         self.has_failed = False  # pytest ends with another exit code than 0
-        self.details: list[str] = []  # notes that -q leaves out of a run without trouble
+        self.details: list[str] = []  # notes that -q omits if the run has no failure or warning
         self.notes: list[str] = []
         self.warnings: list[str] = []
         self.faults: list[Fault] = []
         self.totals = ""
 
     def warn(self, text: str) -> None:
-        """Reports that the result may differ from a local one. In a forced mirror this fails the run."""
+        """Reports that the result may differ from a local one. With `is_strict` this fails the run."""
         if not self.is_strict:
             self.warnings.append("warning: " + text)
         elif Fault(text) not in self.faults:

@@ -1,4 +1,7 @@
-"""Lists the files of a folder, and packs files. unignored.py chooses the ones that are sent."""
+"""Lists the files of a folder with their status in git, and writes the zip for an upload.
+
+unignored.py chooses which of the listed files are sent.
+"""
 
 from __future__ import annotations
 
@@ -13,21 +16,22 @@ from typing import IO, Iterable, Iterator
 
 from testmesh.plugin import gitignore
 
-# As in proto/base/folders.c and cli/skip.c; tests/it/test_skip.py compares them.
+# Names that walk() skips. A test compares them with the lists in proto/base/folders.c and cli/skip.c.
 FOLDERS = frozenset((".git", ".hg", ".svn", ".bzr", "__pycache__", ".tox", ".nox", ".pytest_cache", ".mypy_cache",
                      ".ruff_cache", ".hypothesis", ".ipynb_checkpoints", ".eggs", "node_modules", "__MACOSX"))
 FILES = frozenset((".DS_Store", "Thumbs.db", ".git"))
 BUILD_FILES = ("pyproject.toml", "setup.py", "setup.cfg")
-ZIP_EPOCH = (1980, 1, 1, 0, 0, 0)  # the first date that a zip can have: the same files give the same archive
+# All entries get the earliest date that a zip can have, so that the same files give the same archive.
+ZIP_EPOCH = (1980, 1, 1, 0, 0, 0)
 ZIP_NAME = "project.zip"
-UNIX = 3  # the only system whose modes and links the node reads in a zip
+UNIX = 3  # a zip entry's `create_system`; the node reads modes and links only for this value
 
 
 class Status(enum.Enum):
     TRACKED = enum.auto()
     UNTRACKED = enum.auto()  # in a checkout, and not ignored
-    LOOSE = enum.auto()      # in no checkout
-    IGNORED = enum.auto()    # in no checkout, and named by a .gitignore
+    LOOSE = enum.auto()  # in no checkout
+    IGNORED = enum.auto()  # in no checkout, and named by a .gitignore
 
 
 def walk(root: str, folder: str = "") -> Iterator[str]:
@@ -47,7 +51,7 @@ def walk(root: str, folder: str = "") -> Iterator[str]:
 
 def run_git(folder: str, *args: str) -> bytes | None:
     """Returns git's output; None if git fails or is not installed."""
-    # A hook of git has variables that would make every folder the top of the hook's repository.
+    # In a git hook, these variables would make every folder the top of the hook's repository.
     env = {name: value for name, value in os.environ.items() if name not in ("GIT_DIR", "GIT_INDEX_FILE")}
     try:
         done = subprocess.run(["git", "-C", folder, *args], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
@@ -74,11 +78,12 @@ def list_files(root: str) -> dict[str, tuple[Status, bool]]:
     which git lists only as a folder, is walked through."""
     prefix = os.path.join(root, "")
     files: dict[str, tuple[Status, bool]] = {}
-    for name, status in sorted((list_with_git(root) or list_without_git(root)).items()):  # git may ignore the whole folder
+    # git lists nothing if it ignores the whole folder, which is then treated like a folder outside of a checkout.
+    for name, status in sorted((list_with_git(root) or list_without_git(root)).items()):
         try:
             kind = stat.S_IFMT(os.lstat(prefix + name).st_mode)
         except OSError:
-            continue  # deleted since git heard of it
+            continue  # the file is in git's index, but has been deleted
         if kind == stat.S_IFDIR:
             files.update({f"{name.rstrip('/')}/{below}": facts for below, facts in list_files(prefix + name).items()})
         # Byte code may have the secrets of an ignored module.
@@ -92,7 +97,7 @@ def read_link(path: str) -> bytes:
 
 
 def mode_on_mesh(path: str) -> int:
-    """Windows has no bit for executable files; there, scripts get it."""
+    """Returns a file's mode for the zip. Windows has no executable bit, so there a file with "#!" gets it."""
     mode = os.lstat(path).st_mode
     if os.name != "nt" or not stat.S_ISREG(mode):
         return mode
@@ -101,14 +106,14 @@ def mode_on_mesh(path: str) -> int:
 
 
 def pack(files: dict[str, str]) -> IO[bytes]:
-    """A zip with these files: a temporary file without a name."""
+    """Returns an anonymous temporary file with a zip of `files`, which are local paths by name."""
     file = tempfile.TemporaryFile()
     write_zip(file, files.items())
     return file
 
 
 def write_zip(file: IO[bytes], files: Iterable[tuple[str, str]]) -> None:
-    """`files` are names with their paths. `file` may be a pipe."""
+    """Writes a zip of (name, local path) pairs. `file` may be a pipe."""
     with zipfile.ZipFile(file, "w", zipfile.ZIP_DEFLATED, compresslevel=1) as archive:
         for name, path in files:
             mode = mode_on_mesh(path)

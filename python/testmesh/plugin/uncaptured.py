@@ -1,4 +1,7 @@
-"""Fetches the output that pytest did not capture, as with -s. The mesh keeps it in a log for each module."""
+"""Fetches the output that pytest did not capture, as with -s, so that it can be printed with the final report.
+
+The mesh keeps that output in a log for each module, mixed with pytest's own lines, which are removed here.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,9 @@
-"""The rule for the files of a folder that may leave this machine unasked. Both modes use it."""
+"""Chooses the files of a folder that are uploaded by default, for the project and for the folders that it imports.
+
+Files that git tracks are sent. An untracked file is sent unless it is ignored, temporary, a part of a virtual
+environment, or likely to hold secrets. A link to a file outside of the folder is replaced with that file, if the file
+passes similar checks.
+"""
 
 from __future__ import annotations
 
@@ -13,7 +18,8 @@ from testmesh.plugin.tree import Status
 TEMPORARY_FILE = re.compile(r"\.coverage(\..*)?|\.testmondata.*|.*(\.py[co]|\.sw[a-p]|~)|\.#.*", re.S)
 ENVIRONMENT_MARKS = ("/pyvenv.cfg", "/conda-meta/history")
 VENV_PARTS = ("bin/", "include/", "lib/", "lib64", "share/", "Scripts/", "Include/", "Lib/", "pyvenv.cfg")
-KEY_SUFFIXES = (".asc", ".bak", ".json", ".old", ".txt")  # keys of ssh have none
+# Only files with these suffixes, or with none, like those of ssh, are searched for a private key.
+KEY_SUFFIXES = (".asc", ".bak", ".json", ".old", ".txt")
 KEY_HEAD_BYTES = 1024
 PRIVATE_KEY = re.compile(rb"-----BEGIN [A-Z0-9 ]*PRIVATE KEY")
 
@@ -49,13 +55,13 @@ def list_environments(untracked: list[str]) -> tuple[str, ...]:
 
 
 class Selection:
-    """Applies the rule to a folder. Names are relative to it, and have slashes."""
+    """The chosen and the withheld files of one folder. Names are relative to it, and have slashes."""
 
     def __init__(self, folder: Path) -> None:
         self.files: dict[str, str] = {}  # the paths to send, by name
-        self.untracked: dict[str, Status] = {}  # some of these names
+        self.untracked: dict[str, Status] = {}  # the names in `files` that git does not track
         self.withheld: list[str] = []  # files that may hold secrets
-        self.links: list[str] = []  # that lead out of the folder; a target that is a file is sent in the link's place
+        self.links: list[str] = []  # links that lead out of the folder; a file is sent in place of a link to it
         listed, prefix = tree.list_files(str(folder)), os.path.join(folder, "")
         others = {name: status for name, (status, _) in listed.items() if status is not Status.TRACKED}
         environments = list_environments(list(others))
@@ -86,7 +92,7 @@ class Selection:
 
 
 def is_home(folder: Path) -> bool:
-    """The folders above the home folder count as well."""
+    """Whether this is the user's home folder or a folder above it."""
     return Path(os.path.realpath(os.path.expanduser("~"))).is_relative_to(os.path.realpath(folder))
 
 
@@ -95,8 +101,8 @@ def has_build_file(folder: Path) -> bool:
 
 
 def select_imported(folder: Path) -> Selection | None:
-    """Any folder may be on the import path, so one that is neither in a checkout nor in a project counts as ignored,
-    and so does the home folder. Then the result is None."""
+    """Chooses the files of a folder on the import path. Any folder may be there, so the result is None for the home
+    folder, and for one that is neither in a checkout nor in a project."""
     if is_home(folder):
         return None
     listed = tree.list_with_git(str(folder))

@@ -1,4 +1,7 @@
-"""Reads the faults and notes in an evaluation's document, apart from the results of single tests."""
+"""Extracts errors and notes from an evaluation's document, the JSON of GET /evaluation/ID, for remote.py.
+
+It covers everything that is not the result of a single test, such as a failed installation or a crash of pytest.
+"""
 
 from __future__ import annotations
 
@@ -12,7 +15,8 @@ from testmesh.plugin.evaluation import MeshFault
 Record = dict[str, Any]
 
 HARMLESS_OUTCOMES = ("passed", "skipped", "no_tests", "cancelled")  # outcomes of a module
-SHOWN_WARNINGS = {"no-sandbox", "provisional", "two-results", "two-requests"}  # the other warnings are about marks
+# The kinds of an evaluation's warnings that matter to pytest's user. The others are about students' marks.
+SHOWN_WARNINGS = {"no-sandbox", "provisional", "two-results", "two-requests"}
 ORDER_NOTES = {"alone": "failed with other modules and passed alone",
                "together": "failed without the modules before it and passed after them"}
 
@@ -26,7 +30,7 @@ class Fault(NamedTuple):
 
 
 def check(document: Record) -> None:
-    """Whether there are results of the tests' own."""
+    """Raises if the tests could not run: MeshFault if the mesh is to blame, and UsageError if the project is."""
     if not document.get("projects"):
         raise pytest.UsageError(f"--mesh: {document.get('message') or 'the mesh found no project in the files'}")
     for project in document["projects"].values():
@@ -73,7 +77,7 @@ def details(document: Record) -> list[str]:
 
 
 def has_breakpoint(tests: list[Record], found: list[Fault]) -> bool:
-    """A debugger on the mesh reads the end of its input, and quits."""
+    """Whether a test has entered a debugger. On the mesh, a debugger reads the end of its input and quits."""
     messages = [record.get("message") or "" for record in tests] + [fault.message for fault in found]
     return any("BdbQuit" in message or "Quitting debugger" in message for message in messages)
 

@@ -1,4 +1,7 @@
-"""Chooses the files of a package that is sent rather than installed from the index."""
+"""Gathers the files of an installed package that is uploaded, because the mesh cannot install it from its index.
+
+plan.py makes one Contents for each such package. Paths and passwords of this machine are removed from the files.
+"""
 
 from __future__ import annotations
 
@@ -21,13 +24,13 @@ from testmesh.plugin.mirror.loaded import LIBRARY, is_loadable
 SIZE_MAX = 200 << 20  # bytes of one package
 FILE_MAX = 64 << 20  # the default of a node's --archive-file-size
 SOURCE_FOLDERS = ("", "lib/", "python/", "src/")
-# These files of the metadata describe the installation, with its URLs, paths and times.
+# These metadata files are not sent as they are: they describe the installation, with its URLs, paths and times.
 PRIVATE_METADATA = ("direct_url.json", "provenance_url.json", "uv_cache.json", "uv_build.json", "installed-files.txt",
                     "RECORD")
 
 
 class Obstacle(Exception):
-    """The package cannot be reproduced. The text is a clause about it."""
+    """The package cannot be reproduced on the mesh. The message is a clause such as "it is too large to be sent"."""
 
 
 def expand(folder: Path, name: str) -> Iterator[tuple[str, str]]:
@@ -43,7 +46,7 @@ def newest_glibc(path: str) -> int:
 
 
 class Contents:
-    """The constructor raises Obstacle."""
+    """The files and commands of one package, ready for the upload. The constructor raises Obstacle."""
 
     def __init__(self, package: Package, layout: Layout) -> None:
         self.package, self.layout = package, layout
@@ -85,7 +88,8 @@ class Contents:
             self.compiled += [str(path) for name, path in self.site.items() if LIBRARY.search(name)]
 
     def _withhold_copies(self) -> None:
-        """A build also copies files that git ignores. The rules for the originals hold for the copies."""
+        """Drops the installed copies of source files that would not be sent. A build also copies files that git
+        ignores."""
         source, top = self.source, self.layout.top
         if source and not source.is_dir():  # tox installs an archive that it has made in the project
             source = top if source.is_relative_to(top) else None
@@ -142,6 +146,8 @@ class Contents:
             self.site[info + "/RECORD"] = text.getvalue().encode("utf-8", "replace")
 
     def _relative_to_site(self, text: str) -> str | None:
+        """Translates an absolute path in an editable package's import finder into one from site-packages on the mesh,
+        and notes the folder that must be sent for it. Returns None for a string that should stay as it is."""
         path = resolve_below(Path(text), self.layout.top)
         if self.source and path.is_relative_to(self.source):
             if path.exists() and not any(map(path.is_relative_to, [self.layout.top, *self.folders])):

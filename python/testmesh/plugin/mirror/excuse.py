@@ -1,4 +1,8 @@
-"""Evaluates the marks that excuse a test. The plugin and the harness both run this file, and compare the results."""
+"""Evaluates the skip and xfail marks of a test, which excuse it from passing.
+
+Both the plugin and the harness (the Python code in a node's sandbox) run this file. If a condition holds on only one
+side, the mesh hands the test back to the user's machine.
+"""
 
 from __future__ import annotations
 
@@ -9,7 +13,7 @@ SKIP, XFAIL, BROKEN = "s", "x", "b"
 
 
 def excuse_of(item: pytest.Item) -> str:
-    """Returns "" for an ordinary test, and BROKEN if a condition raises."""
+    """Returns SKIP or XFAIL, "" for an ordinary test, or BROKEN if a condition raises."""
     try:
         owners = (item.cls, item.obj) if isinstance(item, pytest.Function) else ()
         if evaluate_skip_marks(item) or any(getattr(owner, "__unittest_skip__", False) for owner in owners):

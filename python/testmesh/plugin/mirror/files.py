@@ -1,4 +1,9 @@
-"""Gives the mesh the files and variables of this machine that may leave it, and the names of the others."""
+"""Completes the upload of mirror mode with the files and environment variables that the tests need from here.
+
+After the local collection it adds the folders on the import path, the git-ignored code that was loaded, and a few
+harmless variables. Everything else is withheld. Only its names are sent, in withheld.json, so that the mesh can notice
+a test that needs it.
+"""
 
 from __future__ import annotations
 
@@ -19,11 +24,12 @@ from testmesh.plugin.mirror.loaded import LIBRARY, Loaded
 from testmesh.plugin.mirror.upload import Upload
 from testmesh.plugin.remote import Remote
 
-CACHE_KEY = "testmesh/added"  # the ignored files that a note has listed
+CACHE_KEY = "testmesh/added"  # the ignored files that the user has already been told about
 LISTED_MAX = 20
 
 
 def sent_below(layout: Layout, folder: Path) -> set[str]:
+    """Returns the names of the files in `folder` that are sent, relative to it."""
     prefix = layout.prefix(folder)
     return {name[len(prefix):] for name in layout.files if name.startswith(prefix)}
 
@@ -57,7 +63,7 @@ def is_for_this_system(library: str) -> bool:
 
 
 def list_libraries(layout: Layout, needed: set[str]) -> list[str]:
-    """Returns the sent libraries among these files, for runner/harness/libraries.py."""
+    """Returns the names of the sent shared libraries among `needed`. The mesh warns if it cannot load one of them."""
     paths = list(filter(LIBRARY.search, needed))
     names = {layout.prefix(folder) + name for folder in layout.folders for name in Folder(folder).names(paths)}
     return sorted(name for name in names if name in layout.files and is_for_this_system(layout.files[name]))
@@ -72,17 +78,18 @@ def list_withheld(layout: Layout, outputs: set[Path]) -> list[str]:
 
 
 class Files:
-    """Made before pytest loads a conftest.py, which may load a library or set variables from a file."""
+    """Create it before pytest loads a conftest.py, which may load a library or set variables from a file."""
 
     def __init__(self, config: pytest.Config) -> None:
         self.config = config
         self.environ = dict(os.environ)
         self.loaded = Loaded()
-        self.added: set[Path] = set()  # the ignored files that are sent unasked
+        self.added: set[Path] = set()  # the ignored files that are sent without --mesh-include
 
     def describe(self, remote: Remote, upload: Upload, modules: Iterable[str], copies: list[str]) -> None:
-        """Follows loaded.stop() and every Layout.add_folder(). `modules` are those of the left-out packages, and
-        `copies` the withheld files of the sent ones."""
+        """Adds files and variables to the request. Call it after loaded.stop() and the last Layout.add_folder().
+
+        `modules` belong to packages that the mesh will lack, and `copies` are files withheld from uploaded packages."""
         layout = remote.layout
         add_import_path(layout)
         self.added |= add_ignored(layout, self.loaded)
@@ -97,7 +104,8 @@ class Files:
             "git": any(os.path.exists(folder / ".git") for folder in (layout.top, *layout.top.parents))})
 
     def _warn_of_settings(self, remote: Remote) -> None:
-        """The observer on the mesh disregards the files that pytest itself looks for."""
+        """Warns of a conftest.py or settings file that is not sent. The mesh cannot notice that: it disregards the
+        files that pytest itself looks for."""
         layout = remote.layout
         paths = [path for path in self.loaded.files if os.path.basename(path) == "conftest.py" and os.path.exists(path)]
         names = Folder(layout.top).names([*paths, str(self.config.inipath or "")])
@@ -105,6 +113,7 @@ class Files:
             remote.summary.warn(f"pytest reads {name}, which is not sent; --mesh-include {name} sends it")
 
     def _warn_of_models(self, remote: Remote, names: list[str]) -> None:
+        """Warns of the withheld variables in `names` that a class of pydantic-settings reads."""
         base = getattr(sys.modules.get("pydantic_settings"), "BaseSettings", None)
         if not isinstance(base, type):
             return
@@ -125,7 +134,8 @@ class Files:
             cache.set(CACHE_KEY, known + new)
 
     def _forward_variables(self, remote: Remote, upload: Upload) -> dict[str, str]:
-        """Returns all public variables of the request."""
+        """Adds the forwarded variables and the time zone to the request. Returns all its variables that are not
+        secret."""
         public = {**remote.options.get("variables", request.public_variables()),
                   **variables.forwarded(self.environ, remote.secrets)}
         remote.options["variables"] = public

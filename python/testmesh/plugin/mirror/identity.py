@@ -1,15 +1,16 @@
-"""Recognises a test of the caller among the tests that a process on the mesh collects.
+"""Recognises the tests that the caller (`pytest --mesh`) has collected among those that a process on the mesh collects.
 
 The plugin and the node's harness both run this file, so it needs only pytest and works with Python 3.8. Ids may contain
-secrets, and therefore only their digests travel. tests.json has this form, with paths that are relative to the top:
+secrets, and therefore only their digests are sent. They are in tests.json, with paths relative to the project:
 
     {"modules": {path: [[rank, flags, function, parameters, position, cases]]},   in the order of their first tests
      "read": [path],             other files that the caller collected, with whatever result
-     "selected": count,          of the caller's tests, also of those that stay there
-     "fixtures": [name],         of final checks (roles.py), as far as those tests use them
+     "selected": count,          all tests of the caller, including those that run on its own machine
+     "fixtures": [name],         the used fixtures of plugins that check something at the session's end
      "seeds": {option: value}}
 
-The rank is the index of a test in the caller's order. The last four fields are its Identity.
+The rank is the index of a test in the caller's order, and the flags say whether a skip or xfail mark applies. The last
+four fields are its Identity.
 """
 
 from __future__ import annotations
@@ -22,17 +23,18 @@ from typing import Any, Generator, Iterable, NamedTuple, Sequence
 
 import pytest
 
-SECRET_MIN = 8  # VARIABLES_MASK_MIN of node/prepare/variables.h
+SECRET_MIN = 8  # a node does not mask shorter secrets (VARIABLES_MASK_MIN in node/prepare/variables.h)
 PLAIN_MAX = 8000  # characters; the harness may shorten a longer id
-RANKED = re.compile(r" (?P<how>[#~])(?P<rank>[0-9]{1,9})\Z")  # ends a name that is not the caller's id
+# This suffix gives the rank of a test whose name is not the caller's id, and says how the test was matched.
+RANKED = re.compile(r" (?P<how>[#~])(?P<rank>[0-9]{1,9})\Z")
 BY_DIGEST, BY_POSITION = "#", "~"
 
 
 class Identity(NamedTuple):
-    function: str    # a digest
+    function: str  # a digest
     parameters: str  # a digest, or "" if they contain a secret, which could be guessed from a digest
-    position: int    # among the cases of the function, before any selection
-    cases: int       # 0 for a test that a hook added
+    position: int  # among the cases of the function, before any selection
+    cases: int  # the number of those cases; 0 for a test that a hook added
 
 
 def digest(text: str) -> str:
@@ -71,7 +73,8 @@ class CaseCounter:
             self.positions.update((id(item), (at, len(cases))) for at, item in enumerate(cases))
 
     def identify(self, items: Sequence[pytest.Item], top: str, secrets: Iterable[str] = ()) -> list[Identity]:
-        """A path below `top` has the same digest on both sides."""
+        """Returns the identity of each item. The project's folder `top` is removed from the parameters, so that a path
+        below it has the same digest on both sides."""
         escaped, plain = id_forms(top)
         parts = [(function, text.replace(escaped, "\0").replace(plain, "\0"))
                  for function, text in (split(item.nodeid) for item in items)]
@@ -104,7 +107,7 @@ def plain_name(module: str, nodeid: str) -> str:
 
 
 def substrings_of(text: str) -> Iterable[bytes]:
-    """The node masks nothing in a text that has no piece in common with a secret."""
+    """Yields all substrings of SECRET_MIN bytes. The node masks nothing in a text that shares none with a secret."""
     data = text.encode("utf-8", "backslashreplace")
     return (data[at:at + SECRET_MIN] for at in range(len(data) - SECRET_MIN + 1))
 
@@ -123,6 +126,7 @@ class Namer:
         return name if self._is_usable_unchanged(name) else f"{name} {BY_DIGEST}{rank}"
 
     def _is_usable_unchanged(self, name: str) -> bool:
+        """Whether the name will reach the caller as its own id: not shortened, not masked, and without a mesh path."""
         if len(name) > PLAIN_MAX or not name.isprintable() or RANKED.search(name):
             return False
         parameters = name.partition("[")[2]

@@ -1,4 +1,8 @@
-"""Chooses the ignored files that are sent unasked: the code and the translations that the collection needs."""
+"""Chooses the git-ignored files that mirror mode sends anyway, such as generated modules and compiled extensions.
+
+These are the code and translations that the local collection has loaded, and other such files in the imported packages.
+A file whose name suggests settings or secrets is never chosen. files.py calls Folder.choose().
+"""
 
 from __future__ import annotations
 
@@ -10,7 +14,8 @@ from typing import Iterable, Iterator
 from testmesh.plugin import sensitive, tree
 from testmesh.plugin.mirror.loaded import Loaded, is_loadable
 
-INSTALLED = (sys.prefix, sys.base_prefix, str(Path(__file__).parents[2]))  # the last one is testmesh itself
+# Folders with installed code: the environment, Python itself, and testmesh.
+INSTALLED = (sys.prefix, sys.base_prefix, str(Path(__file__).parents[2]))
 
 
 def is_environment(folder: str) -> bool:
@@ -53,7 +58,8 @@ class Folder:
         return self.searched[name]
 
     def _list_package_code(self, packages: set[str]) -> Iterator[str]:
-        """Any folder can be imported as a namespace package, so only the subfolders of a regular package count."""
+        """Yields the code and translations in these package folders. Only regular packages are searched recursively,
+        because any folder can be imported as a namespace package."""
         pending = [(name, os.path.isfile(os.path.join(self.locate(name), "__init__.py"))) for name in packages]
         seen = set(pending)
         while pending:
@@ -70,7 +76,8 @@ class Folder:
                     pending.append((name, True))
 
     def choose(self, loaded: Loaded, sent: set[str], above: str) -> dict[str, str]:
-        """Returns the paths of the files to add to `sent`, by name. `above` counts as the beginning of each name.
+        """Returns the paths of the files to add to `sent`, by name. The check for secrets puts `above` before each
+        name.
 
         A link never brings a file along, but it may give a second name to a file that is sent anyway, as libfast.so
         does to libfast.so.1."""

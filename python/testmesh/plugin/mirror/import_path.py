@@ -1,4 +1,7 @@
-"""Sorts the entries of sys.path by the way in which their modules reach the mesh."""
+"""Classifies the entries of sys.path, so that packages.py can reproduce the import path on the mesh.
+
+An entry is a part of Python, a folder of installed packages, a folder to upload, or a folder that stays here.
+"""
 
 from __future__ import annotations
 
@@ -71,8 +74,10 @@ def list_egg_infos(folders: list[Path]) -> list[Path]:
 
 
 def sort_entries(start: InitialPath, top: Path) -> ImportPath:
+    """Classifies the entries for the project whose folder is `top`."""
     top, library = top.resolve(), Path(os.__file__).parent.resolve()
-    outside = [folder for folder in start.configured if not folder.is_relative_to(top)]  # pytest would not find them
+    # On the mesh these folders have other paths, so pytest's own setting would not find them.
+    outside = [folder for folder in start.configured if not folder.is_relative_to(top)]
     entries = [entry for entry in dict.fromkeys(outside + start.entries) if os.path.exists(entry)]
     early = entries[:entries.index(library)] if library in entries else []
     found = ImportPath([entry for entry in entries if entry != top and is_site(entry)], [], [], [])

@@ -1,6 +1,7 @@
-"""Reads the packages that are installed here.
+"""Reads the metadata of the packages that are installed here: their versions, origins and files.
 
-importlib.metadata makes an object of every file and parses every long description, which is too slow for each run.
+plan.py decides from these facts how each package reaches the mesh. importlib.metadata is not used: it makes an object
+of every file and parses every long description, which is too slow for each run.
 """
 
 from __future__ import annotations
@@ -26,16 +27,16 @@ from testmesh.plugin.mirror.record import Row
 from testmesh.plugin.mode import normalise
 
 OWN_NAME = "testmesh"
-MANAGERS = ("conda", "rpm", "debian", "dpkg", "brew")  # in the file INSTALLER
+MANAGERS = ("conda", "rpm", "debian", "dpkg", "brew")  # system package managers, as the file INSTALLER names them
 SYSTEM_FOLDERS = ("/usr/lib", "/usr/share/", "/nix/store/", "/gnu/store/", "/opt/local/")
 MODULE_ENDS = (".py", ".pyc", ".so", ".pyd")
 VERSION = re.compile(VERSION_PATTERN, re.I | re.X)
 
 
 class Origin(enum.Enum):
-    INDEX = enum.auto()  # public or private; only a comparison tells them apart
+    INDEX = enum.auto()  # a wheel from a public or private index; only a comparison on the mesh tells which
     BUILT = enum.auto()  # compiled here, from an sdist
-    SYSTEM = enum.auto()  # also conda
+    SYSTEM = enum.auto()  # from the system's package manager, or from conda
     LOCAL = enum.auto()  # from git, a folder or an archive
     EDITABLE = enum.auto()
 
@@ -82,7 +83,7 @@ class Package:
 
     @cached_property
     def direct_url(self) -> dict[str, Any]:
-        """The URL may contain a password, so it is neither sent nor shown."""
+        """The content of direct_url.json. The URL may contain a password, so it is neither sent nor shown."""
         try:
             return table(json.loads(self.read("direct_url.json")))
         except ValueError:
@@ -111,7 +112,7 @@ class Package:
 
     @cached_property
     def rows(self) -> list[Row]:
-        """Without a RECORD, the rows name whole folders."""
+        """The package's files, from its RECORD. Without a RECORD, the rows name whole folders."""
         site = self.site.as_posix() + "/"
         rows = record.read_rows(self.read("RECORD"))
         if self.origin is not Origin.INDEX:  # Poetry records absolute paths for the project itself
@@ -153,7 +154,7 @@ class Package:
 
 
 def find_packages(sites: Iterable[Path]) -> dict[str, Package]:
-    """Returns them by name, without testmesh. Of two with one name, Python imports the one in the earlier folder."""
+    """Returns the packages in these folders by name, except testmesh. As for an import, the earlier folder wins."""
     conda_packages = {normalise(name.rpartition("-")[0]) for name in list_folder(Path(sys.prefix, "conda-meta"))}
     found: dict[str, Package] = {}
     for site in sites:

@@ -1,4 +1,7 @@
-"""Finds out which files the local collection has loaded as code or as translations."""
+"""Records which files the local collection loads as code or as translations, so that ignored ones can be sent too.
+
+It combines three sources: an audit hook, sys.modules, and the memory map of the process.
+"""
 
 from __future__ import annotations
 
@@ -17,7 +20,7 @@ def is_loadable(name: str) -> bool:
 
 
 def mapped_libraries() -> list[str]:
-    """Linux also knows the libraries that cffi or another library has loaded."""
+    """Returns the shared libraries in this process, also those that cffi or another library loaded. Linux only."""
     try:
         with open("/proc/self/maps", "rb") as file:
             paths = {os.fsdecode(line.rstrip(b"\n").split(None, 5)[-1]) for line in file}
@@ -41,7 +44,8 @@ class Loaded:
         sys.addaudithook(audit)
 
     def _record_event(self, event: str, subject: Any) -> None:
-        """sys.modules lacks a module that has skipped itself, or that was loaded by its path."""
+        """Notes the file of an audit event. sys.modules would lack a module that skipped itself or was loaded by
+        path."""
         path = getattr(subject, "co_filename", None) if event == "exec" else subject
         if isinstance(path, (str, bytes, os.PathLike)):
             name = os.fsdecode(path)

@@ -1,4 +1,8 @@
-"""Runs the tests for which the mesh has no result, and says why (see runner/harness/handback.py)."""
+"""Runs on this machine the tests for which the mesh has no result, as the last step of mirror mode.
+
+These tests have the marker mesh_local, or the mesh has handed them back, for example because they need a file that was
+not sent. The mesh passes its reasons as warnings of special categories (runner/harness/handback.py).
+"""
 
 from __future__ import annotations
 
@@ -18,16 +22,18 @@ from testmesh.plugin.verdict import Record
 MARKER = "mesh_local"
 MARKED = f"it has the marker {MARKER}"
 REASON, WARNING, NOTE = "testmesh.reason", "testmesh.warning", "testmesh.note"  # categories of the mesh's warnings
-COUNT_NOTE = "tests left to the caller's machine"  # of node/report/document.c; here the last line has that count
+# The beginning of a note of the node. It is dropped, because the plugin's last line has the same count.
+COUNT_NOTE = "tests left to the caller's machine"
 
 
 def flags_of(item: pytest.Item) -> str | None:
-    """The flags of a test in tests.json, or None if the test stays here."""
+    """Returns a test's skip or xfail flag ("" for neither) for the mesh, or None if the test must run here."""
     return None if item.get_closest_marker(MARKER) else excuse_of(item)
 
 
 def why_not_local(config: pytest.Config) -> str | None:
-    """Says why only marked tests may run here. A test that expects a server of the mesh could damage a real one."""
+    """Returns why tests without the marker must not run here, or None. A test that expects a server of the mesh, such
+    as a database, could damage a real one."""
     if config.option.mesh_no_local:
         return "--mesh-no-local is given"
     services = read_settings(find_settings_folder(config), "testmesh").get("services", "")
@@ -38,7 +44,7 @@ def why_not_local(config: pytest.Config) -> str | None:
 
 
 def note_skips(pairs: list[tuple[pytest.Item, Record | None]]) -> list[str]:
-    """A test may skip itself for lack of a program or a network that this machine has."""
+    """Returns a note on the tests that skipped themselves, perhaps for lack of something that this machine has."""
     ids = [item.nodeid for item, record in pairs
            if record and record["outcome"] == "skipped" and excuse_of(item) != SKIP]
     return [f"these tests skipped themselves on the mesh, and were not tried here: {join_names(ids)}"] if ids else []
@@ -47,8 +53,8 @@ def note_skips(pairs: list[tuple[pytest.Item, Record | None]]) -> list[str]:
 class LocalRunner:
     def __init__(self, remote: Remote, totals: Totals) -> None:
         self.remote, self.totals = remote, totals
-        self.reasons: dict[str, str] = {}  # by the id of a test or collector
-        self.refusal = ""                  # the error of the current test
+        self.reasons: dict[str, str] = {}  # why the mesh handed back a test or collector, by its id
+        self.refusal = ""  # if the current test must not run here, its error message
 
     def take_warnings(self) -> None:
         """Separates the harness's messages from the warnings of the tests, before those are reported."""
@@ -70,7 +76,8 @@ class LocalRunner:
         return next(filter(None, (self.reasons.get(node.nodeid) for node in reversed(item.listchain()))), None)
 
     def run(self, session: pytest.Session, items: list[pytest.Item], why_missing: Callable[[pytest.Item], str]) -> None:
-        """Runs the items as pytest's loop does. After a fault on the mesh, a missing result alone is no reason."""
+        """Runs the items as pytest's loop does. After an error outside of the tests on the mesh, it runs only the items
+        that are marked or were handed back."""
         items = [item for item in items if not self.remote.faults or self._find_reason(item)]
         prohibition = why_not_local(session.config)
         ran: dict[str, list[str]] = {}  # ids, by reason
@@ -97,6 +104,7 @@ class LocalRunner:
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_setup(self) -> None:
-        """Comes before any fixture, and before pytest reads an xfail mark that would excuse the error."""
+        """Fails a refused test before any fixture runs, and before pytest reads an xfail mark that would excuse
+        that."""
         if self.refusal:
             pytest.fail(self.refusal, pytrace=False)

@@ -1,4 +1,7 @@
-"""Evaluates the requirements of packages from macOS or Windows again for Linux. Pure."""
+"""Works out how the packages of a macOS or Windows machine must change for Linux, on which the nodes run. No I/O.
+
+It evaluates the environment markers of all dependencies for both systems, and compares the two dependency graphs.
+"""
 
 from __future__ import annotations
 
@@ -22,8 +25,8 @@ class Dependency(NamedTuple):
 
 
 class Difference(NamedTuple):
-    added: list[str]  # requirements
-    dropped: list[str]  # names
+    added: list[str]  # requirements that only Linux has
+    dropped: list[str]  # names of installed packages that Linux does not need
 
 
 def find_dependencies(requires: Mapping[str, list[str]], system: dict[str, str]) -> set[Dependency]:
@@ -38,7 +41,7 @@ def find_dependencies(requires: Mapping[str, list[str]], system: dict[str, str])
 
     needs = set()
     wanted = [(name, "") for name in requires]
-    for parent, extra in wanted:  # the list grows by the extras
+    for parent, extra in wanted:  # requested extras are appended during the loop
         for found in filter(None, map(REQUIREMENT.match, requires.get(parent, ()))):
             name, extras = normalise(found[1]), re.findall(r"[\w.-]+", found[2] or "")
             if holds(found[4].strip(), extra):

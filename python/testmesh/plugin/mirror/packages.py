@@ -1,4 +1,9 @@
-"""Gives the mesh the packages and the import path of this machine."""
+"""Describes the packages and the import path of this machine to the mesh, for mirror mode.
+
+describe() adds environment.json and the files of uploaded packages to the request. The node installs the other packages
+from its index, and compares them with the local ones. If some are missing or different, check() makes a new plan,
+usually to upload them, and run.py submits again.
+"""
 
 from __future__ import annotations
 
@@ -32,7 +37,7 @@ def read_comparison(document: Record) -> dict[str, Any]:
 
 
 class Packages:
-    """Made after the collection, which has loaded the files `loaded`."""
+    """Create it after the collection. `loaded` has the paths of the files that the collection has loaded."""
 
     def __init__(self, start: InitialPath, layout: Layout, rejected: Rejected, loaded: set[str]) -> None:
         self.start, self.layout, self.rejected, self.loaded = start, layout, rejected, loaded
@@ -44,7 +49,8 @@ class Packages:
         self.plan = Plan(self.installed, self.linux, rejected, layout)
 
     def describe(self, upload: Upload) -> None:
-        """Precedes each submission. Raises Fallback if the tests need a package that the mesh would lack."""
+        """Adds the packages to the upload, before each submission. Raises Fallback, which ends mirror mode, if the
+        tests need a package that the mesh would lack."""
         for package, obstacle in self.plan.left_out.items():
             if self._is_imported(package):
                 raise Fallback(f"the tests need {package.name}, which cannot be reproduced: {obstacle}")
@@ -62,13 +68,14 @@ class Packages:
             self._refuse_extensions()
 
     def _is_imported(self, package: Package) -> bool:
-        """An active plugin has been imported, too."""
+        """Whether this process has imported the package, for the tests or as a pytest plugin."""
         source = package.source if package.origin is Origin.EDITABLE else None
         return any(sys.modules.get(name) is not None for name in package.modules) or bool(
             source and any(Path(file).is_relative_to(source) for file in self.loaded))
 
     def _add_import_path(self, upload: Upload) -> dict[str, list[str]]:
-        """Returns it in the form for runner/harness/import_path.py."""
+        """Registers the folders of the import path for the upload. Returns their names on the mesh, for
+        environment.json."""
         layout, path = self.layout, self.path
         parts = {"first": path.first, "last": path.last,
                  "inherited": [folder for folder in self.start.inherited if folder in path.first]}
@@ -80,7 +87,7 @@ class Packages:
         return {key: list(map(layout.mesh_name, folders)) for key, folders in parts.items()}
 
     def _refuse_extensions(self) -> None:
-        """Detect mode can build a project for Linux."""
+        """Raises Fallback if the project's own extension modules were loaded. Detect mode can build them for Linux."""
         for file in sorted(file for file in self.loaded if file.endswith(tuple(EXTENSION_SUFFIXES))):
             path = resolve_below(Path(file), self.layout.top)
             if any(map(path.is_relative_to, self.layout.folders)) and not path.is_relative_to(sys.prefix) and \
@@ -101,7 +108,8 @@ class Packages:
         return [f"{FOLDER}/site/{name}" for contents in self.plan.sent.values() for name in contents.withheld]
 
     def check(self, document: Record) -> None:
-        """Like verdict.check(), but raises NewPlan if the mesh has rejected packages."""
+        """Raises NewPlan if the mesh has rejected further packages, and another error if the evaluation has no
+        results."""
         comparison, plan = read_comparison(document), self.plan
         keys = [(wheel.name, identify(wheel)) for wheel in plan.wheels]
         keys += [(re.split(r"[^\w-]", line)[0], line) for line in plan.added]

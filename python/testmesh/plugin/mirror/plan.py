@@ -1,4 +1,9 @@
-"""Decides for each installed package whether the mesh installs it, gets its files, or lacks it."""
+"""Decides how each installed package reaches the mesh. packages.py makes a new plan whenever the mesh rejects one.
+
+An unedited package from an index or from the system is installed by the node (`wheels`). Any other is uploaded
+(`sent`), or omitted if that is impossible (`left_out`). Python imports a regular package from a single folder, so a
+wheel that shares one with an uploaded package is uploaded too.
+"""
 
 from __future__ import annotations
 
@@ -14,13 +19,15 @@ from testmesh.plugin.mode import join_names
 
 
 class Plan:
+    """`linux` lists the packages to add and to drop on Linux. `rejected` has those that the mesh could not provide."""
+
     def __init__(self, installed: list[Package], linux: Difference, rejected: Rejected, layout: Layout) -> None:
         packages = [package for package in installed if package.name not in linux.dropped]
         self.linux = linux
         self.added = [line for line in linux.added if not rejected.reason(line)]
         self.edited = find_edited(packages)
         self.sent: dict[Package, Contents] = {}
-        self.left_out: dict[Package, str] = {}  # with the obstacle
+        self.left_out: dict[Package, str] = {}  # the reason why each cannot be sent
         self.wheels = [package for package in packages
                        if (package.origin is Origin.SYSTEM or (package.origin is Origin.INDEX and package.has_hashes))
                        and package.name not in self.edited and not rejected.reason_of(package)]
@@ -54,7 +61,8 @@ class Plan:
         return sum(not contents.withheld and not contents.outside_site for contents in self.sent.values())
 
     def notes(self, uncompared: list[str]) -> Iterator[str]:
-        """`uncompared` names the wheels that the node installed without a comparison."""
+        """Yields notes on the packages that are not plain equal wheels. `uncompared` names the wheels that the node
+        installed without a comparison."""
         from_system = [wheel.name for wheel in self.wheels if wheel.origin is Origin.SYSTEM]
         topics = {
             "installed here by conda or the system, and on the mesh from the index": from_system,

@@ -1,4 +1,8 @@
-"""Passes the results of the mesh to the local plugins: the reports of each test, and `workeroutput`."""
+"""In mirror mode, passes the results of the mesh to the local plugins, as if the tests had run here.
+
+They get the reports of each test. The project's own plugins also get the `workeroutput` of each process, as they would
+from pytest-xdist.
+"""
 
 from __future__ import annotations
 
@@ -36,16 +40,18 @@ class WorkerNode:
 
 
 class Playback:
-    """A plugin, while it reports the tests."""
+    """Registers itself as a plugin during report_tests(), to report each test in place of running it."""
 
     def __init__(self, remote: Remote) -> None:
         self.remote, self.config = remote, remote.config
-        self.record: Record = {}      # of the current test
-        self.rebuilt: list[str] = []  # ids
+        self.record: Record = {}  # the mesh's result of the current test
+        self.rebuilt: list[str] = []  # ids of the tests whose original reports were missing or unusable
 
     def report_tests(self, session: pytest.Session, pairs: list[tuple[pytest.Item, Record]]) -> None:
-        """Raises as pytest's loop does. The other plugins have had the protocol on the mesh, and some would run the
-        test again."""
+        """Reports each item with its result, and raises as pytest's loop does if the session must stop.
+
+        Plugins that were on the mesh have had pytest_runtest_protocol() there. It is not called for them here, since
+        some would run the test again."""
         plugins = self.config.pluginmanager
         others = [hook.plugin for hook in self.config.hook.pytest_runtest_protocol.get_hookimpls()
                   if not self.remote.command.local_plugins.has(hook.plugin)]
@@ -68,7 +74,7 @@ class Playback:
     @pytest.hookimpl(trylast=True)
     def pytest_runtest_protocol(self, item: Any) -> bool:
         reports = restore(item, self.record, self.remote.translator.localise)
-        if not reports and self.record["outcome"] != "error":  # a crash explains itself
+        if not reports and self.record["outcome"] != "error":  # a crash leaves no reports, and needs no note
             self.rebuilt.append(item.nodeid)
         if is_failure(self.record):
             self.remote.summary.notes += note_missing_features(item, self.record)
@@ -76,7 +82,7 @@ class Playback:
         return True
 
     def report_workers(self) -> None:
-        """Called after the reports, as pytest-xdist does."""
+        """Calls the project's pytest_testnodedown() for each process. As in pytest-xdist, this follows the reports."""
         remote, outputs = self.remote, self.remote.journals.outputs
         node_down = roles.project_node_down(self.config, str(remote.layout.top))
         if not node_down.get_hookimpls():

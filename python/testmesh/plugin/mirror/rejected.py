@@ -1,4 +1,7 @@
-"""Remembers in pytest's cache which packages a mesh could not provide, so that the next run needs one submission."""
+"""Remembers in pytest's cache the packages that a mesh could not provide.
+
+plan.py uploads or omits them from the start, so that the next run needs only one submission.
+"""
 
 from __future__ import annotations
 
@@ -9,10 +12,12 @@ import pytest
 from testmesh.plugin.mirror.installed import Package
 
 CACHE_KEY = "testmesh/rejected"
-STASH_KEY = pytest.StashKey[dict[str, tuple[str, float]]]()  # a fallback needs them even if the cache is disabled
-EXPIRY_S = 24 * 3600  # an index may get a missing wheel, and a mesh other nodes
+# The rows are also kept in the stash, because a fallback to detect mode needs them even if the cache is disabled.
+STASH_KEY = pytest.StashKey[dict[str, tuple[str, float]]]()
+EXPIRY_S = 24 * 3600  # MISSING and NATIVE expire: an index may get the wheel, and a mesh other nodes
 
-# The first two are fields of a project's "mirror" in the evaluation, and the third is its reason.
+# The reasons, as the evaluation's JSON names them: the index has another wheel of that version, it has none, or the
+# compiled code of an uploaded package does not suit the mesh.
 DIFFERENT, MISSING, NATIVE = "different", "missing", "native-code"
 
 
@@ -21,7 +26,8 @@ def identify(package: Package) -> str:
 
 
 class Rejected:
-    """The keys are results of identify(), or requirements that were added for Linux."""
+    """Holds the reason and time of each rejection. A key is a result of identify(), or a requirement added for
+    Linux."""
 
     def __init__(self, config: pytest.Config) -> None:
         self.cache = getattr(config, "cache", None)
@@ -37,7 +43,7 @@ class Rejected:
         return self.reason(identify(package)) if is_known else None
 
     def add(self, reasons: dict[str, str]) -> bool:
-        """Returns whether any of them is new."""
+        """Stores the reasons, which are given by key. Returns whether any of them is new."""
         new = {key: (reason, time.time()) for key, reason in reasons.items() if self.reason(key) != reason}
         self.rows.update(new)
         if new and self.cache:

@@ -1,4 +1,4 @@
-"""Rewrites the installed files that contain paths or passwords of this machine. Pure."""
+"""Rewrites installed files that contain paths or passwords of this machine, before they are uploaded. No I/O."""
 
 from __future__ import annotations
 
@@ -8,7 +8,8 @@ import re
 from typing import Callable
 
 SHEBANG = b"#!python\n"  # as in a wheel; runner/harness/import_path.py inserts the interpreter
-PYTHON_SHEBANG = re.compile(rb"#!(.*(python|pypy).*|/bin/sh\n'''exec' .*\n' ''')\n")  # the second is for long paths
+# The first lines of an installed script. Installers use the form with /bin/sh if the interpreter's path is long.
+PYTHON_SHEBANG = re.compile(rb"#!(.*(python|pypy).*|/bin/sh\n'''exec' .*\n' ''')\n")
 ABSOLUTE = re.compile(r"([A-Za-z]:)?[/\\]+[^/\\]+[/\\].+")
 TARGET = re.compile(r"([\w.]+)\s*:\s*(\w+)([\w.]*)")
 COMMAND = 'import sys\nfrom {0} import {1}\nif __name__ == "__main__":\n    sys.exit({1}{2}())\n'
@@ -20,7 +21,7 @@ def relocate_pth(content: bytes) -> bytes:
 
 
 def relocate_finder(source: bytes, translate: Callable[[str], str | None]) -> bytes:
-    """Rewrites a module that maps the names of an editable package to its files. `place` translates an absolute path
+    """Rewrites a module that maps the names of an editable package to its files. `translate` turns an absolute path
     into one that is relative to the module's folder on the mesh, or returns None to keep the string."""
 
     class Paths(ast.NodeTransformer):
@@ -42,7 +43,7 @@ def relocate_finder(source: bytes, translate: Callable[[str], str | None]) -> by
 
 
 def without_passwords(metadata: bytes) -> bytes:
-    """A requirement may have a URL with a token."""
+    """Removes the credentials from URLs, since a requirement may have a token in its URL."""
     return re.sub(rb"://[^\s/]+@", b"://", metadata)
 
 

@@ -1,4 +1,8 @@
-"""Makes pytest's reports from their serialised form (serial.py). The tests may have written anything there."""
+"""Turns the serialised reports of a test on the mesh (serial.py) back into pytest's objects, for playback.py.
+
+The data comes from the process that ran the tests, so it is not trusted. It is checked for its form, and against the
+node's own record of the outcome.
+"""
 
 from __future__ import annotations
 
@@ -20,7 +24,7 @@ SUBTEST = "_subtest.context"
 
 
 def is_well_formed(report: Any) -> bool:
-    """Whether pytest's own plugins can show it. May also raise, if they cannot."""
+    """Whether pytest's own plugins can show the report. A malformed one may also raise."""
     longrepr, crash = report.longrepr, getattr(report.longrepr, "reprcrash", None)
     texts = [report.outcome, report.head_line, getattr(report, "wasxfail", ""), crash.message if crash else "",
              str(longrepr), *(part for title, text in report.sections for part in (title, text))]
@@ -49,7 +53,8 @@ def restore_one(item: pytest.Item, keywords: list[str], line: str, localise: Cal
 
 
 def make_teardown_report(first: Any) -> Any:
-    """-x stops at the failure, and pytest-html shows a test only after its teardown."""
+    """Makes a passed teardown for a failed test. Under -x the real one may not arrive, and pytest-html shows a test
+    only after its teardown."""
     report = copy.copy(first)
     vars(report).update(when="teardown", outcome="passed", longrepr=None, duration=0.0)
     vars(report).pop("wasxfail", None)
@@ -57,14 +62,15 @@ def make_teardown_report(first: Any) -> Any:
 
 
 def restore(item: pytest.Item, record: Record, localise: Callable[[str], str]) -> list[Any] | None:
-    """Returns None if the reports are missing or damaged, or if they contradict the node's record."""
+    """Returns the reports of a test, or None if they are missing, damaged, or contradict the node's `record`.
+    `localise` replaces the mesh's paths in a text with local ones."""
     keywords = list(item.keywords)
     try:
         *lines, rest = record["reports"].split("\n")
         reports = [restore_one(item, keywords, line, localise) for line in lines]
         if rest or not reports or not all(map(is_well_formed, reports)):
             return None
-    except Exception:  # pytest and the hooks of plugins raise whatever they like
+    except Exception:  # pytest and the hooks of plugins may raise anything
         return None
     if any(report.failed for report in reports) != is_failure(record):
         return None

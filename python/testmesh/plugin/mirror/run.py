@@ -1,4 +1,8 @@
-"""The steps of a run in mirror mode, which follow pytest's own collection."""
+"""The steps of a run in mirror mode, in which the mesh reproduces this machine's packages and selection of tests.
+
+After pytest has collected locally, Mirror.run() describes the packages, files and tests, runs them on the mesh and
+reports the results. Then it runs here the tests that have no result. The hooks in ../run.py call it.
+"""
 
 from __future__ import annotations
 
@@ -20,7 +24,8 @@ from testmesh.plugin.remote import Remote
 
 
 class Mirror:
-    """Made before pytest loads a conftest.py. Each step may raise Fallback until the first test is reported."""
+    """Create it before pytest loads a conftest.py. Until the first test is reported, each step may raise Fallback to
+    switch to detect mode."""
 
     def __init__(self, config: pytest.Config) -> None:
         self.config = config
@@ -30,7 +35,7 @@ class Mirror:
         self.tests = Tests(config)
 
     def begin(self, remote: Remote) -> None:
-        """Called before the collection."""
+        """Starts the upload before the collection, so that the two overlap."""
         remote.evaluation.start_early_upload()
 
     def run(self, session: pytest.Session, remote: Remote) -> None:
@@ -61,7 +66,7 @@ class Mirror:
         return any(listed["modules"].values())
 
     def _evaluate(self, session: pytest.Session, remote: Remote, upload: Upload) -> None:
-        """Submits again as long as the mesh rejects further packages."""
+        """Runs the tests on the mesh, and submits again as long as the mesh rejects further packages."""
         self.files.loaded.stop()
         packages = Packages(self.start, remote.layout, Rejected(self.config), self.files.loaded.files)
         remote.check = packages.check

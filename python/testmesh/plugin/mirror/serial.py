@@ -1,9 +1,10 @@
-"""The form in which reports and `workeroutput` travel. The plugin and the harness both run this file (Python 3.8).
+"""Serialises pytest's reports and `workeroutput`, on their way from a process on the mesh to `pytest --mesh`.
 
-A value is JSON. A type that JSON lacks is an object with a single key, such as {"$tuple": [1, 2]}.
+Both sides run this file, so it must work with Python 3.8. A value is JSON. A type that JSON lacks is an object with a
+single key, such as {"$tuple": [1, 2]}.
 
 The reports of a test are lines, one for each report: [when, duration, start, stop, fields]. The fields are those of
-pytest_report_to_serializable(), without the ones in OF_ITEM and the ones that equal their DEFAULTS.
+pytest_report_to_serializable(), without ITEM_FIELDS and those that equal their DEFAULTS.
 """
 
 from __future__ import annotations
@@ -11,18 +12,18 @@ from __future__ import annotations
 from typing import Any, Callable
 
 COLUMNS = ("when", "duration", "start", "stop")
-ITEM_FIELDS = ("nodeid", "location", "keywords")  # they contain the test's id, which may have a secret
+ITEM_FIELDS = ("nodeid", "location", "keywords")  # not sent: they contain the test's id, which may have a secret
 DEFAULTS: dict[str, Any] = {"$report_type": "TestReport", "outcome": "passed", "longrepr": None, "sections": [],
                             "user_properties": []}
 NEW_KEYWORDS = "$keywords"  # a field with the markers that the test got while it ran
-IS_TEXT = "$text"  # a field; pytest has serialised `longrepr` as the text that it prints
+IS_TEXT = "$text"  # a field that is true if pytest has serialised `longrepr` as the text that it prints
 TAGS: dict[str, Callable[[Any], Any]] = {
     "$tuple": tuple, "$set": set, "$frozenset": frozenset, "$dict": dict,
     "$bytes": lambda text: text.encode("utf-8", "surrogateescape")}
 
 
 def encode(value: Any, mask: Callable[[str], str]) -> Any:
-    """Returns a copy that json can write. An object of any other class becomes its text."""
+    """Returns a copy that json can write. `mask` hides the secrets in a text. An unknown object becomes its str()."""
     if value is None or isinstance(value, (bool, float)):
         return value
     if isinstance(value, dict):
@@ -41,7 +42,8 @@ def encode(value: Any, mask: Callable[[str], str]) -> Any:
 
 
 def decode(value: Any, localise: Callable[[str], str]) -> Any:
-    """Makes only values of builtin types. Damage raises ValueError, TypeError, AttributeError or RecursionError."""
+    """Reverses encode(), and applies `localise` to each string. It makes only values of builtin types. Damaged input
+    raises ValueError, TypeError, AttributeError or RecursionError."""
     if isinstance(value, str):
         return localise(value)
     if isinstance(value, list):

@@ -1,4 +1,8 @@
-"""Lists the collected tests for the mesh (see identity.py), and finds the result of each."""
+"""In mirror mode, lists the locally collected tests in tests.json, and later pairs each with its result.
+
+identity.py describes that file. A test's rank is its index in the local order. The mesh names a result by the test's
+id, and appends the rank if the id differs there or cannot be returned unchanged.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +22,7 @@ from testmesh.plugin.mode import join_names
 from testmesh.plugin.reports import is_collector
 from testmesh.plugin.verdict import Record
 
-EXAMPLES = ".hypothesis/examples"  # inputs that have failed; a new search may miss them
+EXAMPLES = ".hypothesis/examples"  # Hypothesis saves failing inputs here; a new search may miss them
 DEFAULT_PREFIX = "default:"  # begins the default values of pytest-random-order
 
 
@@ -32,7 +36,7 @@ def read_seeds(option: Any) -> dict[str, Any]:
 
 
 class Tests:
-    """Watches the collection. Then describe() comes before the evaluation, and match() after it."""
+    """A plugin that watches the collection. Call describe() before the evaluation, and match() after it."""
 
     layout: Layout
 
@@ -40,12 +44,12 @@ class Tests:
         self.config = config
         self.census = CaseCounter()
         self.read: set[Path] = set()
-        self.skipped: set[Path] = set()     # modules that skip themselves
+        self.skipped: set[Path] = set()  # modules that skip themselves
         self.items: list[pytest.Item] = []  # by rank
-        self.ids: dict[str, str] = {}       # by their plain names on the mesh
-        self.changed: set[str] = set()      # functions with cases that were matched by position
+        self.ids: dict[str, str] = {}  # local ids, by the test's name on the mesh
+        self.changed: set[str] = set()  # functions with cases that were matched by position
         self.problems: dict[str, str] = {}  # the messages of collectors on the mesh, by module
-        self.others: list[Record] = []      # results without an item, such as of a test that a plugin made on the way
+        self.others: list[Record] = []  # results without a local item, as of a test that a plugin made while running
         config.pluginmanager.register(self.census)
         config.pluginmanager.register(self)
 
@@ -62,7 +66,8 @@ class Tests:
 
     def describe(self, items: list[pytest.Item], layout: Layout,
                  flags_of: Callable[[pytest.Item], str | None]) -> dict[str, Any]:
-        """The content of tests.json. It lacks the items without flags, and those whose file is not sent."""
+        """Returns the content of tests.json. An item is omitted if `flags_of` gives None, or if its file is not
+        sent."""
         self.items, self.layout, layout.known_id = list(items), layout, self._find_id
         name_of = functools.cache(layout.name)
         modules: dict[str, list[Any]] = {}
@@ -105,16 +110,16 @@ class Tests:
         return pairs
 
     def why_missing(self, item: pytest.Item) -> str:
-        """The reason why an item with flags has no result, in a run that was not stopped."""
+        """Returns why an item that was meant for the mesh has no result, in a run that was not stopped."""
         module = self.layout.name(item.path)
         if module not in self.layout.files:
             return "its file is not sent"
         problem = self.problems.get(self.layout.local_id(module), "").partition("\n")[0]
-        # handback.py reports the errors of collectors, so this is an error of pytest's process or of the harness.
+        # A collector's own error comes with a separate reason, so this is an error of the process or of the harness.
         return f"the run of its module failed on the mesh ({problem})" if problem else "the mesh cannot collect it"
 
     def notes(self, modules: dict[str, Record]) -> list[str]:
-        """`modules` are the results of the evaluation, by their paths on the mesh."""
+        """Returns notes on differences from a local run. `modules` are the results, by their paths on the mesh."""
         only_here = [self.layout.local_id(name) for name in self._list_sent_names(self.skipped)
                      if modules.get(name, {}).get("outcome") == "no_tests"]
         saved = list(self.layout.here.glob(EXAMPLES + "/*/*"))

@@ -1,4 +1,4 @@
-"""The last line of a run in mirror mode. Pure."""
+"""The counts in the last line of a run in mirror mode, which accounts for every collected test."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ class Totals:
     nodes: int = 0
     here: int = 0
     refused: int = 0  # tests that could run only here, where that is forbidden
-    equal: int = 0  # packages that were compared, or sent
+    equal: int = 0  # packages that the mesh found equal to the local ones, or that were sent whole
 
     def __str__(self) -> str:
         left = self.collected - self.on_mesh - self.here - self.refused

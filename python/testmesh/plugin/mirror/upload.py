@@ -1,4 +1,7 @@
-"""Adds the files of the reserved folder to the upload."""
+"""Adds files to FOLDER, the part of an upload in which mirror mode describes this machine to the mesh.
+
+Generated content is kept in temporary files until pytest ends.
+"""
 
 from __future__ import annotations
 
@@ -13,7 +16,8 @@ FOLDER = ".testmesh-mirror"
 
 
 class Upload:
-    """Names are relative to FOLDER. A second file of one name replaces the first."""
+    """Adds to `files`, which maps the names in the upload to local paths. The methods take names relative to FOLDER,
+    and a second file with the same name replaces the first."""
 
     def __init__(self, config: pytest.Config, files: dict[str, str]) -> None:
         self.files = files

@@ -1,4 +1,7 @@
-"""Divides the caller's environment variables into the few that are forwarded and the names of all others."""
+"""Chooses the environment variables that mirror mode forwards: the locale, the time zone and Django's settings.
+
+Any other value may be a secret, so files.py sends only its name. The mesh then warns if the tests read it.
+"""
 
 from __future__ import annotations
 
@@ -7,8 +10,9 @@ import time
 import zoneinfo
 from typing import Any, Iterable, Iterator, Mapping
 
+# Only these LC_* variables are forwarded, since others carry arbitrary data through ssh.
 CATEGORIES = ("ALL", "COLLATE", "CTYPE", "MESSAGES", "MONETARY", "NUMERIC", "TIME", "ADDRESS", "IDENTIFICATION",
-              "MEASUREMENT", "NAME", "PAPER", "TELEPHONE")  # other LC_* variables carry arbitrary data through ssh
+              "MEASUREMENT", "NAME", "PAPER", "TELEPHONE")
 FORWARDED = ("DJANGO_SETTINGS_MODULE", "TZ", "LANG", "LANGUAGE", *("LC_" + name for name in CATEGORIES))
 # The sandbox (runner/job/wire.c), the harness, pytest or any shell sets these.
 SET_ON_MESH = frozenset(("PATH", "HOME", "TMPDIR", "USER", "LOGNAME", "PYTHONPATH", "PYTEST_VERSION",
@@ -18,7 +22,7 @@ ZONE_MAX = 1 << 16
 
 
 def forwarded(environ: Mapping[str, str], secrets: Iterable[str]) -> dict[str, str]:
-    """The value of a secret never becomes public, whatever its name."""
+    """Returns the variables to send as public ones. A name in `secrets` is never among them."""
     variables = {"TZ": name_system_zone(), **{name: environ[name] for name in FORWARDED if name in environ}}
     return {name: value for name, value in variables.items() if name not in secrets}
 
@@ -49,7 +53,7 @@ def name_system_zone() -> str:
 
 
 def format_offset(east_s: int) -> str:
-    """POSIX counts the offset to the west."""
+    """Returns a value of TZ for a fixed offset in seconds east of UTC. POSIX counts the offset to the west."""
     hours, minutes = divmod(abs(east_s) // 60, 60)
     east, west = "+-" if east_s > 0 else "-+"
     return f"<{east}{hours:02}{minutes:02}>{west}{hours}:{minutes:02}" if east_s else "UTC"

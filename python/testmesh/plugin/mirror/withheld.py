@@ -52,7 +52,8 @@ def has_only_outputs(path: str, outputs: set[str]) -> bool:
 
 
 def list_unsent(folder: Folder, sent: set[str], outputs: set[Path]) -> Iterator[str]:
-    """A folder from which nothing is sent is one name with a final slash, and is never read."""
+    """Yields the names in `folder` that are not in `sent`, except caches, environments and pytest's `outputs`. A folder
+    from which nothing is sent is one name with a final slash, and is not searched."""
     nearest = {name.rpartition("/")[0] for name in sent}
     entered = nearest.union([""], *map(parents, nearest))
     written = set(map(str, outputs))
@@ -67,9 +68,10 @@ def list_unsent(folder: Folder, sent: set[str], outputs: set[Path]) -> Iterator[
 
 
 def shorten(names: Iterable[str], limit: int = NAMES_MAX) -> list[str]:
-    """Replaces the names in the most crowded folders by these folders, until at most `most` are left. Pure.
+    """Replaces the names in the most crowded folders with these folders, until at most `limit` are left.
 
-    The top, "./", is the last resort, because every file that is absent on the mesh then seems withheld."""
+    The project's folder, "./", is the last resort, because every file that is absent on the mesh then seems
+    withheld."""
     left = set(names)
     while len(left) > limit:
         counts = Counter(next(parents(name)) for name in left)
