@@ -30,7 +30,7 @@ static size_t len_without_slashes(const char *url)
 int indexes_check(const struct opt_list *allowed, struct err *err)
 {
     for (size_t i = 0; allowed != NULL && i < allowed->count; i++)
-        /* the message omits the URL: it may hold a password */
+        /* The message omits the URL, which may hold a password. */
         if (!is_plain_url(allowed->items[i]))
             return err_set(err, ERR_INVALID,
                            "--allow-index takes a URL such as https://HOST/PATH, without a user, "

@@ -130,7 +130,7 @@ int lend_publish(const struct lend_place *place, const char *dir, struct err *er
     int rc = link_tree(dir, temp_path, err);
     if (rc == 0 && rename(temp_path, tree) == 0)
         return cache_manifest_write(tree, UINT64_MAX, err);
-    /* these two mean that another node was faster */
+    /* EEXIST and ENOTEMPTY mean that another node was faster. */
     if (rc == 0 && errno != EEXIST && errno != ENOTEMPTY)
         rc = err_set(err, ERR_IO, "rename %s: %m", temp_path);
     struct err remove_err = ERR_INIT;

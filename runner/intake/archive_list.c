@@ -47,7 +47,7 @@ const struct archive_fault *archive_keep_fault(struct archive *self, const char 
     *fault = (struct archive_fault){reason, archive_keep(self, why), false};
     self->blocks =
         mem_grow(self->blocks, &self->block_capacity, self->block_count + 1, sizeof *self->blocks);
-    /* keep the text block last */
+    /* The block that receives strings must stay the last one. */
     self->blocks[self->block_count] = self->blocks[self->block_count - 1];
     self->blocks[self->block_count - 1] = (char *)fault;
     self->block_count++;

@@ -9,7 +9,7 @@
  * be NULL. */
 struct bundle_visitor {
     int (*begin)(void *arg, const struct tar_item *item, struct err *err);
-    /* called per chunk */
+    /* Called for each chunk of a file. */
     int (*content)(void *arg, const char *bytes, size_t len, struct err *err);
     int (*end)(void *arg, const struct tar_item *item, struct err *err);
 };

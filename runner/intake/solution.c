@@ -20,7 +20,7 @@
 struct splitter {
     struct documents documents; /* whether the solution has only PDF, office or image files */
     const struct given *given;
-    /* each root as the settings spell it, and as a path in the bundle */
+    /* Each root as the settings spell it, and as a path in the bundle. */
     struct opt_list written, roots;
     bool is_found[OPT_LIST_MAX];
     bool is_project; /* the content of the only root becomes the top of the project */
@@ -38,7 +38,7 @@ struct splitter {
 static char *resolve_path(const char *settings_path, const char *written)
 {
     size_t len = (size_t)(path_base_name(settings_path) - settings_path);
-    /* a large enough buffer */
+    /* Resolving only shortens the path, so this buffer is large enough. */
     char *root = mem_printf("%.*s%s/", (int)len, settings_path, written);
     for (const char *at = written; *at; at += strspn(at, "/\\")) {
         size_t part = strcspn(at, "/\\");
