@@ -8,6 +8,7 @@
 #include "proto/base/byid.h"
 #include "proto/base/json.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 #include "proto/base/utf8.h"
 
 #include <ctype.h>
@@ -102,8 +103,7 @@ static char *without_addresses(const char *text)
     size_t to = 0;
     for (size_t from = 0; from < out.len;) {
         size_t digits = from + strlen(mark);
-        if (strncmp(out.data + from, mark, strlen(mark)) == 0 &&
-            isxdigit((unsigned char)out.data[digits])) {
+        if (str_starts_with(out.data + from, mark) && isxdigit((unsigned char)out.data[digits])) {
             from = digits;
             while (isxdigit((unsigned char)out.data[from]))
                 from++;

@@ -1,5 +1,7 @@
 #include "node/marks/explain.h"
 
+#include "proto/base/str.h"
+
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
@@ -87,7 +89,7 @@ static bool find_syntax_error(const char *text, const char *module,
     if (!path)
         return false;
     path += strlen(before);
-    if (strncmp(path, work, strlen(work)) == 0) {
+    if (str_starts_with(path, work)) {
         path += strlen(work);
         path += strcspn(path, "/\"\n");
         path += *path == '/';

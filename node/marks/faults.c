@@ -3,6 +3,7 @@
 #include "node/marks/table.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/u64.h"
 
 #include <string.h>
 
@@ -17,7 +18,7 @@ static int by_words(const void *a, const void *b)
     const struct failure *left = a, *right = b;
     if (left->words != right->words)
         return left->words < right->words ? -1 : 1;
-    return (left->p > right->p) - (left->p < right->p);
+    return u64_compare(left->p, right->p);
 }
 
 static uint64_t hash_words(const char *text) { return text ? hash_u64(text, strlen(text)) : 0; }
@@ -70,7 +71,7 @@ static int by_projects(const void *a, const void *b)
     const struct fault *left = a, *right = b;
     if (left->project_count != right->project_count)
         return left->project_count > right->project_count ? -1 : 1;
-    return (left->tests[0] > right->tests[0]) - (left->tests[0] < right->tests[0]);
+    return u64_compare(left->tests[0], right->tests[0]);
 }
 
 void faults_init(struct faults *out, const struct matrix *matrix)

@@ -3,6 +3,7 @@
 #include "node/marks/table.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/u64.h"
 
 #include <assert.h>
 #include <string.h>
@@ -60,7 +61,7 @@ static int by_path(const void *a, const void *b)
     const struct summary_module *left = ((const struct place *)a)->module;
     const struct summary_module *right = ((const struct place *)b)->module;
     int order = strcmp(left->path, right->path);
-    return order ? order : (left->p > right->p) - (left->p < right->p);
+    return order ? order : u64_compare(left->p, right->p);
 }
 
 static void find_places(struct builder *self, matrix_find_fn *find, void *arg)
@@ -212,7 +213,7 @@ static int by_cell(const void *a, const void *b)
 {
     size_t left = ((const struct matrix_told *)a)->cell,
            right = ((const struct matrix_told *)b)->cell;
-    return (left > right) - (left < right);
+    return u64_compare(left, right);
 }
 
 const struct matrix_told *matrix_told(const struct matrix *self, size_t project, size_t test)

@@ -4,6 +4,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/opt.h"
+#include "proto/base/path.h"
 #include "proto/base/people.h"
 #include "proto/base/utf8.h"
 
@@ -82,12 +83,6 @@ static enum likeness likeness_of(const char *wanted_word, const char *text)
     return wanted_word[0] && strstr(word, wanted_word) ? LIKE_PART : LIKE_NOT;
 }
 
-static const char *base_of(const char *path)
-{
-    const char *slash = strrchr(path, '/');
-    return slash ? slash + 1 : path;
-}
-
 /* By edit distance, without the folders of a module. NULL: no item is near. */
 static const struct names_item *find_nearest(const struct names *self, const char *wanted_word)
 {
@@ -96,9 +91,9 @@ static const struct names_item *find_nearest(const struct names *self, const cha
     size_t before = 0;
     for (size_t i = 0; i < self->count; i++) {
         owned_mem char *word = as_word(self->items[i].shown);
-        buf_printf(&words, "%s ", base_of(word));
+        buf_printf(&words, "%s ", path_base_name(word));
     }
-    const char *nearest = opt_nearest(base_of(wanted_word), buf_str(&words), &len);
+    const char *nearest = opt_nearest(path_base_name(wanted_word), buf_str(&words), &len);
     if (!nearest)
         return NULL;
     for (const char *at = buf_str(&words); at < nearest; at++)

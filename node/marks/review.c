@@ -5,6 +5,8 @@
 #include "proto/base/clock.h"
 #include "proto/base/grade.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
+#include "proto/base/u64.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -50,7 +52,7 @@ int adjustment_read(struct adjustment *out, const json_t *request,
                                .has_nota = mark_has_nota(project),
                                .nota_e5 = mark_has_nota(project) ? project->marks.nota_e5 : 0,
                                .comment = mem_strdup(comment),
-                               .by = by ? mem_strdup(by) : NULL};
+                               .by = str_dup_or_null(by)};
     /* Extra credit raises the limit, so that such a mark can be lowered a little. */
     uint32_t most_e5 = out->nota_e5 > out->scale * E5 ? out->nota_e5 : out->scale * E5;
     if (mark < 0 || out->mark_e5 > most_e5)
@@ -121,7 +123,7 @@ bool review_find(const struct doc *review, const char *project, uint32_t scale,
                                .nota_e5 = nota_e5 >= 0 ? convert(nota_e5, stored_scale, scale) : 0,
                                .at_ms = fact->rev,
                                .comment = mem_strdup(json_in_str(value, "comment", "")),
-                               .by = by ? mem_strdup(by) : NULL};
+                               .by = str_dup_or_null(by)};
     return true;
 }
 
@@ -191,7 +193,7 @@ static void add(const struct doc *review, const char *key, const char *value, ui
     uint64_t next = review ? doc_fact_next(review, key) : 1;
     array_append(out->facts, out->count, out->capacity,
                  (struct doc_fact){.key = mem_strdup(key),
-                                   .rev = next > now_ms ? next : now_ms,
+                                   .rev = u64_max(next, now_ms),
                                    .value = mem_strdup(value)});
 }
 

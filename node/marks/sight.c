@@ -2,6 +2,7 @@
 
 #include "node/marks/cells.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 
 #include <string.h>
 
@@ -140,7 +141,7 @@ const char *sight_message(const struct doc_grading *grading, enum audience audie
 
 const char *sight_plain_id(const char *test)
 {
-    return strncmp(test, DOC_TWIN, strlen(DOC_TWIN)) == 0 ? test + strlen(DOC_TWIN) : test;
+    return str_starts_with(test, DOC_TWIN) ? test + strlen(DOC_TWIN) : test;
 }
 
 /* Copies what is allowed, so that a new field of records stays hidden. */

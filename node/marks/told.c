@@ -1,6 +1,7 @@
 #include "node/marks/told.h"
 
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 
 #include <string.h>
 
@@ -33,5 +34,5 @@ char *told_title(const json_t *record, const char *name)
     const char *number = json_in_str(record, "number", NULL);
     if (number)
         return mem_printf("%s %s", number, title ? title : name);
-    return title ? mem_strdup(title) : NULL;
+    return str_dup_or_null(title);
 }

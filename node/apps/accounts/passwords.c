@@ -3,6 +3,7 @@
 #include "proto/base/json.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 #include "runner/child/child.h"
 #include "runner/git/request.h"
 
@@ -141,7 +142,7 @@ struct password_job *passwords_start(struct passwords *self, const char *passwor
     struct password_job *job = mem_new(sizeof *job), **end = &self->jobs;
     struct json_out json;
     *job = (struct password_job){
-        .owner = self, .hash = hash ? mem_strdup(hash) : NULL, .done = done, .arg = arg};
+        .owner = self, .hash = str_dup_or_null(hash), .done = done, .arg = arg};
     buf_reserve(&job->request, 8 * strlen(password) + 512); /* it never moves: no copy is left */
     json_out_init(&json, &job->request);
     json_out_open_object(&json);

@@ -2,6 +2,7 @@
 
 #include "node/request/account.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 #include "proto/base/utf8.h"
 
 #include <string.h>
@@ -47,9 +48,8 @@ static char *name_after(const struct doc *doc, const char *name)
         name ? mem_printf("%s%s0", ACCOUNT_ROOM, name) : mem_strdup(ACCOUNT_ROOM);
     const struct doc_fact *fact = doc_fact_after(doc, last);
     const char *from = fact ? fact->key + strlen(ACCOUNT_ROOM) : NULL;
-    const char *slash = from && strncmp(fact->key, ACCOUNT_ROOM, strlen(ACCOUNT_ROOM)) == 0
-                            ? strrchr(from, '/')
-                            : NULL;
+    const char *slash =
+        from && str_starts_with(fact->key, ACCOUNT_ROOM) ? strrchr(from, '/') : NULL;
     return slash ? mem_strndup(from, (size_t)(slash - from)) : NULL;
 }
 

@@ -3,6 +3,8 @@
 #include "node/doc/arena.h"
 #include "node/marks/table.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
+#include "proto/base/u64.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -62,7 +64,7 @@ static const struct doc_fact *next_fact(const struct doc *doc, const char *prefi
                                         const struct doc_fact *after)
 {
     const struct doc_fact *fact = doc_fact_after(doc, after ? after->key : prefix);
-    return fact && strncmp(fact->key, prefix, strlen(prefix)) == 0 ? fact : NULL;
+    return fact && str_starts_with(fact->key, prefix) ? fact : NULL;
 }
 
 static uint64_t number_of(const json_t *object, const char *key, uint64_t max)
@@ -76,8 +78,7 @@ static void read_settings(struct assignment *self, const struct doc *doc)
     struct err ignored = ERR_INIT;
     for (const struct doc_fact *at = NULL; (at = next_fact(doc, ASSIGNMENT_SETTING, at));) {
         const json_t *value = parse(self, at);
-        if (json_is_boolean(value) &&
-            strncmp(at->key, ASSIGNMENT_DISCARD, strlen(ASSIGNMENT_DISCARD)) == 0)
+        if (json_is_boolean(value) && str_starts_with(at->key, ASSIGNMENT_DISCARD))
             json_object_set_new(self->discards, at->key, json_boolean(json_is_true(value)));
         else if (!value || settings_set(&self->settings, at->key + strlen(ASSIGNMENT_SETTING),
                                         value, &ignored))
@@ -137,7 +138,7 @@ static int by_project(const void *a, const void *b)
 {
     const struct assignee *left = a, *right = b;
     int order = strcmp(left->project, right->project);
-    return order ? order : (left->id > right->id) - (left->id < right->id);
+    return order ? order : u64_compare(left->id, right->id);
 }
 
 /* Two nodes may have given one name to two new students at the same time. */

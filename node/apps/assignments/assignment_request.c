@@ -8,6 +8,7 @@
 #include "node/submit/upload.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 
 #include <string.h>
 
@@ -119,7 +120,7 @@ struct assignment_request *assignment_request_new(const struct request *request,
     const char *older = find_older(request->backend);
     self->id = id;
     self->is_dry_run = request_is_dry_run(request);
-    self->edits.older = older ? mem_strdup(older) : NULL;
+    self->edits.older = str_dup_or_null(older);
     self->edits.now_ms = people_next_rev(request->backend, NULL, "");
     return self;
 }

@@ -1,8 +1,10 @@
 #include "node/apps/assignments/classes.h"
 
 #include "node/apps/assignments/state.h"
+#include "proto/base/array.h"
 #include "proto/base/byid.h"
 #include "proto/base/mem.h"
+#include "proto/base/u64.h"
 
 #include <string.h>
 
@@ -44,17 +46,14 @@ static struct known *learn(struct classes *self, uint64_t id)
 
 static void add_evaluation(struct known *self, uint64_t id)
 {
-    size_t low = 0, high = self->count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (self->evaluations[middle] == id)
-            return;
-        low = self->evaluations[middle] < id ? middle + 1 : low;
-        high = self->evaluations[middle] < id ? high : middle;
-    }
+    size_t index =
+        array_lower_bound(&id, self->evaluations, self->count, sizeof id, u64_compare_items);
+    if (index < self->count && self->evaluations[index] == id)
+        return;
     self->evaluations = mem_grow(self->evaluations, &self->capacity, self->count + 1, sizeof id);
-    memmove(&self->evaluations[low + 1], &self->evaluations[low], (self->count - low) * sizeof id);
-    self->evaluations[low] = id;
+    memmove(&self->evaluations[index + 1], &self->evaluations[index],
+            (self->count - index) * sizeof id);
+    self->evaluations[index] = id;
     self->count++;
 }
 

@@ -5,6 +5,7 @@
 #include "proto/base/array.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
+#include "proto/base/u64.h"
 #include "runner/intake/layout.h"
 
 #include <string.h>
@@ -50,7 +51,7 @@ static void add(struct edits *self, const char *key, uint64_t rev, const char *v
 static void change(struct edits *self, const struct doc *doc, const char *key, const char *value)
 {
     uint64_t next = doc ? doc_fact_next(doc, key) : 1;
-    add(self, key, next > self->now_ms ? next : self->now_ms, value);
+    add(self, key, u64_max(next, self->now_ms), value);
 }
 
 static void change_json(struct edits *self, const struct doc *doc, const char *key,

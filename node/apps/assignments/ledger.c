@@ -1,22 +1,19 @@
 #include "node/apps/assignments/ledger.h"
 
 #include "proto/base/mem.h"
-
-#include <string.h>
+#include "proto/base/u64.h"
 
 #define DAY_MS       86400000
 #define FIRST_GAP_MS 5000
 #define LAST_GAP_MS  3600000
 
-static int compare(uint64_t a, uint64_t b) { return (a > b) - (a < b); }
-
 static int by_time(const void *a, const void *b)
 {
     const struct marking *left = a, *right = b;
-    int order = compare(left->of.student, right->of.student);
-    order = order ? order : compare(left->of.at_ms, right->of.at_ms);
-    order = order ? order : compare(left->created_ms, right->created_ms);
-    return order ? order : compare(left->id, right->id);
+    int order = u64_compare(left->of.student, right->of.student);
+    order = order ? order : u64_compare(left->of.at_ms, right->of.at_ms);
+    order = order ? order : u64_compare(left->created_ms, right->created_ms);
+    return order ? order : u64_compare(left->id, right->id);
 }
 
 static uint64_t order_of(const struct marking *run)
@@ -27,8 +24,8 @@ static uint64_t order_of(const struct marking *run)
 static int by_order(const void *a, const void *b)
 {
     const struct marking *left = a, *right = b;
-    int order = compare(left->of.student, right->of.student);
-    order = order ? order : compare(order_of(left), order_of(right));
+    int order = u64_compare(left->of.student, right->of.student);
+    order = order ? order : u64_compare(order_of(left), order_of(right));
     return order ? order : by_time(a, b);
 }
 
@@ -298,6 +295,6 @@ bool ledger_is_due(const struct ledger_attempt *attempt, uint64_t now_ms)
     if (!attempt->run) /* a clone that still runs decides the commit */
         return doc_hash_is_set(&attempt->files->tree);
     for (uint32_t i = 1; i < attempt->faults && gap_ms < LAST_GAP_MS; i++)
-        gap_ms = gap_ms * 4 < LAST_GAP_MS ? gap_ms * 4 : LAST_GAP_MS;
+        gap_ms = u64_min(gap_ms * 4, LAST_GAP_MS);
     return attempt->state == MARKING_FAULT && now_ms >= attempt->run->created_ms + gap_ms;
 }

@@ -4,6 +4,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/saved.h"
+#include "proto/base/u64.h"
 #include "proto/base/utf8.h"
 
 #include <string.h>
@@ -345,7 +346,7 @@ static int by_place(const void *a, const void *b)
     const struct sheet_change *left = a, *right = b;
     if (left->row != right->row)
         return left->row < right->row ? -1 : 1;
-    return (left->column > right->column) - (left->column < right->column);
+    return u64_compare(left->column, right->column);
 }
 
 /* Columns that the row lacks are added behind its last one. */

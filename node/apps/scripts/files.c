@@ -1,7 +1,9 @@
 #include "node/apps/scripts/files.h"
 
 #include "proto/base/array.h"
+#include "proto/base/dir.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -19,11 +21,6 @@ struct walk {
     size_t entries;
 };
 
-static int by_name(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 /* Returns the names in a folder, in order; owned, as each of them is. */
 static char **list_names(struct walk *walk, int folder, size_t *count)
 {
@@ -32,21 +29,19 @@ static char **list_names(struct walk *walk, int folder, size_t *count)
     int fd = openat(folder, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
     *count = 0;
-    for (const struct dirent *entry; dir && (entry = readdir(dir));) {
-        if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0)
-            continue;
+    for (const char *name; (name = dir_next_name(dir));) {
         if (++walk->entries > ENTRIES_MAX) {
             walk->files->left_out++;
             break;
         }
-        array_append(names, *count, capacity, mem_strdup(entry->d_name));
+        array_append(names, *count, capacity, mem_strdup(name));
     }
     if (dir)
         closedir(dir);
     else
         mem_close_at(&fd);
     if (*count > 0)
-        qsort(names, *count, sizeof *names, by_name);
+        qsort(names, *count, sizeof *names, str_compare_items);
     return names;
 }
 
