@@ -77,7 +77,7 @@ static void free_messages(struct cells_message *messages, size_t count)
     free(messages);
 }
 
-static void free_told(struct cells_told *told, size_t count)
+static void free_format_info(struct cells_told *told, size_t count)
 {
     for (size_t i = 0; i < count; i++)
         free(told[i].title);
@@ -86,7 +86,7 @@ static void free_told(struct cells_told *told, size_t count)
 
 void cells_maker_free(struct cells_maker *self)
 {
-    free_told(self->told, self->told_count);
+    free_format_info(self->told, self->told_count);
     buf_fini(&self->names);
     buf_fini(&self->letters);
     free_messages(self->messages, self->message_count);
@@ -94,7 +94,7 @@ void cells_maker_free(struct cells_maker *self)
 }
 
 /* "<Ring object at 0x7f614bd3a520>" differs from run to run: its address goes. Returns owned. */
-static char *without_addresses(const char *text)
+static char *strip_addresses(const char *text)
 {
     static const char mark[] = " at 0x";
     owned_buf out = BUF_INIT;
@@ -114,7 +114,7 @@ static char *without_addresses(const char *text)
     return mem_strndup(buf_str(&out), to);
 }
 
-static void add_told(struct cells_maker *self, const json_t *test, const char *name)
+static void add_format_info(struct cells_maker *self, const json_t *test, const char *name)
 {
     const char *parts = strstr(name, "::");
     const struct cells_told told = {(uint32_t)self->letters.len, told_credit(test),
@@ -137,10 +137,10 @@ void cells_maker_line(struct cells_maker *self, const char *line, size_t len)
         self->messages = mem_grow(self->messages, &self->message_capacity, self->message_count + 1,
                                   sizeof *self->messages);
         struct cells_message *to = &self->messages[self->message_count++];
-        *to = (struct cells_message){(uint32_t)self->letters.len, without_addresses(message)};
+        *to = (struct cells_message){(uint32_t)self->letters.len, strip_addresses(message)};
         self->message_bytes += sizeof *to + strlen(to->text);
     }
-    add_told(self, test, name);
+    add_format_info(self, test, name);
     buf_append(&self->names, name, strlen(name) + 1);
     buf_putc(&self->letters, letter);
 }
@@ -148,7 +148,7 @@ void cells_maker_line(struct cells_maker *self, const char *line, size_t len)
 /* ---- the shelf ------------------------------------------------------------------------------- */
 
 /* What is used moves to the new half; when that is full the old one goes, and takes its place. */
-struct half {
+struct generation {
     struct cells **items;
     size_t count;
     size_t capacity;
@@ -156,8 +156,8 @@ struct half {
 };
 
 struct cells_shelf {
-    struct half new, old;
-    size_t half_bytes;
+    struct generation new, old;
+    size_t generation_bytes;
     struct cells_names **names;
     size_t name_count;
     size_t name_capacity;
@@ -166,13 +166,13 @@ struct cells_shelf {
 struct cells_shelf *cells_shelf_new(size_t bytes_max)
 {
     struct cells_shelf *self = mem_new(sizeof *self);
-    self->half_bytes = bytes_max / 2;
+    self->generation_bytes = bytes_max / 2;
     return self;
 }
 
 static void release_names(struct cells_shelf *self, struct cells_names *names)
 {
-    if (--names->holders > 0)
+    if (--names->ref_count > 0)
         return;
     byid_remove(self->names, &self->name_count, names->id);
     free(names->items);
@@ -183,45 +183,45 @@ static void release_names(struct cells_shelf *self, struct cells_names *names)
 void cells_release(struct cells_shelf *self, const struct cells *held)
 {
     struct cells *cells = (struct cells *)(uintptr_t)held;
-    if (--cells->holders > 0)
+    if (--cells->ref_count > 0)
         return;
     release_names(self, cells->names);
     free(cells->letters);
     free_messages(cells->messages, cells->message_count);
-    free_told(cells->told, cells->told_count);
+    free_format_info(cells->told, cells->told_count);
     free(cells);
 }
 
-static void drop_half(struct cells_shelf *self, struct half *half)
+static void drop_generation(struct cells_shelf *self, struct generation *generation)
 {
-    for (size_t i = 0; i < half->count; i++)
-        cells_release(self, half->items[i]);
-    free(half->items);
-    *half = (struct half){0};
+    for (size_t i = 0; i < generation->count; i++)
+        cells_release(self, generation->items[i]);
+    free(generation->items);
+    *generation = (struct generation){0};
 }
 
 void cells_shelf_free(struct cells_shelf *self)
 {
     if (!self)
         return;
-    drop_half(self, &self->new);
-    drop_half(self, &self->old);
+    drop_generation(self, &self->new);
+    drop_generation(self, &self->old);
     free(self->names);
     free(self);
 }
 
-static void put(struct cells_shelf *self, struct cells *cells)
+static void put_in_cache(struct cells_shelf *self, struct cells *cells)
 {
-    if (self->new.bytes + cells->bytes > self->half_bytes) {
-        drop_half(self, &self->old);
+    if (self->new.bytes + cells->bytes > self->generation_bytes) {
+        drop_generation(self, &self->old);
         self->old = self->new;
-        self->new = (struct half){0};
+        self->new = (struct generation){0};
     }
     self->new.items = byid_add(self->new.items, &self->new.count, &self->new.capacity, cells);
     self->new.bytes += cells->bytes;
 }
 
-static uint64_t id_of(const struct hash *list)
+static uint64_t hash_to_id(const struct hash *list)
 {
     uint64_t id;
     memcpy(&id, list->bytes, sizeof id);
@@ -230,7 +230,7 @@ static uint64_t id_of(const struct hash *list)
 
 const struct cells *cells_hold(struct cells_shelf *self, const struct hash *list)
 {
-    uint64_t id = id_of(list);
+    uint64_t id = hash_to_id(list);
     struct cells *cells = byid_find(self->new.items, self->new.count, id);
     if (!cells) {
         cells = byid_find(self->old.items, self->old.count, id);
@@ -238,14 +238,14 @@ const struct cells *cells_hold(struct cells_shelf *self, const struct hash *list
             return NULL;
         byid_remove(self->old.items, &self->old.count, id);
         self->old.bytes -= cells->bytes;
-        put(self, cells);
+        put_in_cache(self, cells);
     }
-    cells->holders++;
+    cells->ref_count++;
     return cells;
 }
 
 /* Takes the text. */
-static struct cells_names *intern(struct cells_shelf *self, struct buf *text, size_t count)
+static struct cells_names *intern_names(struct cells_shelf *self, struct buf *text, size_t count)
 {
     uint64_t id = hash_u64(text->data, text->len);
     struct cells_names *names = byid_find(self->names, self->name_count, id);
@@ -258,14 +258,14 @@ static struct cells_names *intern(struct cells_shelf *self, struct buf *text, si
             names->items[i] = at;
         self->names = byid_add(self->names, &self->name_count, &self->name_capacity, names);
     }
-    names->holders++;
+    names->ref_count++;
     return names;
 }
 
-const struct cells *cells_maker_end(struct cells_maker *self, struct cells_shelf *shelf,
+const struct cells *cells_maker_end(struct cells_maker *self, struct cells_shelf *cache,
                                     const struct hash *list)
 {
-    const struct cells *known = cells_hold(shelf, list); /* another request was faster */
+    const struct cells *known = cells_hold(cache, list); /* another request was faster */
     if (known) {
         cells_maker_free(self);
         return known;
@@ -273,19 +273,19 @@ const struct cells *cells_maker_end(struct cells_maker *self, struct cells_shelf
     struct cells *cells = mem_new(sizeof *cells);
     size_t count = self->letters.len;
     size_t name_bytes = self->names.len + count * sizeof(char *);
-    *cells = (struct cells){.id = id_of(list),
-                            .holders = 2, /* the shelf, and the caller */
-                            .names = intern(shelf, &self->names, count),
+    *cells = (struct cells){.id = hash_to_id(list),
+                            .ref_count = 2, /* the shelf, and the caller */
+                            .names = intern_names(cache, &self->names, count),
                             .letters = buf_steal(&self->letters),
                             .messages = self->messages,
                             .message_count = self->message_count,
                             .told = steal_ptr(&self->told),
                             .told_count = self->told_count};
-    bool is_first = cells->names->holders == 1;
+    bool is_first = cells->names->ref_count == 1;
     cells->bytes = sizeof *cells + count + self->message_bytes + (is_first ? name_bytes : 0);
     self->messages = NULL;
     self->message_count = self->told_count = 0;
     cells_maker_free(self);
-    put(shelf, cells);
+    put_in_cache(cache, cells);
     return cells;
 }

@@ -24,7 +24,7 @@ bool cell_is_skip(char letter);        /* skipped, or failed as expected */
 
 struct cells_names {
     uint64_t id; /* of the names, in their order */
-    size_t holders;
+    size_t ref_count;
     size_t count;
     const char **items; /* node ids as the list has them */
     char *text;
@@ -44,7 +44,7 @@ struct cells_told {
 
 struct cells {
     uint64_t id; /* of the list's hash */
-    size_t holders;
+    size_t ref_count;
     struct cells_names *names;
     char *letters;                  /* names->count */
     struct cells_message *messages; /* of bad and skipped tests, in order */
@@ -74,7 +74,7 @@ void cells_maker_free(struct cells_maker *self_owned);
 void cells_maker_line(struct cells_maker *self, const char *line, size_t len);
 
 /* Ends the list, and returns its cells, held as above. */
-const struct cells *cells_maker_end(struct cells_maker *self_owned, struct cells_shelf *shelf,
+const struct cells *cells_maker_end(struct cells_maker *self_owned, struct cells_shelf *cache,
                                     const struct hash *list);
 
 #endif

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static struct words trimmed(const char *at, const char *end)
+static struct words trim_span(const char *at, const char *end)
 {
     while (at < end && (*at == ' ' || *at == '\t'))
         at++;
@@ -22,8 +22,8 @@ static bool is_equal(struct words a, struct words b)
 
 /* ---- places ---------------------------------------------------------------------------------- */
 
-static bool is_students(const char *path, size_t len, const char *module,
-                        const struct doc_grading *grading)
+static bool is_student_file(const char *path, size_t len, const char *module,
+                            const struct doc_grading *grading)
 {
     if (path[0] == '/' || path[0] == '<' ||
         (strlen(module) == len && memcmp(path, module, len) == 0))
@@ -36,7 +36,7 @@ static bool is_students(const char *path, size_t len, const char *module,
 
 /* "calc.py:11: KeyError" or "calc.py:11: in div": returns the bytes of the place, and of its path;
  * 0 for another line. The path of a notebook's cell is "hw1.ipynb, cell 3". */
-static size_t place_length(const char *line, const char *end, size_t *path)
+static size_t measure_location(const char *line, const char *end, size_t *path)
 {
     static const char in_cell[] = ".ipynb, cell ";
     const char *colon = memchr(line, ':', (size_t)(end - line));
@@ -53,24 +53,24 @@ static size_t place_length(const char *line, const char *end, size_t *path)
 }
 
 /* A long traceback has the code above its place, marked with ">", a short one below. */
-static void find_places(const char *text, const char *module, const struct doc_grading *grading,
-                        struct explained *out)
+static void find_locations(const char *text, const char *module, const struct doc_grading *grading,
+                           struct explained *out)
 {
     struct words marked = {0};
     for (const char *line = text, *end; *line; line = end + (*end != '\0')) {
         size_t path;
         end = line + strcspn(line, "\n");
-        size_t len = place_length(line, end, &path);
+        size_t len = measure_location(line, end, &path);
         if (*line == '>')
-            marked = trimmed(line + 1, end);
+            marked = trim_span(line + 1, end);
         if (len == 0)
             continue;
         const char *next = *end ? end + 1 : end;
         struct words below = strncmp(line + len, ": in ", 5) == 0
-                                 ? trimmed(next, next + strcspn(next, "\n"))
+                                 ? trim_span(next, next + strcspn(next, "\n"))
                                  : (struct words){0};
         struct words code = below.len > 0 ? below : marked;
-        if (is_students(line, path, module, grading)) {
+        if (is_student_file(line, path, module, grading)) {
             out->place = (struct words){line, len};
             out->line = code;
         } else if (strlen(module) == path && memcmp(line, module, path) == 0) {
@@ -84,7 +84,7 @@ static void find_places(const char *text, const char *module, const struct doc_g
 static bool find_syntax_error(const char *text, const char *module,
                               const struct doc_grading *grading, struct explain_place *out)
 {
-    static const char before[] = "\nE     File \"", work[] = "/work/", behind[] = "\", line ";
+    static const char before[] = "\nE     File \"", work[] = "/work/", after[] = "\", line ";
     const char *path = strstr(text, before);
     if (!path)
         return false;
@@ -95,11 +95,11 @@ static bool find_syntax_error(const char *text, const char *module,
         path += *path == '/';
     }
     size_t len = strcspn(path, "\"\n");
-    if (strncmp(path + len, behind, strlen(behind)) != 0 ||
-        !is_students(path, len, module, grading))
+    if (strncmp(path + len, after, strlen(after)) != 0 ||
+        !is_student_file(path, len, module, grading))
         return false;
     *out = (struct explain_place){.path = {path, len},
-                                  .line = (uint32_t)strtoul(path + len + strlen(behind), NULL, 10)};
+                                  .line = (uint32_t)strtoul(path + len + strlen(after), NULL, 10)};
     return true;
 }
 
@@ -110,7 +110,7 @@ bool explain_place(const char *longrepr, const char *module, const struct doc_gr
     struct explained found = {0};
     if (find_syntax_error(longrepr, module, grading, out))
         return true;
-    find_places(longrepr, module, grading, &found);
+    find_locations(longrepr, module, grading, &found);
     const char *at = found.place.at;
     if (!at)
         return false;
@@ -126,7 +126,7 @@ bool explain_place(const char *longrepr, const char *module, const struct doc_gr
 /* ---- comparisons ----------------------------------------------------------------------------- */
 
 /* Splits "a == b" at the one that stands in no brackets and no quotes. */
-static bool split(struct words text, struct words *left, struct words *right)
+static bool split_comparison(struct words text, struct words *left, struct words *right)
 {
     int depth = 0;
     char quote = '\0';
@@ -149,21 +149,21 @@ static bool split(struct words text, struct words *left, struct words *right)
     }
     if (!found || quote)
         return false;
-    *left = trimmed(text.at, found);
-    *right = trimmed(found + 4, text.at + text.len);
+    *left = trim_span(text.at, found);
+    *right = trim_span(found + 4, text.at + text.len);
     return left->len > 0 && right->len > 0;
 }
 
-static struct words behind_assert(struct words line)
+static struct words strip_assert(struct words line)
 {
     static const char word[] = "assert ";
     size_t len = strlen(word);
     if (line.len <= len || memcmp(line.at, word, len) != 0)
         return (struct words){0};
-    return trimmed(line.at + len, line.at + line.len);
+    return trim_span(line.at + len, line.at + line.len);
 }
 
-static struct words without_brackets(struct words text)
+static struct words strip_brackets(struct words text)
 {
     int depth = 0;
     if (text.len < 3 || text.at[0] != '(' || memchr(text.at, ',', text.len))
@@ -173,7 +173,7 @@ static struct words without_brackets(struct words text)
         if (depth == 0)
             return text;
     }
-    return trimmed(text.at + 1, text.at + text.len - 1);
+    return trim_span(text.at + 1, text.at + text.len - 1);
 }
 
 /* Which side the test expects: the one that is written in it as it is, or calls nothing. Where both
@@ -181,7 +181,7 @@ static struct words without_brackets(struct words text)
 static bool expects_left(struct words check, struct words left, struct words right)
 {
     struct words a, b;
-    if (!check.at || !split(check, &a, &b))
+    if (!check.at || !split_comparison(check, &a, &b))
         return false;
     bool is_left = is_equal(a, left), is_right = is_equal(b, right);
     if (is_left != is_right)
@@ -189,18 +189,18 @@ static bool expects_left(struct words check, struct words left, struct words rig
     return !memchr(a.at, '(', a.len) && memchr(b.at, '(', b.len);
 }
 
-static void compare(const char *message, struct explained *out)
+static void parse_comparison(const char *message, struct explained *out)
 {
-    struct words first = trimmed(message, message + strcspn(message, "\n"));
-    struct words shown = behind_assert(first), left, right;
+    struct words first = trim_span(message, message + strcspn(message, "\n"));
+    struct words shown = strip_assert(first), left, right;
     static const char error[] = "AssertionError: ";
     if (!shown.at && first.len > strlen(error) && memcmp(first.at, error, strlen(error)) == 0)
-        shown = behind_assert(trimmed(first.at + strlen(error), first.at + first.len));
-    if (!shown.at || !split(shown, &left, &right))
+        shown = strip_assert(trim_span(first.at + strlen(error), first.at + first.len));
+    if (!shown.at || !split_comparison(shown, &left, &right))
         return;
-    bool is_left = expects_left(behind_assert(out->check), left, right);
-    out->expected = without_brackets(is_left ? left : right);
-    out->got = without_brackets(is_left ? right : left);
+    bool is_left = expects_left(strip_assert(out->check), left, right);
+    out->expected = strip_brackets(is_left ? left : right);
+    out->got = strip_brackets(is_left ? right : left);
 }
 
 void explain(const char *message, const char *longrepr, const char *module,
@@ -208,7 +208,7 @@ void explain(const char *message, const char *longrepr, const char *module,
 {
     *out = (struct explained){0};
     if (longrepr)
-        find_places(longrepr, module, grading, out);
+        find_locations(longrepr, module, grading, out);
     if (message)
-        compare(message, out);
+        parse_comparison(message, out);
 }

@@ -9,27 +9,27 @@
 
 /* One failure of the test at hand. */
 struct failure {
-    uint64_t words; /* hash of what it said */
+    uint64_t message_hash; /* hash of what it said */
     uint32_t p;
 };
 
-static int by_words(const void *a, const void *b)
+static int by_message(const void *a, const void *b)
 {
     const struct failure *left = a, *right = b;
-    if (left->words != right->words)
-        return left->words < right->words ? -1 : 1;
+    if (left->message_hash != right->message_hash)
+        return left->message_hash < right->message_hash ? -1 : 1;
     return u64_compare(left->p, right->p);
 }
 
-static uint64_t hash_words(const char *text) { return text ? hash_u64(text, strlen(text)) : 0; }
+static uint64_t hash_message(const char *text) { return text ? hash_u64(text, strlen(text)) : 0; }
 
-static uint64_t mixed(uint64_t a, uint64_t b)
+static uint64_t combine_hashes(uint64_t a, uint64_t b)
 {
     const uint64_t both[] = {a, b};
     return hash_u64(both, sizeof both);
 }
 
-static uint64_t function_of(const struct matrix *matrix, uint32_t test)
+static uint64_t hash_function_name(const struct matrix *matrix, uint32_t test)
 {
     const char *name = matrix->tests[test];
     return hash_u64(name, matrix_function_length(name, matrix->modules[test]));
@@ -41,14 +41,15 @@ static void add_test(struct fault *fault, uint32_t test)
 }
 
 /* Adds failures of a test that say the same, in order of their projects. */
-static void add(struct faults *self, struct table *known, const struct matrix *matrix,
-                uint32_t test, const struct failure *failures, size_t count)
+static void add_failures(struct faults *self, struct table *known, const struct matrix *matrix,
+                         uint32_t test, const struct failure *failures, size_t count)
 {
     owned_mem uint32_t *projects = mem_new_array(count, sizeof *projects);
     for (size_t i = 0; i < count; i++)
         projects[i] = failures[i].p;
-    uint64_t who = hash_u64(projects, count * sizeof *projects);
-    uint64_t keys[] = {mixed(who, function_of(matrix, test)), mixed(who, failures[0].words)};
+    uint64_t projects_hash = hash_u64(projects, count * sizeof *projects);
+    uint64_t keys[] = {combine_hashes(projects_hash, hash_function_name(matrix, test)),
+                       combine_hashes(projects_hash, failures[0].message_hash)};
     uint32_t at = TABLE_NONE;
     for (size_t i = 0; i < countof(keys) && at == TABLE_NONE; i++)
         at = *table_at(known, keys[i]);
@@ -85,13 +86,14 @@ void faults_init(struct faults *out, const struct matrix *matrix)
         for (uint32_t p = 0; p < projects; p++)
             if (cell_is_bad(matrix_letter(matrix, p, t)))
                 failures[count++] = (struct failure){
-                    hash_words(matrix->messages[(size_t)p * matrix->test_count + t]), p};
+                    hash_message(matrix->messages[(size_t)p * matrix->test_count + t]), p};
         if (count > 1)
-            qsort(failures, count, sizeof *failures, by_words);
+            qsort(failures, count, sizeof *failures, by_message);
         for (size_t from = 0, end; from < count; from = end) {
-            for (end = from + 1; end < count && failures[end].words == failures[from].words;)
+            for (end = from + 1;
+                 end < count && failures[end].message_hash == failures[from].message_hash;)
                 end++;
-            add(out, &known, matrix, t, &failures[from], end - from);
+            add_failures(out, &known, matrix, t, &failures[from], end - from);
         }
     }
     if (out->count > 1)

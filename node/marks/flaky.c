@@ -10,7 +10,7 @@ void flaky_fini(struct flaky *self)
     self->tests = NULL;
 }
 
-static void keep(json_t *to, const char *key, const json_t *from, const char *from_key)
+static void copy_string_field(json_t *to, const char *key, const json_t *from, const char *from_key)
 {
     const char *text = json_in_str(from, from_key, NULL);
     if (text)
@@ -23,23 +23,23 @@ void flaky_take(struct flaky *self, const char *line, size_t len)
     const char *test = json_in_str(item, "test", NULL);
     if (!test)
         return;
-    json_t *kept = json_object();
-    keep(kept, "outcome", item, "outcome");
-    keep(kept, "passes_only", item, "passes_only");
-    json_object_set_new(self->tests, test, kept);
+    json_t *entry = json_object();
+    copy_string_field(entry, "outcome", item, "outcome");
+    copy_string_field(entry, "passes_only", item, "passes_only");
+    json_object_set_new(self->tests, test, entry);
 }
 
 void flaky_take_earlier(struct flaky *self, const char *line, size_t len)
 {
     owned_json *item = json_in_parse(line, len, NULL);
     const char *test = json_in_str(item, "test", NULL);
-    json_t *kept = test ? json_object_get(self->tests, test) : NULL;
-    if (kept)
-        keep(kept, "before", item, "outcome");
+    json_t *entry = test ? json_object_get(self->tests, test) : NULL;
+    if (entry)
+        copy_string_field(entry, "before", item, "outcome");
 }
 
 /* 1 good, -1 bad, 0 neither: what was skipped says nothing. */
-static int sign_of(const char *outcome)
+static int classify_outcome(const char *outcome)
 {
     if (strcmp(outcome, "passed") == 0 || strcmp(outcome, "xpassed") == 0)
         return 1;
@@ -49,15 +49,15 @@ static int sign_of(const char *outcome)
 void flaky_each(const struct flaky *self, flaky_fn *fn, void *arg)
 {
     const char *test;
-    json_t *kept;
-    json_object_foreach(self->tests, test, kept)
+    json_t *entry;
+    json_object_foreach(self->tests, test, entry)
     {
-        const char *outcome = json_in_str(kept, "outcome", "error");
-        const char *only = json_in_str(kept, "passes_only", NULL);
-        const char *before = json_in_str(kept, "before", NULL);
-        if (before && sign_of(before) * sign_of(outcome) >= 0)
+        const char *outcome = json_in_str(entry, "outcome", "error");
+        const char *passes_only = json_in_str(entry, "passes_only", NULL);
+        const char *before = json_in_str(entry, "before", NULL);
+        if (before && classify_outcome(before) * classify_outcome(outcome) >= 0)
             before = NULL;
-        if (only || before)
-            fn(arg, test, outcome, only, before);
+        if (passes_only || before)
+            fn(arg, test, outcome, passes_only, before);
     }
 }

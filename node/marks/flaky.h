@@ -21,9 +21,9 @@ void flaky_take(struct flaky *self, const char *line, size_t len);
  */
 void flaky_take_earlier(struct flaky *self, const char *line, size_t len);
 
-/* Calls `fn` with each that is flaky: `only` is "alone" or "together", the way in which it passes;
- * `before` the outcome of an earlier run. One of them may be NULL. */
-typedef void flaky_fn(void *arg, const char *test, const char *outcome, const char *only,
+/* Calls `fn` with each that is flaky: `passes_only` is "alone" or "together", the way in which it
+ * passes; `before` the outcome of an earlier run. One of them may be NULL. */
+typedef void flaky_fn(void *arg, const char *test, const char *outcome, const char *passes_only,
                       const char *before);
 void flaky_each(const struct flaky *self, flaky_fn *fn, void *arg);
 

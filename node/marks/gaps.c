@@ -18,7 +18,7 @@ static const struct {
 };
 
 /* A loss of unknown content cannot belong to anything that was created after it was found. */
-static struct gaps find(struct gap_causes causes, uint64_t assignment, uint64_t created_ms)
+static struct gaps find_gaps(struct gap_causes causes, uint64_t assignment, uint64_t created_ms)
 {
     struct gaps gaps = {.has[GAP_STALE] = causes.is_stale,
                         .has[GAP_PEER] = causes.has_peer_lost && assignment};
@@ -35,7 +35,7 @@ static struct gaps find(struct gap_causes causes, uint64_t assignment, uint64_t 
 struct gaps gaps_of_assignment(struct gap_causes causes, uint64_t id, uint64_t created_ms)
 {
     assert(id != 0);
-    return find(causes, id, created_ms);
+    return find_gaps(causes, id, created_ms);
 }
 
 /* A rerun shares the adjusted marks of its origin, whose age is unknown here. */
@@ -44,10 +44,10 @@ struct gaps gaps_of_evaluation(struct gap_causes causes, const struct doc *doc)
     if (!doc->req || doc_origin(doc) != doc->id)
         return gaps_of_node(causes);
     bool is_class = doc->req->hand_in.assignment == doc->id;
-    return find(causes, is_class ? doc->id : 0, doc->req->created_ms);
+    return find_gaps(causes, is_class ? doc->id : 0, doc->req->created_ms);
 }
 
-struct gaps gaps_of_node(struct gap_causes causes) { return find(causes, 0, 0); }
+struct gaps gaps_of_node(struct gap_causes causes) { return find_gaps(causes, 0, 0); }
 
 bool gaps_is_lost(struct gap_causes causes, uint64_t eval)
 {

@@ -9,15 +9,15 @@ bool mark_read_out_of(const char *text, uint32_t *hundredths)
 {
     uint64_t value = 0;
     unsigned decimals = 0;
-    bool is_behind = false;
+    bool is_after_point = false;
     const char *at = text;
     for (; *at && value <= HUNDREDTHS_MAX; at++) {
         bool is_digit = *at >= '0' && *at <= '9';
         if (is_digit && decimals < 2) {
             value = value * 10 + (uint64_t)(*at - '0');
-            decimals += is_behind;
-        } else if ((*at == '.' || *at == ',') && !is_behind && at > text) {
-            is_behind = true;
+            decimals += is_after_point;
+        } else if ((*at == '.' || *at == ',') && !is_after_point && at > text) {
+            is_after_point = true;
         } else if (*at != '0') { /* "20.00000", as Moodle has it */
             return false;
         }
@@ -55,8 +55,8 @@ void mark_put(const struct summary_project *project, uint32_t out_of, char point
         grade_put(mark_hundredths(project, out_of), point, to);
 }
 
-static void put_nota(bool has_nota, uint32_t nota_e5, uint32_t scale, uint32_t out_of,
-                     struct buf *to)
+static void put_automatic_mark(bool has_nota, uint32_t nota_e5, uint32_t scale, uint32_t out_of,
+                               struct buf *to)
 {
     if (has_nota)
         grade_put(grade_convert(nota_e5, scale, out_of), '.', to);
@@ -68,16 +68,17 @@ void mark_put_origin(const struct summary_project *project, uint32_t out_of, str
 {
     buf_puts(to, mark_has_nota(project) ? "adjusted from " : "set by hand");
     if (mark_has_nota(project))
-        put_nota(true, project->marks.nota_e5, project->marks.scale, out_of, to);
+        put_automatic_mark(true, project->marks.nota_e5, project->marks.scale, out_of, to);
 }
 
 void mark_put_change(const struct summary_project *project, uint32_t out_of, struct buf *to)
 {
-    const struct adjustment *then = project->adjustment;
+    const struct adjustment *adjustment = project->adjustment;
     buf_puts(to, "the automatic mark has changed from ");
-    put_nota(then->has_nota, then->nota_e5, then->scale, out_of, to);
+    put_automatic_mark(adjustment->has_nota, adjustment->nota_e5, adjustment->scale, out_of, to);
     buf_puts(to, " to ");
-    put_nota(mark_has_nota(project), project->marks.nota_e5, project->marks.scale, out_of, to);
+    put_automatic_mark(mark_has_nota(project), project->marks.nota_e5, project->marks.scale, out_of,
+                       to);
     buf_puts(to, " since the adjustment");
 }
 

@@ -8,10 +8,10 @@
 #include <assert.h>
 #include <string.h>
 
-#define UNREAL UINT32_MAX /* no column of its own: it stands for those of its function */
+#define NO_COLUMN UINT32_MAX /* no column of its own: it stands for those of its function */
 
 /* One module of one project. */
-struct place {
+struct module_run {
     const struct summary_module *module;
     const struct cells *cells; /* NULL: it said nothing of its tests */
     const uint32_t *columns;   /* of each of its tests; NULL without cells */
@@ -31,8 +31,8 @@ struct column {
 
 struct builder {
     struct matrix *out;
-    struct place *places; /* in order of (path, project) */
-    size_t place_count;
+    struct module_run *runs; /* in order of (path, project) */
+    size_t run_count;
     struct column *columns; /* of all modules */
     size_t column_count;
     size_t column_capacity;
@@ -58,28 +58,28 @@ bool matrix_is_lost(const struct summary_module *module)
 
 static int by_path(const void *a, const void *b)
 {
-    const struct summary_module *left = ((const struct place *)a)->module;
-    const struct summary_module *right = ((const struct place *)b)->module;
+    const struct summary_module *left = ((const struct module_run *)a)->module;
+    const struct summary_module *right = ((const struct module_run *)b)->module;
     int order = strcmp(left->path, right->path);
     return order ? order : u64_compare(left->p, right->p);
 }
 
-static void find_places(struct builder *self, matrix_find_fn *find, void *arg)
+static void collect_runs(struct builder *self, matrix_find_fn *find, void *arg)
 {
     const struct summary *summary = self->out->summary;
-    self->places = mem_new_array(summary->module_count + 1, sizeof *self->places);
+    self->runs = mem_new_array(summary->module_count + 1, sizeof *self->runs);
     self->out->lacks_details = mem_new_array(summary->project_count + 1, sizeof(bool));
     for (size_t i = 0; i < summary->module_count; i++) {
-        struct place place = {.module = &summary->modules[i]};
-        bool has_list = matrix_has_list(place.module);
+        struct module_run module_run = {.module = &summary->modules[i]};
+        bool has_list = matrix_has_list(module_run.module);
         if (has_list)
-            place.cells = find(arg, place.module);
-        self->out->waiting += has_list && !place.cells;
-        self->out->lacks_details[place.module->p] |= has_list && !place.cells;
-        if (has_list ? place.cells != NULL : matrix_is_lost(place.module))
-            self->places[self->place_count++] = place;
+            module_run.cells = find(arg, module_run.module);
+        self->out->waiting += has_list && !module_run.cells;
+        self->out->lacks_details[module_run.module->p] |= has_list && !module_run.cells;
+        if (has_list ? module_run.cells != NULL : matrix_is_lost(module_run.module))
+            self->runs[self->run_count++] = module_run;
     }
-    qsort(self->places, self->place_count, sizeof *self->places, by_path);
+    qsort(self->runs, self->run_count, sizeof *self->runs, by_path);
 }
 
 /* ---- columns --------------------------------------------------------------------------------- */
@@ -103,7 +103,7 @@ static uint32_t add_column(struct builder *self, struct table *functions, const 
                  (struct column){.name = name,
                                  .module = module,
                                  .function = *first,
-                                 .next = UNREAL,
+                                 .next = NO_COLUMN,
                                  .last = at,
                                  .is_only_missing = true});
     struct column *function = &self->columns[*first];
@@ -120,15 +120,16 @@ struct tables {
     struct table maps;      /* by the list of names */
 };
 
-static uint32_t add_map(struct builder *self, struct tables *tables, const struct place *place)
+static uint32_t add_map(struct builder *self, struct tables *tables,
+                        const struct module_run *module_run)
 {
-    const struct cells_names *names = place->cells->names;
+    const struct cells_names *names = module_run->cells->names;
     uint32_t *map = mem_new_array(names->count + 1, sizeof *map);
     for (size_t i = 0; i < names->count; i++) {
         const char *name = names->items[i];
         uint32_t *at = table_at(&tables->columns, hash_u64(name, strlen(name)));
         if (*at == TABLE_NONE)
-            *at = add_column(self, &tables->functions, name, place->module->path);
+            *at = add_column(self, &tables->functions, name, module_run->module->path);
         map[i] = *at;
     }
     self->maps = mem_grow(self->maps, &self->map_capacity, self->map_count + 1, sizeof *self->maps);
@@ -142,24 +143,24 @@ static void find_columns(struct builder *self, size_t from, size_t end)
     struct tables tables = {0};
     size_t before = self->column_count;
     for (size_t i = from; i < end; i++) {
-        struct place *place = &self->places[i];
-        if (!place->cells)
+        struct module_run *module_run = &self->runs[i];
+        if (!module_run->cells)
             continue;
-        uint32_t *map = table_at(&tables.maps, place->cells->names->id);
+        uint32_t *map = table_at(&tables.maps, module_run->cells->names->id);
         if (*map == TABLE_NONE)
-            *map = add_map(self, &tables, place);
+            *map = add_map(self, &tables, module_run);
         assert(self->maps && *map < self->map_count);
-        place->columns = self->maps[*map];
-        for (size_t t = 0; t < place->cells->names->count; t++)
-            self->columns[place->columns[t]].is_only_missing &=
-                place->module->is_given && place->cells->letters[t] == 'E';
+        module_run->columns = self->maps[*map];
+        for (size_t t = 0; t < module_run->cells->names->count; t++)
+            self->columns[module_run->columns[t]].is_only_missing &=
+                module_run->module->is_given && module_run->cells->letters[t] == 'E';
     }
     if (self->column_count == before) /* all that is known is that it went wrong */
-        add_column(self, &tables.functions, self->places[from].module->path,
-                   self->places[from].module->path);
+        add_column(self, &tables.functions, self->runs[from].module->path,
+                   self->runs[from].module->path);
     for (size_t i = from; i < end; i++) {
-        self->places[i].first = before;
-        self->places[i].end = self->column_count;
+        self->runs[i].first = before;
+        self->runs[i].end = self->column_count;
     }
     table_fini(&tables.columns);
     table_fini(&tables.functions);
@@ -174,7 +175,7 @@ static void number_columns(struct builder *self)
     for (size_t i = 0; i < self->column_count; i++) {
         struct column *column = &self->columns[i];
         bool is_plain = column->name[matrix_function_length(column->name, column->module)] == '\0';
-        column->index = UNREAL;
+        column->index = NO_COLUMN;
         if (is_plain && column->is_only_missing && self->columns[column->function].has_parameters)
             continue;
         column->index = (uint32_t)out->test_count;
@@ -185,27 +186,27 @@ static void number_columns(struct builder *self)
 
 /* ---- letters --------------------------------------------------------------------------------- */
 
-static void put(struct builder *self, uint32_t p, const struct column *column, char letter,
-                const char *message)
+static void put_cell(struct builder *self, uint32_t p, const struct column *column, char letter,
+                     const char *message)
 {
     size_t at = (size_t)p * self->out->test_count + column->index;
-    if (column->index == UNREAL)
+    if (column->index == NO_COLUMN)
         return;
     self->out->letters[at] = letter;
     self->out->messages[at] = message;
 }
 
-static void put_told(struct builder *self, const struct place *place)
+static void put_format_info(struct builder *self, const struct module_run *module_run)
 {
     struct matrix *out = self->out;
-    for (size_t i = 0; place->columns && i < place->cells->told_count; i++) {
-        const struct cells_told *told = &place->cells->told[i];
-        uint32_t index = self->columns[place->columns[told->test]].index;
-        if (index == UNREAL)
+    for (size_t i = 0; module_run->columns && i < module_run->cells->told_count; i++) {
+        const struct cells_told *told = &module_run->cells->told[i];
+        uint32_t index = self->columns[module_run->columns[told->test]].index;
+        if (index == NO_COLUMN)
             continue;
         array_append(out->told, out->told_count, self->told_capacity,
-                     (struct matrix_told){place->module->p * out->test_count + index, index,
-                                          place->module, told});
+                     (struct matrix_told){module_run->module->p * out->test_count + index, index,
+                                          module_run->module, told});
     }
 }
 
@@ -229,24 +230,24 @@ struct score matrix_score(const struct matrix *self, const struct scores *scores
                      self->letters[cell->cell]);
 }
 
-static void put_place(struct builder *self, const struct place *place)
+static void put_run(struct builder *self, const struct module_run *module_run)
 {
-    uint32_t p = place->module->p;
-    const char *why = place->module->rec ? place->module->rec->message : NULL;
-    for (size_t i = place->first; !place->columns && i < place->end; i++)
-        put(self, p, &self->columns[i], 'E', why);
-    for (uint32_t t = 0; place->columns && t < place->cells->names->count; t++) {
-        uint32_t at = place->columns[t];
-        char letter = place->cells->letters[t];
-        const char *message = cells_message(place->cells, t);
-        bool is_whole = self->columns[at].index == UNREAL;
-        for (at = is_whole ? self->columns[at].function : at; at != UNREAL;
-             at = is_whole ? self->columns[at].next : UNREAL)
-            put(self, p, &self->columns[at], letter, message);
+    uint32_t p = module_run->module->p;
+    const char *why = module_run->module->rec ? module_run->module->rec->message : NULL;
+    for (size_t i = module_run->first; !module_run->columns && i < module_run->end; i++)
+        put_cell(self, p, &self->columns[i], 'E', why);
+    for (uint32_t t = 0; module_run->columns && t < module_run->cells->names->count; t++) {
+        uint32_t at = module_run->columns[t];
+        char letter = module_run->cells->letters[t];
+        const char *message = cells_message(module_run->cells, t);
+        bool is_whole_function = self->columns[at].index == NO_COLUMN;
+        for (at = is_whole_function ? self->columns[at].function : at; at != NO_COLUMN;
+             at = is_whole_function ? self->columns[at].next : NO_COLUMN)
+            put_cell(self, p, &self->columns[at], letter, message);
     }
 }
 
-static int fill(struct builder *self, struct err *err)
+static int fill_cells(struct builder *self, struct err *err)
 {
     struct matrix *out = self->out;
     size_t projects = out->summary->project_count;
@@ -258,9 +259,9 @@ static int fill(struct builder *self, struct err *err)
     out->letters = mem_new(count + 1);
     out->messages = mem_new_array(count + 1, sizeof *out->messages);
     memset(out->letters, CELL_NONE, count);
-    for (size_t i = 0; i < self->place_count; i++) {
-        put_place(self, &self->places[i]);
-        put_told(self, &self->places[i]);
+    for (size_t i = 0; i < self->run_count; i++) {
+        put_run(self, &self->runs[i]);
+        put_format_info(self, &self->runs[i]);
     }
     if (out->told)
         qsort(out->told, out->told_count, sizeof *out->told, by_cell);
@@ -272,20 +273,20 @@ int matrix_init(struct matrix *out, const struct summary *summary, matrix_find_f
 {
     struct builder builder = {.out = out};
     *out = (struct matrix){.summary = summary};
-    find_places(&builder, find, arg);
-    for (size_t from = 0, end; from < builder.place_count; from = end) {
-        const char *path = builder.places[from].module->path;
+    collect_runs(&builder, find, arg);
+    for (size_t from = 0, end; from < builder.run_count; from = end) {
+        const char *path = builder.runs[from].module->path;
         for (end = from + 1;
-             end < builder.place_count && strcmp(builder.places[end].module->path, path) == 0;)
+             end < builder.run_count && strcmp(builder.runs[end].module->path, path) == 0;)
             end++;
         find_columns(&builder, from, end);
     }
-    int rc = fill(&builder, err);
+    int rc = fill_cells(&builder, err);
     for (size_t i = 0; i < builder.map_count; i++)
         free(builder.maps[i]);
     free(builder.maps);
     free(builder.columns);
-    free(builder.places);
+    free(builder.runs);
     if (rc)
         matrix_fini(out);
     return rc;

@@ -11,7 +11,7 @@
 #include <assert.h>
 #include <string.h>
 
-#define SEVERAL         (-1) /* in a table, in the place of an item's number */
+#define AMBIGUOUS       (-1) /* in a table, in the place of an item's number */
 #define SUGGESTIONS_MAX 4
 #define QUOTED_MAX      100 /* bytes of a name in a message */
 
@@ -35,29 +35,29 @@ void names_add(struct names *self, const char *name, const char *shown)
 /* ---- tables ---------------------------------------------------------------------------------- */
 
 /* Returns owned. */
-static char *key_of(enum names_table which, const char *text)
+static char *make_key(enum names_table which, const char *text)
 {
     return which == NAMES_FOLDED ? people_fold(text) : mem_strdup(text);
 }
 
-static void enter(json_t *table, enum names_table which, const char *text, json_int_t at)
+static void insert_name(json_t *table, enum names_table which, const char *text, json_int_t at)
 {
-    owned_mem char *key = key_of(which, text);
+    owned_mem char *key = make_key(which, text);
     const json_t *other = json_object_get(table, key);
     json_object_set_new_nocheck(
-        table, key, json_integer(other && json_integer_value(other) != at ? SEVERAL : at));
+        table, key, json_integer(other && json_integer_value(other) != at ? AMBIGUOUS : at));
 }
 
-static const json_t *table_of(struct names *self, enum names_table which)
+static const json_t *get_table(struct names *self, enum names_table which)
 {
     if (self->tables[which])
         return self->tables[which];
     json_t *table = self->tables[which] = json_object();
     for (size_t i = 0; i < self->count; i++) {
         if (which != NAMES_SHOWN)
-            enter(table, which, self->items[i].name, (json_int_t)i);
+            insert_name(table, which, self->items[i].name, (json_int_t)i);
         if (which != NAMES_EXACT)
-            enter(table, which, self->items[i].shown, (json_int_t)i);
+            insert_name(table, which, self->items[i].shown, (json_int_t)i);
     }
     return table;
 }
@@ -67,7 +67,7 @@ static const json_t *table_of(struct names *self, enum names_table which)
 enum likeness { LIKE_EQUAL, LIKE_PART, LIKE_NOT };
 
 /* Returns owned: folded, and one word for opt_nearest(). */
-static char *as_word(const char *text)
+static char *fold_to_word(const char *text)
 {
     char *word = people_fold(text);
     for (char *at = word; (at = strchr(at, ' ')) != NULL;)
@@ -75,9 +75,9 @@ static char *as_word(const char *text)
     return word;
 }
 
-static enum likeness likeness_of(const char *wanted_word, const char *text)
+static enum likeness rate_likeness(const char *wanted_word, const char *text)
 {
-    owned_mem char *word = as_word(text);
+    owned_mem char *word = fold_to_word(text);
     if (strcmp(word, wanted_word) == 0)
         return LIKE_EQUAL;
     return wanted_word[0] && strstr(word, wanted_word) ? LIKE_PART : LIKE_NOT;
@@ -90,7 +90,7 @@ static const struct names_item *find_nearest(const struct names *self, const cha
     size_t len;
     size_t before = 0;
     for (size_t i = 0; i < self->count; i++) {
-        owned_mem char *word = as_word(self->items[i].shown);
+        owned_mem char *word = fold_to_word(self->items[i].shown);
         buf_printf(&words, "%s ", path_base_name(word));
     }
     const char *nearest = opt_nearest(path_base_name(wanted_word), buf_str(&words), &len);
@@ -102,10 +102,10 @@ static const struct names_item *find_nearest(const struct names *self, const cha
 }
 
 /* The display name, unless a namesake has it too. */
-static const char *label_of(const struct names *self, const struct names_item *item)
+static const char *choose_label(const struct names *self, const struct names_item *item)
 {
     const json_t *found = json_object_get(self->tables[NAMES_SHOWN], item->shown);
-    return json_integer_value(found) == SEVERAL ? item->name : item->shown;
+    return json_integer_value(found) == AMBIGUOUS ? item->name : item->shown;
 }
 
 static void put_quoted(const char *name, struct buf *out)
@@ -118,23 +118,23 @@ static void put_quoted(const char *name, struct buf *out)
 /* Lists the items that contain `wanted`, else the nearest one, else all items if they are few. */
 static void put_suggestions(const struct names *self, const char *wanted, struct buf *out)
 {
-    owned_mem char *word = as_word(wanted);
+    owned_mem char *word = fold_to_word(wanted);
     const char *found[SUGGESTIONS_MAX];
     enum likeness best = LIKE_NOT;
     size_t count = 0;
     for (size_t i = 0; i < self->count; i++) {
         const struct names_item *item = &self->items[i];
-        enum likeness of_name = likeness_of(word, item->name);
-        enum likeness of_shown = likeness_of(word, item->shown);
+        enum likeness of_name = rate_likeness(word, item->name);
+        enum likeness of_shown = rate_likeness(word, item->shown);
         enum likeness like = of_name < of_shown ? of_name : of_shown;
         count = like < best ? 0 : count;
         best = like < best ? like : best;
         if (like == best && count++ < SUGGESTIONS_MAX)
-            found[count - 1] = label_of(self, item);
+            found[count - 1] = choose_label(self, item);
     }
     const struct names_item *nearest = best == LIKE_NOT ? find_nearest(self, word) : NULL;
     if (nearest) {
-        found[0] = label_of(self, nearest);
+        found[0] = choose_label(self, nearest);
         count = 1;
     }
     if (count == 0 || (best == LIKE_NOT && count > SUGGESTIONS_MAX))
@@ -149,7 +149,8 @@ static void put_suggestions(const struct names *self, const char *wanted, struct
     buf_putc(out, '?');
 }
 
-static int refuse(const struct names *self, const char *wanted, bool is_several, struct err *err)
+static int refuse_name(const struct names *self, const char *wanted, bool is_ambiguous,
+                       struct err *err)
 {
     bool is_project = self->kind == NAMES_PROJECTS;
     owned_buf text = BUF_INIT;
@@ -157,8 +158,8 @@ static int refuse(const struct names *self, const char *wanted, bool is_several,
     put_suggestions(self, wanted, &text);
     return err_refuse(err, ERR_NOT_FOUND, is_project ? "project-not-found" : "module-not-found",
                       "%s %s %s", is_project ? "the evaluation has" : "there is",
-                      is_project ? (is_several ? "more than one project" : "no project")
-                                 : (is_several ? "more than one module" : "no module"),
+                      is_project ? (is_ambiguous ? "more than one project" : "no project")
+                                 : (is_ambiguous ? "more than one module" : "no module"),
                       buf_str(&text));
 }
 
@@ -168,15 +169,15 @@ int names_find(struct names *self, const char *wanted, size_t *at, struct err *e
 {
     const json_t *found = NULL;
     for (enum names_table which = 0; !found && which < NAMES_TABLES; which++) {
-        owned_mem char *key = key_of(which, wanted);
-        found = json_object_get(table_of(self, which), key);
+        owned_mem char *key = make_key(which, wanted);
+        found = json_object_get(get_table(self, which), key);
     }
-    if (!found || json_integer_value(found) == SEVERAL)
-        return refuse(self, wanted, found != NULL, err);
+    if (!found || json_integer_value(found) == AMBIGUOUS)
+        return refuse_name(self, wanted, found != NULL, err);
     assert(self->items);
     const struct names_item *item = &self->items[json_integer_value(found)];
     if (!people_are_alike(wanted, item->name) && !people_are_alike(wanted, item->shown))
-        return refuse(self, wanted, false, err);
+        return refuse_name(self, wanted, false, err);
     *at = (size_t)json_integer_value(found);
     return 0;
 }

@@ -71,8 +71,8 @@ void result_put_count(const struct summary_project *project, const char *before,
 }
 
 bool result_is_lost_skip(const struct scores *scores, const struct summary_module *module,
-                         const char *test, const struct credit *told, char letter)
+                         const char *test, const struct credit *reported, char letter)
 {
     return cell_is_skip(letter) && scores_counts_skips(scores, module) &&
-           scores_of(scores, module, test, told, letter).points > 0;
+           scores_of(scores, module, test, reported, letter).points > 0;
 }

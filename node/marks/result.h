@@ -43,6 +43,6 @@ void result_put_count(const struct summary_project *project, const char *before,
 /* Whether a test with this letter (cells.h) was skipped or failed as expected, and that costs
  * points. The rest is as for scores_of(). */
 bool result_is_lost_skip(const struct scores *scores, const struct summary_module *module,
-                         const char *test, const struct credit *told, char letter);
+                         const char *test, const struct credit *reported, char letter);
 
 #endif

@@ -23,7 +23,7 @@ uint64_t review_id(uint64_t subject)
 }
 
 /* A project's name may be longer than a key. Returns owned. */
-static char *key_of(const char *project)
+static char *make_mark_key(const char *project)
 {
     return mem_printf("mark/%016" PRIx64, hash_u64(project, strlen(project)));
 }
@@ -37,7 +37,7 @@ void adjustment_fini(struct adjustment *self)
     *self = (struct adjustment){0};
 }
 
-static int refuse(struct err *err, const char *why)
+static int refuse_adjustment(struct err *err, const char *why)
 {
     return err_refuse(err, ERR_UNPROCESSABLE, "bad-adjustment", "%s", why);
 }
@@ -54,16 +54,18 @@ int adjustment_read(struct adjustment *out, const json_t *request,
                                .comment = mem_strdup(comment),
                                .by = str_dup_or_null(by)};
     /* Extra credit raises the limit, so that such a mark can be lowered a little. */
-    uint32_t most_e5 = out->nota_e5 > out->scale * E5 ? out->nota_e5 : out->scale * E5;
-    if (mark < 0 || out->mark_e5 > most_e5)
+    uint32_t max_e5 = out->nota_e5 > out->scale * E5 ? out->nota_e5 : out->scale * E5;
+    if (mark < 0 || out->mark_e5 > max_e5)
         return err_refuse(err, ERR_UNPROCESSABLE, "bad-adjustment",
-                          "mark must be a number from 0 to %g", (double)most_e5 / E5);
+                          "mark must be a number from 0 to %g", (double)max_e5 / E5);
     if (comment[strspn(comment, " \t\r\n")] == '\0')
-        return refuse(err, "comment must say why the mark is adjusted");
+        return refuse_adjustment(err, "comment must say why the mark is adjusted");
     if (strlen(comment) > REVIEW_COMMENT_MAX)
         return err_refuse(err, ERR_UNPROCESSABLE, "bad-adjustment",
                           "comment has more than %d bytes", REVIEW_COMMENT_MAX);
-    return json_object_size(request) == 2 ? 0 : refuse(err, "the only fields are mark and comment");
+    return json_object_size(request) == 2
+               ? 0
+               : refuse_adjustment(err, "the only fields are mark and comment");
 }
 
 /* As people read marks: a conversion to another scale may change the last digits. */
@@ -95,7 +97,7 @@ void adjustment_put(const struct adjustment *self, bool is_outdated, bool is_stu
 
 /* ---- reading a review ------------------------------------------------------------------------ */
 
-static uint32_t convert(int64_t mark_e5, int64_t from, uint32_t to)
+static uint32_t convert_scale(int64_t mark_e5, int64_t from, uint32_t to)
 {
     uint64_t mark = ((uint64_t)(uint32_t)mark_e5 * to * 2 + (uint64_t)from) / ((uint64_t)from * 2);
     return mark < UINT32_MAX ? (uint32_t)mark : UINT32_MAX;
@@ -108,7 +110,7 @@ bool review_find(const struct doc *review, const char *project, uint32_t scale,
     *out = (struct adjustment){0};
     if (!review)
         return false;
-    owned_mem char *key = key_of(project);
+    owned_mem char *key = make_mark_key(project);
     const struct doc_fact *fact = doc_fact(review, key);
     owned_json *value = fact ? json_in_parse(fact->value, strlen(fact->value), NULL) : NULL;
     int64_t stored_scale = json_in_int(value, "scale", 0);
@@ -116,14 +118,14 @@ bool review_find(const struct doc *review, const char *project, uint32_t scale,
     const char *by = json_in_str(value, "by", NULL);
     if (!fact || stored_scale < 1 || stored_scale > DOC_SCALE_MAX)
         return false;
-    *out = (struct adjustment){.mark_e5 =
-                                   convert(json_in_int(value, "mark_e5", 0), stored_scale, scale),
-                               .scale = scale,
-                               .has_nota = nota_e5 >= 0,
-                               .nota_e5 = nota_e5 >= 0 ? convert(nota_e5, stored_scale, scale) : 0,
-                               .at_ms = fact->rev,
-                               .comment = mem_strdup(json_in_str(value, "comment", "")),
-                               .by = str_dup_or_null(by)};
+    *out = (struct adjustment){
+        .mark_e5 = convert_scale(json_in_int(value, "mark_e5", 0), stored_scale, scale),
+        .scale = scale,
+        .has_nota = nota_e5 >= 0,
+        .nota_e5 = nota_e5 >= 0 ? convert_scale(nota_e5, stored_scale, scale) : 0,
+        .at_ms = fact->rev,
+        .comment = mem_strdup(json_in_str(value, "comment", "")),
+        .by = str_dup_or_null(by)};
     return true;
 }
 
@@ -133,7 +135,7 @@ const char *review_name(const struct doc *review, const char *name)
     return fact && *fact->value ? fact->value : name;
 }
 
-static void warn(struct summary *summary, const struct summary_project *project)
+static void warn_outdated(struct summary *summary, const struct summary_project *project)
 {
     owned_buf why = BUF_INIT;
     buf_printf(&why, "%s: ", project->student.name ? project->student.name : project->name);
@@ -162,7 +164,7 @@ void review_apply(struct review *out, const struct doc *review, struct summary *
                                adjustment_is_outdated(project->adjustment, mark_has_nota(project),
                                                       project->marks.nota_e5);
         if (project->is_outdated)
-            warn(summary, project);
+            warn_outdated(summary, project);
     }
 }
 
@@ -187,8 +189,8 @@ void review_change_fini(struct review_change *self)
 }
 
 /* The last change may have come from a node whose clock is ahead. */
-static void add(const struct doc *review, const char *key, const char *value, uint64_t now_ms,
-                struct review_change *out)
+static void add_fact(const struct doc *review, const char *key, const char *value, uint64_t now_ms,
+                     struct review_change *out)
 {
     uint64_t next = review ? doc_fact_next(review, key) : 1;
     array_append(out->facts, out->count, out->capacity,
@@ -200,7 +202,7 @@ static void add(const struct doc *review, const char *key, const char *value, ui
 void review_adjust(const struct doc *review, const char *project,
                    const struct adjustment *adjustment, uint64_t now_ms, struct review_change *out)
 {
-    owned_mem char *key = key_of(project);
+    owned_mem char *key = make_mark_key(project);
     owned_buf value = BUF_INIT;
     if (adjustment) {
         struct json_out json;
@@ -214,13 +216,13 @@ void review_adjust(const struct doc *review, const char *project,
         json_out_key_str(&json, "by", adjustment->by);
         json_out_close_object(&json);
     }
-    add(review, key, buf_str(&value), now_ms, out);
+    add_fact(review, key, buf_str(&value), now_ms, out);
 }
 
 void review_rename(const struct doc *review, const char *name, uint64_t now_ms,
                    struct review_change *out)
 {
-    add(review, FACT_NAME, name, now_ms, out);
+    add_fact(review, FACT_NAME, name, now_ms, out);
 }
 
 void review_erase(const struct doc *review, uint64_t now_ms, struct review_change *out)
@@ -228,5 +230,5 @@ void review_erase(const struct doc *review, uint64_t now_ms, struct review_chang
     for (const struct doc_fact *at = review ? doc_fact_after(review, "") : NULL; at;
          at = doc_fact_after(review, at->key))
         if (*at->value)
-            add(review, at->key, "", now_ms, out);
+            add_fact(review, at->key, "", now_ms, out);
 }

@@ -27,20 +27,21 @@ static bool is_excused(const struct weights_function *function, const char *para
     return strstr(buf_str(&lines), line) != NULL;
 }
 
-static struct score whole_of(uint64_t points, char letter)
+static struct score score_all_or_nothing(uint64_t points, char letter)
 {
     bool has_passed = letter == '.' || letter == 'X';
     return (struct score){.points = (int64_t)points, .earned = has_passed ? (int64_t)points : 0};
 }
 
 /* Of one test of the instructor's. */
-static struct score given_score(const struct weights *weights, const struct summary_module *module,
-                                const char *test, const struct credit *told, char letter)
+static struct score score_instructor_test(const struct weights *weights,
+                                          const struct summary_module *module, const char *test,
+                                          const struct credit *reported, char letter)
 {
     size_t path = strlen(module->path);
     uint32_t index = doc_given_index(weights->grading, module->path);
     if (strcmp(test, module->path) == 0)
-        return whole_of(weights->modules[index].worth, letter);
+        return score_all_or_nothing(weights->modules[index].worth, letter);
     const char *name = strncmp(test, module->path, path) == 0 && strncmp(test + path, "::", 2) == 0
                            ? test + path + 2
                            : test;
@@ -51,17 +52,20 @@ static struct score given_score(const struct weights *weights, const struct summ
     if (!row || (function->excused && is_excused(function, name + len)))
         return (struct score){0};
     if (row->of->credit.is_told && weights_has_credit(function, row)) {
-        struct score raw = whole_of(CREDIT_POINT, letter);
-        raw = told->is_told ? (struct score){.points = told->points, .earned = told->earned} : raw;
+        struct score raw = score_all_or_nothing(CREDIT_POINT, letter);
+        raw = reported->is_told
+                  ? (struct score){.points = reported->points, .earned = reported->earned}
+                  : raw;
         struct score score = {.points = weights_convert(weights, function, row, raw.points),
                               .earned = weights_convert(weights, function, row, raw.earned)};
-        score.is_partial = score.earned != whole_of((uint64_t)score.points, letter).earned;
+        score.is_partial =
+            score.earned != score_all_or_nothing((uint64_t)score.points, letter).earned;
         return score;
     }
     uint64_t tests = weights_share(weights, function, row).tests;
     if (tests > 0 && name[len] == '\0') /* a function that was not collected is listed once */
-        return whole_of(function->worth, letter);
-    return whole_of(tests > 0 ? function->worth / tests : 0, letter);
+        return score_all_or_nothing(function->worth, letter);
+    return score_all_or_nothing(tests > 0 ? function->worth / tests : 0, letter);
 }
 
 static bool is_weighed(const struct scores *self, const struct summary_module *module)
@@ -70,18 +74,18 @@ static bool is_weighed(const struct scores *self, const struct summary_module *m
 }
 
 struct score scores_of(const struct scores *self, const struct summary_module *module,
-                       const char *test, const struct credit *told, char letter)
+                       const char *test, const struct credit *reported, char letter)
 {
     return module->is_given && is_weighed(self, module)
-               ? given_score(&self->weights, module, test, told, letter)
-               : whole_of(WEIGHTS_POINT, letter);
+               ? score_instructor_test(&self->weights, module, test, reported, letter)
+               : score_all_or_nothing(WEIGHTS_POINT, letter);
 }
 
 struct score scores_of_record(const struct scores *self, const struct summary_module *module,
                               const json_t *record)
 {
-    const struct credit told = told_credit(record);
-    return scores_of(self, module, json_in_str(record, "test", module->path), &told,
+    const struct credit reported = told_credit(record);
+    return scores_of(self, module, json_in_str(record, "test", module->path), &reported,
                      cell_letter(json_in_str(record, "outcome", "error")));
 }
 

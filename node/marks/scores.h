@@ -25,10 +25,10 @@ struct score {
     bool is_partial; /* `earned` does not follow from the outcome */
 };
 
-/* `test` is a node id, or the module's path for what it said of no test. `told` is from its record
- * (told.h), and `letter` its outcome (cells.h). */
+/* `test` is a node id, or the module's path for what it said of no test. `reported` is from its
+ * record (told.h), and `letter` its outcome (cells.h). */
 struct score scores_of(const struct scores *self, const struct summary_module *module,
-                       const char *test, const struct credit *told, char letter);
+                       const char *test, const struct credit *reported, char letter);
 
 /* The same for a stored record. */
 struct score scores_of_record(const struct scores *self, const struct summary_module *module,

@@ -28,20 +28,20 @@ static void copy_fields(json_t *to, const json_t *from, const char *const *keys)
             json_object_set(to, *keys, json_object_get(from, *keys));
 }
 
-static char letter_of(const json_t *record)
+static char read_letter(const json_t *record)
 {
     return cell_letter(json_in_str(record, "outcome", "error"));
 }
 
 static bool has_passed(const json_t *record)
 {
-    return !cell_is_bad(letter_of(record)) && !cell_is_skip(letter_of(record));
+    return !cell_is_bad(read_letter(record)) && !cell_is_skip(read_letter(record));
 }
 
-static bool agree(const json_t *counted, const json_t *second)
+static bool is_same_result(const json_t *counted, const json_t *second)
 {
     return has_passed(counted) == has_passed(second) &&
-           cell_is_skip(letter_of(counted)) == cell_is_skip(letter_of(second)) &&
+           cell_is_skip(read_letter(counted)) == cell_is_skip(read_letter(second)) &&
            told_credit(counted).earned == told_credit(second).earned;
 }
 
@@ -49,9 +49,10 @@ static bool agree(const json_t *counted, const json_t *second)
 static void explain_difference(json_t *joined, const json_t *second)
 {
     static const char *const keys[] = {"message", "longrepr"};
-    const char *line = has_passed(second)                ? DIFFERS "this test passed."
-                       : cell_is_skip(letter_of(second)) ? DIFFERS "this test was skipped."
-                                                         : DIFFERS "this test failed differently.";
+    const char *line = has_passed(second)                  ? DIFFERS "this test passed."
+                       : cell_is_skip(read_letter(second)) ? DIFFERS "this test was skipped."
+                                                           : DIFFERS
+                           "this test failed differently.";
     json_object_set_new(joined, "message", json_string(line));
     for (size_t i = 0; i < countof(keys); i++) {
         const char *text = json_in_str(second, keys[i], "");
@@ -74,7 +75,7 @@ json_t *second_join(const json_t *index, const struct summary_module *module, co
     copy_fields(joined, index ? second : counted, labels);
     if (index && !second && strcmp(id, module->path) != 0)
         json_object_set_new(joined, "visibility", json_string(visibility_name(VISIBILITY_COUNT)));
-    if (second && agree(counted, second)) {
+    if (second && is_same_result(counted, second)) {
         copy_fields(joined, second, texts);
     } else if (second && !has_passed(counted)) {
         copy_fields(joined, second, texts);

@@ -11,17 +11,17 @@ static size_t count_rows(const struct doc_grading *grading, enum audience audien
     return grading && audience != AUDIENCE_STAFF ? grading->hidden_count : 0;
 }
 
-static bool applies(const struct doc_hidden *row, enum audience audience)
+static bool is_in_force(const struct doc_hidden *row, enum audience audience)
 {
     return !row->is_until_published || audience != AUDIENCE_PUBLISHED;
 }
 
-static enum visibility resolve(enum visibility told, enum audience audience)
+static enum visibility resolve_visibility(enum visibility reported, enum audience audience)
 {
-    if (told == VISIBILITY_PUBLISHED)
+    if (reported == VISIBILITY_PUBLISHED)
         return audience == AUDIENCE_STUDENT || audience == AUDIENCE_EARLY ? VISIBILITY_COUNT
                                                                           : VISIBILITY_ALL;
-    return audience == AUDIENCE_STAFF ? VISIBILITY_ALL : told;
+    return audience == AUDIENCE_STAFF ? VISIBILITY_ALL : reported;
 }
 
 /* A row that names only a function can apply to any module. A format's rows all have a path. */
@@ -45,17 +45,17 @@ static bool is_unmatched(const struct doc_grading *grading, const char *module, 
 }
 
 enum visibility sight_of(const struct doc_grading *grading, enum audience audience,
-                         const char *module, const char *test, enum visibility told)
+                         const char *module, const char *test, enum visibility reported)
 {
     const char *name = doc_name_in(module, test), *function = name ? name : "";
     bool may_be_any = count_rows(grading, audience) > 0 && is_unmatched(grading, module, test);
-    enum visibility by_format = resolve(told, audience), by_others = VISIBILITY_ALL;
+    enum visibility by_format = resolve_visibility(reported, audience), by_others = VISIBILITY_ALL;
     bool has_setting = false;
     for (size_t i = 0; i < count_rows(grading, audience); i++) {
         const struct doc_hidden *row = &grading->hidden[i];
         bool is_covered = may_be_any ? may_hide_in(grading, row, module)
                                      : doc_names_test(row->what, module, function);
-        if (!applies(row, audience) || !is_covered)
+        if (!is_in_force(row, audience) || !is_covered)
             continue;
         enum visibility *level = row->is_of_format ? &by_format : &by_others;
         if (*level != VISIBILITY_COUNT)
@@ -67,14 +67,14 @@ enum visibility sight_of(const struct doc_grading *grading, enum audience audien
 }
 
 enum visibility sight_over_time(const struct doc_grading *grading, const char *module,
-                                const char *test, enum visibility told)
+                                const char *test, enum visibility reported)
 {
-    enum visibility before = sight_of(grading, AUDIENCE_STUDENT, module, test, told);
-    enum visibility after = sight_of(grading, AUDIENCE_PUBLISHED, module, test, told);
+    enum visibility before = sight_of(grading, AUDIENCE_STUDENT, module, test, reported);
+    enum visibility after = sight_of(grading, AUDIENCE_PUBLISHED, module, test, reported);
     return after == VISIBILITY_ALL && before != after ? VISIBILITY_PUBLISHED : before;
 }
 
-static bool was_told_to_hide(const struct summary_module *module, enum audience audience)
+static bool has_test_hidden_at_run_time(const struct summary_module *module, enum audience audience)
 {
     for (size_t f = 0; module->rec && f < module->rec->function_count; f++)
         if (module->rec->functions[f].credit.visibility != VISIBILITY_ALL)
@@ -86,7 +86,7 @@ bool sight_replaces_texts(const struct doc_grading *grading, enum audience audie
                           const struct summary_module *module)
 {
     for (size_t i = 0; module->saw_hidden && i < count_rows(grading, audience); i++)
-        if (applies(&grading->hidden[i], audience))
+        if (is_in_force(&grading->hidden[i], audience))
             return true;
     return module->second && audience != AUDIENCE_STAFF;
 }
@@ -97,19 +97,19 @@ bool sight_hides_in(const struct doc_grading *grading, enum audience audience,
     if (module->saw_hidden)
         return audience != AUDIENCE_STAFF;
     for (size_t i = 0; i < count_rows(grading, audience); i++)
-        if (applies(&grading->hidden[i], audience) &&
+        if (is_in_force(&grading->hidden[i], audience) &&
             may_hide_in(grading, &grading->hidden[i], module->path))
             return true;
     if (module->phase != SUMMARY_FINISHED) /* its tests may still be told to hide */
         return audience != AUDIENCE_STAFF && module->is_given && doc_has_format(grading);
-    return was_told_to_hide(module, audience);
+    return has_test_hidden_at_run_time(module, audience);
 }
 
 bool sight_hides_any(const struct summary *summary, enum audience audience)
 {
     bool is_any = count_rows(summary->grading, audience) > 0;
     for (size_t i = 0; !is_any && i < summary->module_count; i++)
-        is_any = was_told_to_hide(&summary->modules[i], audience);
+        is_any = has_test_hidden_at_run_time(&summary->modules[i], audience);
     return is_any;
 }
 
@@ -124,7 +124,7 @@ bool sight_names_hidden(const struct doc_grading *grading, enum audience audienc
         size_t start = len;
         while (start > 0 && !strchr(":/", name[start - 1]))
             start--;
-        if (applies(&grading->hidden[i], audience) &&
+        if (is_in_force(&grading->hidden[i], audience) &&
             memmem(text, strlen(text), name + start, len - start))
             return true;
     }

@@ -21,11 +21,11 @@ enum audience {
 /* Returns any visibility but VISIBILITY_PUBLISHED. `grading` may be NULL. `test` is a whole id, or
  * the module's path. */
 enum visibility sight_of(const struct doc_grading *grading, enum audience audience,
-                         const char *module, const char *test, enum visibility told);
+                         const char *module, const char *test, enum visibility reported);
 
 /* The same for both audiences of students: VISIBILITY_PUBLISHED if publishing reveals the test. */
 enum visibility sight_over_time(const struct doc_grading *grading, const char *module,
-                                const char *test, enum visibility told);
+                                const char *test, enum visibility reported);
 
 /* Whether a module may have hidden tests, so that its message and output may quote one. */
 bool sight_hides_in(const struct doc_grading *grading, enum audience audience,

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static void copy(char out[STUDENT_TEXT], const char *text, size_t len)
+static void copy_text(char out[STUDENT_TEXT], const char *text, size_t len)
 {
     snprintf(out, STUDENT_TEXT, "%.*s", (int)(len < STUDENT_TEXT ? len : STUDENT_TEXT - 1), text);
 }
@@ -11,7 +11,7 @@ static void copy(char out[STUDENT_TEXT], const char *text, size_t len)
 static void copy_known(char out[STUDENT_TEXT], const char *text)
 {
     if (text)
-        copy(out, text, strlen(text));
+        copy_text(out, text, strlen(text));
 }
 
 static void read_source(const char *source, struct student *out)
@@ -21,13 +21,13 @@ static void read_source(const char *source, struct student *out)
         return;
     out->platform = name.platform;
     out->is_late = name.is_late;
-    copy(out->id, source + name.id.at, platform_user(source, &name).len);
+    copy_text(out->id, source + name.id.at, platform_user(source, &name).len);
     if (name.platform == PLATFORM_MOODLE)
-        copy(out->name, source + name.who.at, name.who.len);
+        copy_text(out->name, source + name.who.at, name.who.len);
     if (name.platform == PLATFORM_CANVAS) {
         const char *file = source + name.id.at + name.id.len;
         file += *file == '_';
-        copy(out->file, file, strspn(file, "0123456789"));
+        copy_text(out->file, file, strspn(file, "0123456789"));
     }
 }
 

@@ -10,7 +10,7 @@
 
 struct table {
     struct table_slot *slots;
-    size_t room; /* a power of two, or 0 */
+    size_t capacity; /* a power of two, or 0 */
     size_t count;
 };
 

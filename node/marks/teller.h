@@ -17,8 +17,8 @@ struct teller {
     /* A remark of a format for the student. May be NULL. */
     void (*note)(void *self, const struct summary_module *module, const char *text);
 
-    /* `is_whole`: false where the tests cannot be had. */
-    void (*end)(void *self, const struct summary_module *module, bool is_whole);
+    /* `is_complete`: false where the tests cannot be had. */
+    void (*end)(void *self, const struct summary_module *module, bool is_complete);
 };
 
 #endif

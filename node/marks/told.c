@@ -5,10 +5,10 @@
 
 #include <string.h>
 
-static int64_t points_at(const json_t *record, const char *key, double fallback, double least)
+static int64_t read_points(const json_t *record, const char *key, double fallback, double minimum)
 {
     double value = json_in_real(record, key, fallback) * CREDIT_POINT;
-    value = value < least ? least : value > CREDIT_MAX ? CREDIT_MAX : value;
+    value = value < minimum ? minimum : value > CREDIT_MAX ? CREDIT_MAX : value;
     return (int64_t)(value + (value < 0 ? -0.5 : 0.5));
 }
 
@@ -18,8 +18,8 @@ struct credit told_credit(const json_t *record)
     struct credit credit = {.is_told = json_object_get(record, "earned") != NULL};
     if (credit.is_told) {
         credit.has_points = json_object_get(record, "points") != NULL;
-        credit.points = points_at(record, "points", 1, 0);
-        credit.earned = points_at(record, "earned", 0, -CREDIT_MAX);
+        credit.points = read_points(record, "points", 1, 0);
+        credit.earned = read_points(record, "earned", 0, -CREDIT_MAX);
     }
     /* An unknown word hides the most. */
     while (visibility && credit.visibility < VISIBILITY_COUNT &&

@@ -9,19 +9,19 @@
 
 /* ---- all accounts ---------------------------------------------------------------------------- */
 
-uint64_t people_next_epoch(struct backend *backend, const struct doc *doc)
+uint64_t account_next_epoch(struct backend *backend, const struct doc *doc)
 {
     return account_rev(doc, ACCOUNT_FACT_EPOCH, clock_wall_ms() / 1000,
-                       &people_of(backend)->last_s);
+                       &accounts_state_of(backend)->last_s);
 }
 
-uint64_t people_next_rev(struct backend *backend, const struct doc *doc, const char *key)
+uint64_t account_next_rev(struct backend *backend, const struct doc *doc, const char *key)
 {
-    return account_rev(doc, key, clock_wall_ms(), &people_of(backend)->last_ms);
+    return account_rev(doc, key, clock_wall_ms(), &accounts_state_of(backend)->last_ms);
 }
 
-const struct doc *people_own_doc(struct backend *backend, const struct http_exchange *x,
-                                 struct err *err)
+const struct doc *account_sender_doc(struct backend *backend, const struct http_exchange *x,
+                                     struct err *err)
 {
     const struct accounts_row *row = auth_account(backend->config.auth, x);
     const struct doc *doc =
@@ -39,9 +39,9 @@ static void fini(struct pending *pending)
     struct account_request *self = (struct account_request *)pending;
     if (self->job)
         passwords_drop(self->job);
-    account_fini(&self->is);
+    account_fini(&self->account);
     json_decref(self->body);
-    buf_fini(&self->answer);
+    buf_fini(&self->response);
 }
 
 /* A sign-up that is being stored keeps its name reserved. */
@@ -68,13 +68,13 @@ void account_request_refuse(struct account_request *self, const struct err *err)
 
 void account_request_respond(struct account_request *self)
 {
-    owned_buf answer = self->answer;
-    self->answer = (struct buf)BUF_INIT;
+    owned_buf response = self->response;
+    self->response = (struct buf)BUF_INIT;
     struct http_exchange *x = pending_end(&self->pending).x;
     if (!x)
         return;
     http_set_header(x, "Cache-Control", "no-store");
-    http_reply_json(x, 200, &answer);
+    http_reply_json(x, 200, &response);
 }
 
 static void on_hashed(void *arg, const char *hash, const struct err *err)
@@ -90,8 +90,8 @@ void account_request_hash(struct account_request *self, const char *password, co
     struct err err = ERR_INIT;
     assert(!self->job && self->pending.request.x);
     self->on_hashed = done;
-    self->job = passwords_start(people_of(self->pending.request.backend)->passwords, password, hash,
-                                on_hashed, self, &err);
+    self->job = passwords_start(accounts_state_of(self->pending.request.backend)->passwords,
+                                password, hash, on_hashed, self, &err);
     if (!self->job)
         account_request_refuse(self, &err);
 }
@@ -99,7 +99,7 @@ void account_request_hash(struct account_request *self, const char *password, co
 static void on_stored(void *arg, const struct err *err, const char *note)
 {
     struct account_request *self = arg;
-    edit_request_add_note(&self->answer, note);
+    edit_request_add_note(&self->response, note);
     if (err)
         account_request_refuse(self, err);
     else
@@ -119,8 +119,8 @@ const struct doc *account_request_load(struct account_request *self, struct err 
 {
     const struct doc *doc = store_find(self->pending.request.backend->config.store, self->id, NULL);
     const struct doc_fact *fact = doc ? doc_fact(doc, ACCOUNT_FACT) : NULL;
-    account_fini(&self->is);
-    if (fact && account_read(&self->is, fact->value, err) == 0 && !self->is.is_deleted)
+    account_fini(&self->account);
+    if (fact && account_read(&self->account, fact->value, err) == 0 && !self->account.is_deleted)
         return doc;
     err_refuse(err, ERR_NOT_FOUND, "account-not-found", "the account does not exist");
     return NULL;
@@ -129,10 +129,10 @@ const struct doc *account_request_load(struct account_request *self, struct err 
 void account_request_save(struct account_request *self, const struct doc *doc, uint64_t epoch)
 {
     owned_buf value = BUF_INIT;
-    account_write(&self->is, &value);
+    account_write(&self->account, &value);
     const struct doc_fact facts[] = {
         {.key = ACCOUNT_FACT,
-         .rev = people_next_rev(self->pending.request.backend, doc, ACCOUNT_FACT),
+         .rev = account_next_rev(self->pending.request.backend, doc, ACCOUNT_FACT),
          .value = buf_str(&value)},
         {.key = ACCOUNT_FACT_EPOCH, .rev = epoch}};
     account_request_store(self, facts, epoch ? 2 : 1);

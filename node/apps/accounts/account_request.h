@@ -10,7 +10,7 @@
 #include "node/request/pending.h"
 
 /* The state that the routes of accounts share. */
-struct people {
+struct accounts_state {
     struct passwords *passwords;
     struct attempts attempts;
     uint64_t last_ms, last_s; /* the last revisions that this node gave; see account_rev() */
@@ -18,29 +18,29 @@ struct people {
 
 #define ACCOUNTS_APP_NAME "accounts"
 
-static inline struct people *people_of(const struct backend *backend)
+static inline struct accounts_state *accounts_state_of(const struct backend *backend)
 {
     return app_state(backend, ACCOUNTS_APP_NAME);
 }
 
 /* The revision for a change that is made now: of the epoch, and of any other fact. `doc` is NULL
  * for a new account. */
-uint64_t people_next_epoch(struct backend *backend, const struct doc *doc);
-uint64_t people_next_rev(struct backend *backend, const struct doc *doc, const char *key);
+uint64_t account_next_epoch(struct backend *backend, const struct doc *doc);
+uint64_t account_next_rev(struct backend *backend, const struct doc *doc, const char *key);
 
 /* The document of the account that sends `x`, borrowed. Errors (NULL): ERR_UNAVAILABLE if it has
  * not reached this node yet. */
-const struct doc *people_own_doc(struct backend *backend, const struct http_exchange *x,
-                                 struct err *err);
+const struct doc *account_sender_doc(struct backend *backend, const struct http_exchange *x,
+                                     struct err *err);
 
 struct account_request {
     struct pending pending;
     uint64_t id;
-    struct account is; /* the account as it is to be, or only its name; owned */
+    struct account account; /* the account as it is to be, or only its name; owned */
     bool is_signing_up;
-    bool is_removal;   /* as in struct mesh_edit */
-    json_t *body;      /* owned; or NULL */
-    struct buf answer; /* JSON, for when the facts are durable */
+    bool is_removal;     /* as in struct mesh_edit */
+    json_t *body;        /* owned; or NULL */
+    struct buf response; /* JSON, for when the facts are durable */
 
     /* private */
     struct password_job *job;
@@ -54,7 +54,7 @@ struct account_request *account_request_new(struct backend *backend, struct http
 
 void account_request_refuse(struct account_request *self_owned, const struct err *err);
 
-/* Responds with `answer`. */
+/* Responds with `response`. */
 void account_request_respond(struct account_request *self_owned);
 
 /* Hashes a password, or checks it against `hash` if that is not NULL. `done` gets the request,
@@ -62,15 +62,15 @@ void account_request_respond(struct account_request *self_owned);
 void account_request_hash(struct account_request *self_owned, const char *password,
                           const char *hash, password_done_fn *done);
 
-/* Stores facts of the account `id`, and then responds with `answer`. Copies them. */
+/* Stores facts of the account `id`, and then responds with `response`. Copies them. */
 void account_request_store(struct account_request *self_owned, const struct doc_fact *facts,
                            size_t count);
 
-/* Sets `is` to the account `id` as it is stored now, and returns its document, borrowed. Errors
- * (NULL): ERR_NOT_FOUND account-not-found, also for a deleted one. */
+/* Sets `account` to the account `id` as it is stored now, and returns its document, borrowed.
+ * Errors (NULL): ERR_NOT_FOUND account-not-found, also for a deleted one. */
 const struct doc *account_request_load(struct account_request *self, struct err *err);
 
-/* Stores `is` in the account's document. An `epoch` above 0 voids the earlier tokens. */
+/* Stores `account` in the account's document. An `epoch` above 0 voids the earlier tokens. */
 void account_request_save(struct account_request *self_owned, const struct doc *doc,
                           uint64_t epoch);
 

@@ -30,21 +30,21 @@ static const struct route routes[] = {
 
 static void open_accounts(struct backend *backend)
 {
-    struct people *self = people_of(backend);
+    struct accounts_state *self = accounts_state_of(backend);
     self->passwords = passwords_new(backend->config.base, backend->config.program);
     rand_system(&self->attempts.seed, sizeof self->attempts.seed);
 }
 
 static void close_accounts(struct backend *backend)
 {
-    passwords_free(people_of(backend)->passwords);
+    passwords_free(accounts_state_of(backend)->passwords);
 }
 
 const struct app accounts_app = {
     .name = ACCOUNTS_APP_NAME,
     .routes = routes,
     .route_count = countof(routes),
-    .state_size = sizeof(struct people),
+    .state_size = sizeof(struct accounts_state),
     .open = open_accounts,
     .close = close_accounts,
     .helper_name = "password",

@@ -14,8 +14,8 @@ static uint64_t hash_of_name(const struct attempts *self, const char *name)
 uint64_t attempts_wait_ms(const struct attempts *self, const char *name, uint64_t now_ms)
 {
     uint64_t hash = hash_of_name(self, name);
-    const struct attempt *at = &self->places[hash % ATTEMPTS_PLACES];
-    uint64_t until_ms = at->since_ms + ATTEMPTS_SPAN_MS;
+    const struct attempt *at = &self->buckets[hash % ATTEMPTS_BUCKETS];
+    uint64_t until_ms = at->since_ms + ATTEMPTS_WINDOW_MS;
     return at->name == hash && at->failed >= ATTEMPTS_MAX && until_ms > now_ms ? until_ms - now_ms
                                                                                : 0;
 }
@@ -24,8 +24,8 @@ uint64_t attempts_wait_ms(const struct attempts *self, const char *name, uint64_
 void attempts_add(struct attempts *self, const char *name, uint64_t now_ms)
 {
     uint64_t hash = hash_of_name(self, name);
-    struct attempt *at = &self->places[hash % ATTEMPTS_PLACES];
-    if (at->name != hash || at->since_ms + ATTEMPTS_SPAN_MS <= now_ms)
+    struct attempt *at = &self->buckets[hash % ATTEMPTS_BUCKETS];
+    if (at->name != hash || at->since_ms + ATTEMPTS_WINDOW_MS <= now_ms)
         *at = (struct attempt){.name = hash, .since_ms = now_ms};
     at->failed++;
 }
@@ -33,7 +33,7 @@ void attempts_add(struct attempts *self, const char *name, uint64_t now_ms)
 void attempts_clear(struct attempts *self, const char *name)
 {
     uint64_t hash = hash_of_name(self, name);
-    struct attempt *at = &self->places[hash % ATTEMPTS_PLACES];
+    struct attempt *at = &self->buckets[hash % ATTEMPTS_BUCKETS];
     if (at->name == hash)
         *at = (struct attempt){0};
 }

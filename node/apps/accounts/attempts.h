@@ -8,9 +8,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define ATTEMPTS_MAX     10
-#define ATTEMPTS_PLACES  4096
-#define ATTEMPTS_SPAN_MS 60000
+#define ATTEMPTS_MAX       10
+#define ATTEMPTS_BUCKETS   4096
+#define ATTEMPTS_WINDOW_MS 60000
 
 struct attempts {
     uint64_t seed; /* by chance, so that nobody can choose names that share a place */
@@ -18,7 +18,7 @@ struct attempts {
         uint64_t name; /* its hash; 0: free */
         uint64_t since_ms;
         unsigned failed;
-    } places[ATTEMPTS_PLACES];
+    } buckets[ATTEMPTS_BUCKETS];
 };
 
 /* How long the name must wait before it may try again; 0: not at all. */

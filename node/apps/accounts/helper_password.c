@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static int fail(const char *why)
+static int report_failure(const char *why)
 {
     (void)fprintf(stderr, "%s\n", why);
     return 1;
@@ -17,22 +17,23 @@ static int fail(const char *why)
 int helper_password_main(int argc, char **argv)
 {
     owned_buf text = BUF_INIT;
-    char made[crypto_pwhash_STRBYTES];
+    char new_hash[crypto_pwhash_STRBYTES];
     (void)argc;
     (void)argv;
     if (sodium_init() < 0 || !request_receive(&text))
-        return fail("no request");
+        return report_failure("no request");
     owned_json *request = json_in_parse(buf_str(&text), text.len, NULL);
     const char *password = json_in_str(request, "password", NULL);
     const char *hash = json_in_str(request, "hash", NULL);
     if (!password)
-        return fail("no password");
+        return report_failure("no password");
     if (hash) {
         bool is_right = crypto_pwhash_str_verify(hash, password, strlen(password)) == 0;
         return puts(is_right ? "right" : "wrong") < 0;
     }
-    if (crypto_pwhash_str_alg(made, password, strlen(password), crypto_pwhash_OPSLIMIT_INTERACTIVE,
+    if (crypto_pwhash_str_alg(new_hash, password, strlen(password),
+                              crypto_pwhash_OPSLIMIT_INTERACTIVE,
                               crypto_pwhash_MEMLIMIT_INTERACTIVE, crypto_pwhash_ALG_ARGON2ID13))
-        return fail("out of memory");
-    return puts(made) < 0;
+        return report_failure("out of memory");
+    return puts(new_hash) < 0;
 }

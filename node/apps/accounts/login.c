@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-static void wipe(struct buf *text)
+static void wipe_buffer(struct buf *text)
 {
     if (text->data)
         explicit_bzero(text->data, text->capacity);
@@ -15,10 +15,10 @@ static void wipe(struct buf *text)
 void login_fini(struct login *self)
 {
     for (size_t i = 0; i < LOGIN_FIELDS; i++)
-        wipe(&self->fields[i]);
+        wipe_buffer(&self->fields[i]);
 }
 
-static void take(struct buf *to, const struct query *from, const char *name)
+static void copy_field(struct buf *to, const struct query *from, const char *name)
 {
     const char *value = query_value(from, name);
     if (value && to->len == 0) {
@@ -27,7 +27,7 @@ static void take(struct buf *to, const struct query *from, const char *name)
     }
 }
 
-static int decode(struct login *self, struct err *err)
+static int decode_form(struct login *self, struct err *err)
 {
     const struct buf *encoded = &self->fields[LOGIN_ENCODED];
     const char *text = buf_str(encoded);
@@ -36,15 +36,15 @@ static int decode(struct login *self, struct err *err)
         return err_refuse(err, ERR_INVALID, "login-fields", "the form is not URL-encoded");
     buf_reserve(&query.text, encoded->len + (size_t)2 * QUERY_PARAMS_MAX + 2); /* likewise */
     int rc = query_parse(&query, text, err);
-    take(&self->fields[LOGIN_NAME], &query, "username");
-    take(&self->fields[LOGIN_PASSWORD], &query, "password");
-    wipe(&query.text);
+    copy_field(&self->fields[LOGIN_NAME], &query, "username");
+    copy_field(&self->fields[LOGIN_PASSWORD], &query, "password");
+    wipe_buffer(&query.text);
     return rc;
 }
 
 int login_finish(struct login *self, struct err *err)
 {
-    if (self->fields[LOGIN_ENCODED].len > 0 && decode(self, err))
+    if (self->fields[LOGIN_ENCODED].len > 0 && decode_form(self, err))
         return (int)err->code;
     for (size_t i = LOGIN_NAME; i <= LOGIN_PASSWORD; i++)
         if (self->fields[i].len == 0 || strlen(buf_str(&self->fields[i])) != self->fields[i].len)

@@ -11,8 +11,8 @@
 #include <string.h>
 
 /* What a name that nobody has is checked against, so that it takes as long as any other. */
-static const char nobody[] = "$argon2id$v=19$m=65536,t=2,p=1$c29tZXNhbHRzb21lc2FsdA$"
-                             "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
+static const char dummy_hash[] = "$argon2id$v=19$m=65536,t=2,p=1$c29tZXNhbHRzb21lc2FsdA$"
+                                 "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
 
 struct form {
     struct login login;
@@ -92,7 +92,8 @@ const struct http_form login_form = {.open = open_form,
 static int check_attempts(const struct backend *backend, struct http_exchange *x, const char *name,
                           struct err *err)
 {
-    uint64_t wait_ms = attempts_wait_ms(&people_of(backend)->attempts, name, clock_mono_ms());
+    uint64_t wait_ms =
+        attempts_wait_ms(&accounts_state_of(backend)->attempts, name, clock_mono_ms());
     if (wait_ms == 0)
         return 0;
     uint64_t wait_s = (wait_ms + 999) / 1000;
@@ -110,7 +111,7 @@ static void put_login(struct account_request *self, uint64_t epoch)
                                   .epoch = (uint32_t)epoch,
                                   .expires_s = clock_wall_ms() / 1000 + seconds},
                  auth_keys(self->pending.request.backend->config.auth), text);
-    json_out_init(&out, &self->answer);
+    json_out_init(&out, &self->response);
     json_out_open_object(&out);
     json_out_key_str(&out, "access_token", text);
     json_out_key_str(&out, "token_type", "bearer");
@@ -123,14 +124,14 @@ static void put_login(struct account_request *self, uint64_t epoch)
 static bool accept_password(struct account_request *self, const char *hash, const struct err *why)
 {
     const struct request *request = &self->pending.request;
-    struct attempts *attempts = &people_of(request->backend)->attempts;
+    struct attempts *attempts = &accounts_state_of(request->backend)->attempts;
     struct err err = why ? *why : (struct err)ERR_INIT;
-    if (!why && check_attempts(request->backend, request->x, self->is.name, &err) == 0) {
+    if (!why && check_attempts(request->backend, request->x, self->account.name, &err) == 0) {
         if (hash && self->id) {
-            attempts_clear(attempts, self->is.name);
+            attempts_clear(attempts, self->account.name);
             return true;
         }
-        attempts_add(attempts, self->is.name, clock_mono_ms());
+        attempts_add(attempts, self->account.name, clock_mono_ms());
         err_refuse(&err, ERR_UNAUTHORIZED, "bad-login", "Incorrect username or password");
     }
     account_request_refuse(self, &err);
@@ -163,10 +164,10 @@ void login_handle(struct http_exchange *x, void *arg)
         row = accounts_by_email(auth_accounts(backend->config.auth), name);
     bool may_enter = row && !row->is.is_disabled;
     struct account_request *self = account_request_new(backend, x);
-    self->is.name = mem_strdup(name);
+    self->account.name = mem_strdup(name);
     self->id = may_enter ? row->id : 0;
     account_request_hash(self, buf_str(&form->login.fields[LOGIN_PASSWORD]),
-                         may_enter ? row->is.hash : nobody, on_checked);
+                         may_enter ? row->is.hash : dummy_hash, on_checked);
     free_form(form);
 }
 
@@ -185,9 +186,9 @@ static void on_new_hash(void *arg, const char *hash, const struct err *why)
         account_request_refuse(self, &err);
         return;
     }
-    uint64_t epoch = people_next_epoch(request->backend, doc);
-    free(self->is.hash);
-    self->is.hash = mem_strdup(hash);
+    uint64_t epoch = account_next_epoch(request->backend, doc);
+    free(self->account.hash);
+    self->account.hash = mem_strdup(hash);
     put_login(self, epoch);
     account_request_save(self, doc, epoch);
 }
@@ -205,13 +206,13 @@ static int read_change(struct account_request *self, struct err *err)
     const struct buf *body = http_body(request->x);
     self->id = request->viewer.id;
     self->body = json_in_parse(buf_str(body), body->len, err);
-    if (!self->body || !people_own_doc(request->backend, request->x, err) ||
+    if (!self->body || !account_sender_doc(request->backend, request->x, err) ||
         !account_request_load(self, err))
         return err->code;
     if (account_check_passwords(json_in_str(self->body, "password", NULL),
                                 json_in_str(self->body, "new_password", NULL), err))
         return err->code;
-    return check_attempts(request->backend, request->x, self->is.name, err);
+    return check_attempts(request->backend, request->x, self->account.name, err);
 }
 
 void login_change_password(struct http_exchange *x, void *arg)
@@ -221,6 +222,6 @@ void login_change_password(struct http_exchange *x, void *arg)
     if (read_change(self, &err))
         account_request_refuse(self, &err);
     else
-        account_request_hash(self, json_in_str(self->body, "password", ""), self->is.hash,
+        account_request_hash(self, json_in_str(self->body, "password", ""), self->account.hash,
                              on_old_checked);
 }

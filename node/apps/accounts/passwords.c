@@ -9,9 +9,9 @@
 
 #include <string.h>
 
-#define AT_ONCE      2
-#define LIMIT_MS     20000
-#define ANSWER_BYTES ((size_t)256)
+#define RUNNING_MAX    2
+#define LIMIT_MS       20000
+#define RESPONSE_BYTES ((size_t)256)
 
 struct password_job {
     struct passwords *owner;
@@ -51,7 +51,7 @@ static void free_job(struct password_job *job)
 
 static void start_next(struct passwords *self);
 
-static void finish(struct password_job *job, const char *hash, const struct err *err)
+static void finish_job(struct password_job *job, const char *hash, const struct err *err)
 {
     struct passwords *self = job->owner;
     unlink_job(job);
@@ -65,23 +65,23 @@ static void on_done(void *arg, struct child_result *result)
 {
     struct password_job *job = arg;
     struct err err = ERR_INIT;
-    owned_mem char *answer = mem_strdup(buf_str(&result->out));
-    answer[strcspn(answer, "\n")] = '\0';
-    bool is_well =
-        result->verdict.kind == SUPERVISE_EXITED && result->verdict.code == 0 && answer[0] != '\0';
-    if (!is_well) {
+    owned_mem char *response = mem_strdup(buf_str(&result->out));
+    response[strcspn(response, "\n")] = '\0';
+    bool has_succeeded = result->verdict.kind == SUPERVISE_EXITED && result->verdict.code == 0 &&
+                         response[0] != '\0';
+    if (!has_succeeded) {
         log_error("password_helper_failed", "%s stderr=%.300s", result->text,
                   buf_str(&result->err));
         err_set(&err, ERR_INTERNAL, "the password could not be checked");
-        finish(job, NULL, &err);
+        finish_job(job, NULL, &err);
     } else if (!job->hash) {
-        finish(job, answer, NULL);
+        finish_job(job, response, NULL);
     } else {
-        finish(job, strcmp(answer, "right") == 0 ? job->hash : NULL, NULL);
+        finish_job(job, strcmp(response, "right") == 0 ? job->hash : NULL, NULL);
     }
 }
 
-static bool start(struct password_job *job, struct err *err)
+static bool start_job(struct password_job *job, struct err *err)
 {
     struct passwords *self = job->owner;
     const char *const argv[] = {self->program, "--helper", "password", NULL};
@@ -91,9 +91,9 @@ static bool start(struct password_job *job, struct err *err)
     const struct child_spec spec = {
         .argv = argv,
         .stdin_fd = in,
-        .out = {.kind = CHILD_COLLECT, .head_bytes = ANSWER_BYTES},
-        .err = {.kind = CHILD_COLLECT, .head_bytes = ANSWER_BYTES},
-        .limits = {.wall_ms = LIMIT_MS, .output_bytes = 4 * ANSWER_BYTES},
+        .out = {.kind = CHILD_COLLECT, .head_bytes = RESPONSE_BYTES},
+        .err = {.kind = CHILD_COLLECT, .head_bytes = RESPONSE_BYTES},
+        .limits = {.wall_ms = LIMIT_MS, .output_bytes = 4 * RESPONSE_BYTES},
     };
     job->child = child_start(self->base, &spec, on_done, job, err);
     self->running += job->child != NULL;
@@ -106,10 +106,10 @@ static void start_next(struct passwords *self)
     while (job && job->child)
         job = job->next;
     struct err err = ERR_INIT;
-    if (!job || self->running >= AT_ONCE || start(job, &err))
+    if (!job || self->running >= RUNNING_MAX || start_job(job, &err))
         return;
     log_error("password_helper_failed", "%s", err.text);
-    finish(job, NULL, &err); /* which goes on with the next one */
+    finish_job(job, NULL, &err); /* which goes on with the next one */
 }
 
 struct passwords *passwords_new(struct event_base *base, const char *program)
@@ -135,7 +135,7 @@ void passwords_free(struct passwords *self)
 struct password_job *passwords_start(struct passwords *self, const char *password, const char *hash,
                                      password_done_fn *done, void *arg, struct err *err)
 {
-    if (self->count >= AT_ONCE + PASSWORDS_WAITING) {
+    if (self->count >= RUNNING_MAX + PASSWORDS_WAITING) {
         err_refuse(err, ERR_BUSY, "busy-passwords", "too many log-ins are waiting on this node");
         return NULL;
     }
@@ -154,7 +154,7 @@ struct password_job *passwords_start(struct passwords *self, const char *passwor
         end = &(*end)->next;
     *end = job;
     self->count++;
-    if (self->running < AT_ONCE && !start(job, err)) {
+    if (self->running < RUNNING_MAX && !start_job(job, err)) {
         unlink_job(job);
         free_job(job);
         return NULL;

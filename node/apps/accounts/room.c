@@ -7,41 +7,41 @@
 
 #include <string.h>
 
-#define USUAL_LANGUAGE "py"
+#define DEFAULT_LANGUAGE "py"
 
 /* Even ones are sources, odd ones languages. */
-static const char *const members[ROOM_MEMBERS] = {
+static const char *const field_names[ROOM_MEMBERS] = {
     "test_gen_src", "test_gen_lang", "bruteforce_src", "bruteforce_lang",
     "tested_src",   "tested_lang",   "checker_src",    "checker_lang"};
 
-static const char **member_at(struct room *self, size_t i)
+static const char **get_field(struct room *self, size_t i)
 {
     return i % 2 ? &self->languages[i / 2] : &self->sources[i / 2];
 }
 
-static const char *usual(size_t i) { return i % 2 ? USUAL_LANGUAGE : ""; }
+static const char *get_default(size_t i) { return i % 2 ? DEFAULT_LANGUAGE : ""; }
 
-static char *key_of(const char *name, const char *member)
+static char *make_key(const char *name, const char *field)
 {
-    return mem_printf("%s%s/%s", ACCOUNT_ROOM, name, member);
+    return mem_printf("%s%s/%s", ACCOUNT_ROOM, name, field);
 }
 
 /* ---- reading --------------------------------------------------------------------------------- */
 
 bool room_read(struct room *self, const struct doc *doc, const char *name)
 {
-    bool is_there = name[0] == '\0';
+    bool exists = name[0] == '\0';
     for (size_t i = 0; i < ROOM_MEMBERS; i++) {
-        owned_mem char *key = key_of(name, members[i]);
+        owned_mem char *key = make_key(name, field_names[i]);
         const struct doc_fact *fact = strlen(key) <= DOC_FACT_KEY_MAX ? doc_fact(doc, key) : NULL;
-        *member_at(self, i) = fact ? fact->value : usual(i);
-        is_there = is_there || fact;
+        *get_field(self, i) = fact ? fact->value : get_default(i);
+        exists = exists || fact;
     }
-    return is_there;
+    return exists;
 }
 
 /* Calls for the name of each room, in order; returned owned, NULL behind the last. */
-static char *name_after(const struct doc *doc, const char *name)
+static char *find_next_name(const struct doc *doc, const char *name)
 {
     /* '0' is the next character behind '/', so this is behind all members of that room. */
     owned_mem char *last =
@@ -53,12 +53,12 @@ static char *name_after(const struct doc *doc, const char *name)
     return slash ? mem_strndup(from, (size_t)(slash - from)) : NULL;
 }
 
-static size_t each_name(const struct doc *doc, struct json_out *out)
+static size_t list_names(const struct doc *doc, struct json_out *out)
 {
     size_t count = 0;
-    char *name = name_after(doc, NULL);
+    char *name = find_next_name(doc, NULL);
     while (name) {
-        char *next = name_after(doc, name);
+        char *next = find_next_name(doc, name);
         if (out && name[0])
             json_out_str(out, name);
         count += name[0] != '\0';
@@ -68,13 +68,13 @@ static size_t each_name(const struct doc *doc, struct json_out *out)
     return count;
 }
 
-void room_put_names(const struct doc *doc, struct json_out *out) { (void)each_name(doc, out); }
+void room_put_names(const struct doc *doc, struct json_out *out) { (void)list_names(doc, out); }
 
 void room_put(const struct room *self, struct json_out *out)
 {
     struct room room = *self;
     for (size_t i = 0; i < ROOM_MEMBERS; i++)
-        json_out_key_str(out, members[i], *member_at(&room, i));
+        json_out_key_str(out, field_names[i], *get_field(&room, i));
 }
 
 /* ---- changing -------------------------------------------------------------------------------- */
@@ -90,7 +90,7 @@ int room_check_name(const struct doc *doc, const char *name, struct err *err)
                           "the name of a room has at most %d bytes, without slashes and control "
                           "characters",
                           ROOM_NAME_MAX);
-    return each_name(doc, NULL) < ROOMS_MAX
+    return list_names(doc, NULL) < ROOMS_MAX
                ? 0
                : err_refuse(err, ERR_UNPROCESSABLE, "bad-room",
                             "an account may have %d rooms: use one of them again", ROOMS_MAX);
@@ -103,7 +103,7 @@ static int check_size(const struct room *self, struct err *err)
         bytes += strlen(self->sources[i]);
         if (strlen(self->languages[i]) > ROOM_LANGUAGE_MAX)
             return err_refuse(err, ERR_UNPROCESSABLE, "bad-room", "%s is no language",
-                              members[2 * i + 1]);
+                              field_names[2 * i + 1]);
     }
     return bytes <= ROOM_BYTES_MAX
                ? 0
@@ -119,12 +119,13 @@ int room_change(struct room *self, const char *name, const json_t *changes, uint
     if (!json_is_object(changes))
         return err_refuse(err, ERR_UNPROCESSABLE, "bad-room", "a room must be a JSON object");
     for (size_t i = 0; i < ROOM_MEMBERS; i++) {
-        const json_t *value = json_object_get(changes, members[i]);
+        const json_t *value = json_object_get(changes, field_names[i]);
         if (!value)
             continue;
         if (!json_is_string(value) && !json_is_null(value))
-            return err_refuse(err, ERR_UNPROCESSABLE, "bad-room", "%s must be text", members[i]);
-        *member_at(self, i) = json_is_null(value) ? usual(i) : json_string_value(value);
+            return err_refuse(err, ERR_UNPROCESSABLE, "bad-room", "%s must be text",
+                              field_names[i]);
+        *get_field(self, i) = json_is_null(value) ? get_default(i) : json_string_value(value);
         is_changed[i] = true;
     }
     if (check_size(self, err))
@@ -133,7 +134,7 @@ int room_change(struct room *self, const char *name, const json_t *changes, uint
     for (size_t i = 0; i < ROOM_MEMBERS; i++)
         if (is_changed[i])
             facts->list[facts->count++] = (struct doc_fact){
-                .key = key_of(name, members[i]), .rev = rev, .value = *member_at(self, i)};
+                .key = make_key(name, field_names[i]), .rev = rev, .value = *get_field(self, i)};
     return 0;
 }
 

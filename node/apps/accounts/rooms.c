@@ -9,14 +9,14 @@
 
 #include <string.h>
 
-static const char *name_of(const struct http_exchange *x)
+static const char *get_room_name(const struct http_exchange *x)
 {
     const char *name = http_query(x, "name");
     return name ? name : "";
 }
 
-static void put(const struct room *room, const struct doc *doc, const char *name,
-                struct json_out *out)
+static void put_room(const struct room *room, const struct doc *doc, const char *name,
+                     struct json_out *out)
 {
     owned_mem char *whole = mem_printf("%llu/%s", (unsigned long long)doc->id, name);
     json_out_open_object(out);
@@ -30,15 +30,15 @@ void rooms_put(const struct doc *doc, const char *name, struct json_out *out)
 {
     struct room room;
     room_read(&room, doc, name);
-    put(&room, doc, name, out);
+    put_room(&room, doc, name, out);
 }
 
 /* Returns the account's document, borrowed, and the room that the query names; or NULL. */
-static const struct doc *find(struct backend *backend, const struct http_exchange *x,
-                              struct room *room, struct err *err)
+static const struct doc *find_room(struct backend *backend, const struct http_exchange *x,
+                                   struct room *room, struct err *err)
 {
-    const struct doc *doc = people_own_doc(backend, x, err);
-    if (!doc || room_read(room, doc, name_of(x)))
+    const struct doc *doc = account_sender_doc(backend, x, err);
+    if (!doc || room_read(room, doc, get_room_name(x)))
         return doc;
     err_refuse(err, ERR_NOT_FOUND, "room-not-found", "Room not found");
     return NULL;
@@ -48,7 +48,7 @@ void rooms_show(struct http_exchange *x, void *arg)
 {
     struct room room;
     struct err err = ERR_INIT;
-    const struct doc *doc = find(arg, x, &room, &err);
+    const struct doc *doc = find_room(arg, x, &room, &err);
     owned_buf text = BUF_INIT;
     struct json_out out;
     if (!doc) {
@@ -56,7 +56,7 @@ void rooms_show(struct http_exchange *x, void *arg)
         return;
     }
     json_out_init(&out, &text);
-    put(&room, doc, name_of(x), &out);
+    put_room(&room, doc, get_room_name(x), &out);
     http_set_header(x, "Cache-Control", "no-store");
     http_reply_json(x, 200, &text);
 }
@@ -65,21 +65,21 @@ void rooms_change(struct http_exchange *x, void *arg)
 {
     struct backend *backend = arg;
     const struct buf *body = http_body(x);
-    const char *name = name_of(x);
+    const char *name = get_room_name(x);
     struct room room;
     struct room_facts facts = {0};
     struct err err = ERR_INIT;
-    const struct doc *doc = people_own_doc(backend, x, &err);
+    const struct doc *doc = account_sender_doc(backend, x, &err);
     owned_json *changes = doc ? json_in_parse(buf_str(body), body->len, &err) : NULL;
     if (!changes || (!room_read(&room, doc, name) && room_check_name(doc, name, &err)) ||
-        room_change(&room, name, changes, people_next_rev(backend, NULL, ""), &facts, &err)) {
+        room_change(&room, name, changes, account_next_rev(backend, NULL, ""), &facts, &err)) {
         http_reply_problem(x, &err);
         return;
     }
     struct account_request *self = account_request_new(backend, x);
     struct json_out out;
-    json_out_init(&out, &self->answer);
-    put(&room, doc, name, &out);
+    json_out_init(&out, &self->response);
+    put_room(&room, doc, name, &out);
     self->id = doc->id;
     account_request_store(self, facts.list, facts.count);
     room_facts_fini(&facts);
@@ -109,7 +109,7 @@ void rooms_run(struct http_exchange *x, void *arg)
     struct room room;
     struct err err = ERR_INIT;
     owned_buf text = BUF_INIT;
-    if (!find(arg, x, &room, &err)) {
+    if (!find_room(arg, x, &room, &err)) {
         http_reply_problem(x, &err);
         return;
     }

@@ -22,19 +22,19 @@ static int check_password(const char *password, struct err *err)
 
 /* ---- POST /users/create ---------------------------------------------------------------------- */
 
-/* `but` does not count. */
-static int check_free(const struct backend *backend, const struct account *is,
-                      const struct account_request *but, struct err *err)
+/* `except` does not count. */
+static int check_unique(const struct backend *backend, const struct account *account,
+                        const struct account_request *except, struct err *err)
 {
     const struct accounts *accounts = auth_accounts(backend->config.auth);
-    bool has_email = accounts_by_email(accounts, is->email) != NULL;
-    bool has_name = accounts_by_name(accounts, is->name) != NULL;
+    bool has_email = accounts_by_email(accounts, account->email) != NULL;
+    bool has_name = accounts_by_name(accounts, account->name) != NULL;
     for (const struct account_request *at = NULL;
          (at = pending_next(backend, &account_request_kind, at));) {
-        if (at == but || !at->is_signing_up)
+        if (at == except || !at->is_signing_up)
             continue;
-        has_email = has_email || strcasecmp(at->is.email, is->email) == 0;
-        has_name = has_name || strcmp(at->is.name, is->name) == 0;
+        has_email = has_email || strcasecmp(at->account.email, account->email) == 0;
+        has_name = has_name || strcmp(at->account.name, account->name) == 0;
     }
     if (has_email)
         return err_refuse(err, ERR_INVALID, "email-taken", "Email already registered");
@@ -46,15 +46,15 @@ static void on_hashed(void *arg, const char *hash, const struct err *why)
     struct account_request *self = arg;
     struct backend *backend = self->pending.request.backend;
     struct err err = why ? *why : (struct err)ERR_INIT;
-    if (!hash ||
-        check_free(backend, &self->is, self, &err)) { /* it may have come from another node */
+    if (!hash || check_unique(backend, &self->account, self,
+                              &err)) { /* it may have come from another node */
         account_request_refuse(self, &err);
         return;
     }
     self->id = backend_draw_id(backend);
-    self->is.hash = mem_strdup(hash);
-    self->is.created_ms = clock_wall_ms();
-    buf_puts(&self->answer, "{\"info\":\"Success\"}\n");
+    self->account.hash = mem_strdup(hash);
+    self->account.created_ms = clock_wall_ms();
+    buf_puts(&self->response, "{\"info\":\"Success\"}\n");
     account_request_save(self, NULL, 0);
 }
 
@@ -78,17 +78,18 @@ void users_create(struct http_exchange *x, void *arg)
     const struct buf *body = http_body(x);
     const char *password = NULL;
     struct err err = ERR_INIT;
-    struct account is = {0};
+    struct account account = {0};
     owned_json *json = NULL;
     if (backend_check_ready(backend, &err) == 0)
         json = json_in_parse(buf_str(body), body->len, &err);
-    if (!json || read_person(&is, json, &password, &err) || check_free(backend, &is, NULL, &err)) {
-        account_fini(&is);
+    if (!json || read_person(&account, json, &password, &err) ||
+        check_unique(backend, &account, NULL, &err)) {
+        account_fini(&account);
         http_reply_problem(x, &err);
         return;
     }
     struct account_request *self = account_request_new(backend, x);
-    self->is = is;
+    self->account = account;
     self->is_signing_up = true;
     account_request_hash(self, password, NULL, on_hashed);
 }
@@ -99,7 +100,7 @@ void users_show(struct http_exchange *x, void *arg)
 {
     struct backend *backend = arg;
     struct err err = ERR_INIT;
-    const struct doc *doc = people_own_doc(backend, x, &err);
+    const struct doc *doc = account_sender_doc(backend, x, &err);
     const struct accounts_row *row = auth_account(backend->config.auth, x);
     owned_buf text = BUF_INIT;
     struct json_out out;
@@ -129,7 +130,7 @@ void users_revoke(struct http_exchange *x, void *arg)
 {
     struct backend *backend = arg;
     struct err err = ERR_INIT;
-    const struct doc *doc = people_own_doc(backend, x, &err);
+    const struct doc *doc = account_sender_doc(backend, x, &err);
     if (!doc) {
         http_reply_problem(x, &err);
         return;
@@ -137,12 +138,12 @@ void users_revoke(struct http_exchange *x, void *arg)
     char text[TICKET_TEXT];
     struct json_out out;
     struct account_request *self = account_request_new(backend, x);
-    uint64_t epoch = people_next_epoch(backend, doc);
+    uint64_t epoch = account_next_epoch(backend, doc);
     self->id = doc->id;
     self->is_removal = true;
     ticket_write(&(struct ticket){.account = doc->id, .epoch = (uint32_t)epoch},
                  auth_keys(backend->config.auth), text);
-    json_out_init(&out, &self->answer);
+    json_out_init(&out, &self->response);
     json_out_open_object(&out);
     json_out_key_str(&out, "api_key", text);
     json_out_close_object(&out);
@@ -204,23 +205,23 @@ static void apply_changes(void *arg, const char *hash, const struct err *why)
     struct err err = why ? *why : (struct err)ERR_INIT;
     struct json_out out;
     const struct doc *doc = why ? NULL : account_request_load(self, &err);
-    if (!doc || account_change(&self->is, self->body, &err)) {
+    if (!doc || account_change(&self->account, self->body, &err)) {
         account_request_refuse(self, &err);
         return;
     }
     self->is_removal =
         json_object_size(self->body) == 1 && json_in_bool(self->body, "disabled", false);
     if (hash) {
-        free(self->is.hash);
-        self->is.hash = mem_strdup(hash);
+        free(self->account.hash);
+        self->account.hash = mem_strdup(hash);
     }
-    json_out_init(&out, &self->answer);
+    json_out_init(&out, &self->response);
     json_out_open_object(&out);
-    json_out_key_str(&out, "username", self->is.name);
-    account_put_rights(&self->is, &out);
+    json_out_key_str(&out, "username", self->account.name);
+    account_put_rights(&self->account, &out);
     json_out_close_object(&out);
     account_request_save(self, doc,
-                         hash ? people_next_epoch(self->pending.request.backend, doc) : 0);
+                         hash ? account_next_epoch(self->pending.request.backend, doc) : 0);
 }
 
 void users_change(struct http_exchange *x, void *arg)
@@ -255,7 +256,7 @@ void users_delete(struct http_exchange *x, void *arg)
     size_t count;
     owned_mem struct doc_fact *facts = account_deletion(doc, &value, &count);
     log_info("account_deleted", "id=%" PRIu64, doc->id);
-    buf_puts(&self->answer, "{\"status\":\"deleted\"}\n");
+    buf_puts(&self->response, "{\"status\":\"deleted\"}\n");
     self->is_removal = true;
     account_request_store(self, facts, count);
 }

@@ -12,7 +12,7 @@
 #define GROUPS_NOTE_BYTES 240 /* after which the list of groups continues in another note */
 
 /* A member of a stored student or group. */
-struct seat {
+struct membership {
     size_t student, member;
     bool is_matched;
     bool stays; /* in the same group */
@@ -25,14 +25,15 @@ struct merger {
     bool has_groups;
     struct table ids;   /* indexes of `out->students` */
     struct table names; /* indexes of `known` */
-    struct seat *seats;
-    size_t *first_seats;          /* for each stored student */
+    struct membership *memberships;
+    size_t *first_memberships;    /* for each stored student */
     const struct person **known;  /* for each seat */
     const struct person **sought; /* for each row; NULL for a repeated one */
     struct people_match *matches; /* for each row */
 };
 
-__attribute__((format(printf, 2, 3))) static void say(struct opt_list *to, const char *format, ...)
+__attribute__((format(printf, 2, 3))) static void add_note(struct opt_list *to, const char *format,
+                                                           ...)
 {
     char text[NOTE_BYTES];
     va_list args;
@@ -42,7 +43,7 @@ __attribute__((format(printf, 2, 3))) static void say(struct opt_list *to, const
     opt_list_add(to, text);
 }
 
-static uint64_t key_of(const char *text)
+static uint64_t hash_folded(const char *text)
 {
     owned_mem char *folded = people_fold(text);
     return hash_u64(folded, strlen(folded));
@@ -50,7 +51,7 @@ static uint64_t key_of(const char *text)
 
 static bool is_same_name(const char *a, const char *b)
 {
-    return key_of(a) == key_of(b) && people_are_alike(a, b);
+    return hash_folded(a) == hash_folded(b) && people_are_alike(a, b);
 }
 
 static bool is_grouped(const struct merger *self, const struct enrolled *row)
@@ -61,7 +62,7 @@ static bool is_grouped(const struct merger *self, const struct enrolled *row)
 /* The next id to try for a person whose id a namesake, or a sharer of the address, has taken. */
 static uint64_t next_id(uint64_t id, const struct person *person)
 {
-    const uint64_t parts[] = {id, key_of(person->name), people_number_key(person->number)};
+    const uint64_t parts[] = {id, hash_folded(person->name), people_number_key(person->number)};
     return hash_u64(parts, sizeof parts) % ID_EVAL_MAX + 1;
 }
 
@@ -83,12 +84,12 @@ static void add_member(struct admitted *to, struct person person)
 static size_t list_stored(struct merger *self)
 {
     size_t count = 0;
-    self->first_seats = mem_new_array(self->before->student_count + 1, sizeof(size_t));
+    self->first_memberships = mem_new_array(self->before->student_count + 1, sizeof(size_t));
     for (size_t i = 0; i < self->before->student_count; i++) {
-        self->first_seats[i] = count;
+        self->first_memberships[i] = count;
         count += self->before->students[i].member_count;
     }
-    self->seats = mem_new_array(count + 1, sizeof *self->seats);
+    self->memberships = mem_new_array(count + 1, sizeof *self->memberships);
     self->known = mem_new_array(count + 1, sizeof(void *));
     for (size_t i = 0, k = 0; i < self->before->student_count; i++) {
         const struct assignee *stored = &self->before->students[i];
@@ -97,9 +98,9 @@ static size_t list_stored(struct merger *self)
         student->group = stored->is_group ? stored->name : NULL;
         for (size_t m = 0; m < stored->member_count; m++, k++) {
             add_member(student, stored->members[m]);
-            self->seats[k] = (struct seat){.student = i, .member = m};
+            self->memberships[k] = (struct membership){.student = i, .member = m};
             self->known[k] = &stored->members[m];
-            *table_at(&self->names, key_of(stored->members[m].name)) = (uint32_t)k;
+            *table_at(&self->names, hash_folded(stored->members[m].name)) = (uint32_t)k;
         }
     }
     return count;
@@ -115,23 +116,25 @@ static void list_rows(struct merger *self)
         const struct person *person = &row->person;
         uint64_t id = enrolled_id(person);
         uint64_t key = *person->id ? id : next_id(id, person);
-        uint32_t *twin = table_at(&people, key);
-        while (!*person->id && *twin != TABLE_NONE &&
-               !is_same_name(self->roster->rows[*twin].person.name, person->name))
-            twin = table_at(&people, key = next_id(key, person));
-        if (!is_grouped(self, row) && *twin != TABLE_NONE) {
-            say(&self->out->notes,
+        uint32_t *duplicate = table_at(&people, key);
+        while (!*person->id && *duplicate != TABLE_NONE &&
+               !is_same_name(self->roster->rows[*duplicate].person.name, person->name))
+            duplicate = table_at(&people, key = next_id(key, person));
+        if (!is_grouped(self, row) && *duplicate != TABLE_NONE) {
+            add_note(
+                &self->out->notes,
                 "%s is in the roster more than once, and gets one link. Give namesakes different "
                 "e-mail addresses or student numbers.",
                 person->name);
             continue;
         }
-        *twin = is_grouped(self, row) ? *twin : (uint32_t)r;
+        *duplicate = is_grouped(self, row) ? *duplicate : (uint32_t)r;
         self->sought[r] = person;
-        uint32_t *sharer = table_at(&emails, key_of(person->email));
+        uint32_t *sharer = table_at(&emails, hash_folded(person->email));
         if (*person->email && *sharer != TABLE_NONE)
-            say(&self->out->notes, "%s and %s both have the address %s, but count as two people.",
-                self->roster->rows[*sharer].person.name, person->name, person->email);
+            add_note(&self->out->notes,
+                     "%s and %s both have the address %s, but count as two people.",
+                     self->roster->rows[*sharer].person.name, person->name, person->email);
         *sharer = (uint32_t)r;
     }
 }
@@ -143,31 +146,32 @@ static void match_stored_id(struct merger *self, size_t r, uint64_t id, const st
     uint32_t i = *table_at(&self->ids, id);
     if (match->known != PEOPLE_NONE || i == TABLE_NONE)
         return;
-    size_t k = self->first_seats[i];
+    size_t k = self->first_memberships[i];
     uint64_t ours = people_number_key(self->known[k]->number);
     uint64_t theirs = people_number_key(person->number);
     bool is_other =
         !is_same_name(self->known[k]->name, person->name) || (ours && theirs && ours != theirs);
-    if (self->seats[k].is_matched || (is_other && !*person->id))
+    if (self->memberships[k].is_matched || (is_other && !*person->id))
         return;
     if (match->has_rival)
-        say(&self->out->notes, "Several rows fit %s; the first keeps the link and the attempts.",
-            self->before->students[i].label);
+        add_note(&self->out->notes,
+                 "Several rows fit %s; the first keeps the link and the attempts.",
+                 self->before->students[i].label);
     *match = (struct people_match){.known = k, .by = *person->id ? PEOPLE_BY_ID : PEOPLE_BY_NAME};
-    self->seats[k].is_matched = true;
+    self->memberships[k].is_matched = true;
 }
 
 /* A roster that is added again finds its students even if they have namesakes by now, or if an
  * earlier release read other columns. */
-static void recognise(struct merger *self, size_t seat_count)
+static void recognise_people(struct merger *self, size_t membership_count)
 {
     const struct enrolment *roster = self->roster;
-    self->matches =
-        people_match(self->known, roster->are_new ? 0 : seat_count, self->sought, roster->count);
+    self->matches = people_match(self->known, roster->are_new ? 0 : membership_count, self->sought,
+                                 roster->count);
     for (size_t r = 0; r < roster->count; r++)
         if (self->matches[r].known != PEOPLE_NONE)
-            self->seats[self->matches[r].known].is_matched = true;
-    for (size_t r = 0; seat_count > 0 && r < roster->count; r++) {
+            self->memberships[self->matches[r].known].is_matched = true;
+    for (size_t r = 0; membership_count > 0 && r < roster->count; r++) {
         const struct enrolled *row = &roster->rows[r];
         if (!self->sought[r] || is_grouped(self, row) || self->matches[r].known != PEOPLE_NONE)
             continue;
@@ -184,36 +188,39 @@ static void recognise(struct merger *self, size_t seat_count)
 
 /* ---- merging --------------------------------------------------------------------------------- */
 
-static const char *update(struct merger *self, const char *who, const char *what, const char *old,
-                          const char *sent)
+static const char *update_field(struct merger *self, const char *person_name,
+                                const char *field_name, const char *old, const char *sent)
 {
-    if (*old && *sent && key_of(old) != key_of(sent))
-        say(&self->out->notes, "The %s of %s changes from %s to %s.", what, who, old, sent);
+    if (*old && *sent && hash_folded(old) != hash_folded(sent))
+        add_note(&self->out->notes, "The %s of %s changes from %s to %s.", field_name, person_name,
+                 old, sent);
     return *sent ? sent : old;
 }
 
 /* A platform's name stays with its id, because downloads are checked against that name. */
-static struct person merge(struct merger *self, const struct person *old, const struct person *sent)
+static struct person merge_person(struct merger *self, const struct person *old,
+                                  const struct person *sent)
 {
     struct person out = *sent->id ? *sent : *old;
     bool keeps_name = (*old->id && !*sent->id) || strcmp(sent->name, sent->email) == 0;
     out.name = keeps_name ? old->name : sent->name;
     if (strcmp(old->name, out.name) != 0)
-        say(&self->out->renames, "%s was recognised as %s, who is renamed.", sent->name, old->name);
+        add_note(&self->out->renames, "%s was recognised as %s, who is renamed.", sent->name,
+                 old->name);
     else if (!is_same_name(old->name, sent->name) && strcmp(sent->name, sent->email) != 0)
-        say(&self->out->notes, "%s was recognised as %s.", sent->name, old->name);
-    out.id = update(self, out.name, "platform id", old->id, sent->id);
-    out.email = update(self, out.name, "address", old->email, sent->email);
+        add_note(&self->out->notes, "%s was recognised as %s.", sent->name, old->name);
+    out.id = update_field(self, out.name, "platform id", old->id, sent->id);
+    out.email = update_field(self, out.name, "address", old->email, sent->email);
     out.number = people_number_key(old->number) == people_number_key(sent->number)
                      ? old->number
-                     : update(self, out.name, "student number", old->number, sent->number);
+                     : update_field(self, out.name, "student number", old->number, sent->number);
     return out;
 }
 
 static struct admitted *add_new(struct merger *self, uint64_t id, const char *name)
 {
     if (self->before->student_count > 0)
-        say(&self->out->notes, "%s is new in the roster.", name);
+        add_note(&self->out->notes, "%s is new in the roster.", name);
     return add_student(self, id);
 }
 
@@ -225,7 +232,7 @@ static struct admitted *open_group(struct merger *self, const char *name)
     struct admitted *group = i == TABLE_NONE ? add_new(self, id, name) : &self->out->students[i];
     if (!group->is_listed) {
         if (group->group && strcmp(group->group, name) != 0)
-            say(&self->out->renames, "The group %s is renamed to %s.", group->group, name);
+            add_note(&self->out->renames, "The group %s is renamed to %s.", group->group, name);
         group->group = name;
         group->member_count = 0;
     }
@@ -252,7 +259,7 @@ static bool keeps_link(const struct merger *self, const struct enrolled *row,
 
 static bool has_stored_namesake(struct merger *self, const char *name)
 {
-    uint32_t k = *table_at(&self->names, key_of(name));
+    uint32_t k = *table_at(&self->names, hash_folded(name));
     return k != TABLE_NONE && is_same_name(self->known[k]->name, name);
 }
 
@@ -260,19 +267,23 @@ static void place_row(struct merger *self, size_t r)
 {
     const struct enrolled *row = &self->roster->rows[r];
     const struct people_match *match = &self->matches[r];
-    struct seat *seat = match->known != PEOPLE_NONE ? &self->seats[match->known] : NULL;
-    struct admitted *from = seat ? &self->out->students[seat->student] : NULL, *to = from;
+    struct membership *membership =
+        match->known != PEOPLE_NONE ? &self->memberships[match->known] : NULL;
+    struct admitted *from = membership ? &self->out->students[membership->student] : NULL,
+                    *to = from;
     struct person person =
-        seat ? merge(self, self->known[match->known], &row->person) : row->person;
-    if (seat && keeps_link(self, row, from->stored)) {
-        to->members[seat->member] = person;
+        membership ? merge_person(self, self->known[match->known], &row->person) : row->person;
+    if (membership && keeps_link(self, row, from->stored)) {
+        to->members[membership->member] = person;
         if (to->group && *row->no_group)
-            say(&self->out->notes,
+            add_note(
+                &self->out->notes,
                 "%s has no group, but keeps the shared link of %s. For a separate link, leave the "
                 "group's cell empty.",
                 person.name, to->group);
     } else if (match->is_ambiguous && !is_grouped(self, row)) {
-        say(&self->out->notes,
+        add_note(
+            &self->out->notes,
             "%s fits several students, and is skipped. Add an e-mail address or a student number "
             "that tells them apart.",
             person.name);
@@ -282,11 +293,11 @@ static void place_row(struct merger *self, size_t r)
         add_member(to, person);
     }
     to->is_listed = true;
-    if (seat)
-        seat->stays = to == from;
+    if (membership)
+        membership->stays = to == from;
     else if (!to->stored && (match->has_rival || has_stored_namesake(self, person.name)))
-        say(&self->out->notes, "%s has the name of another student, but gets a separate link.",
-            person.name);
+        add_note(&self->out->notes, "%s has the name of another student, but gets a separate link.",
+                 person.name);
 }
 
 /* ---- notes ----------------------------------------------------------------------------------- */
@@ -299,20 +310,20 @@ static bool has_member(const struct admitted *group, const char *name)
     return false;
 }
 
-static void note_moves(const struct merger *self, size_t seat_count)
+static void note_moves(const struct merger *self, size_t membership_count)
 {
-    for (size_t k = 0; k < seat_count; k++) {
-        const struct seat *seat = &self->seats[k];
-        const struct admitted *student = &self->out->students[seat->student];
+    for (size_t k = 0; k < membership_count; k++) {
+        const struct membership *membership = &self->memberships[k];
+        const struct admitted *student = &self->out->students[membership->student];
         const char *name = self->known[k]->name;
-        if (!seat->stays && !has_member(student, name))
-            say(&self->out->notes,
-                "%s is no longer in %s: a roster must list all members of each group that it "
-                "names.",
-                name, student->stored->name);
-        else if (!seat->stays && seat->is_matched)
-            say(&self->out->notes, "%s now has two links; earlier attempts stay with %s.", name,
-                student->group ? student->group : "the personal link");
+        if (!membership->stays && !has_member(student, name))
+            add_note(&self->out->notes,
+                     "%s is no longer in %s: a roster must list all members of each group that it "
+                     "names.",
+                     name, student->stored->name);
+        else if (!membership->stays && membership->is_matched)
+            add_note(&self->out->notes, "%s now has two links; earlier attempts stay with %s.",
+                     name, student->group ? student->group : "the personal link");
     }
 }
 
@@ -327,19 +338,21 @@ static void note_counts(const struct merger *self)
         by[self->matches[r].by] += is_known;
     }
     struct opt_list *to = &self->out->summary;
-    say(to, "The roster has %zu student%s. %s", count, count == 1 ? "" : "s",
-        buf_str(&self->roster->reading));
+    add_note(to, "The roster has %zu student%s. %s", count, count == 1 ? "" : "s",
+             buf_str(&self->roster->reading));
     if (known > 0)
-        say(to, "Already in the assignment: %zu (%zu by id, %zu by e-mail address, %zu by name).",
-            known, by[PEOPLE_BY_ID], by[PEOPLE_BY_EMAIL],
-            known - by[PEOPLE_BY_ID] - by[PEOPLE_BY_EMAIL]);
+        add_note(to,
+                 "Already in the assignment: %zu (%zu by id, %zu by e-mail address, %zu by name).",
+                 known, by[PEOPLE_BY_ID], by[PEOPLE_BY_EMAIL],
+                 known - by[PEOPLE_BY_ID] - by[PEOPLE_BY_EMAIL]);
     if (self->roster->has_group_column && !self->has_groups)
-        say(to, "The roster's groups are ignored, and each person gets a link. The setting "
-                "\"groups\" changes that.");
+        add_note(to, "The roster's groups are ignored, and each person gets a link. The setting "
+                     "\"groups\" changes that.");
     else if (self->roster->has_group_column && alone > 0)
-        say(to, "%zu student%s no group.", alone, alone == 1 ? " has" : "s have");
+        add_note(to, "%zu student%s no group.", alone, alone == 1 ? " has" : "s have");
     else if (self->has_groups && !self->roster->has_group_column)
-        say(to, "No column has the title \"Group\", so each new student gets a separate link.");
+        add_note(to,
+                 "No column has the title \"Group\", so each new student gets a separate link.");
 }
 
 static void note_groups(struct admission *self)
@@ -351,7 +364,7 @@ static void note_groups(struct admission *self)
             buf_printf(&list, "%s%s (%zu students)", list.len > 0 ? ", " : "", group->group,
                        group->member_count);
         if (list.len > (i + 1 < self->count ? GROUPS_NOTE_BYTES : 0)) {
-            say(&self->summary, "Groups that share a link: %s.", buf_str(&list));
+            add_note(&self->summary, "Groups that share a link: %s.", buf_str(&list));
             buf_clear(&list);
         }
     }
@@ -363,20 +376,20 @@ void admission_init(struct admission *out, const struct assignment *before,
     struct merger self = {.out = out, .before = before, .roster = roster, .has_groups = has_groups};
     *out = (struct admission){.students = mem_new_array(before->student_count + roster->count + 1,
                                                         sizeof *out->students)};
-    size_t seat_count = list_stored(&self);
+    size_t membership_count = list_stored(&self);
     list_rows(&self);
-    recognise(&self, seat_count);
+    recognise_people(&self, membership_count);
     for (size_t r = 0; r < roster->count; r++)
         if (self.sought[r])
             place_row(&self, r);
-    note_moves(&self, seat_count);
+    note_moves(&self, membership_count);
     if (!roster->are_new)
         note_counts(&self);
     note_groups(out);
     table_fini(&self.ids);
     table_fini(&self.names);
-    free(self.seats);
-    free(self.first_seats);
+    free(self.memberships);
+    free(self.first_memberships);
     free(self.known);
     free(self.sought);
     free(self.matches);

@@ -36,7 +36,7 @@ bool assignment_is_published(const struct doc *doc)
     return fact && strcmp(fact->value, "true") == 0;
 }
 
-static uint64_t revision_of(const struct doc *doc, const char *key)
+static uint64_t get_revision(const struct doc *doc, const char *key)
 {
     const struct doc_fact *fact = doc ? doc_fact(doc, key) : NULL;
     return fact ? fact->rev : 0;
@@ -45,13 +45,13 @@ static uint64_t revision_of(const struct doc *doc, const char *key)
 uint64_t assignment_epoch(const struct doc *doc, uint64_t student)
 {
     char key[ASSIGNMENT_KEY_BYTES];
-    return revision_of(doc, assignment_key(ASSIGNMENT_LINK, student, key));
+    return get_revision(doc, assignment_key(ASSIGNMENT_LINK, student, key));
 }
 
 /* ---- reading --------------------------------------------------------------------------------- */
 
 /* Returns a value that `self` owns; NULL for a fact that is absent or no JSON. */
-static const json_t *parse(struct assignment *self, const struct doc_fact *fact)
+static const json_t *parse_fact(struct assignment *self, const struct doc_fact *fact)
 {
     json_t *value = fact ? json_loads(fact->value, JSON_DECODE_ANY, NULL) : NULL;
     if (value)
@@ -67,7 +67,7 @@ static const struct doc_fact *next_fact(const struct doc *doc, const char *prefi
     return fact && str_starts_with(fact->key, prefix) ? fact : NULL;
 }
 
-static uint64_t number_of(const json_t *object, const char *key, uint64_t max)
+static uint64_t read_number(const json_t *object, const char *key, uint64_t max)
 {
     int64_t value = json_in_int(object, key, 0);
     return value > 0 && (uint64_t)value <= max ? (uint64_t)value : 0;
@@ -77,7 +77,7 @@ static void read_settings(struct assignment *self, const struct doc *doc)
 {
     struct err ignored = ERR_INIT;
     for (const struct doc_fact *at = NULL; (at = next_fact(doc, ASSIGNMENT_SETTING, at));) {
-        const json_t *value = parse(self, at);
+        const json_t *value = parse_fact(self, at);
         if (json_is_boolean(value) && str_starts_with(at->key, ASSIGNMENT_DISCARD))
             json_object_set_new(self->discards, at->key, json_boolean(json_is_true(value)));
         else if (!value || settings_set(&self->settings, at->key + strlen(ASSIGNMENT_SETTING),
@@ -88,16 +88,16 @@ static void read_settings(struct assignment *self, const struct doc *doc)
 
 static void read_tests(struct assignment *self, const struct doc_fact *fact)
 {
-    const json_t *value = parse(self, fact);
+    const json_t *value = parse_fact(self, fact);
     self->tests =
-        (struct assignment_tests){.id = number_of(value, "id", ID_EVAL_MAX),
-                                  .previous = number_of(value, "previous", ID_EVAL_MAX),
+        (struct assignment_tests){.id = read_number(value, "id", ID_EVAL_MAX),
+                                  .previous = read_number(value, "previous", ID_EVAL_MAX),
                                   .changed_ms = fact ? fact->rev : 0,
-                                  .seed = number_of(value, "seed", ID_EVAL_MAX),
-                                  .scale = (uint32_t)number_of(value, "scale", DOC_SCALE_MAX),
+                                  .seed = read_number(value, "seed", ID_EVAL_MAX),
+                                  .scale = (uint32_t)read_number(value, "scale", DOC_SCALE_MAX),
                                   .takes_documents = json_in_bool(value, "documents", false),
                                   .has_solution = json_in_bool(value, "solution", false)};
-    self->tests.rules = (enum doc_marking)number_of(value, "rules", DOC_MARKING_NEWEST);
+    self->tests.rules = (enum doc_marking)read_number(value, "rules", DOC_MARKING_NEWEST);
 }
 
 static bool read_student(struct assignment *self, const struct doc *doc,
@@ -105,7 +105,7 @@ static bool read_student(struct assignment *self, const struct doc *doc,
 {
     char key[ASSIGNMENT_KEY_BYTES];
     struct err ignored = ERR_INIT;
-    const json_t *value = parse(self, fact), *members = json_object_get(value, "members");
+    const json_t *value = parse_fact(self, fact), *members = json_object_get(value, "members");
     size_t count = json_array_size(members);
     struct person *people = arena_take_array(self->arena, count, sizeof *people);
     *out = (struct assignee){.project = json_in_str(value, "project", ""),
@@ -127,7 +127,7 @@ static bool read_student(struct assignment *self, const struct doc *doc,
     }
     const struct doc_fact *extension =
         doc_fact(doc, assignment_key(ASSIGNMENT_EXTENSION, out->id, key));
-    value = parse(self, extension);
+    value = parse_fact(self, extension);
     if (extension && (!value || deadline_read(&out->extension, value, &ignored)))
         opt_list_add(&self->unread, key);
     out->epoch = assignment_epoch(doc, out->id);
@@ -159,7 +159,7 @@ static void separate_namesakes(struct assignment *self)
 enum detail { DETAIL_NONE, DETAIL_EMAIL, DETAIL_NUMBER, DETAIL_PLATFORM_ID, DETAIL_ID };
 
 /* Returns NULL if the student lacks the detail. */
-static const char *label_with(struct arena *arena, const struct assignee *student,
+static const char *make_label(struct arena *arena, const struct assignee *student,
                               enum detail detail)
 {
     char id[ID_EVAL_TEXT];
@@ -178,7 +178,7 @@ static void label_students(struct assignment *self)
         owned_table firsts = {0};
         for (size_t i = 0; i < self->student_count; i++) {
             struct assignee *student = &self->students[i];
-            const char *label = student->label ? NULL : label_with(self->arena, student, detail);
+            const char *label = student->label ? NULL : make_label(self->arena, student, detail);
             if (!label)
                 continue;
             owned_mem char *folded = people_spelling(label);
@@ -204,10 +204,10 @@ bool assignment_read(struct assignment *out, const struct doc *doc)
                                .values = json_array(),
                                .discards = json_object(),
                                .arena = arena_new(4096)};
-    const json_t *origin = parse(out, doc_fact(doc, ASSIGNMENT_FACT));
-    out->created_ms = number_of(origin, "created_ms", ID_EVAL_MAX);
+    const json_t *origin = parse_fact(out, doc_fact(doc, ASSIGNMENT_FACT));
+    out->created_ms = read_number(origin, "created_ms", ID_EVAL_MAX);
     out->owner = json_in_str(origin, "owner", NULL);
-    out->retry_ms = revision_of(doc, ASSIGNMENT_RETRY);
+    out->retry_ms = get_revision(doc, ASSIGNMENT_RETRY);
     read_settings(out, doc);
     read_tests(out, doc_fact(doc, ASSIGNMENT_TESTS));
     out->students = arena_take_array(out->arena, doc->fact_count, sizeof *out->students);
@@ -242,7 +242,8 @@ const struct assignee *assignment_find(const struct assignment *self, uint64_t s
     return NULL;
 }
 
-static const struct deadline *extend(const struct deadline *time, const struct assignee *student)
+static const struct deadline *apply_extension(const struct deadline *time,
+                                              const struct assignee *student)
 {
     return student && time->text && student->extension.ms > time->ms ? &student->extension : time;
 }
@@ -252,13 +253,13 @@ const struct deadline *assignment_deadline(const struct assignment *self,
 {
     if (!self->settings.has_new_rules && student && student->extension.text)
         return &student->extension;
-    return extend(&self->settings.deadline, student);
+    return apply_extension(&self->settings.deadline, student);
 }
 
 const struct deadline *assignment_closes(const struct assignment *self,
                                          const struct assignee *student)
 {
-    return extend(&self->settings.closes, student);
+    return apply_extension(&self->settings.closes, student);
 }
 
 int assignment_admit(const struct assignment *self, const struct assignee *student, uint64_t now_ms,

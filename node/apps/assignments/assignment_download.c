@@ -62,7 +62,7 @@ static void on_added(void *arg)
 }
 
 /* A project that fits no student gets a student of its own. */
-static struct enrolled person_of(const struct doc_project *project)
+static struct enrolled make_roster_entry(const struct doc_project *project)
 {
     const struct student_facts *student = &project->student;
     return (struct enrolled){.person = {.name = student->name ? student->name : project->name,
@@ -96,7 +96,8 @@ static const char *why_unusable(const struct assignment *assignment,
     return project->failure;
 }
 
-static void pair(struct paired *out, const struct ledger *ledger, const struct intake_result *sent)
+static void pair_projects(struct paired *out, const struct ledger *ledger,
+                          const struct intake_result *sent)
 {
     *out =
         (struct paired){.ledger = ledger,
@@ -116,10 +117,10 @@ static void pair(struct paired *out, const struct ledger *ledger, const struct i
         pairing_find(out->ledger->assignment, out->projects, out->project_count, &out->count);
 }
 
-/* Returns NULL if the roster lacks even the student of person_of(). */
-static const struct ledger_row *row_of(const struct paired *self, const struct pairing *pair)
+/* Returns NULL if the roster lacks even the student of make_roster_entry(). */
+static const struct ledger_row *find_row(const struct paired *self, const struct pairing *pair)
 {
-    const struct enrolled person = person_of(&self->projects[pair->project]);
+    const struct enrolled person = make_roster_entry(&self->projects[pair->project]);
     return ledger_find(self->ledger,
                        pair->student ? pair->student->id : enrolled_id(&person.person));
 }
@@ -153,8 +154,8 @@ static const char *why_unclear(const struct pairing *pair, const struct doc_proj
 }
 
 /* Returns NULL if the project becomes an attempt. */
-static const char *why_not(const struct paired *paired, const struct pairing *pair,
-                           const struct doc_project *project, const struct ledger_row *row)
+static const char *why_skipped(const struct paired *paired, const struct pairing *pair,
+                               const struct doc_project *project, const struct ledger_row *row)
 {
     const char *why = why_unclear(pair, project);
     if (why)
@@ -205,13 +206,13 @@ static void draft_attempts(struct assignment_request *self)
     owned_paired paired;
     bool is_readable = assignment_request_forecast(self, &enrolled);
     assert(is_readable); /* the edits only add students */
-    pair(&paired, &enrolled.ledger, self->download);
+    pair_projects(&paired, &enrolled.ledger, self->download);
     self->downloaded = mem_new_array(paired.count + 1, sizeof *self->downloaded);
     uint64_t first_ms = clock_wall_ms() - paired.project_count;
     for (const struct pairing *at = paired.pairs; at < paired.pairs + paired.count; at++) {
         const struct doc_project *project = &paired.projects[at->project];
-        const struct ledger_row *row = row_of(&paired, at);
-        const char *why = why_not(&paired, at, project, row);
+        const struct ledger_row *row = find_row(&paired, at);
+        const char *why = why_skipped(&paired, at, project, row);
         struct delta draft;
         if (why) {
             edits_note(&self->edits, mem_printf("%s was not added: %s", project->name, why));
@@ -255,11 +256,11 @@ static void note_left_out(struct edits *edits, const struct intake_result *sent,
         edits_note_about(edits, sent->ignored[i].path, sent->ignored[i].why);
 }
 
-static void enrol_strangers(void *arg, const struct submit *submit)
+static void enrol_unknown_students(void *arg, const struct submit *submit)
 {
     struct assignment_request *self = arg;
     struct err err = ERR_INIT;
-    owned_enrolment strangers = {.are_new = true};
+    owned_enrolment unknown_students = {.are_new = true};
     const struct ledger *ledger = assignment_of_id(self->pending.request.backend, self->id, &err);
     if (!ledger) {
         assignment_request_refuse(self, &err);
@@ -267,14 +268,14 @@ static void enrol_strangers(void *arg, const struct submit *submit)
     }
     owned_paired paired;
     self->download = &submit->unpacked[SUBMIT_PROJECTS];
-    pair(&paired, ledger, self->download);
+    pair_projects(&paired, ledger, self->download);
     for (size_t i = 0; i < paired.count; i++) {
         const struct doc_project *project = &paired.projects[paired.pairs[i].project];
-        const struct enrolled person = person_of(project);
-        if (!why_unclear(&paired.pairs[i], project) && !row_of(&paired, &paired.pairs[i]))
-            enrolment_add(&strangers, &person);
+        const struct enrolled person = make_roster_entry(project);
+        if (!why_unclear(&paired.pairs[i], project) && !find_row(&paired, &paired.pairs[i]))
+            enrolment_add(&unknown_students, &person);
     }
-    if (edits_enrol(&self->edits, assignment_request_doc(self), &strangers, false, &err)) {
+    if (edits_enrol(&self->edits, assignment_request_doc(self), &unknown_students, false, &err)) {
         assignment_request_refuse(self, &err);
         return;
     }
@@ -310,5 +311,5 @@ void assignments_add_download(struct http_exchange *x, void *arg)
         return;
     }
     submit_job_input(self->job)->options.layout = INTAKE_LAYOUT_CLASS;
-    assignment_request_submit(self, enrol_strangers);
+    assignment_request_submit(self, enrol_unknown_students);
 }

@@ -53,7 +53,7 @@ const struct ledger *assignment_in_path(const struct request *request, struct er
 }
 
 /* Returns an address that is borrowed until the members change; NULL if all are upgraded. */
-static const char *find_older(const struct backend *backend)
+static const char *find_older_node(const struct backend *backend)
 {
     struct swim_view older;
     return host_find_older(backend->config.host, DOC_VERSION_ATTEMPTS, &older)
@@ -71,12 +71,12 @@ struct assignment_shown assignment_shown_of(const struct backend *backend,
                                      .tests_status = has_check ? check.status : SUMMARY_SUBMITTED,
                                      .causes = backend_gap_causes(backend),
                                      .now_ms = clock_wall_ms(),
-                                     .older = find_older(backend)};
+                                     .older = find_older_node(backend)};
 }
 
 /* ---- life ------------------------------------------------------------------------------------ */
 
-static void abandon(struct assignment_request *self)
+static void abandon_job(struct assignment_request *self)
 {
     if (!self->on_submitted || self->is_abandoned)
         return;
@@ -110,18 +110,18 @@ static void on_gone(struct pending *pending)
 {
     struct assignment_request *self = (struct assignment_request *)pending;
     if (!self->outlives_client)
-        abandon(self);
+        abandon_job(self);
 }
 
 struct assignment_request *assignment_request_new(const struct request *request, uint64_t id)
 {
     static const struct pending_kind kind = {.fini = fini, .on_gone = on_gone};
     struct assignment_request *self = pending_new(request, &kind, sizeof *self);
-    const char *older = find_older(request->backend);
+    const char *older = find_older_node(request->backend);
     self->id = id;
     self->is_dry_run = request_is_dry_run(request);
     self->edits.older = str_dup_or_null(older);
-    self->edits.now_ms = people_next_rev(request->backend, NULL, "");
+    self->edits.now_ms = account_next_rev(request->backend, NULL, "");
     return self;
 }
 
@@ -237,7 +237,8 @@ static void on_stored(void *arg, const struct err *err, const char *note)
         self->then(self);
 }
 
-static void store(struct assignment_request *self, size_t fact_count, assignment_request_fn *then)
+static void store_facts(struct assignment_request *self, size_t fact_count,
+                        assignment_request_fn *then)
 {
     const struct mesh_edit edit = {
         .deltas = {{.id = self->id, .facts = self->edits.facts, .fact_count = fact_count}},
@@ -248,7 +249,7 @@ static void store(struct assignment_request *self, size_t fact_count, assignment
 
 void assignment_request_confirm(struct assignment_request *self, assignment_request_fn *then)
 {
-    store(self, 0, then);
+    store_facts(self, 0, then);
 }
 
 void assignment_request_store(struct assignment_request *self, assignment_request_fn *then)
@@ -257,7 +258,7 @@ void assignment_request_store(struct assignment_request *self, assignment_reques
     if (self->is_dry_run)
         show_dry_run(self);
     else
-        store(self, self->edits.count, then);
+        store_facts(self, self->edits.count, then);
 }
 
 /* ---- forms ----------------------------------------------------------------------------------- */
@@ -267,9 +268,9 @@ struct assignment_request *assignment_request_open(const struct request *request
                                                    struct err *err)
 {
     struct backend *backend = request->backend;
-    struct submitter who = submitter_of(backend, request->x);
+    struct submitter submitter = submitter_of(backend, request->x);
     int64_t length = http_content_length(request->x);
-    if (admit_upload(backend, request->x, &who, err))
+    if (admit_upload(backend, request->x, &submitter, err))
         return NULL;
     if (!space_has(backend->config.space, length > 0 ? (uint64_t)length * DISK_COPIES : 0)) {
         err_refuse(err, ERR_UNAVAILABLE, "disk-full",
@@ -283,7 +284,7 @@ struct assignment_request *assignment_request_open(const struct request *request
     input->kind = kind;
     input->is_dry_run = request_is_dry_run(request);
     input->viewer = request->viewer;
-    input->who = who.id;
+    input->who = submitter.id;
     struct assignment_request *self = assignment_request_new(request, id);
     self->job = job;
     self->fields = fields;
@@ -341,7 +342,7 @@ int assignment_form_finish(void *state, struct err *err)
 {
     struct assignment_request *self = state;
     (void)err;
-    self->edits.now_ms = people_next_rev(self->pending.request.backend, NULL, "");
+    self->edits.now_ms = account_next_rev(self->pending.request.backend, NULL, "");
     return 0;
 }
 

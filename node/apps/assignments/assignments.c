@@ -14,7 +14,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-static void reply(struct http_exchange *x, struct buf *text)
+static void reply_json(struct http_exchange *x, struct buf *text)
 {
     buf_putc(text, '\n');
     if (!http_not_modified(x, buf_str(text)))
@@ -73,7 +73,7 @@ void assignments_list(struct http_exchange *x, void *arg)
     json_out_close_array(&out);
     document_put_gaps(&out, gaps_of_node(backend_gap_causes(arg)));
     json_out_close_object(&out);
-    reply(x, &text);
+    reply_json(x, &text);
 }
 
 void assignments_show(struct http_exchange *x, void *arg)
@@ -95,7 +95,7 @@ void assignments_show(struct http_exchange *x, void *arg)
     assignment_json_head(&shown, &out);
     assignment_json_students(&shown, only, &out);
     json_out_close_object(&out);
-    reply(x, &text);
+    reply_json(x, &text);
 }
 
 /* ---- links ----------------------------------------------------------------------------------- */
@@ -108,7 +108,7 @@ static char *write_link(const struct backend *backend, const struct assignment *
 }
 
 /* Returns owned: where students reach the mesh, without a slash at the end. */
-static char *read_base(const struct http_exchange *x, struct err *err)
+static char *read_base_url(const struct http_exchange *x, struct err *err)
 {
     const char *base = http_query(x, "base"), *host = http_header(x, "Host");
     const char *scheme = http_header(x, "X-Forwarded-Proto");
@@ -131,7 +131,7 @@ void assignments_links(struct http_exchange *x, void *arg)
     struct err err = ERR_INIT;
     int64_t has_bom = 0;
     const struct ledger *ledger = assignment_in_path(&request, &err);
-    owned_mem char *base = ledger ? read_base(x, &err) : NULL;
+    owned_mem char *base = ledger ? read_base_url(x, &err) : NULL;
     if (!base || http_query_int(x, "bom", 0, 0, 1, &has_bom, &err)) {
         http_reply_problem(x, &err);
         return;

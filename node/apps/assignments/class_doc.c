@@ -8,7 +8,7 @@
 #include <assert.h>
 #include <string.h>
 
-static struct doc_project project_of(struct arena *arena, const struct ledger_row *row)
+static struct doc_project make_project(struct arena *arena, const struct ledger_row *row)
 {
     const struct ledger_attempt *attempt = row->counted;
     struct doc_project project = assignee_project(row->student);
@@ -23,7 +23,7 @@ static struct doc_project project_of(struct arena *arena, const struct ledger_ro
     return project;
 }
 
-static uint64_t mix(uint64_t signature, uint64_t a, uint64_t b)
+static uint64_t mix_signature(uint64_t signature, uint64_t a, uint64_t b)
 {
     return hash_u64((const uint64_t[]){signature, a, b}, 3 * sizeof(uint64_t));
 }
@@ -33,10 +33,10 @@ void class_draft_init(struct class_draft *out, const struct ledger *ledger,
 {
     const struct assignment *assignment = ledger->assignment;
     struct arena *arena = arena_new(4096);
-    size_t room = assignment->student_count + DOC_CONTROLS;
+    size_t capacity = assignment->student_count + DOC_CONTROLS;
     *out = (struct class_draft){
-        .signature = mix(0, assignment->digest, check_digest),
-        .sources = arena_take_array(arena, room, sizeof *out->sources),
+        .signature = mix_signature(0, assignment->digest, check_digest),
+        .sources = arena_take_array(arena, capacity, sizeof *out->sources),
         .arena = arena,
         .doc = doc_new(assignment->id),
         .req = {.created_ms = assignment->created_ms,
@@ -44,8 +44,8 @@ void class_draft_init(struct class_draft *out, const struct ledger *ledger,
                 .user.name = arena_text(arena, assignment->owner, DOC_BY_MAX),
                 .hand_in.assignment = assignment->id,
                 .rules = DOC_RULES},
-        .projects = arena_take_array(arena, room, sizeof *out->projects),
-        .has_results = arena_take_array(arena, room, sizeof *out->has_results)};
+        .projects = arena_take_array(arena, capacity, sizeof *out->projects),
+        .has_results = arena_take_array(arena, capacity, sizeof *out->has_results)};
     for (size_t i = 0; i < assignment->student_count; i++) {
         const struct ledger_attempt *attempt = ledger->rows[i].counted;
         owned_adjustment adjustment = {0};
@@ -53,8 +53,8 @@ void class_draft_init(struct class_draft *out, const struct ledger *ledger,
                                      assignment->tests.scale, &adjustment))
             continue;
         size_t p = out->source_count++;
-        out->projects[p] = project_of(arena, &ledger->rows[i]);
-        out->signature = mix(out->signature, i, p);
+        out->projects[p] = make_project(arena, &ledger->rows[i]);
+        out->signature = mix_signature(out->signature, i, p);
         if (!attempt)
             continue;
         if (gaps_is_lost(causes, ledger_evaluation(attempt))) {
@@ -64,9 +64,10 @@ void class_draft_init(struct class_draft *out, const struct ledger *ledger,
         }
         out->sources[p] = ledger_evaluation(attempt);
         out->has_results[p] = attempt->state != MARKING_RUNNING;
-        out->signature = mix(out->signature, out->sources[p], attempt->state);
+        out->signature = mix_signature(out->signature, out->sources[p], attempt->state);
         if (attempt->run) /* its result may be replaced */
-            out->signature = mix(out->signature, attempt->run->nota_e5, attempt->run->caveats);
+            out->signature =
+                mix_signature(out->signature, attempt->run->nota_e5, attempt->run->caveats);
     }
     out->sources[out->source_count++] = assignment->tests.id;
 }
@@ -78,7 +79,7 @@ void class_draft_fini(struct class_draft *self)
     *self = (struct class_draft){0};
 }
 
-static void apply(struct class_draft *self, struct delta *delta)
+static void apply_delta(struct class_draft *self, struct delta *delta)
 {
     unsigned changed;
     delta->id = self->doc->id;
@@ -91,7 +92,7 @@ static void add_work(struct class_draft *self, const struct doc *from, size_t fi
 {
     owned_delta work = {0};
     graft_work(from, (uint32_t)first, (uint32_t)count, (uint32_t)to, false, &work);
-    apply(self, &work);
+    apply_delta(self, &work);
 }
 
 /* The controls of a marked attempt have ended well, even if those of the check have not. */
@@ -116,7 +117,8 @@ static void add_attempt(struct class_draft *self, const struct doc *doc, size_t 
         return;
     project->failure = arena_text(self->arena, files.failure, DOC_TEXT_MAX);
     project->is_clusters = files.is_clusters;
-    apply(self, &(struct delta){.degraded = doc_is_provisional(doc), .conflicts = doc->conflicts});
+    apply_delta(self,
+                &(struct delta){.degraded = doc_is_provisional(doc), .conflicts = doc->conflicts});
     add_work(self, doc, 0, 1, p);
     if (project->standing.has_nota)
         add_controls(self, doc);
@@ -137,7 +139,7 @@ static void add_check(struct class_draft *self, const struct doc *check)
     req.project_count = self->source_count - 1;
     for (size_t i = 0; i < tests->project_count; i++)
         self->projects[req.project_count++] = tests->projects[i];
-    apply(self, &(struct delta){.req = &req});
+    apply_delta(self, &(struct delta){.req = &req});
 }
 
 bool class_draft_add(struct class_draft *self, const struct doc *doc)
@@ -156,13 +158,13 @@ bool class_draft_add(struct class_draft *self, const struct doc *doc)
 
 struct doc *class_draft_finish(struct class_draft *self)
 {
-    const struct ballot nobody = {.epoch = 1};
+    const struct ballot no_leader = {.epoch = 1};
     assert(self->added == self->source_count);
     if (doc_is_complete(self->doc)) {
         owned_delta seal;
-        doc_make_seal(self->doc, nobody, 0, self->req.created_ms, &seal);
-        seal.com = nobody;
-        apply(self, &seal);
+        doc_make_seal(self->doc, no_leader, 0, self->req.created_ms, &seal);
+        seal.com = no_leader;
+        apply_delta(self, &seal);
     }
     return steal_ptr(&self->doc);
 }

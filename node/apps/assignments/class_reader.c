@@ -49,7 +49,7 @@ static struct waiter *find_waiter(const struct backend *backend, uint64_t signat
     return at;
 }
 
-static bool add_some(struct pool_job *job)
+static bool add_next_sources(struct pool_job *job)
 {
     struct build *self = (struct build *)job;
     struct class_draft *draft = &self->draft;
@@ -93,12 +93,12 @@ static void on_built(struct pool_job *job)
     class_draft_fini(&self->draft);
 }
 
-static void start(struct backend *backend, const struct class_draft *draft_owned)
+static void start_build(struct backend *backend, const struct class_draft *draft_owned)
 {
     struct store *store = backend->config.store;
     struct build *self = mem_new(sizeof *self);
     *self =
-        (struct build){.job = {.step = add_some, .done = on_built},
+        (struct build){.job = {.step = add_next_sources, .done = on_built},
                        .backend = backend,
                        .draft = *draft_owned,
                        .sources = mem_new_array(draft_owned->source_count, sizeof *self->sources)};
@@ -150,5 +150,5 @@ void class_read(const struct request *request, uint64_t assignment, request_doc_
     if (is_begun)
         class_draft_fini(&draft);
     else
-        start(backend, &draft);
+        start_build(backend, &draft);
 }

@@ -31,7 +31,7 @@ static struct classes *classes_of(const struct backend *backend)
 
 /* ---- following the store --------------------------------------------------------------------- */
 
-static struct known *learn(struct classes *self, uint64_t id)
+static struct known *invalidate_class(struct classes *self, uint64_t id)
 {
     struct known *known = byid_find((void *)self->all, self->count, id);
     if (!known) {
@@ -60,9 +60,9 @@ static void add_evaluation(struct known *self, uint64_t id)
 static void on_change(void *arg, const struct doc *doc)
 {
     if (doc->req && doc->req->hand_in.assignment)
-        add_evaluation(learn(arg, doc->req->hand_in.assignment), doc->id);
+        add_evaluation(invalidate_class(arg, doc->req->hand_in.assignment), doc->id);
     else if (assignment_is_one(doc))
-        (void)learn(arg, doc->id);
+        (void)invalidate_class(arg, doc->id);
 }
 
 static bool learn_facts(void *arg, const struct doc *doc)
@@ -74,7 +74,7 @@ static bool learn_facts(void *arg, const struct doc *doc)
 static bool learn_entry(void *arg, const struct store_entry *entry)
 {
     if (entry->marking.of.assignment)
-        add_evaluation(learn(arg, entry->marking.of.assignment), entry->id);
+        add_evaluation(invalidate_class(arg, entry->marking.of.assignment), entry->id);
     return true;
 }
 
@@ -155,7 +155,7 @@ const struct ledger *classes_find(const struct backend *backend, uint64_t id)
         return NULL;
     struct known *known = byid_find((void *)self->all, self->count, id);
     if (!known || known->assignment.digest != doc->digest) {
-        known = learn(self, id);
+        known = invalidate_class(self, id);
         ledger_fini(&known->ledger);
         assignment_fini(&known->assignment);
         known->is_readable = assignment_read(&known->assignment, doc);

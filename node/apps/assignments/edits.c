@@ -42,23 +42,24 @@ void edits_note_about(struct edits *self, const char *path, const char *why)
     edits_note(self, mem_printf("%s%s%s", path, *path ? ": " : "", why));
 }
 
-static void add(struct edits *self, const char *key, uint64_t rev, const char *value)
+static void add_fact(struct edits *self, const char *key, uint64_t rev, const char *value)
 {
     array_append(self->facts, self->count, self->capacity,
                  (struct doc_fact){.key = mem_strdup(key), .rev = rev, .value = mem_strdup(value)});
 }
 
-static void change(struct edits *self, const struct doc *doc, const char *key, const char *value)
+static void change_fact(struct edits *self, const struct doc *doc, const char *key,
+                        const char *value)
 {
     uint64_t next = doc ? doc_fact_next(doc, key) : 1;
-    add(self, key, u64_max(next, self->now_ms), value);
+    add_fact(self, key, u64_max(next, self->now_ms), value);
 }
 
 static void change_json(struct edits *self, const struct doc *doc, const char *key,
                         const json_t *value)
 {
     owned_mem char *text = json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY);
-    change(self, doc, key, text ? text : "");
+    change_fact(self, doc, key, text ? text : "");
 }
 
 void edits_create(struct edits *self, const char *owner)
@@ -70,7 +71,7 @@ void edits_create(struct edits *self, const char *owner)
     json_out_key_uint(&out, "created_ms", self->now_ms);
     json_out_key_str(&out, "owner", owner);
     json_out_close_object(&out);
-    change(self, NULL, ASSIGNMENT_FACT, buf_str(&text));
+    change_fact(self, NULL, ASSIGNMENT_FACT, buf_str(&text));
 }
 
 static int check_object(const json_t *changes, struct err *err)
@@ -80,7 +81,7 @@ static int check_object(const json_t *changes, struct err *err)
                                                 "the settings must be a JSON object");
 }
 
-static int check_members(const struct edits *self, const char *what, struct err *err)
+static int check_nodes_upgraded(const struct edits *self, const char *what, struct err *err)
 {
     return self->older ? err_refuse(err, ERR_UNAVAILABLE, "mesh-upgrading",
                                     "%s runs an earlier release, which does not support %s",
@@ -101,8 +102,8 @@ static const json_t *resolve_now(struct edits *self, const json_t *value)
 
 /* An older member warns about each setting that it does not know, so an unchanged one is not
  * stored. */
-static int set_one(struct edits *self, const struct doc *doc, const char *key, const json_t *value,
-                   struct settings *settings, struct err *err)
+static int store_setting(struct edits *self, const struct doc *doc, const char *key,
+                         const json_t *value, struct settings *settings, struct err *err)
 {
     const struct settings before = *settings;
     owned_mem char *fact = mem_printf(ASSIGNMENT_SETTING "%s", key);
@@ -115,7 +116,7 @@ static int set_one(struct edits *self, const struct doc *doc, const char *key, c
             settings->has_new_rules == before.has_new_rules)
             return 0;
         owned_mem char *what = mem_printf("the setting \"%s\"", key);
-        if (check_members(self, what, err))
+        if (check_nodes_upgraded(self, what, err))
             return err->code;
     }
     change_json(self, doc, fact, value);
@@ -126,7 +127,7 @@ static void choose_rules(struct edits *self, struct settings *settings)
 {
     settings->has_new_rules = !self->older;
     if (settings->has_new_rules)
-        change(self, NULL, ASSIGNMENT_SETTING "attempt_rules", "2");
+        change_fact(self, NULL, ASSIGNMENT_SETTING "attempt_rules", "2");
     else
         edits_note(self,
                    mem_printf("The assignment has attempt rules 1, because %s runs an earlier "
@@ -143,7 +144,7 @@ int edits_set(struct edits *self, const struct doc *doc, const json_t *changes,
         return err->code;
     json_object_foreach((json_t *)(uintptr_t)changes, key, value)
     {
-        if (set_one(self, doc, key, value, settings, err))
+        if (store_setting(self, doc, key, value, settings, err))
             return err->code;
     }
     if (!doc && !json_object_get(changes, "attempt_rules"))
@@ -180,12 +181,12 @@ void edits_set_tests(struct edits *self, const struct doc *doc, uint64_t id,
 
 void edits_retry(struct edits *self, const struct doc *doc)
 {
-    change(self, doc, ASSIGNMENT_RETRY, "");
+    change_fact(self, doc, ASSIGNMENT_RETRY, "");
 }
 
 /* ---- the roster ------------------------------------------------------------------------------ */
 
-static const char *name_of(const struct admitted *student)
+static const char *get_name(const struct admitted *student)
 {
     return student->group ? student->group : student->members[0].name;
 }
@@ -200,7 +201,7 @@ static void put_student(struct buf *text, const char *project, const struct admi
     json_out_init(&out, text);
     json_out_open_object(&out);
     json_out_key_str(&out, "project", project);
-    json_out_key_str(&out, "name", name_of(student));
+    json_out_key_str(&out, "name", get_name(student));
     put_optional(&out, "platform", platform);
     put_flag(&out, "group", student->group != NULL);
     json_out_key_array(&out, "members");
@@ -247,13 +248,14 @@ int edits_enrol(struct edits *self, const struct doc *doc, const struct enrolmen
         owned_buf text = BUF_INIT;
         const struct admitted *student = &after.students[i];
         const char *stored = student->stored ? student->stored->project : NULL;
-        owned_mem char *project = layout_name_take(taken, stored ? stored : name_of(student));
+        owned_mem char *project = layout_name_take(taken, stored ? stored : get_name(student));
         if (after.count > ASSIGNMENT_STUDENTS_MAX || student->member_count > MEMBERS_MAX)
             return refuse_size(err);
         if (!student->is_listed)
             continue;
         put_student(&text, stored ? stored : project, student);
-        change(self, doc, assignment_key(ASSIGNMENT_STUDENT, student->id, key), buf_str(&text));
+        change_fact(self, doc, assignment_key(ASSIGNMENT_STUDENT, student->id, key),
+                    buf_str(&text));
     }
     note_all(self, &after.summary);
     note_all(self, &after.notes);
@@ -277,7 +279,7 @@ static int set_discarded(struct edits *self, const struct doc *doc, const struct
                           "%s needs the number of an attempt, and %s has %zu",
                           is_discarded ? "discard" : "restore", row->student->label,
                           row->attempt_count);
-    if (check_members(self, "discarding attempts", err))
+    if (check_nodes_upgraded(self, "discarding attempts", err))
         return err->code;
     const struct ledger_attempt *attempt = &row->attempts[wanted - 1];
     if (attempt->is_discarded == is_discarded)
@@ -327,7 +329,7 @@ int edits_change_student(struct edits *self, const struct doc *doc, const struct
     if (deadline && checked.text)
         note_early_extension(self, doc, row->student, &checked);
     if (json_is_true(revoke))
-        change(self, doc, assignment_key(ASSIGNMENT_LINK, student, key), "");
+        change_fact(self, doc, assignment_key(ASSIGNMENT_LINK, student, key), "");
     return 0;
 }
 
@@ -335,8 +337,8 @@ int edits_change_student(struct edits *self, const struct doc *doc, const struct
 
 void edits_delete(struct edits *self, const struct doc *doc)
 {
-    add(self, ASSIGNMENT_DELETED, LAST_REV, "");
+    add_fact(self, ASSIGNMENT_DELETED, LAST_REV, "");
     for (const struct doc_fact *at = doc_fact_after(doc, ""); at; at = doc_fact_after(doc, at->key))
         if (*at->value)
-            add(self, at->key, LAST_REV, "");
+            add_fact(self, at->key, LAST_REV, "");
 }

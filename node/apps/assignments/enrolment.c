@@ -14,7 +14,7 @@
 
 #define TEXT_SHOWN 40 /* bytes */
 
-static int bad(struct err *err, const char *why)
+static int refuse_roster(struct err *err, const char *why)
 {
     return err_refuse(err, ERR_UNPROCESSABLE, "bad-roster", "%s", why);
 }
@@ -27,7 +27,7 @@ void enrolment_fini(struct enrolment *self)
     *self = (struct enrolment){0};
 }
 
-static const char *keep(struct enrolment *self, const char *text)
+static const char *copy_text(struct enrolment *self, const char *text)
 {
     owned_mem char *line = mem_strdup(text ? text : "");
     for (char *at = line; *at; at++)
@@ -40,19 +40,20 @@ void enrolment_add(struct enrolment *self, const struct enrolled *row)
     self->arena = self->arena ? self->arena : arena_new(4096);
     array_append(
         self->rows, self->count, self->capacity,
-        (struct enrolled){
-            .person = {.name = keep(self, row->person.name),
-                       .email = keep(self, row->person.email),
-                       .id = keep(self, row->person.id),
-                       .platform = row->person.platform ? keep(self, row->person.platform) : NULL,
-                       .number = keep(self, row->person.number)},
-            .group = keep(self, row->group),
-            .no_group = keep(self, row->no_group),
-            .former_name = keep(self, row->former_name),
-            .former_email = keep(self, row->former_email)});
+        (struct enrolled){.person = {.name = copy_text(self, row->person.name),
+                                     .email = copy_text(self, row->person.email),
+                                     .id = copy_text(self, row->person.id),
+                                     .platform = row->person.platform
+                                                     ? copy_text(self, row->person.platform)
+                                                     : NULL,
+                                     .number = copy_text(self, row->person.number)},
+                          .group = copy_text(self, row->group),
+                          .no_group = copy_text(self, row->no_group),
+                          .former_name = copy_text(self, row->former_name),
+                          .former_email = copy_text(self, row->former_email)});
 }
 
-static uint64_t id_of(const char *kind, const char *text)
+static uint64_t derive_id(const char *kind, const char *text)
 {
     char folded[4 * STUDENT_FACT_MAX];
     owned_mem char *key = mem_printf("%s %s", kind, text);
@@ -63,11 +64,11 @@ static uint64_t id_of(const char *kind, const char *text)
 uint64_t enrolled_id(const struct person *person)
 {
     if (person->platform && *person->id)
-        return id_of(person->platform, person->id);
-    return id_of("person", *person->email ? person->email : person->name);
+        return derive_id(person->platform, person->id);
+    return derive_id("person", *person->email ? person->email : person->name);
 }
 
-uint64_t enrolled_group_id(const char *name) { return id_of("group", name); }
+uint64_t enrolled_group_id(const char *name) { return derive_id("group", name); }
 
 /* ---- tables ---------------------------------------------------------------------------------- */
 
@@ -195,7 +196,7 @@ static void read_table(struct enrolment *self, const struct sheet *sheet,
 /* ---- lists ----------------------------------------------------------------------------------- */
 
 /* Returns owned: without the separators and quotes around it. */
-static char *trimmed(const char *text, size_t len)
+static char *trim_cell(const char *text, size_t len)
 {
     while (len > 0 && strchr(" \t,;<>", text[len - 1]))
         len--;
@@ -230,9 +231,9 @@ static int read_line(struct enrolment *self, const char *line, size_t number, st
     while (at && start > line && !strchr(" \t,;<", start[-1]))
         start--;
     const char *end = start + strcspn(start, " \t,;>");
-    owned_mem char *email = trimmed(start, (size_t)(end - start));
-    owned_mem char *before = trimmed(line, (size_t)(start - line));
-    owned_mem char *after = trimmed(end, strlen(end));
+    owned_mem char *email = trim_cell(start, (size_t)(end - start));
+    owned_mem char *before = trim_cell(line, (size_t)(start - line));
+    owned_mem char *after = trim_cell(end, strlen(end));
     const char *name = *before ? before : *after ? after : email;
     if (at != strrchr(line, '@') && strcmp(name, email) != 0)
         return err_refuse(err, ERR_UNPROCESSABLE, "bad-roster",
@@ -257,7 +258,7 @@ static int read_list(struct enrolment *self, const void *bytes, size_t len, stru
     saved_text(bytes, len, &text);
     for (const char *at = buf_str(&text); *at; at++)
         if (iscntrl((unsigned char)*at) && !isspace((unsigned char)*at))
-            return bad(err, "the roster is no text; save it as CSV");
+            return refuse_roster(err, "the roster is no text; save it as CSV");
     size_t number = 0;
     for (char *rest = text.data; rest;)
         if (read_line(self, strsep(&rest, "\n"), ++number, err))
@@ -277,7 +278,8 @@ static bool is_titled(const struct sheet *sheet, size_t column)
                                            sheet_text(sheet, sheet->head + 1, column)) != 0);
 }
 
-static int read_any(struct enrolment *self, const void *bytes, size_t len, struct err *err)
+static int read_table_or_list(struct enrolment *self, const void *bytes, size_t len,
+                              struct err *err)
 {
     owned_sheet sheet = {0};
     struct columns columns;
@@ -299,7 +301,7 @@ static int read_any(struct enrolment *self, const void *bytes, size_t len, struc
 int enrolment_read(struct enrolment *self, const void *bytes, size_t len, struct err *err)
 {
     struct err why = ERR_INIT;
-    if (read_any(self, bytes, len, &why))
+    if (read_table_or_list(self, bytes, len, &why))
         return (*err = why).code;
-    return self->count > 0 ? 0 : bad(err, "the roster names no student");
+    return self->count > 0 ? 0 : refuse_roster(err, "the roster names no student");
 }

@@ -5,7 +5,7 @@
 
 #include <assert.h>
 
-#define NOBODY ((struct ballot){.epoch = 1}) /* kept work is no leader's */
+#define NO_LEADER ((struct ballot){.epoch = 1}) /* kept work is no leader's */
 
 void graft_work(const struct doc *from, uint32_t first, uint32_t count, uint32_t to, bool is_kept,
                 struct delta *out)
@@ -20,7 +20,7 @@ void graft_work(const struct doc *from, uint32_t first, uint32_t count, uint32_t
         if (plan.p < first || plan.p - first >= count)
             continue;
         plan.p += to - first;
-        plan.ballot = is_kept ? NOBODY : plan.ballot;
+        plan.ballot = is_kept ? NO_LEADER : plan.ballot;
         plans[out->plan_count++] = plan;
     }
     for (size_t i = 0; i < all.res_count; i++) {
@@ -28,7 +28,7 @@ void graft_work(const struct doc *from, uint32_t first, uint32_t count, uint32_t
         if (rec.p < first || rec.p - first >= count)
             continue;
         rec.p += to - first;
-        rec.ballot = is_kept ? NOBODY : rec.ballot;
+        rec.ballot = is_kept ? NO_LEADER : rec.ballot;
         rec.cached = rec.cached || is_kept;
         recs[out->res_count++] = rec;
     }

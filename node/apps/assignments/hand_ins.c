@@ -40,7 +40,7 @@ static void note_refusal(struct hand_ins *self, const struct err *why)
         self->why = *why;
 }
 
-static void fill(struct hand_ins *self);
+static void fill_slots(struct hand_ins *self);
 
 static void on_done(void *arg, const struct submit *submit)
 {
@@ -53,7 +53,7 @@ static void on_done(void *arg, const struct submit *submit)
         note_refusal(slot->batch, &submit->outcome.err);
     submit_job_free(steal_ptr(&slot->job));
     if (!slot->batch->is_filling)
-        fill(slot->batch);
+        fill_slots(slot->batch);
 }
 
 /* The store consumes the path, and equal submissions share one file. */
@@ -88,7 +88,7 @@ static void submit_next(struct hand_ins *self, struct hand_in_slot *slot)
     submit_job_start(slot->job, 0, on_done, slot);
 }
 
-static void fill(struct hand_ins *self)
+static void fill_slots(struct hand_ins *self)
 {
     bool is_busy = false;
     self->is_filling = true;
@@ -108,5 +108,5 @@ void hand_ins_start(struct hand_ins *self, struct backend *backend, hand_ins_don
     self->backend = backend;
     self->done = done;
     self->arg = arg;
-    fill(self);
+    fill_slots(self);
 }

@@ -55,8 +55,8 @@ static bool may_differ(struct impact_mark a, struct impact_mark b, bool has_othe
            (a.is_pending && has_other_grounds);
 }
 
-static void add(struct impact *self, const struct assignee *student, const char *name,
-                struct impact_mark before, struct impact_mark after, const char *reason)
+static void add_change(struct impact *self, const struct assignee *student, const char *name,
+                       struct impact_mark before, struct impact_mark after, const char *reason)
 {
     array_append(self->items, self->count, self->capacity,
                  (struct impact_change){.student = student->id,
@@ -91,24 +91,25 @@ static void compare_rows(struct comparison *self, const struct ledger_row *old_r
     if (now.is_adjusted && may_differ(automatic_mark(&was), automatic_mark(&now), reason.len > 0))
         buf_printf(&self->adjusted, "%s%s", self->adjusted.len > 0 ? "; " : "", name);
     if (may_differ(final_mark(&was), final_mark(&now), reason.len > 0))
-        add(self->changes, row->student, name, final_mark(&was), final_mark(&now),
-            was.is_adjusted || now.is_adjusted ? why_adjusted(&was, &now) : buf_str(&reason));
+        add_change(self->changes, row->student, name, final_mark(&was), final_mark(&now),
+                   was.is_adjusted || now.is_adjusted ? why_adjusted(&was, &now)
+                                                      : buf_str(&reason));
 }
 
-static const struct ledger_row *row_of(struct impact_side side, const struct assignee *student)
+static const struct ledger_row *get_row(struct impact_side side, const struct assignee *student)
 {
     return &side.ledger->rows[student - side.ledger->assignment->students];
 }
 
-static struct impact_mark mark_of(struct impact_side side, const struct assignee *student)
+static struct impact_mark compute_mark(struct impact_side side, const struct assignee *student)
 {
     owned_standing standing = {0};
     if (student)
-        standing_init(&standing, side.ledger, row_of(side, student), side.review);
+        standing_init(&standing, side.ledger, get_row(side, student), side.review);
     return final_mark(&standing);
 }
 
-static const char *link_of(const struct assignee *student)
+static const char *describe_link(const struct assignee *student)
 {
     return student->is_group ? student->label : "a personal link";
 }
@@ -116,21 +117,22 @@ static const char *link_of(const struct assignee *student)
 static void compare_move(struct comparison *self, const struct move *move)
 {
     assert(move->from || move->to);
-    const struct impact_mark before = mark_of(self->before, move->from);
-    const struct impact_mark after = mark_of(self->after, move->to);
+    const struct impact_mark before = compute_mark(self->before, move->from);
+    const struct impact_mark after = compute_mark(self->after, move->to);
     owned_buf reason = BUF_INIT;
     if (!move->from)
-        buf_printf(&reason, "Joins %s.", link_of(move->to));
+        buf_printf(&reason, "Joins %s.", describe_link(move->to));
     else if (!move->to)
-        buf_printf(&reason, "Leaves %s, and has no link.", link_of(move->from));
+        buf_printf(&reason, "Leaves %s, and has no link.", describe_link(move->from));
     else if (!move->leaves)
-        buf_printf(&reason, "Has two marks now: with %s and with %s.", link_of(move->from),
-                   link_of(move->to));
+        buf_printf(&reason, "Has two marks now: with %s and with %s.", describe_link(move->from),
+                   describe_link(move->to));
     else
-        buf_printf(&reason, "Moves from %s to %s.", link_of(move->from), link_of(move->to));
+        buf_printf(&reason, "Moves from %s to %s.", describe_link(move->from),
+                   describe_link(move->to));
     if (may_differ(before, after, true))
-        add(self->changes, move->to ? move->to : move->from, move->name, before, after,
-            buf_str(&reason));
+        add_change(self->changes, move->to ? move->to : move->from, move->name, before, after,
+                   buf_str(&reason));
 }
 
 static void add_notes(const struct comparison *self)
@@ -162,7 +164,7 @@ void impact_find(struct impact *self, struct impact_side before, struct impact_s
     owned_mem struct move *moves = moves_find(was, now, &move_count);
     for (size_t i = 0; i < now->student_count; i++) {
         const struct ledger_row *row = &after.ledger->rows[i], empty = {.student = row->student};
-        compare_rows(&comparison, origins[i] ? row_of(before, origins[i]) : &empty, row);
+        compare_rows(&comparison, origins[i] ? get_row(before, origins[i]) : &empty, row);
     }
     for (size_t i = 0; i < move_count; i++)
         compare_move(&comparison, &moves[i]);

@@ -4,8 +4,8 @@
 #include "proto/base/u64.h"
 
 #define DAY_MS       86400000
-#define FIRST_GAP_MS 5000
-#define LAST_GAP_MS  3600000
+#define RETRY_MIN_MS 5000
+#define RETRY_MAX_MS 3600000
 
 static int by_time(const void *a, const void *b)
 {
@@ -16,7 +16,7 @@ static int by_time(const void *a, const void *b)
     return order ? order : u64_compare(left->id, right->id);
 }
 
-static uint64_t order_of(const struct marking *run)
+static uint64_t get_order_ms(const struct marking *run)
 {
     return run->of.order_ms ? run->of.order_ms : run->of.at_ms;
 }
@@ -25,7 +25,7 @@ static int by_order(const void *a, const void *b)
 {
     const struct marking *left = a, *right = b;
     int order = u64_compare(left->of.student, right->of.student);
-    order = order ? order : u64_compare(order_of(left), order_of(right));
+    order = order ? order : u64_compare(get_order_ms(left), get_order_ms(right));
     return order ? order : by_time(a, b);
 }
 
@@ -41,7 +41,8 @@ uint64_t ledger_deduction_e5(const struct settings *settings, uint32_t scale, ui
     return (uint64_t)days * settings->late_e2 * scale * 10;
 }
 
-static uint32_t deduct(const struct settings *settings, const struct marking *run, uint32_t days)
+static uint32_t deduct_late_penalty(const struct settings *settings, const struct marking *run,
+                                    uint32_t days)
 {
     uint64_t deduction_e5 = ledger_deduction_e5(settings, run->scale, days);
     return deduction_e5 < run->nota_e5 ? run->nota_e5 - (uint32_t)deduction_e5 : 0;
@@ -69,8 +70,8 @@ static void choose_runs(struct ledger_attempt *self, const struct assignment *as
         self->files = self->run;
 }
 
-static void judge(struct ledger_attempt *self, const struct assignment *assignment,
-                  struct ledger_row *row)
+static void judge_attempt(struct ledger_attempt *self, const struct assignment *assignment,
+                          struct ledger_row *row)
 {
     const struct settings *settings = &assignment->settings;
     bool by_staff = self->files->of.by_staff;
@@ -94,7 +95,7 @@ static void judge(struct ledger_attempt *self, const struct assignment *assignme
     if (self->state == MARKING_FAULT && self->faults >= LEDGER_FAULTS_MAX)
         self->state = MARKING_STALLED;
     if (self->run && self->state == MARKING_MARKED)
-        self->mark_e5 = deduct(settings, self->run, self->late_days);
+        self->mark_e5 = deduct_late_penalty(settings, self->run, self->late_days);
 }
 
 /* ---- one student ----------------------------------------------------------------------------- */
@@ -105,7 +106,7 @@ static bool is_pending(const struct ledger_attempt *attempt)
 }
 
 /* An attempt that waits for its mark may turn out to be the best. */
-static int64_t worth_of(const struct ledger_attempt *attempt)
+static int64_t rank_attempt(const struct ledger_attempt *attempt)
 {
     if (attempt->state == MARKING_MARKED)
         return attempt->mark_e5;
@@ -115,11 +116,12 @@ static int64_t worth_of(const struct ledger_attempt *attempt)
 static void count_attempt(struct ledger_row *row, const struct settings *settings,
                           const struct ledger_attempt *attempt)
 {
-    if (!settings->counts_best || !row->counted || worth_of(attempt) >= worth_of(row->counted))
+    if (!settings->counts_best || !row->counted ||
+        rank_attempt(attempt) >= rank_attempt(row->counted))
         row->counted = attempt;
     if (!attempt->previous)
         return;
-    uint32_t previous_e5 = deduct(settings, attempt->previous, attempt->late_days);
+    uint32_t previous_e5 = deduct_late_penalty(settings, attempt->previous, attempt->late_days);
     if (!settings->counts_best || previous_e5 > row->previous_e5)
         row->previous_e5 = previous_e5;
     row->has_previous = true;
@@ -153,7 +155,7 @@ static void fill_row(struct ledger *self, struct ledger_row *row, size_t run_cou
         struct ledger_attempt *attempt = &attempts[row->attempt_count++];
         attempt->number = (uint32_t)row->attempt_count;
         choose_runs(attempt, self->assignment, runs + at, next - at);
-        judge(attempt, self->assignment, row);
+        judge_attempt(attempt, self->assignment, row);
         self->discarded += attempt->is_discarded;
         if (!attempt->is_permitted)
             continue;
@@ -265,7 +267,7 @@ struct ledger_place ledger_next_place(const struct ledger *self, const struct le
     if (has_older_member && !self->assignment->settings.has_new_rules)
         return place;
     for (size_t a = 0; a < row->attempt_count; a++) {
-        uint64_t known_ms = order_of(row->attempts[a].files);
+        uint64_t known_ms = get_order_ms(row->attempts[a].files);
         if (known_ms >= place.at_ms && known_ms >= place.order_ms)
             place.order_ms = known_ms + 1;
     }
@@ -289,12 +291,12 @@ bool ledger_must_stop(const struct ledger_attempt *attempt)
 
 bool ledger_is_due(const struct ledger_attempt *attempt, uint64_t now_ms)
 {
-    uint64_t gap_ms = FIRST_GAP_MS;
+    uint64_t delay_ms = RETRY_MIN_MS;
     if (!attempt->is_permitted)
         return false;
     if (!attempt->run) /* a clone that still runs decides the commit */
         return doc_hash_is_set(&attempt->files->tree);
-    for (uint32_t i = 1; i < attempt->faults && gap_ms < LAST_GAP_MS; i++)
-        gap_ms = u64_min(gap_ms * 4, LAST_GAP_MS);
-    return attempt->state == MARKING_FAULT && now_ms >= attempt->run->created_ms + gap_ms;
+    for (uint32_t i = 1; i < attempt->faults && delay_ms < RETRY_MAX_MS; i++)
+        delay_ms = u64_min(delay_ms * 4, RETRY_MAX_MS);
+    return attempt->state == MARKING_FAULT && now_ms >= attempt->run->created_ms + delay_ms;
 }

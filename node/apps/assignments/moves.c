@@ -9,40 +9,41 @@
 const struct assignee **moves_origins(const struct assignment *before,
                                       const struct assignment *after)
 {
-    owned_table places = {0};
+    owned_table indexes = {0};
     const struct assignee **origins = mem_new_array(after->student_count + 1, sizeof(void *));
     for (uint32_t i = 0; i < before->student_count; i++)
-        *table_at(&places, before->students[i].id) = i;
+        *table_at(&indexes, before->students[i].id) = i;
     for (size_t i = 0; i < after->student_count; i++) {
-        uint32_t at = *table_at(&places, after->students[i].id);
+        uint32_t at = *table_at(&indexes, after->students[i].id);
         origins[i] = at == TABLE_NONE ? NULL : &before->students[at];
     }
     return origins;
 }
 
 /* People, each with the holder of a link before and afterwards. */
-struct seats {
+struct memberships {
     const struct person **people; /* NULL: has been paired */
     struct holder {
         const struct assignee *before, *after;
     } * holders;
-    size_t count, people_room, holder_room;
+    size_t count, people_capacity, holder_capacity;
 };
 
-static void seats_fini(struct seats *self)
+static void memberships_fini(struct memberships *self)
 {
     free((void *)self->people);
     free(self->holders);
 }
-#define owned_seats __attribute__((cleanup(seats_fini))) struct seats
+#define owned_memberships __attribute__((cleanup(memberships_fini))) struct memberships
 
-static void add_members(struct seats *self, const struct assignee *of, struct holder holder)
+static void add_members(struct memberships *self, const struct assignee *student,
+                        struct holder holder)
 {
-    size_t total = self->count + of->member_count;
-    self->people = mem_grow((void *)self->people, &self->people_room, total, sizeof(void *));
-    self->holders = mem_grow(self->holders, &self->holder_room, total, sizeof holder);
-    for (size_t m = 0; m < of->member_count; m++) {
-        self->people[self->count] = &of->members[m];
+    size_t total = self->count + student->member_count;
+    self->people = mem_grow((void *)self->people, &self->people_capacity, total, sizeof(void *));
+    self->holders = mem_grow(self->holders, &self->holder_capacity, total, sizeof holder);
+    for (size_t m = 0; m < student->member_count; m++) {
+        self->people[self->count] = &student->members[m];
         self->holders[self->count++] = holder;
     }
 }
@@ -63,7 +64,8 @@ static bool keeps_members(struct holder holder)
 }
 
 /* Adds the people who leave and join one link. */
-static void compare_members(struct holder holder, struct seats *left, struct seats *joined)
+static void compare_members(struct holder holder, struct memberships *left,
+                            struct memberships *joined)
 {
     size_t l = left->count, j = joined->count;
     add_members(joined, holder.after, holder);
@@ -77,17 +79,18 @@ static void compare_members(struct holder holder, struct seats *left, struct sea
             left->people[l + matches[m].known] = joined->people[j + m] = NULL;
 }
 
-static struct people_match *match(const struct seats *known, const struct seats *sought)
+static struct people_match *match_people(const struct memberships *known,
+                                         const struct memberships *sought)
 {
     return people_match(known->people, known->count, sought->people, sought->count);
 }
 
 /* Takes the people who join another link out of `left`. Returns the number of moves. */
-static size_t put_joined(const struct seats *joined, struct seats *left, const struct seats *former,
-                         struct move *out)
+static size_t put_joined(const struct memberships *joined, struct memberships *left,
+                         const struct memberships *former, struct move *out)
 {
-    owned_mem struct people_match *moved = match(left, joined);
-    owned_mem struct people_match *known = match(former, joined);
+    owned_mem struct people_match *moved = match_people(left, joined);
+    owned_mem struct people_match *known = match_people(former, joined);
     size_t count = 0;
     for (size_t i = 0; i < joined->count; i++) {
         if (!joined->people[i])
@@ -111,9 +114,10 @@ static size_t put_joined(const struct seats *joined, struct seats *left, const s
     return count;
 }
 
-static size_t put_left(const struct seats *left, const struct seats *present, struct move *out)
+static size_t put_left(const struct memberships *left, const struct memberships *present,
+                       struct move *out)
 {
-    owned_mem struct people_match *known = match(present, left);
+    owned_mem struct people_match *known = match_people(present, left);
     size_t count = 0;
     for (size_t i = 0; i < left->count; i++)
         if (left->people[i])
@@ -129,10 +133,10 @@ struct move *moves_find(const struct assignment *before, const struct assignment
                         size_t *count)
 {
     owned_mem const struct assignee **origins = moves_origins(before, after);
-    owned_seats former = {0};
-    owned_seats present = {0};
-    owned_seats left = {0};
-    owned_seats joined = {0};
+    owned_memberships former = {0};
+    owned_memberships present = {0};
+    owned_memberships left = {0};
+    owned_memberships joined = {0};
     for (size_t i = 0; i < after->student_count; i++) {
         const struct holder holder = {origins[i], &after->students[i]};
         if (holder.before)

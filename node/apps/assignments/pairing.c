@@ -20,7 +20,7 @@ static size_t move_texts(struct roster_row *row, char *to)
     return size;
 }
 
-static struct roster_row row_of(const struct assignee *student, size_t member)
+static struct roster_row make_row(const struct assignee *student, size_t member)
 {
     return (struct roster_row){.person = student->members[member],
                                .group = student->is_group ? student->name : "",
@@ -32,7 +32,7 @@ struct roster_class *pairing_class(const struct assignment *assignment)
     size_t count = 0, size = 0;
     for (size_t i = 0; i < assignment->student_count; i++) {
         for (size_t m = 0; m < assignment->students[i].member_count; m++, count++) {
-            struct roster_row row = row_of(&assignment->students[i], m);
+            struct roster_row row = make_row(&assignment->students[i], m);
             size += sizeof row + move_texts(&row, NULL);
         }
     }
@@ -40,15 +40,15 @@ struct roster_class *pairing_class(const struct assignment *assignment)
     char *texts = (char *)(out->rows + count);
     for (size_t i = 0; i < assignment->student_count; i++) {
         for (size_t m = 0; m < assignment->students[i].member_count; m++) {
-            out->rows[out->count] = row_of(&assignment->students[i], m);
+            out->rows[out->count] = make_row(&assignment->students[i], m);
             texts += move_texts(&out->rows[out->count++], texts);
         }
     }
     return out;
 }
 
-static void match(struct roster *out, const struct roster_class *people,
-                  const struct doc_project *projects, size_t count)
+static void match_projects(struct roster *out, const struct roster_class *people,
+                           const struct doc_project *projects, size_t count)
 {
     owned_mem struct summary_project *named = mem_new_array(count + 1, sizeof *named);
     for (size_t p = 0; p < count; p++)
@@ -65,7 +65,7 @@ struct pairing *pairing_find(const struct assignment *assignment,
     owned_mem struct roster_class *people = pairing_class(assignment);
     owned_mem struct pairing *last = mem_new_array(project_count + 1, sizeof *last);
     struct pairing *list = mem_new_array(people->count + project_count + 1, sizeof *list);
-    match(&roster, people, projects, project_count);
+    match_projects(&roster, people, projects, project_count);
     for (size_t a = 0; a < roster.author_count; a++) {
         const struct roster_author *author = &roster.authors[a];
         size_t row = author->other_name;

@@ -9,8 +9,8 @@ static const struct settings *settings_of(struct reasons_side side)
 
 /* Returns the same attempt in another ledger, or NULL. The search begins at the attempt's own
  * number, which rarely changes. */
-static const struct ledger_attempt *find_twin(const struct ledger_row *row,
-                                              const struct ledger_attempt *attempt)
+static const struct ledger_attempt *find_same_attempt(const struct ledger_row *row,
+                                                      const struct ledger_attempt *attempt)
 {
     for (size_t i = 0; attempt && i < row->attempt_count; i++) {
         const struct ledger_attempt *at =
@@ -26,7 +26,7 @@ static bool is_refused(struct reasons_side side, const struct ledger_attempt *at
     return attempt->late_days > 0 && !settings_of(side)->accepts_late;
 }
 
-static bool is_open(const struct ledger_attempt *attempt)
+static bool is_unsettled(const struct ledger_attempt *attempt)
 {
     return attempt && attempt->state >= MARKING_RUNNING;
 }
@@ -50,7 +50,7 @@ static const char *why_admitted(struct reasons_side before, const struct ledger_
 }
 
 /* In hundredths of a percent. */
-static uint64_t deduction_of(struct reasons_side side, const struct ledger_attempt *attempt)
+static uint64_t compute_deduction(struct reasons_side side, const struct ledger_attempt *attempt)
 {
     return attempt && attempt->is_permitted
                ? (uint64_t)attempt->late_days * settings_of(side)->late_e2
@@ -72,7 +72,7 @@ static void put_attempt(struct reasons_side before, struct reasons_side after,
                         const struct ledger_attempt *now, struct buf *out)
 {
     assert(now);
-    const struct ledger_attempt *was = find_twin(before.row, now);
+    const struct ledger_attempt *was = find_same_attempt(before.row, now);
     if (was && was->number != now->number)
         buf_printf(out, " Attempt %u becomes attempt %u.", was->number, now->number);
     if (now->is_permitted != (was && was->is_permitted))
@@ -80,7 +80,7 @@ static void put_attempt(struct reasons_side before, struct reasons_side after,
                    now->is_permitted ? why_admitted(before, was) : why_dropped(after, now));
     if (!now->is_permitted)
         return;
-    if (deduction_of(before, was) != deduction_of(after, now))
+    if (compute_deduction(before, was) != compute_deduction(after, now))
         put_deduction(after, now, out);
     if (now->state == MARKING_FAULT &&
         before.ledger->assignment->retry_ms != after.ledger->assignment->retry_ms)
@@ -96,7 +96,7 @@ static void put_choice(struct reasons_side side, struct buf *out)
         buf_puts(out, " No attempt counts.");
     else if (side.row->permitted == 1)
         buf_printf(out, " Attempt %u counts.", counted->number);
-    else if (settings_of(side)->counts_best && is_open(counted))
+    else if (settings_of(side)->counts_best && is_unsettled(counted))
         buf_puts(out, " The best attempt will count.");
     else
         buf_printf(out, " Attempt %u counts as the %s.", counted->number,
@@ -106,13 +106,13 @@ static void put_choice(struct reasons_side side, struct buf *out)
 /* Until all attempts have their marks, any of them can be the best. */
 static bool can_any_count(struct reasons_side side)
 {
-    return settings_of(side)->counts_best && is_open(side.row->counted);
+    return settings_of(side)->counts_best && is_unsettled(side.row->counted);
 }
 
 void reasons_put(struct reasons_side before, struct reasons_side after, struct buf *out)
 {
     const struct ledger_row *row = after.row;
-    const struct ledger_attempt *former = find_twin(row, before.row->counted);
+    const struct ledger_attempt *former = find_same_attempt(row, before.row->counted);
     bool is_undecided = can_any_count(before) || can_any_count(after);
     bool has_other_rule = settings_of(before)->counts_best != settings_of(after)->counts_best;
     if (row->counted && before.ledger->assignment->tests.id != after.ledger->assignment->tests.id)
@@ -122,7 +122,7 @@ void reasons_put(struct reasons_side before, struct reasons_side after, struct b
             put_attempt(before, after, &row->attempts[a], out);
     if (former != row->counted || (is_undecided && has_other_rule && row->permitted > 1))
         put_choice(after, out);
-    if (!row->counted || is_open(row->counted))
+    if (!row->counted || is_unsettled(row->counted))
         return;
     if (after.ledger->withheld && !before.ledger->withheld)
         buf_printf(out, " All marks are withheld, because %s.", after.ledger->withheld);
@@ -135,7 +135,7 @@ size_t reasons_count_refused(struct reasons_side before, struct reasons_side aft
     size_t count = 0;
     for (size_t a = 0; a < after.row->attempt_count; a++) {
         const struct ledger_attempt *now = &after.row->attempts[a];
-        const struct ledger_attempt *was = find_twin(before.row, now);
+        const struct ledger_attempt *was = find_same_attempt(before.row, now);
         count += was && was->is_permitted && is_refused(after, now);
     }
     return count;

@@ -27,7 +27,8 @@ struct remarker {
     uint64_t resume_ms; /* monotonic */
 };
 
-static bool is_ours(const struct backend *backend, uint64_t assignment, unsigned version)
+static bool is_responsible_node(const struct backend *backend, uint64_t assignment,
+                                unsigned version)
 {
     const struct swim *swim = host_members(backend->config.host);
     uint64_t self = host_self(backend->config.host);
@@ -72,7 +73,7 @@ static void add_run(struct remarker *self, const struct ledger *ledger,
 
 /* Attempts that count go first. A random start keeps runs that are always refused from blocking
  * the others. */
-static void add_due(struct remarker *self, const struct ledger *ledger)
+static void add_due_runs(struct remarker *self, const struct ledger *ledger)
 {
     size_t students = ledger->assignment->student_count, running = count_running(ledger), first;
     uint64_t now_ms = clock_wall_ms();
@@ -126,7 +127,7 @@ static void on_purged(void *arg, bool is_stored)
     ((struct remarker *)arg)->purging--;
 }
 
-static void purge_some(struct remarker *self, uint64_t assignment)
+static void purge_runs(struct remarker *self, uint64_t assignment)
 {
     size_t count;
     owned_mem struct marking *runs = classes_runs(self->backend, assignment, &count);
@@ -153,16 +154,18 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
         return;
     owned_mem uint64_t *ids = classes_list(backend, &count);
     for (size_t i = 0; i < count; i++) {
-        if (!is_ours(backend, ids[i], DOC_VERSION_ATTEMPTS)) /* without computing a ledger */
+        if (!is_responsible_node(backend, ids[i],
+                                 DOC_VERSION_ATTEMPTS)) /* without computing a ledger */
             continue;
         const struct ledger *ledger = classes_find(backend, ids[i]);
-        if (!is_ours(backend, ids[i],
-                     ledger ? assignment_version(ledger->assignment) : DOC_VERSION_HAND_IN))
+        if (!is_responsible_node(backend, ids[i],
+                                 ledger ? assignment_version(ledger->assignment)
+                                        : DOC_VERSION_HAND_IN))
             continue;
         if (ledger && ledger->pending > 0)
-            add_due(self, ledger);
+            add_due_runs(self, ledger);
         else if (assignment_is_deleted(store_find(backend->config.store, ids[i], NULL)))
-            purge_some(self, ids[i]);
+            purge_runs(self, ids[i]);
         if (ledger && ledger->discarded > 0)
             stop_discarded(self, ledger);
     }

@@ -32,50 +32,50 @@ struct side {
     const struct doc_grading *grading;
     struct test *tests; /* the first `listed_count` are from the survey */
     size_t count, capacity, listed_count;
-    json_t *places; /* the index in `tests`, by plain id */
+    json_t *indexes; /* the index in `tests`, by plain id */
 };
 
 struct comparison {
     struct side before, now;
-    json_t *arrived; /* indexes of the new tests that are new in their place, by last_name() */
+    json_t *arrived; /* indexes of the new tests that are new in their place, by strip_classes() */
     json_t *names[CHANGES]; /* as keys */
 };
 
 /* ---- the tests of each side ------------------------------------------------------------------ */
 
 /* Returns owned. */
-static char *id_of(struct test test)
+static char *format_id(struct test test)
 {
     return mem_printf("%s%s%s%s", test.module, *test.name ? "::" : "", test.name, test.parameters);
 }
 
 /* Returns borrowed, or NULL. A module and its hidden part are one place. */
-static const struct test *find(const struct side *self, const char *module, const char *name)
+static const struct test *find_test(const struct side *self, const char *module, const char *name)
 {
-    owned_mem char *id = id_of((struct test){module, name, ""});
-    const json_t *place = json_object_get(self->places, sight_plain_id(id));
+    owned_mem char *id = format_id((struct test){module, name, ""});
+    const json_t *place = json_object_get(self->indexes, sight_plain_id(id));
     return place ? &self->tests[json_integer_value(place)] : NULL;
 }
 
-static void add(struct side *self, const char *module, const char *name)
+static void add_test(struct side *self, const char *module, const char *name)
 {
     const struct test test = {module, name, ""};
-    owned_mem char *id = id_of(test);
-    if (find(self, module, name))
+    owned_mem char *id = format_id(test);
+    if (find_test(self, module, name))
         return;
-    json_object_set_new(self->places, sight_plain_id(id), json_integer((json_int_t)self->count));
+    json_object_set_new(self->indexes, sight_plain_id(id), json_integer((json_int_t)self->count));
     array_append(self->tests, self->count, self->capacity, test);
 }
 
 static void side_init(struct side *self, const struct doc_grading *grading, struct doc_words listed)
 {
-    *self = (struct side){.grading = grading, .places = json_object()};
+    *self = (struct side){.grading = grading, .indexes = json_object()};
     for (size_t i = 0; i < listed.count; i++) {
         const char *end = strstr(listed.items[i], "::");
         owned_mem char *module =
             mem_strndup(listed.items[i], end ? (size_t)(end - listed.items[i]) : 0);
         if (end && doc_is_given(grading, module))
-            add(self, grading->modules[doc_given_index(grading, module)], end + 2);
+            add_test(self, grading->modules[doc_given_index(grading, module)], end + 2);
     }
     self->listed_count = self->count;
 }
@@ -83,18 +83,19 @@ static void side_init(struct side *self, const struct doc_grading *grading, stru
 static void side_fini(struct side *self)
 {
     free(self->tests);
-    json_decref(self->places);
+    json_decref(self->indexes);
 }
 
-static enum visibility see(const struct side *self, enum audience audience, struct test test)
+static enum visibility get_visibility(const struct side *self, enum audience audience,
+                                      struct test test)
 {
-    owned_mem char *id = id_of(test);
+    owned_mem char *id = format_id(test);
     return sight_of(self->grading, audience, test.module, id, VISIBILITY_ALL);
 }
 
-static void note(struct comparison *self, enum change change, struct test test)
+static void note_change(struct comparison *self, enum change change, struct test test)
 {
-    owned_mem char *id = id_of(test);
+    owned_mem char *id = format_id(test);
     json_object_set_new(self->names[change], sight_plain_id(id), json_true());
 }
 
@@ -107,10 +108,10 @@ static void add_results(struct comparison *self, const struct summary *check)
              f++) {
             const struct doc_function *function = &module->rec->functions[f];
             const struct test test = {module->path, function->name ? function->name : "", ""};
-            add(&self->before, test.module, test.name);
+            add_test(&self->before, test.module, test.name);
             if (function->credit.visibility != VISIBILITY_ALL &&
-                see(&self->before, AUDIENCE_STUDENT, test) == VISIBILITY_ALL)
-                note(self, UNKNOWN, (struct test){module->path, "", ""});
+                get_visibility(&self->before, AUDIENCE_STUDENT, test) == VISIBILITY_ALL)
+                note_change(self, UNKNOWN, (struct test){module->path, "", ""});
         }
     }
 }
@@ -122,7 +123,7 @@ static void add_unlisted_modules(struct side *self)
         has_tests[doc_given_index(self->grading, self->tests[i].module)] = true;
     for (size_t m = 0; m < self->grading->module_count; m++)
         if (!has_tests[m])
-            add(self, self->grading->modules[m], "");
+            add_test(self, self->grading->modules[m], "");
 }
 
 /* ---- the comparison -------------------------------------------------------------------------- */
@@ -145,7 +146,7 @@ static const char *find_module(const struct side *self, const struct side *other
 }
 
 /* Without the classes. */
-static const char *last_name(const char *name)
+static const char *strip_classes(const char *name)
 {
     const char *colon = strrchr(name, ':');
     return colon ? colon + 1 : name;
@@ -156,8 +157,8 @@ static void list_arrived(struct comparison *self)
     for (size_t i = 0; i < self->now.count; i++) {
         const struct test *test = &self->now.tests[i];
         const char *module = find_module(&self->before, &self->now, test->module);
-        const char *name = last_name(test->name);
-        if (module && find(&self->before, module, test->name))
+        const char *name = strip_classes(test->name);
+        if (module && find_test(&self->before, module, test->name))
             continue;
         if (!json_object_get(self->arrived, name))
             json_object_set_new(self->arrived, name, json_array());
@@ -165,47 +166,48 @@ static void list_arrived(struct comparison *self)
     }
 }
 
-static void compare(struct comparison *self, struct test before, struct test now)
+static void compare_visibility(struct comparison *self, struct test before, struct test now)
 {
     now.parameters = before.parameters;
-    enum visibility seen = see(&self->now, AUDIENCE_STUDENT, now);
-    if (seen < see(&self->before, AUDIENCE_STUDENT, before))
-        note(self, seen == VISIBILITY_ALL ? SHOWN : NAMED, now);
-    else if (see(&self->now, AUDIENCE_PUBLISHED, now) <
-             see(&self->before, AUDIENCE_PUBLISHED, before))
-        note(self, PUBLISHED, now);
+    enum visibility seen = get_visibility(&self->now, AUDIENCE_STUDENT, now);
+    if (seen < get_visibility(&self->before, AUDIENCE_STUDENT, before))
+        note_change(self, seen == VISIBILITY_ALL ? SHOWN : NAMED, now);
+    else if (get_visibility(&self->now, AUDIENCE_PUBLISHED, now) <
+             get_visibility(&self->before, AUDIENCE_PUBLISHED, before))
+        note_change(self, PUBLISHED, now);
 }
 
 /* Looks for a hidden test in its place, else among the arrived tests. A test that the previous
  * survey did not see either is taken to be still in its module. */
-static void follow(struct comparison *self, struct test test, bool is_listed)
+static void follow_test(struct comparison *self, struct test test, bool is_listed)
 {
     const char *module = find_module(&self->now, &self->before, test.module);
-    const struct test *same = module ? find(&self->now, module, test.name) : NULL;
-    const json_t *moved = json_object_get(self->arrived, last_name(test.name));
+    const struct test *same = module ? find_test(&self->now, module, test.name) : NULL;
+    const json_t *moved = json_object_get(self->arrived, strip_classes(test.name));
     assert(!moved || self->now.tests);
     if (same)
-        compare(self, test, *same);
+        compare_visibility(self, test, *same);
     else if (moved)
         for (size_t i = 0; i < json_array_size(moved); i++)
-            compare(self, test, self->now.tests[json_integer_value(json_array_get(moved, i))]);
+            compare_visibility(self, test,
+                               self->now.tests[json_integer_value(json_array_get(moved, i))]);
     else if (module && !is_listed)
-        compare(self, test, (struct test){module, test.name, ""});
+        compare_visibility(self, test, (struct test){module, test.name, ""});
     else
-        note(self, GONE, test);
+        note_change(self, GONE, test);
 }
 
 /* Rows may hide single cases of a function more than the others. */
 static void follow_cases(struct comparison *self, struct test test, bool is_listed)
 {
     const struct doc_grading *grading = self->before.grading;
-    if (see(&self->before, AUDIENCE_STUDENT, test) != VISIBILITY_ALL)
-        follow(self, test, is_listed);
+    if (get_visibility(&self->before, AUDIENCE_STUDENT, test) != VISIBILITY_ALL)
+        follow_test(self, test, is_listed);
     for (size_t i = 0; i < grading->hidden_count; i++) {
         test.parameters = strchr(grading->hidden[i].what, '[');
         if (test.parameters &&
             doc_names_function(grading, grading->hidden[i].what, test.module, test.name))
-            follow(self, test, is_listed);
+            follow_test(self, test, is_listed);
     }
 }
 

@@ -20,8 +20,8 @@
 
 /* ---- storing a change ------------------------------------------------------------------------ */
 
-static void store(const struct request *request, const struct doc *doc,
-                  const struct review_change *change, const struct buf *response)
+static void store_change(const struct request *request, const struct doc *doc,
+                         const struct review_change *change, const struct buf *response)
 {
     const struct delta delta = {
         .id = review_id(doc_origin(doc)), .facts = change->facts, .fact_count = change->count};
@@ -105,8 +105,8 @@ static void put_changes(const struct backend *backend, uint64_t id,
 }
 
 /* A NULL `adjustment` removes the project's. */
-static void adjust(const struct request *request, const struct doc *doc,
-                   const struct summary_project *project, struct adjustment *adjustment)
+static void adjust_mark(const struct request *request, const struct doc *doc,
+                        const struct summary_project *project, struct adjustment *adjustment)
 {
     owned_review_change change = {0};
     owned_buf response = BUF_INIT;
@@ -132,7 +132,7 @@ static void adjust(const struct request *request, const struct doc *doc,
     log_info("mark_adjusted", "id=%" PRIu64 " project=%" PRIu32 " removed=%d peer=%s user=%s",
              doc->id, project->p, !adjustment, http_peer(request->x),
              request->viewer.name[0] ? request->viewer.name : "anonymous");
-    store(request, doc, &change, &response);
+    store_change(request, doc, &change, &response);
 }
 
 static void put_mark(const struct request *request, const struct view *view)
@@ -147,7 +147,7 @@ static void put_mark(const struct request *request, const struct view *view)
         check_releases(request, "adjusted marks", &err))
         http_reply_problem(request->x, &err);
     else
-        adjust(request, view->doc, project, &adjustment);
+        adjust_mark(request, view->doc, project, &adjustment);
 }
 
 static void delete_mark(const struct request *request, const struct view *view)
@@ -156,7 +156,7 @@ static void delete_mark(const struct request *request, const struct view *view)
     struct summary_project absent;
     const struct summary_project *project = find_project(request, &view->summary, &absent, &err);
     if (project)
-        adjust(request, view->doc, project, NULL);
+        adjust_mark(request, view->doc, project, NULL);
     else
         http_reply_problem(request->x, &err);
 }
@@ -212,5 +212,5 @@ void review_put_name(const struct request *request, const struct doc *doc)
     json_out_key_str(&out, "id", id_eval_format(doc->id, id));
     json_out_key_str(&out, "name", name);
     json_out_close_object(&out);
-    store(request, doc, &change, &response);
+    store_change(request, doc, &change, &response);
 }

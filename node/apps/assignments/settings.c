@@ -14,7 +14,7 @@
 #define FIRST_YEAR    2000
 #define TIME_WANTED   "null, or a time with its offset, such as 2027-03-01T23:59:00+01:00"
 
-static int bad(struct err *err, const char *key, const char *wanted)
+static int refuse_setting(struct err *err, const char *key, const char *wanted)
 {
     return err_refuse(err, ERR_UNPROCESSABLE, "bad-assignment", "%s must be %s", key, wanted);
 }
@@ -50,21 +50,22 @@ static bool read_offset(const char *at, int *seconds)
 
 static bool read_time(const char *at, uint64_t *ms)
 {
-    struct tm said = {0};
+    struct tm parsed = {0};
     int offset_s, fraction_ms = 0;
-    if (!take_number(&at, "", 4, &said.tm_year) || !take_number(&at, "-", 2, &said.tm_mon) ||
-        !take_number(&at, "-", 2, &said.tm_mday) || !take_number(&at, "Tt ", 2, &said.tm_hour) ||
-        !take_number(&at, ":", 2, &said.tm_min) || said.tm_year < FIRST_YEAR)
+    if (!take_number(&at, "", 4, &parsed.tm_year) || !take_number(&at, "-", 2, &parsed.tm_mon) ||
+        !take_number(&at, "-", 2, &parsed.tm_mday) ||
+        !take_number(&at, "Tt ", 2, &parsed.tm_hour) || !take_number(&at, ":", 2, &parsed.tm_min) ||
+        parsed.tm_year < FIRST_YEAR)
         return false;
-    if (take_number(&at, ":", 2, &said.tm_sec) && *at == '.')
+    if (take_number(&at, ":", 2, &parsed.tm_sec) && *at == '.')
         for (int unit = 100; isdigit((unsigned char)*++at); unit /= 10)
             fraction_ms += (*at - '0') * unit;
-    said.tm_year -= 1900;
-    said.tm_mon -= 1;
-    struct tm normal = said;
+    parsed.tm_year -= 1900;
+    parsed.tm_mon -= 1;
+    struct tm normal = parsed;
     time_t seconds = timegm(&normal);
-    if (!read_offset(at, &offset_s) || normal.tm_mon != said.tm_mon ||
-        normal.tm_mday != said.tm_mday || normal.tm_min != said.tm_min)
+    if (!read_offset(at, &offset_s) || normal.tm_mon != parsed.tm_mon ||
+        normal.tm_mday != parsed.tm_mday || normal.tm_min != parsed.tm_min)
         return false;
     *ms = (uint64_t)(seconds - offset_s) * 1000 + (uint64_t)fraction_ms;
     return true;
@@ -74,7 +75,7 @@ int deadline_read(struct deadline *out, const json_t *value, struct err *err)
 {
     struct deadline read = {.text = json_string_value(value)};
     if (!json_is_null(value) && (!read.text || !read_time(read.text, &read.ms)))
-        return bad(err, "deadline", TIME_WANTED);
+        return refuse_setting(err, "deadline", TIME_WANTED);
     *out = read;
     return 0;
 }
@@ -198,7 +199,7 @@ int settings_set(struct settings *self, const char *key, const json_t *value, st
         if (strcmp(key, rows[i].key) != 0)
             continue;
         if (!rows[i].set(&changed, value))
-            return bad(err, key, rows[i].wanted);
+            return refuse_setting(err, key, rows[i].wanted);
         *self = changed;
         return 0;
     }

@@ -5,18 +5,18 @@
 #include "node/apps/assignments/graft.h"
 #include "runner/intake/documents.h"
 
-static int refuse(struct submit *self, const struct submit_facts *facts, struct submit_effect *out,
-                  struct err *err)
+static int apply_refusal(struct submit *self, const struct submit_facts *facts,
+                         struct submit_effect *out, struct err *err)
 {
     (void)facts;
     (void)out;
     return self->input.refusal.code ? (*err = self->input.refusal).code : 0;
 }
 
-static const struct submit_stage stage_refuse = {.begin = refuse};
+static const struct submit_stage stage_refuse = {.begin = apply_refusal};
 
-static int ask_check(struct submit *self, const struct submit_facts *facts,
-                     struct submit_effect *out, struct err *err)
+static int request_check_doc(struct submit *self, const struct submit_facts *facts,
+                             struct submit_effect *out, struct err *err)
 {
     (void)facts;
     (void)err;
@@ -64,7 +64,7 @@ static int join_tests(struct submit *self, const struct submit_event *event,
     return 0;
 }
 
-static const struct submit_stage stage_join_tests = {ask_check, join_tests};
+static const struct submit_stage stage_join_tests = {request_check_doc, join_tests};
 
 const struct submit_stage *const hand_in_stages[] = {
     &stage_admit,

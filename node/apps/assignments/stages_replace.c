@@ -8,7 +8,7 @@
 #include "proto/base/ini.h"
 #include "proto/base/mem.h"
 
-static const struct given *given_of(const struct submit *self)
+static const struct given *get_uploaded_tests(const struct submit *self)
 {
     const struct intake_result *tests = &self->unpacked[SUBMIT_TESTS];
     return tests->project_count > 0 ? tests->projects[0].given : NULL;
@@ -24,12 +24,12 @@ static int refuse_unknown(struct err *err)
 /* ---- the previous tests ---------------------------------------------------------------------- */
 
 /* Asks for the assignment until its check is known, and then for the check. */
-static int ask(struct submit *self, const struct submit_facts *facts, struct submit_effect *out,
-               struct err *err)
+static int request_previous_doc(struct submit *self, const struct submit_facts *facts,
+                                struct submit_effect *out, struct err *err)
 {
     (void)facts;
     (void)err;
-    if (self->input.assignment && self->input.seed && given_of(self))
+    if (self->input.assignment && self->input.seed && get_uploaded_tests(self))
         *out = (struct submit_effect){.kind = SUBMIT_ASK,
                                       .id = self->base_id ? self->base_id : self->input.assignment};
     return 0;
@@ -38,7 +38,7 @@ static int ask(struct submit *self, const struct submit_facts *facts, struct sub
 static int find_previous(struct submit *self, const struct submit_event *event,
                          const struct submit_facts *facts, struct err *err)
 {
-    const char *settings = given_of(self)->settings;
+    const char *settings = get_uploaded_tests(self)->settings;
     owned_assignment assignment = {0};
     (void)facts;
     if (!self->base_id && event->doc && assignment_read(&assignment, event->doc)) {
@@ -54,10 +54,10 @@ static int find_previous(struct submit *self, const struct submit_event *event,
     return 0;
 }
 
-static const struct submit_stage stage_find_previous = {ask, find_previous};
+static const struct submit_stage stage_find_previous = {request_previous_doc, find_previous};
 
-static int fetch(struct submit *self, const struct submit_facts *facts, struct submit_effect *out,
-                 struct err *err)
+static int fetch_previous(struct submit *self, const struct submit_facts *facts,
+                          struct submit_effect *out, struct err *err)
 {
     (void)facts;
     (void)err;
@@ -78,7 +78,7 @@ static int on_fetched(struct submit *self, const struct submit_event *event,
     return event->err || event->missing ? refuse_unknown(err) : 0;
 }
 
-static const struct submit_stage stage_fetch_previous = {fetch, on_fetched};
+static const struct submit_stage stage_fetch_previous = {fetch_previous, on_fetched};
 
 /* ---- inheriting ------------------------------------------------------------------------------ */
 
@@ -122,8 +122,8 @@ static int check_line(const struct submit_grading *now, const struct doc_grading
                       GIVEN_INHERITED ": %.100s names no test module", what);
 }
 
-static int compare(struct submit *self, const struct submit_event *event,
-                   const struct submit_facts *facts, struct err *err)
+static int compare_with_previous(struct submit *self, const struct submit_event *event,
+                                 const struct submit_facts *facts, struct err *err)
 {
     struct submit_grading *now = &self->grading;
     __attribute__((cleanup(opt_list_fini))) struct opt_list notes = {0};
@@ -146,7 +146,8 @@ static int compare(struct submit *self, const struct submit_event *event,
     return 0;
 }
 
-static const struct submit_stage stage_compare_previous = {ask, compare};
+static const struct submit_stage stage_compare_previous = {request_previous_doc,
+                                                           compare_with_previous};
 
 /* The stages of SUBMIT_CHECK in node/submit/submit.c, with the four stages above among them. */
 const struct submit_stage *const replace_tests_stages[] = {

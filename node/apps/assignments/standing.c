@@ -26,12 +26,12 @@ struct gaps_attempt standing_of_run(const struct ledger *ledger, const struct do
                                     enum audience audience)
 {
     assert(run->req && run->req->hand_in.assignment == ledger->assignment->id);
-    const struct doc_hand_in *of = &run->req->hand_in;
-    const struct ledger_row *row = ledger_find(ledger, of->student);
+    const struct doc_hand_in *hand_in = &run->req->hand_in;
+    const struct ledger_row *row = ledger_find(ledger, hand_in->student);
     const struct ledger_attempt *attempt = NULL;
     struct gaps_attempt self = {.is_withheld = ledger->withheld != NULL};
     for (size_t a = 0; row && a < row->attempt_count; a++)
-        if (row->attempts[a].files->of.at_ms == of->at_ms)
+        if (row->attempts[a].files->of.at_ms == hand_in->at_ms)
             attempt = &row->attempts[a];
     if (!attempt)
         return self;

@@ -156,8 +156,9 @@ static void put_report(const struct sheet *sheet, const struct columns *columns,
 }
 
 /* Appends the filled worksheet or the report. */
-static int fill(const struct sheet_request *request, const char *column, struct view *view,
-                const struct matrix *matrix, struct buf *to, struct err *err)
+static int fill_worksheet(const struct sheet_request *request, const char *column,
+                          struct view *view, const struct matrix *matrix, struct buf *to,
+                          struct err *err)
 {
     owned_sheet sheet = {0};
     owned_groups groups = {0};
@@ -183,14 +184,14 @@ static int fill(const struct sheet_request *request, const char *column, struct 
     return 0;
 }
 
-static void answer(struct http_exchange *x, struct view *view, const struct matrix *matrix,
-                   const void *people)
+static void respond_worksheet(struct http_exchange *x, struct view *view,
+                              const struct matrix *matrix, const void *people)
 {
     struct err err = ERR_INIT;
     struct sheet_request request = {.people = people};
     owned_buf text = BUF_INIT;
     if (read_request(x, matrix->summary, &request, &err) ||
-        fill(&request, http_query(x, "column"), view, matrix, &text, &err))
+        fill_worksheet(&request, http_query(x, "column"), view, matrix, &text, &err))
         http_reply_problem(x, &err);
     else
         http_reply_take(x, 200, request.is_report ? "application/json" : "text/csv", &text);
@@ -200,6 +201,6 @@ static void answer(struct http_exchange *x, struct view *view, const struct matr
 void worksheet_post(const struct request *request, const struct doc *doc)
 {
     const struct ledger *ledger = classes_find(request->backend, doc->id);
-    matrix_read(request, doc, AUDIENCE_PUBLISHED, answer,
+    matrix_read(request, doc, AUDIENCE_PUBLISHED, respond_worksheet,
                 ledger ? pairing_class(ledger->assignment) : NULL);
 }

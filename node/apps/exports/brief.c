@@ -15,9 +15,9 @@ struct writer {
     const struct brief_spec *spec;
     struct buf *to;
     size_t lines;
-    size_t hidden;     /* that failed, and have no name */
-    const char *said;  /* what the functions of this line say, and is not written yet */
-    bool is_said_skip; /* `said` is the reason of a skip, or "" */
+    size_t hidden;               /* that failed, and have no name */
+    const char *pending_message; /* what the functions of this line say, and is not written yet */
+    bool is_pending_skip;        /* `pending_message` is the reason of a skip, or "" */
     const struct summary_module *module; /* the last one that was looked up, or NULL */
 };
 
@@ -46,7 +46,7 @@ static void put_break(struct writer *self)
 }
 
 /* A test's name behind its module, and as many bytes of it as its function has. */
-static const char *function_of(const char *test, const char *module, size_t *len)
+static const char *find_function_name(const char *test, const char *module, size_t *len)
 {
     size_t path = strlen(module);
     if (strncmp(test, module, path) == 0 && strncmp(test + path, "::", 2) == 0)
@@ -58,8 +58,8 @@ static const char *function_of(const char *test, const char *module, size_t *len
 static bool is_same_function(const struct matrix *matrix, size_t a, size_t b)
 {
     size_t a_len, b_len;
-    const char *left = function_of(matrix->tests[a], matrix->modules[a], &a_len);
-    const char *right = function_of(matrix->tests[b], matrix->modules[b], &b_len);
+    const char *left = find_function_name(matrix->tests[a], matrix->modules[a], &a_len);
+    const char *right = find_function_name(matrix->tests[b], matrix->modules[b], &b_len);
     return matrix->modules[a] == matrix->modules[b] && a_len == b_len &&
            memcmp(left, right, a_len) == 0;
 }
@@ -67,13 +67,13 @@ static bool is_same_function(const struct matrix *matrix, size_t a, size_t b)
 /* The first line that says something ends a line of ours. */
 static void put_message(struct writer *self)
 {
-    const char *message = self->said;
-    self->said = NULL;
+    const char *message = self->pending_message;
+    self->pending_message = NULL;
     if (!message)
         return;
     message += strspn(message, " \r\n\t");
     size_t len = strcspn(message, "\r\n");
-    buf_puts(self->to, self->is_said_skip ? ": " RESULT_SKIPPED : "");
+    buf_puts(self->to, self->is_pending_skip ? ": " RESULT_SKIPPED : "");
     buf_puts(self->to, len > 0 ? ": " : "");
     if (len > MESSAGE_MAX) {
         for (len = MESSAGE_MAX; ((unsigned char)message[len] & 0xc0) == 0x80;)
@@ -99,11 +99,11 @@ static const struct summary_module *find_module(struct writer *self, size_t p, c
     return NULL;
 }
 
-static const struct credit *credit_of(const struct matrix *matrix, size_t p, size_t t)
+static const struct credit *get_credit(const struct matrix *matrix, size_t p, size_t t)
 {
     static const struct credit none;
-    const struct matrix_told *told = matrix_told(matrix, p, t);
-    return told ? &told->told->credit : &none;
+    const struct matrix_told *cell = matrix_told(matrix, p, t);
+    return cell ? &cell->told->credit : &none;
 }
 
 static bool has_failed(struct writer *self, size_t p, size_t t)
@@ -114,25 +114,25 @@ static bool has_failed(struct writer *self, size_t p, size_t t)
         return cell_is_bad(letter);
     const struct summary_module *module = find_module(self, p, matrix->modules[t]);
     return module && result_is_lost_skip(self->spec->scores, module, matrix->tests[t],
-                                         credit_of(matrix, p, t), letter);
+                                         get_credit(matrix, p, t), letter);
 }
 
-static enum visibility visibility_of(const struct matrix *matrix, size_t p, size_t t)
+static enum visibility get_visibility(const struct matrix *matrix, size_t p, size_t t)
 {
     return sight_of(matrix->summary->grading, AUDIENCE_PUBLISHED, matrix->modules[t],
-                    matrix->tests[t], credit_of(matrix, p, t)->visibility);
+                    matrix->tests[t], get_credit(matrix, p, t)->visibility);
 }
 
 /* Names a function of `count` tests by the `first` of its `bad` ones. */
 static void put_name(struct writer *self, size_t p, size_t first, size_t bad, size_t count)
 {
     const struct matrix *matrix = self->spec->matrix;
-    const struct matrix_told *told = count == 1 ? matrix_told(matrix, p, first) : NULL;
-    struct score score = told ? matrix_score(matrix, self->spec->scores, told) : (struct score){0};
+    const struct matrix_told *cell = count == 1 ? matrix_told(matrix, p, first) : NULL;
+    struct score score = cell ? matrix_score(matrix, self->spec->scores, cell) : (struct score){0};
     size_t len;
-    const char *name = function_of(matrix->tests[first], matrix->modules[first], &len);
-    if (told && told->told->title)
-        put_text(self, told->told->title, strlen(told->told->title));
+    const char *name = find_function_name(matrix->tests[first], matrix->modules[first], &len);
+    if (cell && cell->told->title)
+        put_text(self, cell->told->title, strlen(cell->told->title));
     else
         put_text(self, name, len);
     if (count > 1) {
@@ -152,7 +152,7 @@ static void put_function(struct writer *self, size_t p, size_t from, size_t end)
     for (size_t t = end; t-- > from;) {
         if (!has_failed(self, p, t))
             continue;
-        if (visibility_of(matrix, p, t) == VISIBILITY_COUNT) {
+        if (get_visibility(matrix, p, t) == VISIBILITY_COUNT) {
             self->hidden++;
             continue;
         }
@@ -161,18 +161,18 @@ static void put_function(struct writer *self, size_t p, size_t from, size_t end)
     }
     if (bad == 0)
         return;
-    bool is_hidden = visibility_of(matrix, p, first) != VISIBILITY_ALL;
+    bool is_hidden = get_visibility(matrix, p, first) != VISIBILITY_ALL;
     const char *message = is_hidden ? NULL : matrix->messages[p * matrix->test_count + first];
     bool is_skip = cell_is_skip(matrix_letter(matrix, p, first));
     message = is_skip && !message ? "" : message;
-    if (message && self->said && is_skip == self->is_said_skip &&
-        strcmp(message, self->said) == 0) {
+    if (message && self->pending_message && is_skip == self->is_pending_skip &&
+        strcmp(message, self->pending_message) == 0) {
         buf_puts(self->to, ", ");
     } else if (self->lines++ < LINES_MAX) {
         put_message(self);
         put_break(self);
-        self->said = message;
-        self->is_said_skip = is_skip;
+        self->pending_message = message;
+        self->is_pending_skip = is_skip;
     } else {
         return;
     }

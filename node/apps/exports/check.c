@@ -4,7 +4,7 @@
 #include "node/report/document.h"
 #include "node/report/reader.h"
 
-static void answer(struct reader *reader, struct http_exchange *x)
+static void respond_check(struct reader *reader, struct http_exchange *x)
 {
     struct err err = ERR_INIT;
     struct json_out out;
@@ -31,6 +31,7 @@ static void answer(struct reader *reader, struct http_exchange *x)
 
 void check_show(const struct request *request, const struct doc *doc)
 {
-    static const struct reader_kind kind = {.size = sizeof(struct reader), .respond = answer};
+    static const struct reader_kind kind = {.size = sizeof(struct reader),
+                                            .respond = respond_check};
     reader_start(reader_new(request, doc, &kind));
 }

@@ -98,10 +98,10 @@ static void put_test(struct json_out *out, const struct weights *weights, const 
 {
     const struct doc_grading *grading = weights->grading;
     const struct weights_function *function = line->function;
-    enum visibility told = VISIBILITY_ALL;
+    enum visibility reported = VISIBILITY_ALL;
     for (size_t i = 0; i < weights_rows_with_controls(function); i++)
-        if (function->rows[i].of->credit.visibility > told)
-            told = function->rows[i].of->credit.visibility;
+        if (function->rows[i].of->credit.visibility > reported)
+            reported = function->rows[i].of->credit.visibility;
     json_out_open_object(out);
     json_out_key_str(out, "id", line->id);
     json_out_key(out, "cases");
@@ -116,7 +116,7 @@ static void put_test(struct json_out *out, const struct weights *weights, const 
     json_out_key_bool(out, "extra", function->is_extra);
     json_out_key_str(out, "visibility",
                      visibility_name(sight_over_time(grading, grading->modules[function->module],
-                                                     line->id, told)));
+                                                     line->id, reported)));
     for (enum doc_control which = 0; which < DOC_CONTROLS; which++)
         json_out_key_str(out, control_names[which], outcome_of(function->controls[which]));
     for (enum doc_control which = 0; which < DOC_CONTROLS; which++) {

@@ -151,8 +151,8 @@ struct person columns_person(const struct columns *self, const struct sheet *she
 /* Whether a test holds for every student, and for one at least. */
 typedef bool cell_fn(const char *text, void *arg);
 
-static bool holds(const struct columns *self, const struct sheet *sheet, size_t column,
-                  cell_fn *test, void *arg)
+static bool is_true_for_all_students(const struct columns *self, const struct sheet *sheet,
+                                     size_t column, cell_fn *test, void *arg)
 {
     size_t rows = 0;
     for (size_t r = sheet->head + 1; r < sheet->row_count; r++) {
@@ -173,7 +173,7 @@ static size_t searched_columns(const struct sheet *sheet)
 }
 
 /* The length of the words in "Participant 41234"; 0 for text of another form. */
-static size_t words_length(const char *text)
+static size_t measure_prefix(const char *text)
 {
     size_t len = strcspn(text, DIGITS);
     return text[len] && !text[len + strspn(text + len, DIGITS)] ? len : 0;
@@ -187,7 +187,7 @@ static const char *numbered_cell(const struct sheet *sheet, size_t column)
     const char *first = NULL;
     for (size_t r = sheet->head + 1; r < sheet->row_count; r++) {
         const char *text = sheet_text(sheet, r, column);
-        size_t words = words_length(text);
+        size_t words = measure_prefix(text);
         rows += *first_text(sheet, r) != '\0';
         if (words > 0 && !first) {
             first = text;
@@ -200,8 +200,8 @@ static const char *numbered_cell(const struct sheet *sheet, size_t column)
 
 /* Returns the maximum, in hundredths, that most of the numbers in a column state; or 0. `odd` gets
  * the number of students with another cell. */
-static uint32_t usual_maximum(const struct columns *self, const struct sheet *sheet, size_t column,
-                              size_t *odd)
+static uint32_t find_usual_maximum(const struct columns *self, const struct sheet *sheet,
+                                   size_t column, size_t *odd)
 {
     owned_table counts = {0};
     uint32_t usual = 0, value;
@@ -252,7 +252,7 @@ static bool is_date(const char *text, void *arg)
 }
 
 /* Whether two titles differ only in brackets: "Last modified (submission)", "… (grade)". */
-static bool is_twin(const char *title, const char *other)
+static bool has_same_stem(const char *title, const char *other)
 {
     size_t len = strcspn(title, "(");
     return title[len] && strncmp(title, other, len + 1) == 0;
@@ -265,9 +265,9 @@ static size_t find_comments(const struct columns *self, const struct sheet *shee
         return titled;
     for (size_t c = self->maximum + 1; c < searched_columns(sheet); c++) {
         bool has_text = false;
-        bool is_dates = holds(self, sheet, c, is_date, &has_text) && has_text;
+        bool is_dates = is_true_for_all_students(self, sheet, c, is_date, &has_text) && has_text;
         for (size_t k = self->maximum + 1; k < c && !is_dates; k++)
-            is_dates = is_twin(title_of(sheet, k), title_of(sheet, c));
+            is_dates = has_same_stem(title_of(sheet, k), title_of(sheet, c));
         dates = is_dates ? c : dates;
     }
     return dates != SHEET_NONE && dates + 1 < sheet_columns(sheet) ? dates + 1 : SHEET_NONE;
@@ -279,7 +279,7 @@ static bool take_maximum(struct columns *self, const struct sheet *sheet, size_t
                          size_t column, size_t odd_max)
 {
     size_t odd;
-    uint32_t maximum = usual_maximum(self, sheet, column, &odd);
+    uint32_t maximum = find_usual_maximum(self, sheet, column, &odd);
     if (mark == SHEET_NONE || maximum == 0 || odd > odd_max)
         return false;
     self->mark = mark;
@@ -298,7 +298,7 @@ static void find_maximum(struct columns *self, const struct sheet *sheet, bool h
     /* Without titles, one odd cell is only evident among three rows or more. */
     size_t odd_max = has_participants && sheet->row_count > sheet->head + 3;
     for (size_t c = searched_columns(sheet); c-- > self->id + 2;)
-        if (holds(self, sheet, c - 1, is_mark, NULL) &&
+        if (is_true_for_all_students(self, sheet, c - 1, is_mark, NULL) &&
             take_maximum(self, sheet, c - 1, c, odd_max))
             return;
 }
@@ -308,7 +308,7 @@ static int refuse_scale(const struct columns *self, const struct sheet *sheet, s
 {
     for (size_t c = self->id + 2; c < searched_columns(sheet); c++) {
         const char *values = NULL;
-        if (!holds(self, sheet, c, is_same, (void *)&values) || !values ||
+        if (!is_true_for_all_students(self, sheet, c, is_same, (void *)&values) || !values ||
             (!strpbrk(values, "\r\n") && !is_one_of(title_of(sheet, c), "Scale|")))
             continue;
         owned_buf list = BUF_INIT;
@@ -335,7 +335,7 @@ static int find_moodle(struct columns *self, const struct sheet *sheet, struct e
     }
     if (!id)
         return 0;
-    bool is_moodle = words_length(id) >= MOODLE_WORDS_MIN;
+    bool is_moodle = measure_prefix(id) >= MOODLE_WORDS_MIN;
     find_maximum(&found, sheet, title_is_participant(id));
     if (found.maximum == SHEET_NONE && is_moodle && refuse_scale(&found, sheet, err))
         return err->code;
@@ -355,8 +355,8 @@ struct assignment {
     enum platform platform;
 };
 
-static struct assignment assignment_of(enum platform platform, const char *title, const char *end,
-                                       const char *maximum)
+static struct assignment make_assignment(enum platform platform, const char *title, const char *end,
+                                         const char *maximum)
 {
     struct assignment out = {.platform = platform};
     owned_mem char *number = mem_strndup(maximum, strspn(maximum, DIGITS ".,"));
@@ -374,19 +374,19 @@ static struct assignment read_title(const struct columns *self, const char *titl
 {
     const char *points = strcasestr(title, "MaxPoints:"), *end = strcasestr(title, " Points Grade");
     if (end || (points && (end = strchr(title, '<'))))
-        return assignment_of(PLATFORM_BRIGHTSPACE, title, end,
-                             points ? strchr(points, ':') + 1 : "");
+        return make_assignment(PLATFORM_BRIGHTSPACE, title, end,
+                               points ? strchr(points, ':') + 1 : "");
     end = strrchr(title, '[');
     points = end ? strchr(end, ':') : NULL;
     if (points && (strcasestr(end, "[Total Pts") || strstr(points, "] |"))) {
         points += 1 + strspn(points + 1, " ");
         if (isdigit((unsigned char)*points))
-            return assignment_of(PLATFORM_BLACKBOARD, title, end, points);
+            return make_assignment(PLATFORM_BLACKBOARD, title, end, points);
     }
     end = self->platform == PLATFORM_CANVAS ? strrchr(title, '(') : NULL;
     size_t digits = end ? strspn(end + 1, DIGITS) : 0;
     if (digits > 0 && strcmp(end + 1 + digits, ")") == 0)
-        return assignment_of(PLATFORM_CANVAS, title, end, "");
+        return make_assignment(PLATFORM_CANVAS, title, end, "");
     return (struct assignment){0};
 }
 
@@ -440,7 +440,7 @@ static bool has_words(const char *title, const char *words)
     return false;
 }
 
-static enum fit fit_of(const struct columns *self, const char *title, const char *wanted)
+static enum fit rate_title(const struct columns *self, const char *title, const char *wanted)
 {
     size_t name_len = read_title(self, title).name_len;
     if (strcasecmp(title, wanted) == 0)
@@ -453,14 +453,14 @@ static enum fit fit_of(const struct columns *self, const char *title, const char
 }
 
 /* Lists the titles that fit `wanted` as well as `fit`; for FIT_NONE the assignments, else all. */
-static int refuse(const struct columns *self, const struct sheet *sheet, const char *why,
-                  const char *wanted, enum fit fit, struct err *err)
+static int refuse_column(const struct columns *self, const struct sheet *sheet, const char *why,
+                         const char *wanted, enum fit fit, struct err *err)
 {
     owned_buf titles = BUF_INIT;
     size_t last, assignments = count_assignments(self, sheet, &last), more = 0;
     for (size_t c = 0; c < sheet_columns(sheet); c++) {
         const char *title = title_of(sheet, c);
-        if (fit != FIT_NONE ? fit_of(self, title, wanted) != fit
+        if (fit != FIT_NONE ? rate_title(self, title, wanted) != fit
                             : assignments > 0 && read_title(self, title).name_len == 0)
             continue;
         if (titles.len + strlen(title) > TITLES_BYTES_MAX)
@@ -485,21 +485,23 @@ static int find_wanted(struct columns *self, const struct sheet *sheet, const ch
     owned_mem char *wanted = mem_strndup(text, len);
     enum fit best = FIT_NONE;
     for (size_t c = 0; c < sheet_columns(sheet); c++) {
-        enum fit fit = fit_of(self, title_of(sheet, c), wanted);
+        enum fit fit = rate_title(self, title_of(sheet, c), wanted);
         count = fit > best ? 1 : count + (fit == best);
         self->mark = fit > best ? c : self->mark;
         best = fit > best ? fit : best;
     }
     if (best == FIT_NONE)
-        return refuse(self, sheet, "no column has this title; choose from", wanted, best, err);
-    return count == 1 ? 0
-                      : refuse(self, sheet, "several columns have this title", wanted, best, err);
+        return refuse_column(self, sheet, "no column has this title; choose from", wanted, best,
+                             err);
+    return count == 1
+               ? 0
+               : refuse_column(self, sheet, "several columns have this title", wanted, best, err);
 }
 
 /* ---- any table ------------------------------------------------------------------------------- */
 
 /* As the marks are written that are there; else as people write who separate by semicolons. */
-static char find_point(const struct columns *self, const struct sheet *sheet)
+static char find_decimal_point(const struct columns *self, const struct sheet *sheet)
 {
     for (size_t r = sheet->head + 1; r < sheet->row_count; r++) {
         for (size_t c = self->mark; c < self->mark + 2; c++) {
@@ -532,7 +534,7 @@ static void find_names(struct columns *self, const size_t *titled)
 }
 
 /* Whether each cell of the column `whole` has the words of the column `part`, and more. */
-static bool includes(const struct sheet *sheet, size_t whole, size_t part)
+static bool has_text_of_column(const struct sheet *sheet, size_t whole, size_t part)
 {
     for (size_t r = sheet->head + 1; r < sheet->row_count; r++) {
         const char *text = sheet_text(sheet, r, whole), *words = sheet_text(sheet, r, part);
@@ -588,8 +590,8 @@ int columns_find_students(struct columns *out, const struct sheet *sheet, struct
                             .unlocked = sheet_find_title(sheet, "Grade can be changed"),
                             .comments = SHEET_NONE};
     if (titled[TITLE_FULL_NAME] == SHEET_NONE &&
-        includes(sheet, titled[TITLE_NAME], titled[TITLE_FAMILY_NAME]) &&
-        includes(sheet, titled[TITLE_NAME], titled[TITLE_GIVEN_NAME]))
+        has_text_of_column(sheet, titled[TITLE_NAME], titled[TITLE_FAMILY_NAME]) &&
+        has_text_of_column(sheet, titled[TITLE_NAME], titled[TITLE_GIVEN_NAME]))
         titled[TITLE_FULL_NAME] = titled[TITLE_NAME];
     find_names(out, titled);
     find_canvas(out, sheet);
@@ -601,7 +603,7 @@ int columns_find_students(struct columns *out, const struct sheet *sheet, struct
         return err->code;
     out->email = find_emails(out, sheet, titled[TITLE_EMAIL]);
     if (out->number == SHEET_NONE && out->platform == PLATFORM_NONE &&
-        holds(out, sheet, titled[TITLE_NUMBER], is_student_number, NULL))
+        is_true_for_all_students(out, sheet, titled[TITLE_NUMBER], is_student_number, NULL))
         out->number = titled[TITLE_NUMBER];
     return 0;
 }
@@ -616,7 +618,7 @@ static void find_titled_mark(struct columns *self, const struct sheet *sheet)
             count++;
         }
     }
-    uint32_t out_of = usual_maximum(self, sheet, maximum, &odd);
+    uint32_t out_of = find_usual_maximum(self, sheet, maximum, &odd);
     if (count != 1 || (maximum != SHEET_NONE && out_of == 0))
         return;
     self->mark = found;
@@ -637,13 +639,13 @@ int columns_find(struct columns *out, const struct sheet *sheet, const char *wan
     if (wanted && find_wanted(out, sheet, wanted, err))
         return err->code;
     if (out->mark == SHEET_NONE)
-        return refuse(out, sheet,
-                      assignments > 0 ? "several assignments could take the marks"
-                                      : "no column for marks was found among",
-                      NULL, FIT_NONE, err);
+        return refuse_column(out, sheet,
+                             assignments > 0 ? "several assignments could take the marks"
+                                             : "no column for marks was found among",
+                             NULL, FIT_NONE, err);
     if (out->comments == out->mark)
         out->comments = SHEET_NONE;
     find_assignment_maximum(out, sheet);
-    out->point = find_point(out, sheet);
+    out->point = find_decimal_point(out, sheet);
     return 0;
 }

@@ -13,8 +13,8 @@
 
 typedef void table_fn(const struct gradebook *self, struct buf *to);
 
-static void answer_table(struct http_exchange *x, struct view *view, const struct matrix *matrix,
-                         table_fn *write)
+static void respond_table(struct http_exchange *x, struct view *view, const struct matrix *matrix,
+                          table_fn *write)
 {
     struct err err = ERR_INIT;
     int64_t has_bom;
@@ -33,53 +33,53 @@ static void answer_table(struct http_exchange *x, struct view *view, const struc
     http_reply_take(x, 200, "text/csv; charset=utf-8", &text);
 }
 
-static void answer_results_with_tests(struct http_exchange *x, struct view *view,
-                                      const struct matrix *matrix, const void *arg)
+static void respond_results_with_tests(struct http_exchange *x, struct view *view,
+                                       const struct matrix *matrix, const void *arg)
 {
     (void)arg;
-    answer_table(x, view, matrix, gradebook_results);
+    respond_table(x, view, matrix, gradebook_results);
 }
 
-static void answer_moodle(struct http_exchange *x, struct view *view, const struct matrix *matrix,
-                          const void *arg)
+static void respond_moodle(struct http_exchange *x, struct view *view, const struct matrix *matrix,
+                           const void *arg)
 {
     (void)arg;
-    answer_table(x, view, matrix, gradebook_moodle);
+    respond_table(x, view, matrix, gradebook_moodle);
 }
 
-static void answer_results(struct reader *reader, struct http_exchange *x)
+static void respond_results(struct reader *reader, struct http_exchange *x)
 {
-    answer_table(x, &reader->view, NULL, gradebook_results);
+    respond_table(x, &reader->view, NULL, gradebook_results);
 }
 
-static void answer_canvas(struct reader *reader, struct http_exchange *x)
+static void respond_canvas(struct reader *reader, struct http_exchange *x)
 {
-    answer_table(x, &reader->view, NULL, gradebook_canvas);
+    respond_table(x, &reader->view, NULL, gradebook_canvas);
 }
 
 void export_results(const struct request *request, const struct doc *doc)
 {
     static const struct reader_kind kind = {.size = sizeof(struct reader),
-                                            .respond = answer_results};
+                                            .respond = respond_results};
     struct err err = ERR_INIT;
     int64_t has_tests;
     if (http_query_int(request->x, "tests", 0, 0, 1, &has_tests, &err))
         http_reply_problem(request->x, &err);
     else if (has_tests)
-        matrix_read(request, doc, AUDIENCE_STAFF, answer_results_with_tests, NULL);
+        matrix_read(request, doc, AUDIENCE_STAFF, respond_results_with_tests, NULL);
     else
         reader_start(reader_new(request, doc, &kind));
 }
 
 void export_moodle(const struct request *request, const struct doc *doc)
 {
-    matrix_read(request, doc, AUDIENCE_PUBLISHED, answer_moodle, NULL);
+    matrix_read(request, doc, AUDIENCE_PUBLISHED, respond_moodle, NULL);
 }
 
 void export_canvas(const struct request *request, const struct doc *doc)
 {
     static const struct reader_kind kind = {.size = sizeof(struct reader),
-                                            .respond = answer_canvas};
+                                            .respond = respond_canvas};
     reader_start(reader_new(request, doc, &kind));
 }
 
@@ -99,7 +99,7 @@ static void *open_junit(struct writer *self)
     return junit;
 }
 
-static void answer_junit(struct writer *self, struct http_exchange *x)
+static void respond_junit(struct writer *self, struct http_exchange *x)
 {
     junit_end(self->state);
     http_reply_take(x, 200, "application/xml", &self->text);
@@ -108,7 +108,7 @@ static void answer_junit(struct writer *self, struct http_exchange *x)
 void export_junit(const struct request *request, const struct doc *doc)
 {
     static const struct writer_kind kind = {
-        .teller = &junit_teller, .open = open_junit, .respond = answer_junit, .free_state = free};
+        .teller = &junit_teller, .open = open_junit, .respond = respond_junit, .free_state = free};
     writer_start(request, doc, &kind, AUDIENCE_STAFF);
 }
 
@@ -121,7 +121,7 @@ static void *open_gradescope(struct writer *self)
     return gradescope;
 }
 
-static void answer_gradescope(struct writer *self, struct http_exchange *x)
+static void respond_gradescope(struct writer *self, struct http_exchange *x)
 {
     gradescope_end(self->state);
     http_reply_json(x, 200, &self->text);
@@ -132,7 +132,7 @@ void export_gradescope(const struct request *request, const struct doc *doc)
     static const struct writer_kind kind = {.teller = &gradescope_teller,
                                             .needs_project = true,
                                             .open = open_gradescope,
-                                            .respond = answer_gradescope,
+                                            .respond = respond_gradescope,
                                             .free_state = free};
     writer_start(request, doc, &kind, AUDIENCE_PUBLISHED);
 }

@@ -15,13 +15,13 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define LINES_MAX 6 /* of an error outside of the tests */
-#define WORDS_MAX 300
+#define LINES_MAX   6 /* of an error outside of the tests */
+#define EXCERPT_MAX 300
 
 /* Appends at most WORDS_MAX bytes, cut at a character. */
-static void put_words(struct buf *to, const char *at, size_t len)
+static void put_truncated(struct buf *to, const char *at, size_t len)
 {
-    size_t kept = len < WORDS_MAX ? len : WORDS_MAX;
+    size_t kept = len < EXCERPT_MAX ? len : EXCERPT_MAX;
     while (kept > 0 && kept < len && ((unsigned char)at[kept] & 0xc0) == 0x80)
         kept--;
     buf_append(to, at, kept);
@@ -111,8 +111,8 @@ void feedback_fini(struct feedback *self)
     for (size_t p = 0; self->texts && p < self->scores->summary->project_count; p++) {
         buf_fini(&self->texts[p].text);
         buf_fini(&self->texts[p].passed);
-        free(self->texts[p].own);
-        free(self->texts[p].said);
+        free(self->texts[p].own_failed_test);
+        free(self->texts[p].last_explanation);
     }
     free(self->texts);
     *self = (struct feedback){0};
@@ -120,12 +120,12 @@ void feedback_fini(struct feedback *self)
 
 /* ---- a failure ------------------------------------------------------------------------------- */
 
-static void put_line(struct buf *to, const char *title, struct words words)
+static void put_line(struct buf *to, const char *title, struct words excerpt)
 {
-    if (!words.at)
+    if (!excerpt.at)
         return;
     buf_printf(to, "    %s", title);
-    put_words(to, words.at, words.len);
+    put_truncated(to, excerpt.at, excerpt.len);
     buf_putc(to, '\n');
 }
 
@@ -135,7 +135,7 @@ static void put_message(struct buf *to, const char *message)
         size_t len = strcspn(message, "\n");
         if (strspn(message, " \r\t") < len) {
             buf_puts(to, "    ");
-            put_words(to, message, len);
+            put_truncated(to, message, len);
             buf_putc(to, '\n');
         }
         message += len + (message[len] == '\n');
@@ -158,28 +158,29 @@ static void put_output(struct buf *to, const char *output)
     put_indented(to, "        ", output);
 }
 
-static void put_words_of(const struct feedback *self, const struct summary_module *module,
-                         const json_t *test, const char *message, struct buf *to)
+static void put_explanation(const struct feedback *self, const struct summary_module *module,
+                            const json_t *test, const char *message, struct buf *to)
 {
     owned_mem char *details = plain_text(json_in_str(test, "longrepr", ""));
-    struct explained words;
+    struct explained excerpt;
     explain(*message ? message : NULL, *details ? details : NULL, module->path,
-            self->scores->summary->grading, &words);
-    put_line(to, "", words.check);
+            self->scores->summary->grading, &excerpt);
+    put_line(to, "", excerpt.check);
     /* The text of a format may begin with a comparison, and go on with a hint. */
-    if (words.expected.at && said_message(test, module->path) == json_in_str(test, "message", "")) {
-        put_line(to, "expected: ", words.expected);
-        put_line(to, "got:      ", words.got);
+    if (excerpt.expected.at &&
+        said_message(test, module->path) == json_in_str(test, "message", "")) {
+        put_line(to, "expected: ", excerpt.expected);
+        put_line(to, "got:      ", excerpt.got);
     } else {
         put_indented(to, "    ", message);
     }
-    if (!words.place.at)
+    if (!excerpt.place.at)
         return;
     buf_puts(to, "    ");
-    put_words(to, words.place.at, words.place.len);
-    if (words.line.at) {
+    put_truncated(to, excerpt.place.at, excerpt.place.len);
+    if (excerpt.line.at) {
         buf_puts(to, ": ");
-        put_words(to, words.line.at, words.line.len);
+        put_truncated(to, excerpt.line.at, excerpt.line.len);
     }
     buf_putc(to, '\n');
 }
@@ -188,7 +189,7 @@ static void put_skip(const char *reason, struct buf *to)
 {
     owned_mem char *plain = plain_text(reason);
     buf_puts(to, *plain ? "    " RESULT_SKIPPED ": " : "    " RESULT_SKIPPED);
-    put_words(to, plain, strcspn(plain, "\n"));
+    put_truncated(to, plain, strcspn(plain, "\n"));
     buf_putc(to, '\n');
 }
 
@@ -197,7 +198,7 @@ static void put_title(const struct feedback *self, const json_t *test, struct sc
 {
     const char *id = sight_plain_id(json_in_str(test, "test", ""));
     owned_mem char *title = told_title(test, id);
-    put_words(to, title ? title : id, strlen(title ? title : id));
+    put_truncated(to, title ? title : id, strlen(title ? title : id));
     if (score.is_partial && !self->scores->summary->withheld) {
         buf_puts(to, "   ");
         score_put(score, to);
@@ -208,27 +209,28 @@ static void put_title(const struct feedback *self, const json_t *test, struct sc
 static void put_named(const struct feedback *self, const struct summary_module *module,
                       const json_t *test, struct score score, bool is_skip)
 {
-    struct feedback_page *of = &self->texts[module->p];
-    size_t max = of->text.len > FEEDBACK_WHOLE_MAX ? WORDS_MAX : SAID_MAX;
+    struct feedback_page *page = &self->texts[module->p];
+    size_t max = page->text.len > FEEDBACK_WHOLE_MAX ? EXCERPT_MAX : SAID_MAX;
     owned_mem char *message = said_cut(said_message(test, module->path), max);
     owned_mem char *output = said_output(test, max);
-    owned_mem char *said = mem_printf("%s%s", message, output);
-    bool is_said = !is_skip && *said && of->said && strcmp(of->said, said) == 0;
-    buf_puts(&of->text, is_said ? "" : "\n");
-    put_title(self, test, score, &of->text);
-    put_cost(self, scores_to_mark(self->scores, module, score.points - score.earned), &of->text);
-    buf_puts(&of->text, is_said ? "   the same\n" : "\n");
-    if (is_said)
+    owned_mem char *explanation = mem_printf("%s%s", message, output);
+    bool is_repeated = !is_skip && *explanation && page->last_explanation &&
+                       strcmp(page->last_explanation, explanation) == 0;
+    buf_puts(&page->text, is_repeated ? "" : "\n");
+    put_title(self, test, score, &page->text);
+    put_cost(self, scores_to_mark(self->scores, module, score.points - score.earned), &page->text);
+    buf_puts(&page->text, is_repeated ? "   the same\n" : "\n");
+    if (is_repeated)
         return;
-    free(of->said);
-    of->said = is_skip ? NULL : steal_ptr(&said);
+    free(page->last_explanation);
+    page->last_explanation = is_skip ? NULL : steal_ptr(&explanation);
     if (is_skip)
-        put_skip(json_in_str(test, "message", ""), &of->text);
+        put_skip(json_in_str(test, "message", ""), &page->text);
     else
-        put_words_of(self, module, test, message, &of->text);
-    put_output(&of->text, output);
-    if (!is_skip && !module->is_given && !of->own)
-        of->own = mem_strdup(json_in_str(test, "test", module->path));
+        put_explanation(self, module, test, message, &page->text);
+    put_output(&page->text, output);
+    if (!is_skip && !module->is_given && !page->own_failed_test)
+        page->own_failed_test = mem_strdup(json_in_str(test, "test", module->path));
 }
 
 /* Other graders show the output of a passed test, too, so their tests print remarks there. */
@@ -258,30 +260,30 @@ static bool is_of_hidden_module(const struct feedback *self, const struct summar
 static void put_test(void *state, const struct summary_module *module, const json_t *test)
 {
     const struct feedback *self = state;
-    struct feedback_page *of = &self->texts[module->p];
+    struct feedback_page *page = &self->texts[module->p];
     const char *id = json_in_str(test, "test", module->path);
     char letter = cell_letter(json_in_str(test, "outcome", "error"));
-    const struct credit told = told_credit(test);
-    bool is_skip = result_is_lost_skip(self->scores, module, id, &told, letter);
+    const struct credit reported = told_credit(test);
+    bool is_skip = result_is_lost_skip(self->scores, module, id, &reported, letter);
     bool has_failed = cell_is_bad(letter) || is_skip;
-    bool is_listed = has_failed || told.earned > told.points;
+    bool is_listed = has_failed || reported.earned > reported.points;
     if (!is_listed && (cell_is_skip(letter) || !module->is_given ||
                        !doc_has_format(self->scores->summary->grading)))
         return;
-    struct score score = scores_of(self->scores, module, id, &told, letter);
-    enum visibility visibility =
-        sight_of(self->scores->summary->grading, self->audience, module->path, id, told.visibility);
+    struct score score = scores_of(self->scores, module, id, &reported, letter);
+    enum visibility visibility = sight_of(self->scores->summary->grading, self->audience,
+                                          module->path, id, reported.visibility);
     if (is_masked(self) && (visibility != VISIBILITY_ALL || is_of_hidden_module(self, module, id)))
         return;
     if (!is_listed) {
         if (visibility == VISIBILITY_ALL)
             put_passed(self, module, test);
     } else if (visibility == VISIBILITY_COUNT) {
-        of->hidden += has_failed;
+        page->hidden += has_failed;
         if (has_failed)
-            of->hidden_cost += scores_to_mark(self->scores, module, score.points - score.earned);
-    } else if (of->text.len > FEEDBACK_TEXT_MAX) {
-        of->left_out += has_failed;
+            page->hidden_cost += scores_to_mark(self->scores, module, score.points - score.earned);
+    } else if (page->text.len > FEEDBACK_TEXT_MAX) {
+        page->left_out += has_failed;
     } else {
         owned_json *shown = sight_record(test, visibility);
         put_named(self, module, shown, score, is_skip);
@@ -292,18 +294,18 @@ static void put_test(void *state, const struct summary_module *module, const jso
 static void put_note(void *state, const struct summary_module *module, const char *text)
 {
     const struct feedback *self = state;
-    struct feedback_page *of = &self->texts[module->p];
+    struct feedback_page *page = &self->texts[module->p];
     owned_buf line = BUF_INIT;
-    if (!module->is_given || of->text.len > FEEDBACK_TEXT_MAX ||
+    if (!module->is_given || page->text.len > FEEDBACK_TEXT_MAX ||
         sight_hides_in(self->scores->summary->grading, self->audience, module))
         return;
     buf_puts(&line, "\nNote: ");
-    put_words(&line, text, strlen(text));
+    put_truncated(&line, text, strlen(text));
     buf_putc(&line, '\n');
-    if (strstr(buf_str(&of->text), buf_str(&line)))
+    if (strstr(buf_str(&page->text), buf_str(&line)))
         return;
-    buf_puts(&of->text, buf_str(&line));
-    free(steal_ptr(&of->said));
+    buf_puts(&page->text, buf_str(&line));
+    free(steal_ptr(&page->last_explanation));
 }
 
 static void begin(void *state, const struct summary_module *module)
@@ -312,19 +314,19 @@ static void begin(void *state, const struct summary_module *module)
     (void)module;
 }
 
-static void end(void *state, const struct summary_module *module, bool is_whole)
+static void end(void *state, const struct summary_module *module, bool is_complete)
 {
     const struct feedback *self = state;
-    struct feedback_page *of = &self->texts[module->p];
+    struct feedback_page *page = &self->texts[module->p];
     uint64_t bad = summary_bad(&module->tally);
-    if (is_whole || bad == 0 ||
+    if (is_complete || bad == 0 ||
         (is_masked(self) && is_of_hidden_module(self, module, module->path)))
         return;
     if (sight_of(self->scores->summary->grading, self->audience, module->path, module->path,
                  VISIBILITY_ALL) == VISIBILITY_COUNT)
-        of->hidden += bad;
+        page->hidden += bad;
     else
-        buf_printf(&of->text, "\n%s\n    %" PRIu64 " failed; the details are not available now\n",
+        buf_printf(&page->text, "\n%s\n    %" PRIu64 " failed; the details are not available now\n",
                    module->path, bad);
 }
 
@@ -356,27 +358,28 @@ static void put_argument(const char *id, struct buf *to)
 void feedback_end(struct feedback *self)
 {
     for (size_t p = 0; p < self->scores->summary->project_count; p++) {
-        struct feedback_page *of = &self->texts[p];
-        if (of->left_out > 0)
-            buf_printf(&of->text, "\n%zu more failed.\n", of->left_out);
-        if (of->hidden > 0) {
-            buf_printf(&of->text, "\n%zu hidden test%s failed", of->hidden,
-                       of->hidden == 1 ? "" : "s");
-            put_cost(self, of->hidden_cost, &of->text);
-            buf_putc(&of->text, '\n');
+        struct feedback_page *page = &self->texts[p];
+        if (page->left_out > 0)
+            buf_printf(&page->text, "\n%zu more failed.\n", page->left_out);
+        if (page->hidden > 0) {
+            buf_printf(&page->text, "\n%zu hidden test%s failed", page->hidden,
+                       page->hidden == 1 ? "" : "s");
+            put_cost(self, page->hidden_cost, &page->text);
+            buf_putc(&page->text, '\n');
         }
-        buf_puts(&of->text, buf_str(&of->passed));
+        buf_puts(&page->text, buf_str(&page->passed));
         if (!self->hides_any) /* an error outside of the tests may quote a hidden one */
-            put_faults(&self->scores->summary->projects[p], &of->text);
-        if (of->own) {
-            owned_mem char *id = plain_text(of->own); /* a sequence could swallow a quote later */
-            buf_puts(&of->text, "\nTo run one again: python -m pytest ");
-            put_argument(id, &of->text);
-            buf_putc(&of->text, '\n');
+            put_faults(&self->scores->summary->projects[p], &page->text);
+        if (page->own_failed_test) {
+            owned_mem char *id =
+                plain_text(page->own_failed_test); /* a sequence could swallow a quote later */
+            buf_puts(&page->text, "\nTo run one again: python -m pytest ");
+            put_argument(id, &page->text);
+            buf_putc(&page->text, '\n');
         }
-        owned_mem char *plain = plain_text(buf_str(&of->text));
-        buf_clear(&of->text);
-        buf_puts(&of->text, plain);
+        owned_mem char *plain = plain_text(buf_str(&page->text));
+        buf_clear(&page->text);
+        buf_puts(&page->text, plain);
     }
 }
 

@@ -15,12 +15,12 @@
 
 struct feedback_page {
     struct buf text;
-    struct buf passed;   /* the output of passed tests, which follows the failures */
-    size_t left_out;     /* failed tests that have no room */
-    size_t hidden;       /* failed tests without a name */
-    int64_t hidden_cost; /* as scores_to_mark() has it */
-    char *said;          /* by the last one; equal words stand there once */
-    char *own;           /* the id of a failed test that the student has */
+    struct buf passed;      /* the output of passed tests, which follows the failures */
+    size_t left_out;        /* failed tests that have no room */
+    size_t hidden;          /* failed tests without a name */
+    int64_t hidden_cost;    /* as scores_to_mark() has it */
+    char *last_explanation; /* by the last one; equal words stand there once */
+    char *own_failed_test;  /* the id of a failed test that the student has */
 };
 
 struct feedback {

@@ -13,7 +13,7 @@ static void free_writer(void *writer)
     free(writer);
 }
 
-static void answer_text(struct writer *self, struct http_exchange *x)
+static void respond_text(struct writer *self, struct http_exchange *x)
 {
     const struct feedback *feedback = self->state;
     feedback_end(self->state);
@@ -22,7 +22,7 @@ static void answer_text(struct writer *self, struct http_exchange *x)
 
 /* ---- a zip ----------------------------------------------------------------------------------- */
 
-static int failed(struct err *err, zip_error_t *why)
+static int report_zip_error(struct err *err, zip_error_t *why)
 {
     int rc = err_set(err, ERR_INTERNAL, "the zip cannot be written: %s", zip_error_strerror(why));
     zip_error_fini(why);
@@ -74,14 +74,14 @@ static int put_zip(const struct writer *self, struct buf *to, struct err *err)
     zip_t *zip = source ? zip_open_from_source(source, ZIP_TRUNCATE, &why) : NULL;
     if (!zip) {
         zip_source_free(source);
-        return failed(err, &why);
+        return report_zip_error(err, &why);
     }
     zip_source_keep(source);
     int rc = add_texts(zip, self, err);
     if (rc) {
         zip_discard(zip);
     } else if (zip_close(zip)) {
-        rc = failed(err, zip_get_error(zip));
+        rc = report_zip_error(err, zip_get_error(zip));
         zip_discard(zip);
     } else {
         rc = read_source(source, to, err);
@@ -90,7 +90,7 @@ static int put_zip(const struct writer *self, struct buf *to, struct err *err)
     return rc;
 }
 
-static void answer_zip(struct writer *self, struct http_exchange *x)
+static void respond_zip(struct writer *self, struct http_exchange *x)
 {
     struct err err = ERR_INIT;
     owned_buf zip = BUF_INIT;
@@ -112,7 +112,8 @@ static void *open_writer(struct writer *self)
 
 /* Feedback is always for students. Its teller needs the real names to add up the points of hidden
  * tests, and hides them itself, so the writer reads the whole view. */
-static void start(struct request request, const struct doc *doc, const struct writer_kind *kind)
+static void start_feedback(struct request request, const struct doc *doc,
+                           const struct writer_kind *kind)
 {
     enum audience audience =
         request.viewer.is_student ? request_audience(&request) : AUDIENCE_PUBLISHED;
@@ -124,9 +125,9 @@ void feedback_zip(const struct request *request, const struct doc *doc)
 {
     static const struct writer_kind kind = {.teller = &feedback_teller,
                                             .open = open_writer,
-                                            .respond = answer_zip,
+                                            .respond = respond_zip,
                                             .free_state = free_writer};
-    start(*request, doc, &kind);
+    start_feedback(*request, doc, &kind);
 }
 
 void feedback_text(const struct request *request, const struct doc *doc)
@@ -134,7 +135,7 @@ void feedback_text(const struct request *request, const struct doc *doc)
     static const struct writer_kind kind = {.teller = &feedback_teller,
                                             .needs_project = true,
                                             .open = open_writer,
-                                            .respond = answer_text,
+                                            .respond = respond_text,
                                             .free_state = free_writer};
-    start(*request, doc, &kind);
+    start_feedback(*request, doc, &kind);
 }

@@ -70,10 +70,10 @@ static void begin(void *state, const struct summary_module *module)
     (void)module;
 }
 
-static void end(void *state, const struct summary_module *module, bool is_whole)
+static void end(void *state, const struct summary_module *module, bool is_complete)
 {
     (void)module;
-    ((struct gradescope *)state)->lacks_details |= !is_whole;
+    ((struct gradescope *)state)->lacks_details |= !is_complete;
 }
 
 static void put_score(struct gradescope *self, const char *key, const struct summary_module *module,
@@ -86,11 +86,11 @@ static void put_score(struct gradescope *self, const char *key, const struct sum
 static void put_output(struct json_out *out, const json_t *test, bool is_skip)
 {
     const char *message = said_is_in_output(test) ? "" : json_in_str(test, "message", "");
-    const char *words = is_skip ? message : json_in_str(test, "longrepr", message);
+    const char *details = is_skip ? message : json_in_str(test, "longrepr", message);
     owned_mem char *printed = said_output(test, SAID_MAX);
     owned_mem char *output =
-        mem_printf("%s%s%s%s%s", printed, *printed && (is_skip || *words) ? "\n" : "",
-                   is_skip ? RESULT_SKIPPED : "", is_skip && *words ? ": " : "", words);
+        mem_printf("%s%s%s%s%s", printed, *printed && (is_skip || *details) ? "\n" : "",
+                   is_skip ? RESULT_SKIPPED : "", is_skip && *details ? ": " : "", details);
     if (*output)
         put_plain(out, "output", output);
 }
@@ -108,13 +108,13 @@ static void put_test(void *state, const struct summary_module *module, const jso
     const char *id = json_in_str(test, "test", module->path);
     char letter = cell_letter(json_in_str(test, "outcome", "error"));
     const struct summary *summary = self->scores->summary;
-    const struct credit told = told_credit(test);
-    bool is_skip = result_is_lost_skip(self->scores, module, id, &told, letter);
+    const struct credit reported = told_credit(test);
+    bool is_skip = result_is_lost_skip(self->scores, module, id, &reported, letter);
     if (cell_is_skip(letter) && !is_skip)
         return;
-    struct score score = scores_of(self->scores, module, id, &told, letter);
+    struct score score = scores_of(self->scores, module, id, &reported, letter);
     enum visibility visibility =
-        sight_over_time(summary->grading, module->path, id, told.visibility);
+        sight_over_time(summary->grading, module->path, id, reported.visibility);
     bool has_messages = visibility == VISIBILITY_ALL || visibility == VISIBILITY_PUBLISHED;
     owned_json *shown = sight_record(test, has_messages ? VISIBILITY_ALL : VISIBILITY_NAME);
     json_out_open_object(out);

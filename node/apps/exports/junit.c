@@ -22,9 +22,9 @@ static void put_text(struct buf *to, const char *raw, bool is_attribute)
     for (size_t i = 0, step; i < len; i += step) {
         unsigned char c = (unsigned char)text[i];
         step = utf8_length(text + i, len - i);
-        bool is_last =
+        bool is_noncharacter =
             step == 3 && memcmp(text + i, "\xef\xbf", 2) == 0 && (unsigned char)text[i + 2] >= 0xbe;
-        if (is_last)
+        if (is_noncharacter)
             buf_puts(to, "\xef\xbf\xbd");
         else if (c == '&')
             buf_puts(to, "&amp;");
@@ -219,14 +219,14 @@ static void put_error_suite(struct junit *self, struct error_case error)
     buf_puts(self->to, "</testsuite>\n");
 }
 
-static void end(void *state, const struct summary_module *module, bool is_whole)
+static void end(void *state, const struct summary_module *module, bool is_complete)
 {
     struct junit *self = state;
     const char *owner = self->summary->projects[module->p].name, *why = why_no_result(module);
     if (why)
         put_error(self, (struct error_case){owner, module->path, why});
     buf_puts(self->to, "</testsuite>\n");
-    if (!why && !is_whole)
+    if (!why && !is_complete)
         put_error_suite(
             self, (struct error_case){owner, module->path, "the tests are on no reachable node"});
 }
@@ -264,8 +264,8 @@ static void end_project(struct junit *self, const struct summary_project *projec
             end(self, module, true);
         }
     }
-    bool is_told = self->is_strict && project->tally.errors > 0;
-    if (project->fault_count > 0 && !is_told)
+    bool is_reported = self->is_strict && project->tally.errors > 0;
+    if (project->fault_count > 0 && !is_reported)
         put_faults(self, project);
     const char *why = why_no_project_result(project);
     if (why)

@@ -35,7 +35,7 @@ static uint64_t key_letters(const char *text)
     return strlen(letters) > 1 ? key_exact(letters) : 0;
 }
 
-static void add(struct table *table, uint64_t key, size_t value)
+static void add_key(struct table *table, uint64_t key, size_t value)
 {
     if (key == 0)
         return;
@@ -44,7 +44,7 @@ static void add(struct table *table, uint64_t key, size_t value)
 }
 
 /* Returns the only value of a key, else ROSTER_NONE. */
-static size_t only(struct table *table, uint64_t key)
+static size_t find_unique(struct table *table, uint64_t key)
 {
     uint32_t value = *table_at(table, key);
     return value >= MANY ? ROSTER_NONE : value;
@@ -105,7 +105,7 @@ static size_t common_prefix(const struct summary *summary)
 
 /* ---- rows ------------------------------------------------------------------------------------ */
 
-static bool is_open(const struct matcher *self, size_t row)
+static bool is_unmatched(const struct matcher *self, size_t row)
 {
     return self->out->project_of[row] == ROSTER_NONE && self->rows[row].person.name;
 }
@@ -158,7 +158,7 @@ static size_t find_group_column(const struct matcher *self)
         student_read(&self->summary->projects[p], &student);
         if (student.platform == PLATFORM_MOODLE &&
             (columns->platform == PLATFORM_MOODLE || !student.id[0]))
-            add(&folders, key_exact(student.name), 0);
+            add_key(&folders, key_exact(student.name), 0);
     }
     size_t end = folders.count > 0 ? self->sheet->row_count : 0;
     for (size_t r = self->sheet->head + 1; r < end; r++) {
@@ -167,7 +167,7 @@ static size_t find_group_column(const struct matcher *self)
             const char *cell = name_cell(self, r, c);
             bool is_between = c > columns->name && c < columns->mark;
             if ((is_between || columns->platform != PLATFORM_MOODLE) && strcmp(cell, name) != 0 &&
-                only(&folders, key_exact(cell)) != ROSTER_NONE)
+                find_unique(&folders, key_exact(cell)) != ROSTER_NONE)
                 return c;
         }
     }
@@ -193,17 +193,17 @@ static void match_groups(const struct matcher *self, key_fn *key_of)
     owned_table first_rows = {0}; /* MANY: different groups have this key */
     for (size_t a = 0; a < out->author_count; a++)
         if (!out->authors[a].is_found && may_be_group(self, &out->authors[a]))
-            add(&authors, key_of(out->authors[a].person.name), a);
+            add_key(&authors, key_of(out->authors[a].person.name), a);
     for (size_t r = 0; r < self->row_count; r++) {
-        uint64_t key = is_open(self, r) ? key_of(group_of(self, r)) : 0;
-        size_t first = only(&first_rows, key);
+        uint64_t key = is_unmatched(self, r) ? key_of(group_of(self, r)) : 0;
+        size_t first = find_unique(&first_rows, key);
         if (first == ROSTER_NONE || strcmp(group_of(self, first), group_of(self, r)) != 0)
-            add(&first_rows, key, r);
+            add_key(&first_rows, key, r);
     }
     for (size_t r = 0; r < self->row_count; r++) {
-        uint64_t key = is_open(self, r) ? key_of(group_of(self, r)) : 0;
-        size_t a = only(&authors, key);
-        if (a == ROSTER_NONE || only(&first_rows, key) == ROSTER_NONE ||
+        uint64_t key = is_unmatched(self, r) ? key_of(group_of(self, r)) : 0;
+        size_t a = find_unique(&authors, key);
+        if (a == ROSTER_NONE || find_unique(&first_rows, key) == ROSTER_NONE ||
             !people_are_alike(out->authors[a].person.name, group_of(self, r)))
             continue;
         out->project_of[r] = out->authors[a].p;
@@ -218,10 +218,10 @@ static void match_other_members(const struct matcher *self)
     owned_table projects = {0};
     for (size_t r = 0; r < self->row_count; r++)
         if (project_of[r] != ROSTER_NONE)
-            add(&projects, key_exact(group_of(self, r)), project_of[r]);
+            add_key(&projects, key_exact(group_of(self, r)), project_of[r]);
     for (size_t r = 0; r < self->row_count; r++)
-        if (is_open(self, r))
-            project_of[r] = only(&projects, key_exact(group_of(self, r)));
+        if (is_unmatched(self, r))
+            project_of[r] = find_unique(&projects, key_exact(group_of(self, r)));
 }
 
 /* ---- students -------------------------------------------------------------------------------- */
@@ -231,7 +231,7 @@ enum likeness { UNLIKE, SOME_WORDS, ALL_WORDS };
 static bool is_letter(char c) { return (unsigned char)c >= 0x80 || (c >= 'a' && c <= 'z'); }
 
 /* How many words of a cell are in a folded name. Numbers are no words. */
-static enum likeness likeness_of(const char *cell, const char *name)
+static enum likeness rate_likeness(const char *cell, const char *name)
 {
     owned_mem char *text = people_fold(cell);
     size_t words = 0, found = 0;
@@ -249,9 +249,9 @@ static enum likeness compare_names(const struct matcher *self, const struct rost
                                    size_t row)
 {
     owned_mem char *name = people_fold(author->person.name);
-    enum likeness of_name = likeness_of(self->rows[row].person.name, name);
+    enum likeness of_name = rate_likeness(self->rows[row].person.name, name);
     enum likeness of_id =
-        self->sheet ? likeness_of(name_cell(self, row, self->columns->id), name) : UNLIKE;
+        self->sheet ? rate_likeness(name_cell(self, row, self->columns->id), name) : UNLIKE;
     if (self->has_canvas_groups && key_letters(group_of(self, row)) == key_letters(name))
         return ALL_WORDS;
     return of_name > of_id ? of_name : of_id;
@@ -264,10 +264,10 @@ static void find_group_numbers(const struct matcher *self)
     owned_table rows = {0};
     for (size_t r = 0; r < self->row_count; r++)
         if (is_on_moodle(&self->rows[r].person))
-            add(&rows, key_exact(self->rows[r].person.id), r);
+            add_key(&rows, key_exact(self->rows[r].person.id), r);
     for (size_t a = 0; a < self->out->author_count; a++) {
         struct roster_author *author = &self->out->authors[a];
-        size_t row = only(&rows, key_exact(author->person.id));
+        size_t row = find_unique(&rows, key_exact(author->person.id));
         if (!author->is_found && is_on_moodle(&author->person) && !*author->person.email &&
             row != ROSTER_NONE && compare_names(self, author, row) != ALL_WORDS)
             author->other_name = row;
@@ -282,20 +282,20 @@ static void add_class(const struct matcher *self, const struct person **absent)
     owned_table authors = {0};
     owned_table names = {0};
     for (size_t a = 0; a < out->author_count; a++)
-        add(&authors, key_exact(self->summary->projects[out->authors[a].p].name), a);
+        add_key(&authors, key_exact(self->summary->projects[out->authors[a].p].name), a);
     for (size_t r = 0; r < self->row_count; r++)
-        if (is_open(self, r))
-            add(&names, key_letters(self->rows[r].person.name), r);
+        if (is_unmatched(self, r))
+            add_key(&names, key_letters(self->rows[r].person.name), r);
     for (size_t i = 0; i < self->people->count; i++) {
         const struct roster_row *row = &self->people->rows[i];
-        size_t a = only(&authors, key_exact(row->project));
+        size_t a = find_unique(&authors, key_exact(row->project));
         if (a == ROSTER_NONE) {
             absent[i] = &row->person;
         } else if (!*row->group) {
             out->authors[a].person.email = row->person.email;
             out->authors[a].person.number = row->person.number;
         } else if (!out->authors[a].is_found &&
-                   only(&names, key_letters(row->group)) == ROSTER_NONE) {
+                   find_unique(&names, key_letters(row->group)) == ROSTER_NONE) {
             if (i > 0 && strcmp(row->project, row[-1].project) == 0)
                 add_author(out, out->authors[a].p, row->person);
             else
@@ -333,7 +333,7 @@ static void match_students(const struct matcher *self)
     owned_mem const struct person **sought = list_sought(self, class_count);
     owned_mem const struct person **known = mem_new_array(self->row_count + 1, sizeof(void *));
     for (size_t r = 0; r < self->row_count; r++)
-        known[r] = is_open(self, r) ? &self->rows[r].person : NULL;
+        known[r] = is_unmatched(self, r) ? &self->rows[r].person : NULL;
     owned_mem struct people_match *matches =
         people_match(known, self->row_count, sought, out->author_count + class_count);
     for (size_t a = 0; a < out->author_count; a++) {
@@ -352,7 +352,7 @@ static void match_students(const struct matcher *self)
     }
 }
 
-static void match(const struct matcher *self)
+static void match_rows(const struct matcher *self)
 {
     size_t prefix = common_prefix(self->summary);
     self->out->project_of = mem_new_array(self->row_count + 1, sizeof(size_t));
@@ -393,7 +393,7 @@ void roster_init(struct roster *out, const struct sheet *sheet, const struct col
         if (people && title_is_no_group(rows[r].group)) /* such students have their own links */
             rows[r].group = "";
     }
-    match(&self);
+    match_rows(&self);
 }
 
 /* The first member stands for a group, so that a folder with the group's name fits one row. */
@@ -413,7 +413,7 @@ void roster_init_download(struct roster *out, const struct roster_class *people,
         rows[r].person.aliases = &aliases[2 * r];
         self.has_moodle_groups |= *rows[r].group && is_on_moodle(&rows[r].person);
     }
-    match(&self);
+    match_rows(&self);
 }
 
 void roster_fini(struct roster *self)

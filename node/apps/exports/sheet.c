@@ -19,10 +19,11 @@ static uint32_t unit_at(const struct sheet *self, size_t at)
     const uint8_t *from = self->bytes + at;
     if (self->width == 1)
         return from[0];
-    return self->is_big ? (uint32_t)from[0] << 8 | from[1] : (uint32_t)from[1] << 8 | from[0];
+    return self->is_big_endian ? (uint32_t)from[0] << 8 | from[1]
+                               : (uint32_t)from[1] << 8 | from[0];
 }
 
-static void put_point(struct buf *to, uint32_t point)
+static void put_code_point(struct buf *to, uint32_t point)
 {
     if (point < 0x80) {
         buf_putc(to, (char)point);
@@ -44,17 +45,17 @@ static size_t put_character(const struct sheet *self, size_t at, size_t end, str
         return 1;
     }
     if (self->width == 1) {
-        put_point(to, codepage_character(self->page, (uint8_t)unit));
+        put_code_point(to, codepage_character(self->page, (uint8_t)unit));
         return 1;
     }
     if (unit >= 0xd800 && unit < 0xdc00 && at + 4 <= end) {
         uint32_t low = unit_at(self, at + 2);
         if (low >= 0xdc00 && low < 0xe000) {
-            put_point(to, 0x10000 + ((unit - 0xd800) << 10 | (low - 0xdc00)));
+            put_code_point(to, 0x10000 + ((unit - 0xd800) << 10 | (low - 0xdc00)));
             return 4;
         }
     }
-    put_point(to, unit >= 0xd800 && unit < 0xe000 ? 0xfffd : unit);
+    put_code_point(to, unit >= 0xd800 && unit < 0xe000 ? 0xfffd : unit);
     return 2;
 }
 
@@ -66,12 +67,12 @@ static size_t find_encoding(struct sheet *self)
     self->width = 1;
     if (len >= 2 && ((at[0] == 0xff && at[1] == 0xfe) || (at[0] == 0xfe && at[1] == 0xff))) {
         self->width = 2;
-        self->is_big = at[0] == 0xfe;
+        self->is_big_endian = at[0] == 0xfe;
         return 2;
     }
     if (len >= 4 && !at[0] != !at[1] && !at[0] == !at[2] && !at[1] == !at[3]) {
         self->width = 2; /* plain letters with zeros between them */
-        self->is_big = !at[0];
+        self->is_big_endian = !at[0];
         return 0;
     }
     size_t mark = len >= 3 && memcmp(at, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
@@ -93,7 +94,7 @@ static void choose_page(struct sheet *self)
 
 /* ---- rows ------------------------------------------------------------------------------------ */
 
-static bool is_end(uint32_t unit) { return unit == '\n' || unit == '\r'; }
+static bool is_line_end(uint32_t unit) { return unit == '\n' || unit == '\r'; }
 
 /* Returns where the cell at `at` ends; `self->len` and no separator there is the last one's end. */
 static size_t cell_end(const struct sheet *self, size_t at, bool *is_quoted)
@@ -110,7 +111,7 @@ static size_t cell_end(const struct sheet *self, size_t at, bool *is_quoted)
         }
         at += at < end ? w : 0;
     }
-    while (at < end && !is_end(unit_at(self, at)) &&
+    while (at < end && !is_line_end(unit_at(self, at)) &&
            unit_at(self, at) != (unsigned char)self->separator)
         at += w;
     return at;
@@ -127,7 +128,7 @@ static void read_rows(struct sheet *self, size_t at, size_t rows_max)
             struct sheet_cell cell = {.at = at};
             cell.end = at = cell_end(self, at, &cell.is_quoted);
             array_append(self->cells, self->cell_count, self->cell_capacity, cell);
-            is_more = at < end && !is_end(unit_at(self, at));
+            is_more = at < end && !is_line_end(unit_at(self, at));
             at += is_more ? w : 0;
         }
         row.count = self->cell_count - row.first;
@@ -139,7 +140,7 @@ static void read_rows(struct sheet *self, size_t at, size_t rows_max)
 }
 
 /* How many rows have as many cells as most have, each counted as that many; 0 where that is one. */
-static size_t consistency(const struct sheet *self)
+static size_t rate_consistency(const struct sheet *self)
 {
     size_t best = 0;
     for (size_t i = 0; i < self->row_count; i++) {
@@ -164,7 +165,7 @@ static size_t read_separator_line(struct sheet *self, size_t from)
     if (separator == 0 || separator >= 0x80 || !strchr(",;\t|", (int)separator))
         return from;
     self->separator = (char)separator;
-    for (at += w; at + w <= self->len && is_end(unit_at(self, at));)
+    for (at += w; at + w <= self->len && is_line_end(unit_at(self, at));)
         at += w;
     return at;
 }
@@ -177,7 +178,7 @@ static void choose_separator(struct sheet *self, size_t from)
     for (size_t i = 0; separators[i]; i++) {
         self->separator = separators[i];
         read_rows(self, from, SAMPLE_ROWS);
-        size_t fit = consistency(self);
+        size_t fit = rate_consistency(self);
         if (fit > best) {
             best = fit;
             found = separators[i];
@@ -212,14 +213,14 @@ static void put_text(const struct sheet *self, const struct sheet_cell *cell, st
 static void read_texts(struct sheet *self)
 {
     owned_buf texts = BUF_INIT;
-    owned_mem size_t *places = mem_new_array(self->cell_count + 1, sizeof *places);
+    owned_mem size_t *offsets = mem_new_array(self->cell_count + 1, sizeof *offsets);
     for (size_t i = 0; i < self->cell_count; i++) {
-        places[i] = texts.len;
+        offsets[i] = texts.len;
         put_text(self, &self->cells[i], &texts);
     }
     self->texts = buf_steal(&texts);
     for (size_t i = 0; i < self->cell_count; i++) {
-        self->cells[i].text = self->texts + places[i];
+        self->cells[i].text = self->texts + offsets[i];
         self->cells[i].text += strspn(self->cells[i].text, " \t\r\n");
     }
 }
@@ -282,8 +283,8 @@ void sheet_fini(struct sheet *self)
 
 const char *sheet_text(const struct sheet *self, size_t row, size_t column)
 {
-    const struct sheet_row *of = &self->rows[row];
-    return column < of->count ? self->cells[of->first + column].text : "";
+    const struct sheet_row *span = &self->rows[row];
+    return column < span->count ? self->cells[span->first + column].text : "";
 }
 
 size_t sheet_columns(const struct sheet *self) { return self->rows[self->head].count; }
@@ -306,14 +307,14 @@ void sheet_set(struct sheet *self, size_t row, size_t column, const char *text)
 
 static void put_unit(const struct sheet *self, uint32_t unit, struct buf *to)
 {
-    if (self->width == 2 && self->is_big)
+    if (self->width == 2 && self->is_big_endian)
         buf_putc(to, (char)(unit >> 8));
     buf_putc(to, (char)(unit & 0xff));
-    if (self->width == 2 && !self->is_big)
+    if (self->width == 2 && !self->is_big_endian)
         buf_putc(to, (char)(unit >> 8));
 }
 
-static uint32_t point_of(const char *at, size_t len)
+static uint32_t decode_code_point(const char *at, size_t len)
 {
     uint32_t point = (unsigned char)at[0] & (0xffu >> (len + (len > 1)));
     for (size_t i = 1; i < len; i++)
@@ -322,11 +323,11 @@ static uint32_t point_of(const char *at, size_t len)
 }
 
 /* Appends UTF-8 as the table has its characters. */
-static void encode(const struct sheet *self, const char *text, size_t len, struct buf *to)
+static void encode_text(const struct sheet *self, const char *text, size_t len, struct buf *to)
 {
     for (size_t i = 0, step; i < len; i += step) {
         step = utf8_length(text + i, len - i);
-        uint32_t point = step ? point_of(text + i, step) : 0xfffd;
+        uint32_t point = step ? decode_code_point(text + i, step) : 0xfffd;
         step = step ? step : 1;
         if (self->width == 1 && (point < 0x80 || self->is_utf8)) {
             buf_append(to, text + i, step);
@@ -354,18 +355,18 @@ static size_t put_change(const struct sheet *self, const struct sheet_change *ch
                          size_t *added, struct buf *to)
 {
     const struct sheet_row *row = &self->rows[change->row];
-    bool is_there = change->column < row->count;
+    bool exists = change->column < row->count;
     const struct sheet_cell *cell =
-        &self->cells[row->first + (is_there ? change->column : row->count - 1)];
-    size_t until = is_there ? cell->at : cell->end;
+        &self->cells[row->first + (exists ? change->column : row->count - 1)];
+    size_t until = exists ? cell->at : cell->end;
     owned_buf text = BUF_INIT;
     if (until > from)
         buf_append(to, self->bytes + from, until - from);
-    for (; !is_there && row->count + *added <= change->column; ++*added)
+    for (; !exists && row->count + *added <= change->column; ++*added)
         put_unit(self, (unsigned char)self->separator, to);
     csv_put_cell(&text, change->text, strlen(change->text), self->separator,
-                 is_there && cell->is_quoted);
-    encode(self, buf_str(&text), text.len, to);
+                 exists && cell->is_quoted);
+    encode_text(self, buf_str(&text), text.len, to);
     return cell->end;
 }
 

@@ -37,9 +37,9 @@ struct sheet_change {
 struct sheet {
     const uint8_t *bytes; /* borrowed */
     size_t len;
-    size_t width; /* bytes of a character's unit: 2 for UTF-16, else 1 */
-    bool is_big;  /* UTF-16 with the larger byte first */
-    bool is_utf8; /* else the bytes are of a code page, unless width is 2 */
+    size_t width;       /* bytes of a character's unit: 2 for UTF-16, else 1 */
+    bool is_big_endian; /* UTF-16 with the larger byte first */
+    bool is_utf8;       /* else the bytes are of a code page, unless width is 2 */
     enum codepage page;
     char separator;
     struct sheet_cell *cells;

@@ -51,21 +51,21 @@ static void fini(struct pending *pending)
 
 /* ---- the zip, in the pool -------------------------------------------------------------------- */
 
-static int zip_failed(struct sources_zip *self, struct err *err)
+static int report_zip_error(struct sources_zip *self, struct err *err)
 {
     return err_set(err, ERR_IO, "the zip cannot be written: %s", zip_strerror(self->zip));
 }
 
 /* Entries are not compressed, because the step that closes the zip cannot be interrupted. */
-static int add(struct sources_zip *self, const char *path, zip_source_t *source_owned,
-               struct err *err)
+static int add_entry(struct sources_zip *self, const char *path, zip_source_t *source_owned,
+                     struct err *err)
 {
     zip_int64_t at =
         source_owned ? zip_file_add(self->zip, path, source_owned, ZIP_FL_ENC_UTF_8) : -1;
     if (at < 0)
         zip_source_free(source_owned);
     return at < 0 || zip_set_file_compression(self->zip, (zip_uint64_t)at, ZIP_CM_STORE, 0)
-               ? zip_failed(self, err)
+               ? report_zip_error(self, err)
                : 0;
 }
 
@@ -97,7 +97,7 @@ static int end_item(void *arg, const struct tar_item *item, struct err *err)
             ? zip_source_buffer(self->zip, NULL, 0, 0)
             : zip_source_file(self->zip, self->spool_path, self->spooled_bytes - item->size_bytes,
                               (zip_int64_t)item->size_bytes);
-    return add(self, path, source, err);
+    return add_entry(self, path, source, err);
 }
 
 static int add_project(struct sources_zip *self, struct err *err)
@@ -140,11 +140,11 @@ static int close_zip(struct sources_zip *self, struct err *err)
         return err_refuse(err, ERR_NOT_FOUND, "not-found",
                           "no reachable node has files of any project. %.*s",
                           (int)strcspn(buf_str(text), "\n"), buf_str(text));
-    if (text->len > 0 &&
-        add(self, "left-out.txt", zip_source_buffer(self->zip, text->data, text->len, 0), err))
+    if (text->len > 0 && add_entry(self, "left-out.txt",
+                                   zip_source_buffer(self->zip, text->data, text->len, 0), err))
         return err->code;
     if (zip_close(self->zip))
-        return zip_failed(self, err);
+        return report_zip_error(self, err);
     self->zip = NULL;
     return 0;
 }
@@ -190,27 +190,27 @@ static size_t list_bundles(const struct sources_zip *self, bool are_here, struct
 }
 
 /* A fetch has a time limit, so it is repeated while it brings bundles. */
-static void fetch(struct pending *pending)
+static void fetch_bundles(struct pending *pending)
 {
     struct sources_zip *self = (struct sources_zip *)pending;
     owned_mem struct pending_blob *blobs = mem_new_array(2 * self->count + 1, sizeof *blobs);
     size_t before = self->missing;
     self->missing = list_bundles(self, false, blobs);
     if (self->missing > 0 && self->missing < before)
-        pending_get_blobs(pending, self->eval, blobs, self->missing, fetch);
+        pending_get_blobs(pending, self->eval, blobs, self->missing, fetch_bundles);
     else
         pending_work(pending, QUEUE_REPORTS, step, respond);
 }
 
 /* The first round verifies the bundles that are here, so that damaged ones count as missing. */
-static void verify(struct sources_zip *self)
+static void verify_bundles(struct sources_zip *self)
 {
     owned_mem struct pending_blob *blobs = mem_new_array(2 * self->count + 1, sizeof *blobs);
     size_t count = list_bundles(self, true, blobs);
     if (count > 0)
-        pending_get_blobs(&self->pending, self->eval, blobs, count, fetch);
+        pending_get_blobs(&self->pending, self->eval, blobs, count, fetch_bundles);
     else
-        fetch(&self->pending);
+        fetch_bundles(&self->pending);
 }
 
 void sources_zip(const struct request *request, const struct doc *doc)
@@ -238,7 +238,7 @@ void sources_zip(const struct request *request, const struct doc *doc)
         bytes += project.bytes;
     }
     if (space_has(request->backend->config.space, bytes * DISK_COPIES)) {
-        verify(self);
+        verify_bundles(self);
         return;
     }
     err_refuse(&self->err, ERR_UNAVAILABLE, "disk-full",

@@ -22,8 +22,8 @@ struct filler {
     struct worksheet_report *report;
 };
 
-static void note(const struct filler *self, enum worksheet_kind kind, const char *text,
-                 const char *cell, const char *mark)
+static void add_note(const struct filler *self, enum worksheet_kind kind, const char *text,
+                     const char *cell, const char *mark)
 {
     struct worksheet_report *to = self->report;
     array_append(
@@ -36,13 +36,13 @@ static void note_row(const struct filler *self, enum worksheet_kind kind, size_t
 {
     owned_buf name = BUF_INIT;
     columns_put_name(self->columns, self->sheet, row, &name);
-    note(self, kind, buf_str(&name), cell, mark);
+    add_note(self, kind, buf_str(&name), cell, mark);
 }
 
 /* ---- cells ----------------------------------------------------------------------------------- */
 
 /* "13.33 of 20; 4 of 6 tests passed", as brief_put() begins. */
-static bool is_ours(const char *comment)
+static bool is_generated_comment(const char *comment)
 {
     size_t mark = strspn(comment, "0123456789.");
     const char *rest = comment + mark;
@@ -61,7 +61,7 @@ static void fill_comment(const struct filler *self, size_t row, size_t p)
                                     .out_of = self->report->out_of,
                                     .is_html = true};
     owned_buf comment = BUF_INIT;
-    if (*before && !is_ours(before)) {
+    if (*before && !is_generated_comment(before)) {
         self->report->kept_comments++;
         return;
     }
@@ -115,9 +115,9 @@ static void fill_row(const struct filler *self, size_t row, size_t p)
 
 /* ---- warnings -------------------------------------------------------------------------------- */
 
-static void warn(const struct filler *self, const char *text)
+static void add_warning(const struct filler *self, const char *text)
 {
-    note(self, WORKSHEET_WARNING, text, "", "");
+    add_note(self, WORKSHEET_WARNING, text, "", "");
 }
 
 static void warn_of_ids(const struct filler *self)
@@ -130,13 +130,15 @@ static void warn_of_ids(const struct filler *self)
     for (size_t a = 0; a < roster->author_count; a++)
         has_ids |= *roster->authors[a].person.id != '\0';
     if (has_ids)
-        warn(self, "no id of a submission is in the worksheet; it may belong to another assignment "
-                   "or course");
+        add_warning(
+            self, "no id of a submission is in the worksheet; it may belong to another assignment "
+                  "or course");
     if (has_ids && roster->by_email > 0)
-        warn(self, "students were matched by e-mail address");
+        add_warning(self, "students were matched by e-mail address");
     if (!has_ids && roster->by_name > 0)
-        warn(self,
-             "no id matched, because the submissions have none; students were matched by name");
+        add_warning(
+            self,
+            "no id matched, because the submissions have none; students were matched by name");
 }
 
 static void warn_of_names(const struct filler *self)
@@ -158,7 +160,7 @@ static void warn_of_names(const struct filler *self)
         buf_puts(&text, self->spec->groups ? ". Check that the groups are those of this assignment"
                                            : ". For a group assignment, add --groups FILE");
     if (count > 0)
-        warn(self, buf_str(&text));
+        add_warning(self, buf_str(&text));
 }
 
 static void warn_of_maximum(const struct filler *self)
@@ -174,7 +176,7 @@ static void warn_of_maximum(const struct filler *self)
                            : ", because no maximum was found in the worksheet; --out-of sets one");
     if (stated)
         mark_put_whole(stated, '.', &text);
-    warn(self, buf_str(&text));
+    add_warning(self, buf_str(&text));
 }
 
 static void warn_of_odd_maximum(const struct filler *self, size_t row)
@@ -190,7 +192,7 @@ static void warn_of_odd_maximum(const struct filler *self, size_t row)
     columns_put_name(columns, self->sheet, row, &text);
     buf_puts(&text, " differs from the other rows, and is ignored: all marks are out of ");
     mark_put_whole(self->report->out_of, '.', &text);
-    warn(self, buf_str(&text));
+    add_warning(self, buf_str(&text));
 }
 
 /* ---- the worksheet --------------------------------------------------------------------------- */
@@ -208,14 +210,14 @@ void worksheet_fill(struct sheet *sheet, const struct columns *columns,
     roster_init(&self.roster, sheet, columns, summary, spec->groups, spec->people);
     for (enum gap gap = 0; gap < GAP_KINDS; gap++)
         if (spec->gaps.has[gap])
-            warn(&self, gap_why(gap));
+            add_warning(&self, gap_why(gap));
     size_t caveat_count;
     const struct summary_warning *caveats = caveats_find(summary, &caveat_count);
     for (size_t i = 0; i < caveat_count; i++)
-        warn(&self, caveats[i].why);
+        add_warning(&self, caveats[i].why);
     for (size_t i = 0; i < summary->warning_count; i++)
         if (strcmp(summary->warnings[i].kind, REVIEW_OUTDATED) == 0)
-            warn(&self, summary->warnings[i].why);
+            add_warning(&self, summary->warnings[i].why);
     warn_of_ids(&self);
     warn_of_names(&self);
     warn_of_maximum(&self);
@@ -231,9 +233,9 @@ void worksheet_fill(struct sheet *sheet, const struct columns *columns,
     for (size_t a = 0; a < self.roster.author_count; a++) {
         const struct roster_author *author = &self.roster.authors[a];
         if (!author->is_found)
-            note(&self, WORKSHEET_NO_ROW, author->person.name, "", "");
+            add_note(&self, WORKSHEET_NO_ROW, author->person.name, "", "");
         else if (!mark_is_known(&summary->projects[author->p]))
-            note(&self, WORKSHEET_NO_MARK, author->person.name, "", "");
+            add_note(&self, WORKSHEET_NO_MARK, author->person.name, "", "");
     }
     roster_fini(&self.roster);
 }

@@ -17,7 +17,7 @@
 
 /* ---- calls ----------------------------------------------------------------------------------- */
 
-static size_t bytes_of(const struct call *self)
+static size_t count_bytes(const struct call *self)
 {
     return self->source.len + self->input.len + self->args.len;
 }
@@ -43,7 +43,7 @@ struct call *call_new(struct call_host *host, struct call_spec *spec)
                           .limit_ms = spec->limit_ms,
                           .is_apart = spec->is_apart};
     list_args(self);
-    host->bytes += bytes_of(self);
+    host->bytes += count_bytes(self);
     host->list = self;
     return self;
 }
@@ -56,7 +56,7 @@ struct call *call_find(const struct call_host *host, uint64_t id)
     return call;
 }
 
-static void release(struct call *self)
+static void release_call(struct call *self)
 {
     buf_fini(&self->source);
     buf_fini(&self->input);
@@ -71,13 +71,13 @@ void call_free(struct call *self)
     while (*at != self)
         at = &(*at)->next;
     *at = self->next;
-    self->host->bytes -= bytes_of(self);
-    release(self);
+    self->host->bytes -= count_bytes(self);
+    release_call(self);
 }
 
-void call_tell(struct call *self, const struct err *err, struct call_result *result)
+void call_complete(struct call *self, const struct err *err, struct call_result *result)
 {
-    call_done_fn *done = self->is_over ? NULL : self->done;
+    call_done_fn *done = self->is_abandoned ? NULL : self->done;
     void *arg = self->arg;
     call_free(self);
     if (done)
@@ -88,12 +88,12 @@ void call_tell(struct call *self, const struct err *err, struct call_result *res
 
 static bool has_failed(const struct call *self, const struct job_result *result)
 {
-    return !self->is_over && (result->verdict.outcome == OUTCOME_LOST ||
-                              result->verdict.outcome == OUTCOME_SETUP_FAILED ||
-                              result->verdict.outcome == OUTCOME_CANCELLED);
+    return !self->is_abandoned && (result->verdict.outcome == OUTCOME_LOST ||
+                                   result->verdict.outcome == OUTCOME_SETUP_FAILED ||
+                                   result->verdict.outcome == OUTCOME_CANCELLED);
 }
 
-static void count(struct call_stats *stats, const struct job_result *result)
+static void count_result(struct call_stats *stats, const struct job_result *result)
 {
     stats->outcomes[result->verdict.outcome]++;
     histogram_add(&stats->took, result->wall_ms * 1000);
@@ -120,19 +120,19 @@ static void on_done(void *arg, struct job *job, struct job_result *from)
     bool failed = has_failed(self, from);
     struct call_result result = {0};
     self->job = NULL;
-    count(&host->stats, from);
+    count_result(&host->stats, from);
     if (failed)
         log_warn("call_failed", "%s", from->verdict.message);
     else
         take_result(self, from, &result);
-    if (self->peer && !self->is_over)
+    if (self->peer && !self->is_abandoned)
         call_return(self, failed ? WIRE_RETURN_FAILED : WIRE_RETURN_DONE, &result);
-    if (self->peer || self->is_over)
+    if (self->peer || self->is_abandoned)
         call_free(self);
     call_step(host, (struct calls_event){
                         .kind = CALLS_ENDED, .id = id, .how = failed ? CALLS_FAILED : CALLS_DONE});
     if (!failed && (self = call_find(host, id)))
-        call_tell(self, NULL, &result);
+        call_complete(self, NULL, &result);
     buf_fini(&result.output);
     buf_fini(&result.errors);
     files_fini(&result.files);
@@ -171,64 +171,64 @@ static int start_job(struct call *self, unsigned slot, struct err *err)
 /* ---- what the machine wants ------------------------------------------------------------------ */
 
 /* Whoever could not have it is told from the loop, as though it had been refused there. */
-static void note(struct call *self, enum calls_event_kind due)
+static void defer_event(struct call *self, enum calls_event_kind deferred_event)
 {
-    self->due = due;
-    event_active(self->host->soon, 0, 0);
+    self->deferred_event = deferred_event;
+    event_active(self->host->deferred, 0, 0);
 }
 
-static void run(struct call *self, unsigned slot)
+static void run_call(struct call *self, unsigned slot)
 {
     struct err err = ERR_INIT;
     if (start_job(self, slot, &err) == 0)
         return;
     log_error("call_not_started", "%s", err.text);
-    note(self, CALLS_ENDED);
+    defer_event(self, CALLS_ENDED);
 }
 
 /* A client of ours is told by call_start(). */
-static void refuse(struct call *self)
+static void refuse_call(struct call *self)
 {
     if (self->peer)
         call_return(self, WIRE_RETURN_BUSY, NULL);
     call_free(self);
 }
 
-static void fail(struct call *self)
+static void fail_call(struct call *self)
 {
     struct err err = ERR_INIT;
     err_refuse(&err, ERR_INTERNAL, "call-lost",
                "the script was aborted twice by a fault of its node");
-    call_tell(self, &err, NULL);
+    call_complete(self, &err, NULL);
 }
 
-static void act(struct call_host *host, const struct calls_effect *effect)
+static void apply_effect(struct call_host *host, const struct calls_effect *effect)
 {
     struct call *call = call_find(host, effect->id);
     if (effect->kind == CALLS_STOP && effect->peer)
-        call_send_over(host, effect->id, effect->peer);
+        call_send_cancel(host, effect->id, effect->peer);
     if (!call)
         return;
-    call->at = effect->kind == CALLS_SEND ? effect->peer : 0;
+    call->sent_to = effect->kind == CALLS_SEND ? effect->peer : 0;
     switch (effect->kind) {
     case CALLS_RUN:
-        run(call, effect->slot);
+        run_call(call, effect->slot);
         break;
     case CALLS_SEND:
         if (!call_send(call, effect->peer))
-            note(call, CALLS_RETURNED);
+            defer_event(call, CALLS_RETURNED);
         break;
     case CALLS_STOP:
         if (!effect->peer && call->job) {
-            call->is_over = true;
+            call->is_abandoned = true;
             job_cancel(call->job);
         }
         break;
     case CALLS_REFUSE:
-        refuse(call);
+        refuse_call(call);
         break;
     case CALLS_FAIL:
-        fail(call);
+        fail_call(call);
         break;
     }
 }
@@ -254,7 +254,7 @@ void call_step(struct call_host *self, struct calls_event event)
     calls_step(&self->calls, &event, &out);
     set_timer(self, event.now_ms);
     for (size_t i = 0; i < out.count; i++)
-        act(self, &out.effects[i]);
+        apply_effect(self, &out.effects[i]);
     calls_out_fini(&out);
 }
 
@@ -265,23 +265,23 @@ static void on_timer(evutil_socket_t fd, short what, void *arg)
     call_step(arg, (struct calls_event){.kind = CALLS_TICK});
 }
 
-static struct call *next_due(const struct call_host *self)
+static struct call *find_deferred(const struct call_host *self)
 {
     struct call *call = self->list;
-    while (call && !call->due)
+    while (call && !call->deferred_event)
         call = call->next;
     return call;
 }
 
-static void on_soon(evutil_socket_t fd, short what, void *arg)
+static void on_deferred(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
     struct call_host *self = arg;
-    for (struct call *call; (call = next_due(self));) {
-        struct calls_event event = {.kind = call->due, .id = call->id};
+    for (struct call *call; (call = find_deferred(self));) {
+        struct calls_event event = {.kind = call->deferred_event, .id = call->id};
         event.how = event.kind == CALLS_RETURNED ? CALLS_BUSY : CALLS_FAILED;
-        call->due = CALLS_NEW;
+        call->deferred_event = CALLS_NEW;
         if (call->peer) {
             call_return(call, WIRE_RETURN_FAILED, NULL);
             call_free(call);
@@ -314,7 +314,7 @@ void call_drop(struct call *self)
     struct call_host *host = self->host;
     uint64_t id = self->id;
     bool has_job = self->job != NULL;
-    self->is_over = true;
+    self->is_abandoned = true;
     if (!has_job)
         call_free(self);
     call_step(host, (struct calls_event){.kind = CALLS_GONE, .id = id});
@@ -333,7 +333,7 @@ struct call_host *call_host_new(const struct call_config *config)
     self->stats.took = HISTOGRAM_LONG;
     calls_init(&self->calls, config->slots, CALL_WAITING, seed);
     self->timer = evtimer_new(config->base, on_timer, self);
-    self->soon = event_new(config->base, -1, 0, on_soon, self);
+    self->deferred = event_new(config->base, -1, 0, on_deferred, self);
     return self;
 }
 
@@ -343,10 +343,10 @@ void call_host_free(struct call_host *self)
         return;
     for (struct call *call = self->list, *next; call; call = next) {
         next = call->next;
-        release(call);
+        release_call(call);
     }
     event_free(self->timer);
-    event_free(self->soon);
+    event_free(self->deferred);
     calls_fini(&self->calls);
     free(self);
 }

@@ -13,7 +13,7 @@ struct call {
     uint64_t id;
     uint64_t peer; /* who asked for it, under `rid`; 0: a client of ours */
     uint32_t rid;
-    uint64_t at; /* the peer that it was sent to, and that has not answered */
+    uint64_t sent_to; /* the peer that it was sent to, and that has not answered */
     struct buf source;
     struct buf input;
     struct buf args;
@@ -21,10 +21,10 @@ struct call {
     size_t arg_count;
     uint32_t limit_ms;
     bool is_apart;
-    bool is_over; /* nobody waits for it any more; its job still ends */
+    bool is_abandoned; /* nobody waits for it any more; its job still ends */
     /* CALLS_RETURNED, CALLS_ENDED: to be told from the loop, since it could not be handed over to
      * its peer, or to the engine. */
-    enum calls_event_kind due;
+    enum calls_event_kind deferred_event;
     struct job_script script;
     struct job *job;
     call_done_fn *done;
@@ -38,7 +38,7 @@ struct call_host {
     uint64_t last_id;
     size_t bytes; /* of all scripts and their input */
     struct event *timer;
-    struct event *soon; /* for calls with something due */
+    struct event *deferred; /* for calls with something due */
     bool is_closed;
     struct call_stats stats;
 };
@@ -53,7 +53,7 @@ void call_free(struct call *self);
 void call_step(struct call_host *host, struct calls_event event);
 
 /* Tells who waits for it. Frees the call. */
-void call_tell(struct call *self, const struct err *err, struct call_result *result);
+void call_complete(struct call *self, const struct err *err, struct call_result *result);
 
 /* ---- call_peers.c ---------------------------------------------------------------------------- */
 
@@ -64,7 +64,7 @@ struct calls_peer *call_list_peers(const struct call_host *host, size_t *count);
 bool call_send(struct call *self, uint64_t peer);
 
 /* Tells a peer that nobody waits for it any more. */
-void call_send_over(const struct call_host *host, uint64_t id, uint64_t peer);
+void call_send_cancel(const struct call_host *host, uint64_t id, uint64_t peer);
 
 /* Answers a peer; `result` is for WIRE_RETURN_DONE. */
 void call_return(const struct call *self, enum wire_how_returned how,

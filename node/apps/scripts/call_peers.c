@@ -24,7 +24,7 @@ struct calls_peer *call_list_peers(const struct call_host *host, size_t *count)
 
 /* ---- what is sent ---------------------------------------------------------------------------- */
 
-static struct wire_bytes bytes_of(const struct buf *from)
+static struct wire_bytes to_wire_bytes(const struct buf *from)
 {
     return (struct wire_bytes){.data = (const uint8_t *)from->data, .len = from->len};
 }
@@ -37,12 +37,12 @@ bool call_send(struct call *self, uint64_t peer)
                                         .call = {.rid = (uint32_t)self->id,
                                                  .limit_ms = self->limit_ms,
                                                  .is_apart = self->is_apart,
-                                                 .source = bytes_of(&self->source),
-                                                 .input = bytes_of(&self->input),
-                                                 .args = bytes_of(&self->args)}}) == 0;
+                                                 .source = to_wire_bytes(&self->source),
+                                                 .input = to_wire_bytes(&self->input),
+                                                 .args = to_wire_bytes(&self->args)}}) == 0;
 }
 
-void call_send_over(const struct call_host *host, uint64_t id, uint64_t peer)
+void call_send_cancel(const struct call_host *host, uint64_t id, uint64_t peer)
 {
     (void)!host_send(
         host->config.host, peer,
@@ -63,12 +63,12 @@ static void put_result(const struct call_result *result, struct wire_return *out
     out->outcome = (uint8_t)result->outcome;
     out->exit_code = (uint16_t)result->exit_code;
     out->took_ms = result->took_ms;
-    out->output = bytes_of(&result->output);
-    out->errors = bytes_of(&result->errors);
-    out->names = bytes_of(names);
+    out->output = to_wire_bytes(&result->output);
+    out->errors = to_wire_bytes(&result->errors);
+    out->names = to_wire_bytes(names);
     out->sizes = sizes;
     out->size_count = files->count;
-    out->contents = bytes_of(contents);
+    out->contents = to_wire_bytes(contents);
     out->left_out = files->left_out;
 }
 

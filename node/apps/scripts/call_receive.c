@@ -14,13 +14,13 @@ static bool is_unsandboxed(const struct call_host *host, uint64_t peer)
            view.member.caps.pythons != 0 && view.member.caps.tier == 0;
 }
 
-static void take_text(struct wire_bytes from, struct buf *out)
+static void copy_bytes(struct wire_bytes from, struct buf *out)
 {
     if (from.len > 0)
         buf_append(out, from.data, from.len);
 }
 
-static struct call *find_asked(const struct call_host *host, uint64_t peer, uint32_t rid)
+static struct call *find_received(const struct call_host *host, uint64_t peer, uint32_t rid)
 {
     struct call *call = host->list;
     while (call && (call->peer != peer || call->rid != rid))
@@ -28,18 +28,18 @@ static struct call *find_asked(const struct call_host *host, uint64_t peer, uint
     return call;
 }
 
-static void hear_call(struct call_host *host, uint64_t peer, const struct wire_call *msg)
+static void receive_call(struct call_host *host, uint64_t peer, const struct wire_call *msg)
 {
-    struct call *call = find_asked(host, peer, msg->rid);
+    struct call *call = find_received(host, peer, msg->rid);
     if (msg->is_over && call)
         call_drop(call);
     if (msg->is_over || call)
         return;
     uint32_t limit_ms = msg->limit_ms < REQUEST_MS_MAX ? msg->limit_ms : REQUEST_MS_MAX;
     struct call_spec spec = {.limit_ms = limit_ms ? limit_ms : 1, .is_apart = msg->is_apart};
-    take_text(msg->source, &spec.source);
-    take_text(msg->input, &spec.input);
-    take_text(msg->args, &spec.args);
+    copy_bytes(msg->source, &spec.source);
+    copy_bytes(msg->input, &spec.input);
+    copy_bytes(msg->args, &spec.args);
     call = call_new(host, &spec);
     call->peer = peer;
     call->rid = msg->rid;
@@ -65,7 +65,7 @@ static bool take_files(const struct wire_return *msg, struct files *out)
             return false;
         struct file *file = &out->list[out->count++];
         file->name = mem_strdup(name);
-        take_text((struct wire_bytes){msg->contents.data + at, msg->sizes[i]}, &file->content);
+        copy_bytes((struct wire_bytes){msg->contents.data + at, msg->sizes[i]}, &file->content);
         at += msg->sizes[i];
         name = end + 1;
     }
@@ -78,27 +78,27 @@ static bool take_result(const struct wire_return *msg, struct call_result *out)
         (struct call_result){.outcome = msg->outcome < OUTCOME_COUNT ? msg->outcome : OUTCOME_ERROR,
                              .exit_code = msg->exit_code,
                              .took_ms = msg->took_ms};
-    take_text(msg->output, &out->output);
-    take_text(msg->errors, &out->errors);
+    copy_bytes(msg->output, &out->output);
+    copy_bytes(msg->errors, &out->errors);
     return take_files(msg, &out->files);
 }
 
 static struct call *find_sent(const struct call_host *host, uint64_t peer, uint32_t rid)
 {
     struct call *call = host->list;
-    while (call && (call->at != peer || (uint32_t)call->id != rid))
+    while (call && (call->sent_to != peer || (uint32_t)call->id != rid))
         call = call->next;
     return call;
 }
 
-static void hear_return(struct call_host *host, uint64_t peer, const struct wire_return *msg)
+static void receive_return(struct call_host *host, uint64_t peer, const struct wire_return *msg)
 {
     struct call *call = find_sent(host, peer, msg->rid);
     struct call_result result = {0};
     if (!call)
         return; /* nobody waits for it any more */
     uint64_t id = call->id;
-    call->at = 0;
+    call->sent_to = 0;
     bool is_done = msg->how == WIRE_RETURN_DONE && take_result(msg, &result);
     result.is_unsandboxed = is_unsandboxed(host, peer);
     call_step(host, (struct calls_event){.kind = CALLS_RETURNED,
@@ -107,26 +107,26 @@ static void hear_return(struct call_host *host, uint64_t peer, const struct wire
                                                 : msg->how == WIRE_RETURN_BUSY ? CALLS_BUSY
                                                                                : CALLS_FAILED});
     if (is_done && (call = call_find(host, id)))
-        call_tell(call, NULL, &result);
+        call_complete(call, NULL, &result);
     buf_fini(&result.output);
     buf_fini(&result.errors);
     files_fini(&result.files);
 }
 
-static void hear(void *arg, uint64_t peer, const struct wire_msg *msg)
+static void on_message(void *arg, uint64_t peer, const struct wire_msg *msg)
 {
     if (msg->kind == WIRE_CALL)
-        hear_call(arg, peer, &msg->call);
+        receive_call(arg, peer, &msg->call);
     else
-        hear_return(arg, peer, &msg->returned);
+        receive_return(arg, peer, &msg->returned);
 }
 
-static void lost(void *arg, uint64_t peer)
+static void on_peer_lost(void *arg, uint64_t peer)
 {
     const struct call_host *host = arg;
     for (struct call *call = host->list; call; call = call->next)
-        call->at = call->at == peer ? 0 : call->at;
+        call->sent_to = call->sent_to == peer ? 0 : call->sent_to;
     call_step(arg, (struct calls_event){.kind = CALLS_LOST, .peer = peer});
 }
 
-const struct host_talk call_talk = {.hear = hear, .lost = lost};
+const struct host_talk call_talk = {.hear = on_message, .lost = on_peer_lost};

@@ -48,7 +48,7 @@ static void on_gone(void *arg)
     call_drop(self->call);
 }
 
-static int start(const struct backend *backend, struct snippet *self, struct err *err)
+static int start_snippet(const struct backend *backend, struct snippet *self, struct err *err)
 {
     const struct buf *body = http_body(self->x);
     struct call_spec spec = {.limit_ms = REQUEST_MS};
@@ -74,7 +74,7 @@ void eval_handle(struct http_exchange *x, void *arg)
     struct snippet *self = mem_new(sizeof *self);
     struct err err = ERR_INIT;
     self->x = x;
-    if (start(arg, self, &err) == 0) {
+    if (start_snippet(arg, self, &err) == 0) {
         http_on_gone(x, on_gone, self);
         return;
     }
@@ -83,7 +83,8 @@ void eval_handle(struct http_exchange *x, void *arg)
 }
 
 /* In the words that clients of an older service know. */
-static const char *words_of(const struct http_exchange *x, const struct err *err, int *status)
+static const char *choose_error_message(const struct http_exchange *x, const struct err *err,
+                                        int *status)
 {
     if (err->code == ERR_UNAUTHORIZED && !http_bearer(x)) {
         *status = 403;
@@ -108,7 +109,7 @@ void eval_refuse(const struct http_exchange *x, const struct err *err, struct ht
     json_out_init(&json, &out->body);
     json_out_open_object(&json);
     json_out_key_str(&json, "status", "error");
-    json_out_key_str(&json, "message", words_of(x, err, &out->status));
+    json_out_key_str(&json, "message", choose_error_message(x, err, &out->status));
     json_out_close_object(&json);
     out->type = "application/json";
 }

@@ -138,9 +138,9 @@ static void put_file(struct json_out *out, const struct file *file)
     if (utf8_is_valid(buf_str(content), content->len)) {
         json_out_strn(out, buf_str(content), content->len);
     } else {
-        size_t room = sodium_base64_encoded_len(content->len, sodium_base64_VARIANT_ORIGINAL);
-        owned_mem char *text = mem_new(room);
-        sodium_bin2base64(text, room, (const unsigned char *)content->data, content->len,
+        size_t capacity = sodium_base64_encoded_len(content->len, sodium_base64_VARIANT_ORIGINAL);
+        owned_mem char *text = mem_new(capacity);
+        sodium_bin2base64(text, capacity, (const unsigned char *)content->data, content->len,
                           sodium_base64_VARIANT_ORIGINAL);
         json_out_str(out, text);
         json_out_key_str(out, "encoding", "base64");
@@ -152,11 +152,11 @@ static void put_file(struct json_out *out, const struct file *file)
  * the older service. */
 static void put_errors(struct json_out *out, const struct call_result *result)
 {
-    static const char blanks[] = " \t\r\n\f\v";
+    static const char whitespace[] = " \t\r\n\f\v";
     const char *text = buf_str(&result->errors);
-    size_t from = strspn(text, blanks);
+    size_t from = strspn(text, whitespace);
     size_t to = result->errors.len;
-    while (to > from && strchr(blanks, text[to - 1]))
+    while (to > from && strchr(whitespace, text[to - 1]))
         to--;
     owned_buf errors = BUF_INIT;
     if (result->outcome == OUTCOME_TIMEOUT)
@@ -211,7 +211,7 @@ static void on_gone(void *arg)
 
 /* ---- the request ----------------------------------------------------------------------------- */
 
-static int start(struct execution *self, struct err *err)
+static int start_execution(struct execution *self, struct err *err)
 {
     const struct buf *args = &self->texts[FIELD_ARGS];
     const struct buf *limit = &self->texts[FIELD_TIMEOUT];
@@ -235,7 +235,7 @@ void execute_handle(struct http_exchange *x, void *arg)
     struct execution *self = http_state(x);
     struct err err = ERR_INIT;
     (void)arg;
-    int code = start(self, &err);
+    int code = start_execution(self, &err);
     forget_form(self);
     if (code == 0) {
         http_on_gone(x, on_gone, self);

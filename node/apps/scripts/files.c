@@ -47,10 +47,10 @@ static char **list_names(struct walk *walk, int folder, size_t *count)
 
 static bool read_all(int fd, size_t size, struct buf *out)
 {
-    char *room = buf_reserve(out, size);
+    char *space = buf_reserve(out, size);
     size_t len = 0;
     while (len < size) {
-        ssize_t got = read(fd, room + len, size - len);
+        ssize_t got = read(fd, space + len, size - len);
         if (got < 0 && errno == EINTR)
             continue;
         if (got <= 0)
@@ -78,11 +78,11 @@ static void take_file(struct walk *walk, int fd, const struct stat *st, const ch
     files->list[files->count++] = file;
 }
 
-static void walk_folder(struct walk *walk, int folder, const char *above, const char *but,
+static void walk_folder(struct walk *walk, int folder, const char *parent, const char *excluded,
                         unsigned depth);
 
-static void look_at(struct walk *walk, int folder, const char *name, const char *path,
-                    unsigned depth)
+static void visit_entry(struct walk *walk, int folder, const char *name, const char *path,
+                        unsigned depth)
 {
     struct stat st;
     if (fstatat(folder, name, &st, AT_SYMLINK_NOFOLLOW) != 0 ||
@@ -98,27 +98,27 @@ static void look_at(struct walk *walk, int folder, const char *name, const char 
         take_file(walk, fd, &st, path);
 }
 
-static void walk_folder(struct walk *walk, int folder, const char *above, const char *but,
+static void walk_folder(struct walk *walk, int folder, const char *parent, const char *excluded,
                         unsigned depth)
 {
     size_t count;
     owned_mem char **names = list_names(walk, folder, &count);
     for (size_t i = 0; i < count; i++) {
         owned_mem char *name = names[i];
-        owned_mem char *path = above ? mem_printf("%s/%s", above, name) : mem_strdup(name);
-        if (strcmp(name, BYTE_CODE) != 0 && (!but || strcmp(name, but) != 0))
-            look_at(walk, folder, name, path, depth);
+        owned_mem char *path = parent ? mem_printf("%s/%s", parent, name) : mem_strdup(name);
+        if (strcmp(name, BYTE_CODE) != 0 && (!excluded || strcmp(name, excluded) != 0))
+            visit_entry(walk, folder, name, path, depth);
     }
 }
 
-void files_read(struct files *self, int folder, const char *but)
+void files_read(struct files *self, int folder, const char *excluded)
 {
     struct walk walk = {.files = self};
     *self = (struct files){0};
     if (folder < 0)
         return;
     (void)fchmod(folder, 0700); /* whatever the script did to it */
-    walk_folder(&walk, folder, NULL, but, 0);
+    walk_folder(&walk, folder, NULL, excluded, 0);
 }
 
 void files_fini(struct files *self)

@@ -21,10 +21,10 @@ struct files {
     uint32_t left_out; /* more there were, or larger ones, or they cannot be read */
 };
 
-/* Reads the regular files below `folder` (a descriptor; -1: none) by their names; `but` is left
- * out, a name in the folder itself, and so is byte code. Follows no link. Nobody else must have the
- * folder any more. */
-void files_read(struct files *self, int folder, const char *but);
+/* Reads the regular files below `folder` (a descriptor; -1: none) by their names; `excluded` is
+ * left out, a name in the folder itself, and so is byte code. Follows no link. Nobody else must
+ * have the folder any more. */
+void files_read(struct files *self, int folder, const char *excluded);
 void files_fini(struct files *self);
 
 #endif

@@ -17,11 +17,11 @@ static void a_name_waits_for_the_end_of_its_minute(void **unused)
         assert_int_equal(attempts_wait_ms(self, "ana", 5000 + i), 0);
         attempts_add(self, "ana", 5000 + i);
     }
-    assert_int_equal(attempts_wait_ms(self, "ana", 5100), ATTEMPTS_SPAN_MS - 100);
+    assert_int_equal(attempts_wait_ms(self, "ana", 5100), ATTEMPTS_WINDOW_MS - 100);
     assert_int_equal(attempts_wait_ms(self, "bob", 5100), 0);
-    assert_int_equal(attempts_wait_ms(self, "ana", 5000 + ATTEMPTS_SPAN_MS), 0);
-    attempts_add(self, "ana", 5000 + ATTEMPTS_SPAN_MS);
-    assert_int_equal(attempts_wait_ms(self, "ana", 5001 + ATTEMPTS_SPAN_MS), 0);
+    assert_int_equal(attempts_wait_ms(self, "ana", 5000 + ATTEMPTS_WINDOW_MS), 0);
+    attempts_add(self, "ana", 5000 + ATTEMPTS_WINDOW_MS);
+    assert_int_equal(attempts_wait_ms(self, "ana", 5001 + ATTEMPTS_WINDOW_MS), 0);
 }
 
 static void who_gets_in_begins_anew(void **unused)
