@@ -1,3 +1,9 @@
+/* Builds and caches the compact results of modules.
+ *
+ * The cache approximates LRU with two generations, each with half of the memory. An entry that is
+ * added or used goes to the new generation. When that is full, the old generation is dropped and
+ * the new one becomes the old. Entries are reference-counted, so eviction never frees cells in
+ * use. */
 #include "node/marks/cells.h"
 
 #include "node/marks/plain.h"
@@ -57,7 +63,7 @@ const char *cells_message(const struct cells *self, uint32_t test)
 /* ---- a list ---------------------------------------------------------------------------------- */
 
 struct cells_maker {
-    struct buf names; /* each with a zero behind it */
+    struct buf names; /* each ends with a zero byte */
     struct buf letters;
     struct cells_message *messages;
     size_t message_count;
@@ -65,7 +71,7 @@ struct cells_maker {
     struct cells_told *told;
     size_t told_count;
     size_t told_capacity;
-    size_t message_bytes; /* with those of `told` */
+    size_t message_bytes; /* the memory of the messages and of the formats' data */
 };
 
 struct cells_maker *cells_maker_new(void) { return mem_new(sizeof(struct cells_maker)); }
@@ -93,7 +99,8 @@ void cells_maker_free(struct cells_maker *self)
     free(self);
 }
 
-/* "<Ring object at 0x7f614bd3a520>" differs from run to run: its address goes. Returns owned. */
+/* Returns an owned, truncated copy of a message without addresses such as that in "<Ring object at
+ * 0x7f614bd3a520>", which differ from run to run. */
 static char *strip_addresses(const char *text)
 {
     static const char mark[] = " at 0x";
@@ -145,9 +152,9 @@ void cells_maker_line(struct cells_maker *self, const char *line, size_t len)
     buf_putc(&self->letters, letter);
 }
 
-/* ---- the shelf ------------------------------------------------------------------------------- */
+/* ---- the cache ------------------------------------------------------------------------------- */
 
-/* What is used moves to the new half; when that is full the old one goes, and takes its place. */
+/* One half of the cache. Its items are sorted by id. */
 struct generation {
     struct cells **items;
     size_t count;
@@ -244,7 +251,7 @@ const struct cells *cells_hold(struct cells_shelf *self, const struct hash *list
     return cells;
 }
 
-/* Takes the text. */
+/* Returns a reference to the shared copy of `count` names. If they are new, takes over `text`. */
 static struct cells_names *intern_names(struct cells_shelf *self, struct buf *text, size_t count)
 {
     uint64_t id = hash_u64(text->data, text->len);
@@ -274,7 +281,7 @@ const struct cells *cells_maker_end(struct cells_maker *self, struct cells_shelf
     size_t count = self->letters.len;
     size_t name_bytes = self->names.len + count * sizeof(char *);
     *cells = (struct cells){.id = hash_to_id(list),
-                            .ref_count = 2, /* the shelf, and the caller */
+                            .ref_count = 2, /* the cache and the caller */
                             .names = intern_names(cache, &self->names, count),
                             .letters = buf_steal(&self->letters),
                             .messages = self->messages,

@@ -1,8 +1,10 @@
-/* cells: what a module's list of tests says, in one letter a test, and the first words of those
- * that failed or were skipped. Pure.
+/* cells: a compact form of a module's stored list of test results, from which matrix.h builds its
+ * table. Each test has one letter for its outcome, and the start of its message if it failed or was
+ * skipped. Pure.
  *
- * Lists are long, and a class has the same tests many times: a shelf keeps the cells of each list
- * under its hash, and equal names once. What has not been used for long leaves it. */
+ * The lists are long, and all projects of a class have the same tests. So a cache keeps the cells
+ * of each list under the list's hash, and stores equal sequences of test names once. Entries that
+ * have not been used recently are evicted. */
 #ifndef NODE_MARKS_CELLS_H
 #define NODE_MARKS_CELLS_H
 
@@ -16,64 +18,66 @@
 #define CELL_NONE        '-'
 #define CELL_MESSAGE_MAX 400 /* bytes */
 
-/* pytest's letter of an outcome ("passed": '.'), CELL_NONE for any other word. */
+/* Returns pytest's letter for an outcome ('.' for "passed"), or CELL_NONE for an unknown one. */
 char cell_letter(const char *outcome);
-const char *cell_outcome(char letter); /* static; "" for none */
+const char *cell_outcome(char letter); /* the reverse; static, and "" for CELL_NONE */
 bool cell_is_bad(char letter);         /* failed, or in error */
 bool cell_is_skip(char letter);        /* skipped, or failed as expected */
 
 struct cells_names {
-    uint64_t id; /* of the names, in their order */
+    uint64_t id; /* a hash of the names, in their order */
     size_t ref_count;
     size_t count;
-    const char **items; /* node ids as the list has them */
+    const char **items; /* pytest's node ids; they point into `text` */
     char *text;
 };
 
 struct cells_message {
     uint32_t test;
-    char *text; /* without addresses in memory, so that equal failures say the same */
+    char *text; /* without memory addresses, so that equal failures have equal texts */
 };
 
-/* Of a test that a format said something of. */
+/* The points, visibility and title that a test format (the conventions of another autograder) has
+ * reported for the test with the index `test`. */
 struct cells_told {
     uint32_t test;
     struct credit credit;
-    char *title; /* as of told_title(); or NULL */
+    char *title; /* such as "1.2 Adds numbers"; or NULL */
 };
 
 struct cells {
-    uint64_t id; /* of the list's hash */
+    uint64_t id; /* the first 8 bytes of the list's hash */
     size_t ref_count;
     struct cells_names *names;
-    char *letters;                  /* names->count */
+    char *letters;                  /* one for each name */
     struct cells_message *messages; /* of bad and skipped tests, in order */
     size_t message_count;
-    struct cells_told *told; /* in order */
+    struct cells_told *told; /* sorted by test */
     size_t told_count;
     size_t bytes;
 };
 
-/* Returns what a bad or skipped test said; NULL for nothing. */
+/* Returns the message of a failed or skipped test, borrowed; NULL if it has none. */
 const char *cells_message(const struct cells *self, uint32_t test);
 
 struct cells_shelf;
 
-/* `bytes_max`: what may stay without anybody who holds it. */
+/* Creates a cache that keeps about `bytes_max` bytes, not counting cells that only callers hold. */
 struct cells_shelf *cells_shelf_new(size_t bytes_max);
-void cells_shelf_free(struct cells_shelf *self_owned); /* nobody may hold anything of it */
+void cells_shelf_free(struct cells_shelf *self_owned); /* all cells must have been released */
 
-/* Returns the cells of a list, held until cells_release(); NULL where they are not there. */
+/* Returns the cells of the list with this hash, valid until cells_release(); NULL if not cached. */
 const struct cells *cells_hold(struct cells_shelf *self, const struct hash *list);
 void cells_release(struct cells_shelf *self, const struct cells *held);
 
-/* Takes a list in, a line after the other. */
+/* Builds the cells of a list from its lines, each a JSON object. Invalid lines are ignored. */
 struct cells_maker;
 struct cells_maker *cells_maker_new(void);
 void cells_maker_free(struct cells_maker *self_owned);
 void cells_maker_line(struct cells_maker *self, const char *line, size_t len);
 
-/* Ends the list, and returns its cells, held as above. */
+/* Frees the builder, and caches its cells under the hash `list`. Returns the cells, which the
+ * caller must pass to cells_release(). */
 const struct cells *cells_maker_end(struct cells_maker *self_owned, struct cells_shelf *cache,
                                     const struct hash *list);
 

@@ -1,3 +1,6 @@
+/* Parses pytest's failure texts. One pass over the traceback finds the last frame in the student's
+ * code and the last in the test. The message is then split at "==", and the test's source line
+ * decides which side is the expected value. */
 #include "node/marks/explain.h"
 
 #include "proto/base/str.h"
@@ -34,8 +37,9 @@ static bool is_student_file(const char *path, size_t len, const char *module,
     return true;
 }
 
-/* "calc.py:11: KeyError" or "calc.py:11: in div": returns the bytes of the place, and of its path;
- * 0 for another line. The path of a notebook's cell is "hw1.ipynb, cell 3". */
+/* Parses a line such as "calc.py:11: KeyError" or "calc.py:11: in div". Returns the length of
+ * "calc.py:11", or 0 for another kind of line, and sets `path` to the length of "calc.py". The path
+ * of a notebook's cell is "hw1.ipynb, cell 3". */
 static size_t measure_location(const char *line, const char *end, size_t *path)
 {
     static const char in_cell[] = ".ipynb, cell ";
@@ -52,7 +56,8 @@ static size_t measure_location(const char *line, const char *end, size_t *path)
     return at > colon + 1 && at < end && *at == ':' ? (size_t)(at - line) : 0;
 }
 
-/* A long traceback has the code above its place, marked with ">", a short one below. */
+/* pytest's long traceback style prints the code above its location, marked with ">". The short
+ * style prints it below. */
 static void find_locations(const char *text, const char *module, const struct doc_grading *grading,
                            struct explained *out)
 {
@@ -125,7 +130,7 @@ bool explain_place(const char *longrepr, const char *module, const struct doc_gr
 
 /* ---- comparisons ----------------------------------------------------------------------------- */
 
-/* Splits "a == b" at the one that stands in no brackets and no quotes. */
+/* Splits "a == b". Fails unless exactly one "==" is outside of brackets and quotes. */
 static bool split_comparison(struct words text, struct words *left, struct words *right)
 {
     int depth = 0;
@@ -176,8 +181,9 @@ static struct words strip_brackets(struct words text)
     return trim_span(text.at + 1, text.at + text.len - 1);
 }
 
-/* Which side the test expects: the one that is written in it as it is, or calls nothing. Where both
- * could be, it is the right one, as people write `assert got == expected`. */
+/* Says whether the left value is the expected one. The expected side appears literally in the
+ * test's line `check`, or else has no call. A tie goes to the right side, because people write
+ * `assert got == expected`. */
 static bool expects_left(struct words check, struct words left, struct words right)
 {
     struct words a, b;

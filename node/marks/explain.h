@@ -1,8 +1,8 @@
-/* explain: what a failure means to the student: where in their own code it happened, what the test
- * expected and what it got. Pure.
+/* explain: extracts from a failure the facts that help a student: its location in the student's own
+ * code, the expected value and the actual one. Feedback and the details of a test use it. Pure.
  *
- * It is read from pytest's words: "assert 5 == 6" with the test's line above it, and the places
- * that a traceback names. What fits no known form is left as it is. */
+ * It parses pytest's text: "assert 5 == 6" with the test's line above it, and the locations in the
+ * traceback. A fact whose text has no known form stays unset. */
 #ifndef NODE_MARKS_EXPLAIN_H
 #define NODE_MARKS_EXPLAIN_H
 
@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Bytes of one of the texts; not terminated. `at` NULL: there is none. */
+/* A part of the message or traceback, without a terminating zero. `at` is NULL if it is unset. */
 struct words {
     const char *at;
     size_t len;
@@ -21,12 +21,13 @@ struct explained {
     struct words place;    /* "calc.py:11", the last place in the student's own code */
     struct words line;     /* the code there */
     struct words check;    /* the test's line that failed */
-    struct words expected; /* both or none */
+    struct words expected; /* `expected` and `got` are set together */
     struct words got;
 };
 
-/* `message` and `longrepr` are those of a test in the module at `module`, NULL for none. What was
- * sent along (`grading`) is not the student's. Borrows from both. */
+/* Parses the `message` and the traceback `longrepr` of a test in the file `module`. Either text may
+ * be NULL, and `out` points into both. The module and the instructor's files, which `grading`
+ * lists, do not count as the student's code. */
 void explain(const char *message, const char *longrepr, const char *module,
              const struct doc_grading *grading, struct explained *out);
 

@@ -1,3 +1,6 @@
+/* For each test, the failures are sorted by message, and each run of equal messages gives a set of
+ * projects. A hash table finds an existing fault by that set with the function, or with the
+ * message. */
 #include "node/marks/faults.h"
 
 #include "node/marks/table.h"
@@ -7,9 +10,9 @@
 
 #include <string.h>
 
-/* One failure of the test at hand. */
+/* The failure of the current test in the project with the index `p`. */
 struct failure {
-    uint64_t message_hash; /* hash of what it said */
+    uint64_t message_hash;
     uint32_t p;
 };
 
@@ -40,7 +43,7 @@ static void add_test(struct fault *fault, uint32_t test)
     array_append(fault->tests, fault->test_count, fault->test_capacity, test);
 }
 
-/* Adds failures of a test that say the same, in order of their projects. */
+/* Adds failures of one test that have the same message. They must be sorted by project. */
 static void add_failures(struct faults *self, struct table *known, const struct matrix *matrix,
                          uint32_t test, const struct failure *failures, size_t count)
 {

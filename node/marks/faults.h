@@ -1,8 +1,9 @@
-/* faults: what fails for whom: equal failures of a matrix, put together. Pure.
+/* faults: groups the equal failures in a matrix of projects and tests, so that a report can show
+ * the common mistakes of a class. Pure.
  *
- * A fault is a set of projects in which one test says the same. Tests of one function that fail for
- * the same projects are one fault, as are tests that fail for the same projects with the same
- * words: a module that cannot be imported there. Those of most projects come first. */
+ * A fault is a set of projects in which a test fails with the same message. Tests that fail in the
+ * same projects share a fault if they belong to one function, or have the same message, as after a
+ * failed import. The faults with the most projects come first. */
 #ifndef NODE_MARKS_FAULTS_H
 #define NODE_MARKS_FAULTS_H
 
@@ -10,7 +11,7 @@
 
 struct fault {
     const char *message; /* of its first test; NULL for none */
-    char letter;         /* likewise */
+    char letter;         /* the outcome of its first test: 'F' or 'E' */
     uint32_t *tests;     /* columns of the matrix */
     size_t test_count;
     size_t test_capacity;

@@ -38,7 +38,7 @@ void flaky_take_earlier(struct flaky *self, const char *line, size_t len)
         copy_string_field(entry, "before", item, "outcome");
 }
 
-/* 1 good, -1 bad, 0 neither: what was skipped says nothing. */
+/* Returns 1 for a pass, -1 for a failure or error, and 0 for any other outcome, such as a skip. */
 static int classify_outcome(const char *outcome)
 {
     if (strcmp(outcome, "passed") == 0 || strcmp(outcome, "xpassed") == 0)

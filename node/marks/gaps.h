@@ -1,5 +1,6 @@
-/* gaps: the reasons why the marks that one node shows may differ from the stored ones. They belong
- * to the node, so no document or digest includes them. Pure. */
+/* gaps: the reasons why the marks that this node shows may be incomplete, such as lost or stale
+ * data. Reports show them as warnings. They describe this node only, so they are not replicated.
+ * Pure. */
 #ifndef NODE_MARKS_GAPS_H
 #define NODE_MARKS_GAPS_H
 
@@ -7,18 +8,23 @@
 #include "node/store/loss.h"
 
 enum gap {
+    /* This node has lost the result of an evaluation. */
     GAP_EVALUATION,
+    /* This node has lost records, which may have held assignments or adjusted marks. */
     GAP_RECORDS,
+    /* This node could not compare its data with the other nodes. */
     GAP_STALE,
+    /* Another node has lost data. */
     GAP_PEER,
     GAP_KINDS,
 };
 
-/* The ledger's part in the evaluation of an attempt. Zero for any other evaluation. */
+/* For an evaluation that is a student's attempt at an assignment: the effect of the deadline and of
+ * the other attempts on its mark. All zero for any other evaluation. */
 struct gaps_attempt {
     uint32_t late_days;
-    uint32_t deduction_e5; /* may exceed the mark */
-    bool is_withheld;      /* the other attempts here withhold the class's marks */
+    uint32_t deduction_e5; /* for lateness, in 1/100,000 of a mark; may exceed the mark */
+    bool is_withheld;      /* the marks of the whole class are withheld */
     bool is_pending;
     bool is_uncounted;
     bool has_review; /* the assignment's adjustments apply */
@@ -33,16 +39,17 @@ _Static_assert(sizeof(struct gaps) == GAP_KINDS + 12, "tags would hash padding")
 
 /* The data that a node lacks or may lack. */
 struct gap_causes {
-    const struct store_loss *losses; /* the open ones; borrowed */
+    const struct store_loss *losses; /* the unresolved losses; borrowed */
     size_t loss_count;
     bool is_stale;
     bool has_peer_lost; /* A live peer announces losses, which this node may never have had. */
 };
 
-/* `created_ms` is wall time. */
+/* Returns the gaps that may affect the assignment `id`, created at the wall time `created_ms`. */
 struct gaps gaps_of_assignment(struct gap_causes causes, uint64_t id, uint64_t created_ms);
 
-/* `doc` may also be the document of a class (class_doc.h). */
+/* Returns the gaps that may affect an evaluation. `doc` may also be the combined document of an
+ * assignment's class. */
 struct gaps gaps_of_evaluation(struct gap_causes causes, const struct doc *doc);
 
 /* Returns the gaps that may hide a whole assignment. */

@@ -1,4 +1,5 @@
-/* mark: a project's mark as people write it, out of any best mark. Pure. */
+/* mark: parses and formats marks for reports and exports, scaled to any maximum (`out_of`). "Nota"
+ * is the API's name for the automatic mark, which the tests give. Pure. */
 #ifndef NODE_MARKS_MARK_H
 #define NODE_MARKS_MARK_H
 
@@ -7,12 +8,12 @@
 
 #define MARK_OUT_OF_MAX 1000000
 
-/* Reads "20" or "12.5" (or "12,5"), with at most two decimals, as hundredths. Returns false for
- * anything else, and for what is not above 0 or over MARK_OUT_OF_MAX. */
+/* Parses a maximum such as "20", "12.5" or "12,5", with at most two decimals, into hundredths.
+ * Returns false for other text, for 0, and above MARK_OUT_OF_MAX. */
 bool mark_read_out_of(const char *text, uint32_t *hundredths);
 
-/* Whether the project has an automatic mark that will not change: it has ended, and by no fault of
- * the mesh and no cancel. */
+/* Says whether the project has a final automatic mark: it has finished, and was neither cancelled
+ * nor ended by a fault of the mesh. */
 bool mark_has_nota(const struct summary_project *project);
 
 /* The functions below are about the mark that counts: the adjusted one (review.h) if there is one,
@@ -20,7 +21,7 @@ bool mark_has_nota(const struct summary_project *project);
 
 bool mark_is_known(const struct summary_project *project);
 
-/* On the evaluation's scale. Meaningful only if mark_is_known(). */
+/* Returns the mark times 100,000, on the evaluation's scale. Meaningful only if mark_is_known(). */
 uint32_t mark_e5(const struct summary_project *project);
 
 /* Returns the mark in hundredths, rounded as in every output. Extra credit may take it above
@@ -31,13 +32,13 @@ uint64_t mark_hundredths(const struct summary_project *project, uint32_t out_of_
 void mark_put(const struct summary_project *project, uint32_t out_of_hundredths, char point,
               struct buf *to);
 
-/* Of an adjusted project. Appends "adjusted from 13.33", or "set by hand" if it has no automatic
+/* For an adjusted project: appends "adjusted from 13.33", or "set by hand" if it has no automatic
  * mark. */
 void mark_put_origin(const struct summary_project *project, uint32_t out_of_hundredths,
                      struct buf *to);
 
-/* Of an outdated adjustment. Appends "the automatic mark has changed from 10.00 to 13.33 since the
- * adjustment". */
+/* For a project with an outdated adjustment: appends "the automatic mark has changed from 10.00 to
+ * 13.33 since the adjustment". */
 void mark_put_change(const struct summary_project *project, uint32_t out_of_hundredths,
                      struct buf *to);
 

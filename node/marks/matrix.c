@@ -1,3 +1,9 @@
+/* Builds the matrix in three passes. The module runs of all projects are sorted by path. For each
+ * path, the union of the test names gives the columns. Then each run writes its letters. Most
+ * projects have the same list of names, so each distinct list is mapped to columns only once.
+ *
+ * A project that could not collect a parametrized function lists it once, without parameters. That
+ * name gets no column in the result; its error is copied to all columns of the function. */
 #include "node/marks/matrix.h"
 
 #include "node/marks/table.h"
@@ -8,13 +14,13 @@
 #include <assert.h>
 #include <string.h>
 
-#define NO_COLUMN UINT32_MAX /* no column of its own: it stands for those of its function */
+#define NO_COLUMN UINT32_MAX
 
 /* One module of one project. */
 struct module_run {
     const struct summary_module *module;
-    const struct cells *cells; /* NULL: it said nothing of its tests */
-    const uint32_t *columns;   /* of each of its tests; NULL without cells */
+    const struct cells *cells; /* NULL if the module reported no tests */
+    const uint32_t *columns;   /* the column of each test; NULL without cells */
     size_t first, end;         /* the columns of its module */
 };
 
@@ -22,11 +28,11 @@ struct column {
     const char *name;
     const char *module;
     uint32_t function;    /* the first column of the same function */
-    uint32_t next;        /* another one of it; UNREAL for none */
-    uint32_t last;        /* of a function's first column: the last one */
-    bool has_parameters;  /* of a function's first column: any of them has */
-    bool is_only_missing; /* seen as nothing but a function that a project lacks */
-    uint32_t index;       /* in the matrix; UNREAL */
+    uint32_t next;        /* the function's next column, or NO_COLUMN */
+    uint32_t last;        /* in a function's first column: its last column */
+    bool has_parameters;  /* in a function's first column: some column has parameters */
+    bool is_only_missing; /* every project that lists this instructor's test has an error */
+    uint32_t index;       /* in the finished matrix; NO_COLUMN if it is left out */
 };
 
 struct builder {
@@ -36,7 +42,7 @@ struct builder {
     struct column *columns; /* of all modules */
     size_t column_count;
     size_t column_capacity;
-    uint32_t **maps; /* of a list of names each: the columns of its tests. Classes have one often */
+    uint32_t **maps; /* for each distinct list of test names, the column of each name */
     size_t map_count;
     size_t map_capacity;
     size_t told_capacity;
@@ -137,7 +143,7 @@ static uint32_t add_map(struct builder *self, struct tables *tables,
     return (uint32_t)self->map_count++;
 }
 
-/* Finds the columns of places[from … end-1], which have the same module. */
+/* Finds the columns of runs[from … end-1], which have the same module path. */
 static void find_columns(struct builder *self, size_t from, size_t end)
 {
     struct tables tables = {0};
@@ -155,7 +161,7 @@ static void find_columns(struct builder *self, size_t from, size_t end)
             self->columns[module_run->columns[t]].is_only_missing &=
                 module_run->module->is_given && module_run->cells->letters[t] == 'E';
     }
-    if (self->column_count == before) /* all that is known is that it went wrong */
+    if (self->column_count == before) /* no project lists a test: use the module's path */
         add_column(self, &tables.functions, self->runs[from].module->path,
                    self->runs[from].module->path);
     for (size_t i = from; i < end; i++) {

@@ -1,8 +1,9 @@
-/* matrix: every test of every project of an evaluation, as a letter (cells.h). Pure.
+/* matrix: the outcomes of an evaluation as a table, with a row for each project, a column for each
+ * test, and one of pytest's letters in each cell. Reports and gradebooks are made from it. Pure.
  *
- * A column is a test by its node id, in the order of modules and of their lists. A test function
- * that a project lacks is in error there in each of its columns, whatever its parameters are. What
- * is the mesh's fault is no letter. */
+ * Columns are ordered by module, and then as the modules list their tests. If a project lacks a
+ * test function, it has an error in the columns of all of that function's parameters. A module that
+ * failed by a fault of the mesh leaves its cells at CELL_NONE. */
 #ifndef NODE_MARKS_MATRIX_H
 #define NODE_MARKS_MATRIX_H
 
@@ -12,11 +13,11 @@
 
 #define MATRIX_CELLS_MAX ((size_t)32 << 20)
 
-/* Returns the cells of a module's list, which stay while the matrix is used; NULL where they are
- * not known. */
+/* Returns the test results of a module, which must outlive the matrix; NULL if unavailable. */
 typedef const struct cells *matrix_find_fn(void *arg, const struct summary_module *module);
 
-/* A cell of which a format said something. */
+/* A cell for which a test format (the conventions of another autograder) has reported points, a
+ * visibility or a title. */
 struct matrix_told {
     size_t cell; /* its index in `letters` */
     size_t test; /* its column */
@@ -27,17 +28,18 @@ struct matrix_told {
 struct matrix {
     const struct summary *summary; /* borrowed */
     const char **tests;
-    const char **modules; /* of each test: its path */
+    const char **modules; /* for each test, the path of its module */
     size_t test_count;
-    char *letters;            /* test_count a project */
-    const char **messages;    /* likewise; NULL where a test said nothing */
+    char *letters;            /* row by row, `test_count` for each project */
+    const char **messages;    /* indexed like `letters`; NULL for no message */
     struct matrix_told *told; /* in order of cells */
     size_t told_count;
-    size_t waiting;      /* finished modules whose lists are not known */
+    size_t waiting;      /* finished modules whose test results are unavailable */
     bool *lacks_details; /* for each project: it has such a module */
 };
 
-/* Errors: ERR_UNPROCESSABLE "matrix-too-large". On failure there is nothing to free. */
+/* Builds the matrix of `summary`, calling `find` for each module with stored test results. Errors:
+ * ERR_UNPROCESSABLE "matrix-too-large". On failure there is nothing to free. */
 int matrix_init(struct matrix *out, const struct summary *summary, matrix_find_fn *find, void *arg,
                 struct err *err) ERR_CHECKED;
 void matrix_fini(struct matrix *self);
@@ -48,21 +50,21 @@ static inline char matrix_letter(const struct matrix *self, size_t project, size
     return self->letters[project * self->test_count + test];
 }
 
-/* Returns borrowed; NULL if no format said anything of the cell. */
+/* Returns the format's data for a cell, borrowed; NULL if there is none. */
 const struct matrix_told *matrix_told(const struct matrix *self, size_t project, size_t test);
 
-/* The points of such a cell. */
+/* Returns the possible and the earned points of `cell`. */
 struct score matrix_score(const struct matrix *self, const struct scores *scores,
                           const struct matrix_told *cell);
 
 /* The length of a test's name without its parameters. */
 size_t matrix_function_length(const char *test, const char *module);
 
-/* Whether this list is needed. A module that has none came to nothing, or to an error as a whole.
- */
+/* Says whether the module has a stored list of test results that the matrix needs. */
 bool matrix_has_list(const struct summary_module *module);
 
-/* Whether a finished module ended so badly that what it says of no test counts as an error. */
+/* Says whether a finished module went wrong, and not by a fault of the mesh. If such a module has
+ * no list of results, all of its tests count as errors. */
 bool matrix_is_lost(const struct summary_module *module);
 
 #endif

@@ -1,3 +1,4 @@
+/* Looks names up in lazily built hash tables, and suggests similar names when a look-up fails. */
 #include "node/marks/names.h"
 
 #include "node/marks/student.h"
@@ -11,7 +12,7 @@
 #include <assert.h>
 #include <string.h>
 
-#define AMBIGUOUS       (-1) /* in a table, in the place of an item's number */
+#define AMBIGUOUS       (-1) /* replaces an item's index if several items share a key */
 #define SUGGESTIONS_MAX 4
 #define QUOTED_MAX      100 /* bytes of a name in a message */
 
@@ -34,7 +35,7 @@ void names_add(struct names *self, const char *name, const char *shown)
 
 /* ---- tables ---------------------------------------------------------------------------------- */
 
-/* Returns owned. */
+/* Returns the key of `text` in the table `which`, owned. */
 static char *make_key(enum names_table which, const char *text)
 {
     return which == NAMES_FOLDED ? people_fold(text) : mem_strdup(text);
@@ -66,7 +67,8 @@ static const json_t *get_table(struct names *self, enum names_table which)
 
 enum likeness { LIKE_EQUAL, LIKE_PART, LIKE_NOT };
 
-/* Returns owned: folded, and one word for opt_nearest(). */
+/* Returns an owned copy without case and accents, and with '_' for spaces, because opt_nearest()
+ * splits its candidates at spaces. */
 static char *fold_to_word(const char *text)
 {
     char *word = people_fold(text);
@@ -83,7 +85,7 @@ static enum likeness rate_likeness(const char *wanted_word, const char *text)
     return wanted_word[0] && strstr(word, wanted_word) ? LIKE_PART : LIKE_NOT;
 }
 
-/* By edit distance, without the folders of a module. NULL: no item is near. */
+/* Returns the nearest item by edit distance, ignoring folders; NULL if no item is near. */
 static const struct names_item *find_nearest(const struct names *self, const char *wanted_word)
 {
     owned_buf words = BUF_INIT;

@@ -1,8 +1,8 @@
-/* names: finds the project or module that a person means by a name. Pure.
+/* names: resolves the name of a project or module that a user has typed in a request. Pure.
  *
- * The first of these that anything has decides: the exact name, the exact display name, either of
- * them without letter case and accents. A name that fits several means none of them. Each look-up
- * that succeeds takes constant time, once the tables that it needs are built. */
+ * A look-up tries the exact name, then the exact display name, then both without letter case and
+ * accents. The first step with a match decides, and an ambiguous name is an error. A successful
+ * look-up takes constant time once its tables are built. */
 #ifndef NODE_MARKS_NAMES_H
 #define NODE_MARKS_NAMES_H
 
@@ -40,7 +40,8 @@ int names_find(struct names *self, const char *wanted, size_t *at, struct err *e
 const struct summary_project *names_project(const struct summary *summary, const char *wanted,
                                             struct err *err);
 
-/* The same look-up in a document, which spares marking the class. `out` borrows from `doc`. */
+/* Finds a project in an evaluation's document, which avoids computing all marks for a summary.
+ * `out` borrows from `doc`. */
 int names_stored_project(const struct doc *doc, const char *wanted, struct doc_project *out,
                          struct err *err) ERR_CHECKED;
 

@@ -1,4 +1,4 @@
-/* plain: users' text without the bytes that a terminal would obey. Pure. */
+/* plain: removes terminal control codes from untrusted text before reports quote it. Pure. */
 #ifndef NODE_MARKS_PLAIN_H
 #define NODE_MARKS_PLAIN_H
 

@@ -1,5 +1,5 @@
-/* result: the rules and words for a project's result that feedback, comments and tables share.
- * Pure. */
+/* result: the sentences about a project's result that feedback, worksheet comments and tables
+ * share, so that all of them agree. `out_of_hundredths` is the maximum to scale a mark to. Pure. */
 #ifndef NODE_MARKS_RESULT_H
 #define NODE_MARKS_RESULT_H
 
@@ -12,22 +12,23 @@
 
 #define RESULT_MAY_CHANGE "This result is provisional and may be replaced."
 
-/* For students. The reason itself names the instructor's files, so it is not for them. */
+/* Tells students why marks are withheld. The real reason would name the instructor's files. */
 #define RESULT_WITHHELD "the instructor has to check the tests first"
 
 /* Whether extra credit has raised the mark above the maximum. */
 bool result_is_over(const struct summary_project *project);
 
-/* As mark_put(), but at most the maximum. */
+/* Appends the mark, limited to the maximum, with `point` as its decimal separator. */
 void result_put_capped(const struct summary_project *project, uint32_t out_of_hundredths,
                        char point, struct buf *to);
 
 /* Appends "a worksheet caps it at 20". */
 void result_put_cap(uint32_t out_of_hundredths, struct buf *to);
 
-/* Appends why the mark is not the final one of the tests, between two texts: "Handed in 2 days
- * late, which costs 4.00. The mark was adjusted from 13.33: COMMENT". Nothing if it is. The text is
- * for students, and not yet plain (plain.h). */
+/* Appends, between `before` and `after`, why the mark is provisional or differs from the tests'
+ * mark: "Handed in 2 days late, which costs 4.00. The mark was adjusted from 13.33: COMMENT".
+ * Appends nothing if neither applies. The text is for students; the caller removes control
+ * codes. */
 void result_put_changes(const struct summary_project *project, uint32_t out_of_hundredths,
                         const char *before, const char *after, struct buf *to);
 
@@ -40,8 +41,9 @@ bool result_put_change(const struct summary_project *project, enum result_change
 void result_put_count(const struct summary_project *project, const char *before, const char *after,
                       struct buf *to);
 
-/* Whether a test with this letter (cells.h) was skipped or failed as expected, and that costs
- * points. The rest is as for scores_of(). */
+/* Says whether a test was skipped or failed as expected, and loses points for that. `test` is its
+ * node id, `reported` the credit in its stored record, and `letter` pytest's letter for its
+ * outcome. */
 bool result_is_lost_skip(const struct scores *scores, const struct summary_module *module,
                          const char *test, const struct credit *reported, char letter);
 

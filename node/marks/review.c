@@ -1,3 +1,5 @@
+/* Encodes adjusted marks as facts (replicated keys whose highest revision wins), and applies them
+ * to summaries. "Nota" is the automatic mark, and `_e5` values are in 1/100,000 of a mark. */
 #include "node/marks/review.h"
 
 #include "node/marks/mark.h"
@@ -22,7 +24,7 @@ uint64_t review_id(uint64_t subject)
     return id ? id : 1;
 }
 
-/* A project's name may be longer than a key. Returns owned. */
+/* Returns an owned key. It has a hash, because a project's name may be too long for a key. */
 static char *make_mark_key(const char *project)
 {
     return mem_printf("mark/%016" PRIx64, hash_u64(project, strlen(project)));
@@ -68,7 +70,7 @@ int adjustment_read(struct adjustment *out, const json_t *request,
                : refuse_adjustment(err, "the only fields are mark and comment");
 }
 
-/* As people read marks: a conversion to another scale may change the last digits. */
+/* Compares rounded marks, because a conversion to another scale may change the last digits. */
 bool adjustment_is_outdated(const struct adjustment *self, bool has_nota, uint32_t nota_e5)
 {
     return self->has_nota != has_nota ||
@@ -188,7 +190,8 @@ void review_change_fini(struct review_change *self)
     *self = (struct review_change){0};
 }
 
-/* The last change may have come from a node whose clock is ahead. */
+/* The revision is the time, but always above the stored revision, which may have come from a node
+ * whose clock is ahead. */
 static void add_fact(const struct doc *review, const char *key, const char *value, uint64_t now_ms,
                      struct review_change *out)
 {

@@ -26,20 +26,21 @@ uint64_t review_id(uint64_t subject);
 /* ---- one adjustment -------------------------------------------------------------------------- */
 
 struct adjustment {
-    uint32_t mark_e5; /* out of `scale`, as is `nota_e5` */
+    uint32_t mark_e5; /* in 1/100,000 of a mark out of `scale`, as is `nota_e5` */
     uint32_t scale;
     bool has_nota; /* the project had an automatic mark at that time */
     uint32_t nota_e5;
     uint64_t at_ms; /* wall clock */
     char *comment;  /* owned; students read it */
-    char *by;       /* owned; NULL: nobody was logged in */
+    char *by;       /* the user's name, owned; NULL for an anonymous request */
 };
 
 void adjustment_fini(struct adjustment *self);
 #define owned_adjustment __attribute__((cleanup(adjustment_fini))) struct adjustment
 
-/* Reads a request, {"mark": 15.5, "comment": "…"}, about a project that has no adjustment applied.
- * `by` may be NULL. adjustment_fini() in any case. Errors: ERR_UNPROCESSABLE bad-adjustment. */
+/* Parses a request, {"mark": 15.5, "comment": "…"}, about a project that has no adjustment applied.
+ * `by` may be NULL. Call adjustment_fini() even on failure. Errors: ERR_UNPROCESSABLE
+ * bad-adjustment. */
 int adjustment_read(struct adjustment *out, const json_t *request,
                     const struct summary_project *project, const char *by,
                     struct err *err) ERR_CHECKED;
@@ -53,7 +54,8 @@ void adjustment_put(const struct adjustment *self, bool is_outdated, bool is_stu
 
 /* ---- reading a review ------------------------------------------------------------------------ */
 
-/* Finds a project's adjustment, and converts it to `scale`. adjustment_fini() in any case. */
+/* Finds a project's adjustment, and converts it to `scale`. Returns false if there is none. Call
+ * adjustment_fini() in both cases. */
 bool review_find(const struct doc *review, const char *project, uint32_t scale,
                  struct adjustment *out);
 
@@ -73,7 +75,7 @@ void review_fini(struct review *self); /* a zeroed one is fine */
 
 /* ---- changing a review ----------------------------------------------------------------------- */
 
-/* Facts for host_edit(). A zeroed one is empty. */
+/* The facts (keys with a value and a revision) that the caller must store. Starts as zeros. */
 struct review_change {
     struct doc_fact *facts; /* owned, with their texts */
     size_t count, capacity;
@@ -82,7 +84,8 @@ struct review_change {
 void review_change_fini(struct review_change *self);
 #define owned_review_change __attribute__((cleanup(review_change_fini))) struct review_change
 
-/* Each adds facts that win over those of `review`. A NULL `adjustment` removes the project's. */
+/* These add facts to `out` that supersede those of `review`. A NULL `adjustment` removes the
+ * project's adjustment, and review_erase() removes all adjustments and the name. */
 void review_adjust(const struct doc *review, const char *project,
                    const struct adjustment *adjustment, uint64_t now_ms, struct review_change *out);
 void review_rename(const struct doc *review, const char *name, uint64_t now_ms,

@@ -8,8 +8,8 @@
 
 #define WHITESPACE " \t\r\n"
 
-/* A format stores its whole text as `longrepr`, and one of its lines as the message. That is the
- * first line, unless the text quotes the output of pytest. */
+/* A test in another autograder's format stores its whole text as `longrepr`, and one of its lines
+ * as the message. That is the first line, unless the text quotes the output of pytest. */
 const char *said_message(const json_t *record, const char *module)
 {
     const char *message = json_in_str(record, "message", "");

@@ -1,4 +1,5 @@
-/* said: the explanation in a test's stored record, which is its message and its output. Pure. */
+/* said: extracts the message and the output from the stored JSON record of a test case, for the
+ * reports that students read. Pure. */
 #ifndef NODE_MARKS_SAID_H
 #define NODE_MARKS_SAID_H
 

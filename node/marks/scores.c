@@ -1,3 +1,5 @@
+/* Divides the weight of each of the instructor's test functions among its cases: equally, unless
+ * the cases report their own points. Any other test is worth one point. */
 #include "node/marks/scores.h"
 
 #include "node/marks/cells.h"
@@ -33,7 +35,6 @@ static struct score score_all_or_nothing(uint64_t points, char letter)
     return (struct score){.points = (int64_t)points, .earned = has_passed ? (int64_t)points : 0};
 }
 
-/* Of one test of the instructor's. */
 static struct score score_instructor_test(const struct weights *weights,
                                           const struct summary_module *module, const char *test,
                                           const struct credit *reported, char letter)

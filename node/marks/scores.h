@@ -1,4 +1,5 @@
-/* scores: how much of a project's mark each of its tests makes. Pure. */
+/* scores: computes the points of a single test and its share of the project's mark, for reports
+ * that show the cost of each failure. Pure. */
 #ifndef NODE_MARKS_SCORES_H
 #define NODE_MARKS_SCORES_H
 
@@ -10,6 +11,7 @@ struct scores {
     struct weights weights;        /* zero without the instructor's tests */
 };
 
+/* Borrows `summary`. `grading` describes the instructor's tests, and is NULL without any. */
 void scores_init(struct scores *out, const struct summary *summary,
                  const struct doc_grading *grading);
 void scores_fini(struct scores *self);
@@ -18,15 +20,16 @@ void scores_fini(struct scores *self);
  */
 bool scores_counts_skips(const struct scores *self, const struct summary_module *module);
 
-/* Points as they count, after testmesh.ini; in the unit of credit.h. */
+/* A test's points after the weights of testmesh.ini. One point is CREDIT_POINT units. */
 struct score {
     int64_t points;  /* 0 for a test that does not count */
     int64_t earned;  /* may be more, or negative */
     bool is_partial; /* `earned` does not follow from the outcome */
 };
 
-/* `test` is a node id, or the module's path for what it said of no test. `reported` is from its
- * record (told.h), and `letter` its outcome (cells.h). */
+/* Returns the score of `test`, which is a node id, or the module's path for a failure of the whole
+ * module. `reported` is the credit in its stored record, and `letter` pytest's letter for its
+ * outcome. */
 struct score scores_of(const struct scores *self, const struct summary_module *module,
                        const char *test, const struct credit *reported, char letter);
 

@@ -1,3 +1,6 @@
+/* Merges two records of a test: `counted`, from the run of all tests, gives the outcome and points;
+ * `second`, from the run without hidden tests, gives the texts that are safe to show to
+ * students. */
 #include "node/marks/second.h"
 
 #include "node/marks/cells.h"

@@ -1,3 +1,5 @@
+/* Applies the rules that hide tests from students. A "row" is one such rule, from testmesh.ini or
+ * from the format of another autograder. Its `what` names the tests that it covers. */
 #include "node/marks/sight.h"
 
 #include "node/marks/cells.h"
@@ -100,7 +102,7 @@ bool sight_hides_in(const struct doc_grading *grading, enum audience audience,
         if (is_in_force(&grading->hidden[i], audience) &&
             may_hide_in(grading, &grading->hidden[i], module->path))
             return true;
-    if (module->phase != SUMMARY_FINISHED) /* its tests may still be told to hide */
+    if (module->phase != SUMMARY_FINISHED) /* a test may still report that it is hidden */
         return audience != AUDIENCE_STAFF && module->is_given && doc_has_format(grading);
     return has_test_hidden_at_run_time(module, audience);
 }
@@ -144,7 +146,7 @@ const char *sight_plain_id(const char *test)
     return str_starts_with(test, DOC_TWIN) ? test + strlen(DOC_TWIN) : test;
 }
 
-/* Copies what is allowed, so that a new field of records stays hidden. */
+/* Copies only the listed fields, so that a field that is added to records later stays hidden. */
 json_t *sight_record(const json_t *record, enum visibility visibility)
 {
     static const struct {

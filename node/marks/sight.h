@@ -1,8 +1,9 @@
-/* sight: what students may see of a test. Pure. Views, feedback, comments and exports all ask here.
+/* sight: decides how much students may see of a test. All views, feedback and exports use it. Pure.
  *
- * Rows of testmesh.ini decide if one of them names the test. Otherwise the strictest of the
- * format's rows and of what the test was told as it ran (credit.h) does. A test whose id names no
- * function of its module gets the strictest row of that module. */
+ * Rules that hide tests (the rows of `grading->hidden`) come from testmesh.ini, or from a test
+ * format: the conventions of another autograder. A test can also report a visibility as it runs. A
+ * rule of testmesh.ini that names the test decides; otherwise the strictest of the others does. A
+ * test whose id names no function of its module gets the strictest rule of that module. */
 #ifndef NODE_MARKS_SIGHT_H
 #define NODE_MARKS_SIGHT_H
 
@@ -18,12 +19,13 @@ enum audience {
     AUDIENCE_EARLY,     /* as AUDIENCE_STUDENT, without any result or mark of hidden tests */
 };
 
-/* Returns any visibility but VISIBILITY_PUBLISHED. `grading` may be NULL. `test` is a whole id, or
- * the module's path. */
+/* Returns the visibility of a test for `audience`, which is never VISIBILITY_PUBLISHED. `grading`
+ * may be NULL. `test` is a whole node id or the module's path, and `reported` is from its
+ * record. */
 enum visibility sight_of(const struct doc_grading *grading, enum audience audience,
                          const char *module, const char *test, enum visibility reported);
 
-/* The same for both audiences of students: VISIBILITY_PUBLISHED if publishing reveals the test. */
+/* Returns a test's visibility for students, or VISIBILITY_PUBLISHED if publishing reveals it. */
 enum visibility sight_over_time(const struct doc_grading *grading, const char *module,
                                 const char *test, enum visibility reported);
 

@@ -17,7 +17,7 @@ static void copy_known(char out[STUDENT_TEXT], const char *text)
 static void read_source(const char *source, struct student *out)
 {
     struct platform_name name;
-    if (strchr(source, '/') || !platform_read(source, &name)) /* a slash: of a repository */
+    if (strchr(source, '/') || !platform_read(source, &name)) /* only repositories have a slash */
         return;
     out->platform = name.platform;
     out->is_late = name.is_late;

@@ -1,5 +1,6 @@
-/* student: who a project belongs to. Intake stores the facts with the project; a project of an
- * earlier release has none, and they are read from the name that the platform gave it. Pure. */
+/* student: identifies the author of a project, for exports and look-ups by name. The identity is
+ * stored with the project when it is unpacked. For projects of earlier releases, it is parsed from
+ * the file name that the course platform chose. Pure. */
 #ifndef NODE_MARKS_STUDENT_H
 #define NODE_MARKS_STUDENT_H
 
@@ -10,7 +11,7 @@
 
 /* A text that is not known is "". */
 struct student {
-    enum platform platform;   /* PLATFORM_NONE: the project came in no such download */
+    enum platform platform;   /* PLATFORM_NONE unless from a course platform's download */
     char id[STUDENT_TEXT];    /* on the platform. Moodle's can be the id of a group */
     char name[STUDENT_TEXT];  /* the display name, else the project's */
     char group[STUDENT_TEXT]; /* Gradescope: the members' names, joined by ", " */
@@ -20,7 +21,7 @@ struct student {
 
 void student_read(const struct summary_project *project, struct student *out);
 
-/* The same for a project of a request. */
+/* Like student_read(), for a project as the evaluation's document stores it. */
 void student_read_stored(const struct doc_project *project, struct student *out);
 
 #endif

@@ -1,5 +1,5 @@
-/* table: numbers found by what they stand for: a 64-bit hash (hash_u64()) leads to an index. Pure.
- */
+/* table: a hash table from 64-bit keys to 32-bit values, usually array indexes. It uses linear
+ * probing and does not mix the keys, so they should be hashes. A zeroed table is empty. Pure. */
 #ifndef NODE_MARKS_TABLE_H
 #define NODE_MARKS_TABLE_H
 
@@ -14,8 +14,8 @@ struct table {
     size_t count;
 };
 
-/* Returns the place of the key's number, made with TABLE_NONE if need be. Valid until the next
- * call. */
+/* Returns a pointer to the key's value, valid until the next call. A missing key is inserted with
+ * the value TABLE_NONE. */
 uint32_t *table_at(struct table *self, uint64_t key);
 
 void table_fini(struct table *self);

@@ -1,5 +1,6 @@
-/* teller: what writes a report on tests with their words, as they come: module by module, in the
- * order of a summary. */
+/* teller: the callbacks of a report format, such as JUnit XML. node/report/writer.c reads the
+ * stored results module by module, and calls begin(), then test() and note(), then end() for
+ * each. */
 #ifndef NODE_MARKS_TELLER_H
 #define NODE_MARKS_TELLER_H
 
@@ -10,14 +11,14 @@
 struct teller {
     void (*begin)(void *self, const struct summary_module *module);
 
-    /* An object as GET /evaluation/<id>/tests has it. A module that ended badly and said nothing of
-     * its tests is one test in error, with the module's path for a name. */
+    /* Receives one test, in the JSON form of GET /evaluation/<id>/tests. A module that failed
+     * without reporting tests appears as one test in error, named after the module's path. */
     void (*test)(void *self, const struct summary_module *module, const json_t *test);
 
-    /* A remark of a format for the student. May be NULL. */
+    /* Receives a note that the tests have left for the student. May be NULL. */
     void (*note)(void *self, const struct summary_module *module, const char *text);
 
-    /* `is_complete`: false where the tests cannot be had. */
+    /* `is_complete` is false if the module's test results are unavailable. */
     void (*end)(void *self, const struct summary_module *module, bool is_complete);
 };
 

@@ -21,7 +21,7 @@ struct credit told_credit(const json_t *record)
         credit.points = read_points(record, "points", 1, 0);
         credit.earned = read_points(record, "earned", 0, -CREDIT_MAX);
     }
-    /* An unknown word hides the most. */
+    /* An unknown visibility is read as the strictest one, VISIBILITY_COUNT. */
     while (visibility && credit.visibility < VISIBILITY_COUNT &&
            strcmp(visibility, visibility_name(credit.visibility)) != 0)
         credit.visibility++;

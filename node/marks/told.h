@@ -1,11 +1,12 @@
-/* told: reads what a format said of a test from its stored record (runner/job/verdict.h). Pure. */
+/* told: reads the points, visibility and title from the stored JSON record of a test case. Tests
+ * report them if they use a format, that is, the conventions of another autograder. Pure. */
 #ifndef NODE_MARKS_TOLD_H
 #define NODE_MARKS_TOLD_H
 
 #include "proto/base/credit.h"
 #include "proto/base/json.h"
 
-/* All zero for a test without a format. */
+/* Returns the reported points and visibility; all zero if the test reported none. */
 struct credit told_credit(const json_t *record);
 
 /* Returns "1.2 Adds numbers", owned; NULL for a test that has neither a title nor a number. `name`

@@ -1,5 +1,7 @@
-/* account_request: a request about an account that waits for a password to be hashed or checked, or
- * for facts to become durable. Once facts are being stored, it goes on without its client. */
+/* account_request: the state of an HTTP request about an account, while it waits for a password
+ * hash or for a change to become durable. An account is stored as facts: replicated keys whose
+ * highest revision wins. Once storing has begun, the request continues even if its client
+ * disconnects. */
 #ifndef NODE_APPS_ACCOUNTS_ACCOUNT_REQUEST_H
 #define NODE_APPS_ACCOUNTS_ACCOUNT_REQUEST_H
 
@@ -23,8 +25,8 @@ static inline struct accounts_state *accounts_state_of(const struct backend *bac
     return app_state(backend, ACCOUNTS_APP_NAME);
 }
 
-/* The revision for a change that is made now: of the epoch, and of any other fact. `doc` is NULL
- * for a new account. */
+/* These return the revision for a change that is made now: of the account's epoch (raising it
+ * revokes earlier tokens), or of the fact `key`. `doc` is NULL for a new account. */
 uint64_t account_next_epoch(struct backend *backend, const struct doc *doc);
 uint64_t account_next_rev(struct backend *backend, const struct doc *doc, const char *key);
 
@@ -38,7 +40,7 @@ struct account_request {
     uint64_t id;
     struct account account; /* the account as it is to be, or only its name; owned */
     bool is_signing_up;
-    bool is_removal;     /* as in struct mesh_edit */
+    bool is_removal;     /* it revokes or deletes, and so succeeds without a second node */
     json_t *body;        /* owned; or NULL */
     struct buf response; /* JSON, for when the facts are durable */
 
@@ -49,7 +51,7 @@ struct account_request {
 
 extern const struct pending_kind account_request_kind;
 
-/* One of the next four functions must follow. */
+/* Creates a request. The caller must pass it on to a function that takes `self_owned`. */
 struct account_request *account_request_new(struct backend *backend, struct http_exchange *x);
 
 void account_request_refuse(struct account_request *self_owned, const struct err *err);

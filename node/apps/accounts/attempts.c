@@ -20,7 +20,7 @@ uint64_t attempts_wait_ms(const struct attempts *self, const char *name, uint64_
                                                                                : 0;
 }
 
-/* Names that share a place take it from each other: nobody is locked out for another's failures. */
+/* A name evicts any other name from its bucket, so no user is locked out for another's failures. */
 void attempts_add(struct attempts *self, const char *name, uint64_t now_ms)
 {
     uint64_t hash = hash_of_name(self, name);

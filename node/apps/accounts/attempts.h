@@ -1,7 +1,7 @@
-/* attempts: how often somebody may guess a password. Pure.
+/* attempts: limits the rate of password guesses for the log-in routes. Pure.
  *
- * Failed log-ins are counted for each name, known or not. Who has failed too often waits until the
- * minute is over; of other names nothing changes. */
+ * Failures are counted for each user name, whether or not it exists. After ATTEMPTS_MAX failures,
+ * that name is locked until a minute has passed since the first of them. */
 #ifndef NODE_APPS_ACCOUNTS_ATTEMPTS_H
 #define NODE_APPS_ACCOUNTS_ATTEMPTS_H
 
@@ -13,7 +13,7 @@
 #define ATTEMPTS_WINDOW_MS 60000
 
 struct attempts {
-    uint64_t seed; /* by chance, so that nobody can choose names that share a place */
+    uint64_t seed; /* random, so that an attacker cannot choose names that share a bucket */
     struct attempt {
         uint64_t name; /* its hash; 0: free */
         uint64_t since_ms;
@@ -24,10 +24,10 @@ struct attempts {
 /* How long the name must wait before it may try again; 0: not at all. */
 uint64_t attempts_wait_ms(const struct attempts *self, const char *name, uint64_t now_ms);
 
-/* Counts a log-in before it is checked, so that many at once are no way around. */
+/* Counts a failed log-in. */
 void attempts_add(struct attempts *self, const char *name, uint64_t now_ms);
 
-/* It was right: all is forgotten. */
+/* Forgets the name's failures, after a successful log-in. */
 void attempts_clear(struct attempts *self, const char *name);
 
 #endif

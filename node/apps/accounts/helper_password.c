@@ -1,4 +1,5 @@
-/* The child that hashes one password (passwords.h). */
+/* The child process that hashes or verifies one password, so that the node's event loop does not
+ * block. It reads a JSON request, and prints the new hash, "right" or "wrong". */
 #include "node/apps/accounts/passwords.h"
 
 #include "proto/base/json.h"

@@ -22,7 +22,7 @@ static void copy_field(struct buf *to, const struct query *from, const char *nam
 {
     const char *value = query_value(from, name);
     if (value && to->len == 0) {
-        buf_reserve(to, strlen(value) + 1); /* it never moves: no copy is left behind */
+        buf_reserve(to, strlen(value) + 1); /* a reallocation would leave an unwiped copy */
         buf_puts(to, value);
     }
 }
@@ -34,7 +34,8 @@ static int decode_form(struct login *self, struct err *err)
     struct query query = {0};
     if (strlen(text) != encoded->len || !chars_escapes_ok(text, encoded->len))
         return err_refuse(err, ERR_INVALID, "login-fields", "the form is not URL-encoded");
-    buf_reserve(&query.text, encoded->len + (size_t)2 * QUERY_PARAMS_MAX + 2); /* likewise */
+    /* Reserve all space at once, so that no reallocation leaves a copy of the password. */
+    buf_reserve(&query.text, encoded->len + (size_t)2 * QUERY_PARAMS_MAX + 2);
     int rc = query_parse(&query, text, err);
     copy_field(&self->fields[LOGIN_NAME], &query, "username");
     copy_field(&self->fields[LOGIN_PASSWORD], &query, "password");

@@ -1,4 +1,4 @@
-/* login: what a form says of who wants to log in. Pure. */
+/* login: holds and validates the user name and password of the form of POST /token. Pure. */
 #ifndef NODE_APPS_ACCOUNTS_LOGIN_H
 #define NODE_APPS_ACCOUNTS_LOGIN_H
 
@@ -7,15 +7,16 @@
 
 #include <stdbool.h>
 
-#define LOGIN_FIELD_MAX 4096 /* bytes of one field, and of a form that is encoded as a URL is */
+#define LOGIN_FIELD_MAX 4096 /* bytes of one field, and of a whole URL-encoded form */
 
 enum login_field { LOGIN_NAME, LOGIN_PASSWORD, LOGIN_ENCODED, LOGIN_FIELDS };
 
 struct login {
-    struct buf fields[LOGIN_FIELDS]; /* LOGIN_ENCODED: "username=ana&password=…", if it came so */
+    struct buf fields[LOGIN_FIELDS]; /* LOGIN_ENCODED holds a raw "username=ana&password=…" */
 };
 
-/* Brings the fields into order once all of it is there. Errors: ERR_INVALID login-fields. */
+/* Call it when the body is complete. Decodes a URL-encoded form, and checks that the name and the
+ * password are present. Errors: ERR_INVALID login-fields. */
 int login_finish(struct login *self, struct err *err) ERR_CHECKED;
 
 /* Wipes and frees. */

@@ -10,13 +10,14 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* What a name that nobody has is checked against, so that it takes as long as any other. */
+/* The password of an unknown or disabled account is checked against this hash, so that the response
+ * takes as long as for any other account. */
 static const char dummy_hash[] = "$argon2id$v=19$m=65536,t=2,p=1$c29tZXNhbHRzb21lc2FsdA$"
                                  "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
 
 struct form {
     struct login login;
-    enum login_field field; /* LOGIN_FIELDS: one that is not looked at */
+    enum login_field field; /* being received; LOGIN_FIELDS for an ignored field */
 };
 
 /* ---- the form -------------------------------------------------------------------------------- */
@@ -40,7 +41,7 @@ static int part_begin(void *state, const struct http_form_part *part, struct err
     bool is_encoded = strcmp(part->type, "application/x-www-form-urlencoded") == 0;
     self->field = field == LOGIN_ENCODED && !is_encoded ? LOGIN_FIELDS : (enum login_field)field;
     if (self->field < LOGIN_FIELDS)
-        buf_reserve(&self->login.fields[field], LOGIN_FIELD_MAX); /* it never moves */
+        buf_reserve(&self->login.fields[field], LOGIN_FIELD_MAX); /* no unwiped copy by realloc */
     return 0;
 }
 
@@ -119,8 +120,8 @@ static void put_login(struct account_request *self, uint64_t epoch)
     json_out_close_object(&out);
 }
 
-/* Returns false after refusing the request. Results of checks that were under way when the last
- * attempt failed are not told either: many at once are no way around. */
+/* Handles the result of a password check, and returns false after refusing the request. The rate
+ * limit is checked again here, so that parallel guesses cannot bypass it. */
 static bool accept_password(struct account_request *self, const char *hash, const struct err *why)
 {
     const struct request *request = &self->pending.request;
@@ -160,7 +161,7 @@ void login_handle(struct http_exchange *x, void *arg)
         return;
     }
     const struct accounts_row *row = accounts_by_name(auth_accounts(backend->config.auth), name);
-    if (!row) /* people mix the two up */
+    if (!row) /* users often enter their e-mail address instead */
         row = accounts_by_email(auth_accounts(backend->config.auth), name);
     bool may_enter = row && !row->is.is_disabled;
     struct account_request *self = account_request_new(backend, x);

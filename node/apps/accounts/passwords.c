@@ -1,3 +1,4 @@
+/* A first-in, first-out queue of password jobs, each of which runs in a child process. */
 #include "node/apps/accounts/passwords.h"
 
 #include "proto/base/json.h"
@@ -16,8 +17,8 @@
 struct password_job {
     struct passwords *owner;
     struct password_job *next;
-    struct buf request; /* wiped when it is handed over */
-    char *hash;         /* that it is checked against; or NULL */
+    struct buf request; /* JSON for the child; wiped, because it has the password */
+    char *hash;         /* the hash to verify; NULL to make a new one */
     struct child *child;
     password_done_fn *done;
     void *arg;
@@ -60,7 +61,7 @@ static void finish_job(struct password_job *job, const char *hash, const struct 
     start_next(self);
 }
 
-/* The answer is a line: a hash, "right" or "wrong". */
+/* The child prints one line: a hash, "right" or "wrong". */
 static void on_done(void *arg, struct child_result *result)
 {
     struct password_job *job = arg;
@@ -109,7 +110,7 @@ static void start_next(struct passwords *self)
     if (!job || self->running >= RUNNING_MAX || start_job(job, &err))
         return;
     log_error("password_helper_failed", "%s", err.text);
-    finish_job(job, NULL, &err); /* which goes on with the next one */
+    finish_job(job, NULL, &err); /* also starts the next job */
 }
 
 struct passwords *passwords_new(struct event_base *base, const char *program)
@@ -143,7 +144,7 @@ struct password_job *passwords_start(struct passwords *self, const char *passwor
     struct json_out json;
     *job = (struct password_job){
         .owner = self, .hash = str_dup_or_null(hash), .done = done, .arg = arg};
-    buf_reserve(&job->request, 8 * strlen(password) + 512); /* it never moves: no copy is left */
+    buf_reserve(&job->request, 8 * strlen(password) + 512); /* no unwiped copy by realloc */
     json_out_init(&json, &job->request);
     json_out_open_object(&json);
     json_out_key_str(&json, "password", password);

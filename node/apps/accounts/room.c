@@ -1,3 +1,4 @@
+/* Stores rooms (the saved programs of a stress test) as keys "room/NAME/FIELD" of an account. */
 #include "node/apps/accounts/room.h"
 
 #include "node/request/account.h"
@@ -40,10 +41,10 @@ bool room_read(struct room *self, const struct doc *doc, const char *name)
     return exists;
 }
 
-/* Calls for the name of each room, in order; returned owned, NULL behind the last. */
+/* Returns the name of the room after `name` (the first for NULL), owned; NULL after the last. */
 static char *find_next_name(const struct doc *doc, const char *name)
 {
-    /* '0' is the next character behind '/', so this is behind all members of that room. */
+    /* '0' follows '/' in ASCII, so this key sorts after all fields of the room. */
     owned_mem char *last =
         name ? mem_printf("%s%s0", ACCOUNT_ROOM, name) : mem_strdup(ACCOUNT_ROOM);
     const struct doc_fact *fact = doc_fact_after(doc, last);

@@ -1,10 +1,11 @@
-/* room: the four programs that a person works on, in the words of the older service. Pure.
+/* room: a saved set of the four programs of a stress test, which belongs to an account. The JSON
+ * fields keep the names that existing clients of /rooms use. Pure.
  *
  *     {"test_gen_src": "…", "test_gen_lang": "py", "bruteforce_src": "…", "bruteforce_lang": "py",
  *      "tested_src": "…", "tested_lang": "cpp", "checker_src": "", "checker_lang": "py"}
  *
- * Each member is a fact of its own, "room/NAME/MEMBER": who changes one takes back no change of
- * another. The first room has no name. */
+ * Each field is a separate fact (a replicated key), "room/NAME/FIELD", so concurrent changes of
+ * different fields all survive. The default room has the name "". */
 #ifndef NODE_APPS_ACCOUNTS_ROOM_H
 #define NODE_APPS_ACCOUNTS_ROOM_H
 
@@ -19,23 +20,23 @@
 #define ROOM_NAME_MAX     64
 #define ROOMS_MAX         32 /* of one account */
 
-/* Texts are borrowed from where they were read. */
+/* The texts are borrowed from the document, or from the JSON of room_change(). */
 struct room {
     const char *sources[ROOM_PROGRAMS];   /* "" where there is none */
     const char *languages[ROOM_PROGRAMS]; /* as they were sent, known or not */
 };
 
-/* Reads a room from its account's document. False where there is none of that name; then, too,
- * `self` is an empty room. The first room is always there. */
+/* Reads a room from its account's document. Returns false, and an empty room, if the name is
+ * unknown. The default room always exists. */
 bool room_read(struct room *self, const struct doc *doc, const char *name);
 
 /* Checks the name of a new room. Errors: ERR_UNPROCESSABLE bad-room. */
 int room_check_name(const struct doc *doc, const char *name, struct err *err) ERR_CHECKED;
 
-/* Takes over those members that `changes` has; null empties one. What else is there is left alone,
- * as older clients send back all that they got. Fills `facts` (of which the caller frees the keys)
- * with what is to be kept, at revision `rev`. Errors: ERR_UNPROCESSABLE bad-room, ERR_TOO_LARGE
- * field-too-large; then there are no facts. */
+/* room_change() applies the fields in `changes`; null resets a field. Unknown keys are ignored,
+ * because older clients send back the whole response. It fills `facts` with the facts to store at
+ * revision `rev`; free them with room_facts_fini(). Errors, without facts: ERR_UNPROCESSABLE
+ * bad-room, ERR_TOO_LARGE field-too-large. */
 struct room_facts {
     struct doc_fact list[ROOM_MEMBERS];
     size_t count;
@@ -44,10 +45,10 @@ int room_change(struct room *self, const char *name, const json_t *changes, uint
                 struct room_facts *facts, struct err *err) ERR_CHECKED;
 void room_facts_fini(struct room_facts *self);
 
-/* Writes the members into an open object. */
+/* Writes the room's fields into an open object. */
 void room_put(const struct room *self, struct json_out *out);
 
-/* Writes the names of all rooms but the first into an open array. */
+/* Writes the names of all rooms but the default one into an open array. */
 void room_put_names(const struct doc *doc, struct json_out *out);
 
 #endif

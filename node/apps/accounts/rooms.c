@@ -1,4 +1,4 @@
-/* rooms: where a person keeps the programs of a search, and runs it. */
+/* rooms: the routes that show, change and run a room: an account's saved stress test programs. */
 #include "node/apps/accounts/handlers.h"
 #include "node/apps/accounts/room.h"
 
@@ -87,7 +87,7 @@ void rooms_change(struct http_exchange *x, void *arg)
 
 /* ---- POST /test/run_room --------------------------------------------------------------------- */
 
-/* As the body of POST /stress, so that both are read and refused in the same way. */
+/* Writes the room as a body of POST /stress, so that both routes share their validation. */
 static void put_request(const struct room *room, struct buf *to)
 {
     struct json_out out;

@@ -1,4 +1,5 @@
-/* /session: how a browser logs in and out, and whose it is. */
+/* The routes of /session: a browser exchanges a token for a session cookie, asks for its user and
+ * rights, and logs out. */
 #include "node/apps/accounts/handlers.h"
 #include "node/apps/accounts/room.h"
 #include "node/request/auth.h"

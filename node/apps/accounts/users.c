@@ -1,4 +1,5 @@
-/* users: accounts of people: signing up, what they are, what an operator changes. */
+/* users: the routes under /users. Users sign up, read their account and revoke their tokens.
+ * Operators list, change and delete accounts. */
 #include "node/apps/accounts/account_request.h"
 
 #include "node/apps/accounts/handlers.h"
@@ -22,7 +23,7 @@ static int check_password(const char *password, struct err *err)
 
 /* ---- POST /users/create ---------------------------------------------------------------------- */
 
-/* `except` does not count. */
+/* Fails if an account, or a pending sign-up other than `except`, has the name or e-mail address. */
 static int check_unique(const struct backend *backend, const struct account *account,
                         const struct account_request *except, struct err *err)
 {
@@ -46,8 +47,8 @@ static void on_hashed(void *arg, const char *hash, const struct err *why)
     struct account_request *self = arg;
     struct backend *backend = self->pending.request.backend;
     struct err err = why ? *why : (struct err)ERR_INIT;
-    if (!hash || check_unique(backend, &self->account, self,
-                              &err)) { /* it may have come from another node */
+    /* Another node may have registered the name or address while the password was hashed. */
+    if (!hash || check_unique(backend, &self->account, self, &err)) {
         account_request_refuse(self, &err);
         return;
     }

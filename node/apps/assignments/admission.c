@@ -1,3 +1,8 @@
+/* Merges a roster in three steps. First each row is matched with a stored person: by people_match()
+ * (platform id, e-mail address, name), or else by the student id that the row would be given. Then
+ * each row updates its person, joins a group or becomes a new student. Finally the differences are
+ * described in notes for the instructor. Each student or group has one "link", the secret URL for
+ * handing in. */
 #include "node/apps/assignments/admission.h"
 
 #include "node/marks/table.h"
@@ -11,7 +16,7 @@
 #define NOTE_BYTES        (4 * STUDENT_FACT_MAX)
 #define GROUPS_NOTE_BYTES 240 /* after which the list of groups continues in another note */
 
-/* A member of a stored student or group. */
+/* One stored person, as the index of a student or group and the index among its members. */
 struct membership {
     size_t student, member;
     bool is_matched;
@@ -26,9 +31,9 @@ struct merger {
     struct table ids;   /* indexes of `out->students` */
     struct table names; /* indexes of `known` */
     struct membership *memberships;
-    size_t *first_memberships;    /* for each stored student */
-    const struct person **known;  /* for each seat */
-    const struct person **sought; /* for each row; NULL for a repeated one */
+    size_t *first_memberships;    /* for each stored student, the index of the first membership */
+    const struct person **known;  /* the person of each membership */
+    const struct person **sought; /* the person of each row; NULL for a duplicate row */
     struct people_match *matches; /* for each row */
 };
 
@@ -59,7 +64,7 @@ static bool is_grouped(const struct merger *self, const struct enrolled *row)
     return self->has_groups && *row->group;
 }
 
-/* The next id to try for a person whose id a namesake, or a sharer of the address, has taken. */
+/* Derives the next id to try when another person with the same name or address has taken `id`. */
 static uint64_t next_id(uint64_t id, const struct person *person)
 {
     const uint64_t parts[] = {id, hash_folded(person->name), people_number_key(person->number)};
@@ -80,7 +85,7 @@ static void add_member(struct admitted *to, struct person person)
 
 /* ---- recognising ----------------------------------------------------------------------------- */
 
-/* Returns the number of seats. */
+/* Copies the stored students to the result, and returns the number of their members. */
 static size_t list_stored(struct merger *self)
 {
     size_t count = 0;

@@ -1,11 +1,12 @@
-/* admission: merges a roster into the students of an assignment. A person that people_match()
- * recognises keeps the id, and so the link and the attempts. No student is removed. Pure. */
+/* admission: merges an uploaded roster into the students of an assignment; edits_enrol() stores the
+ * result. A person who is recognised keeps the student id, and with it the personal hand-in link
+ * and the attempts. No student is removed. Pure. */
 #ifndef NODE_APPS_ASSIGNMENTS_ADMISSION_H
 #define NODE_APPS_ASSIGNMENTS_ADMISSION_H
 
 #include "node/apps/assignments/enrolment.h"
 
-/* A student or group afterwards. */
+/* A student or group as it is after the merge. */
 struct admitted {
     uint64_t id;
     const struct assignee *stored; /* NULL: new */

@@ -1,3 +1,5 @@
+/* Parses the facts (replicated keys) of an assignment. An invalid setting, student or extension is
+ * skipped and listed in `unread`, so that the rest stays usable and the staff get a warning. */
 #include "node/apps/assignments/assignment.h"
 
 #include "node/doc/arena.h"
@@ -172,6 +174,8 @@ static const char *make_label(struct arena *arena, const struct assignee *studen
     return *texts[detail] ? arena_text(arena, label, strlen(label)) : NULL;
 }
 
+/* Gives each student a unique label. Each round adds another detail to the names that still
+ * clash. */
 static void label_students(struct assignment *self)
 {
     for (enum detail detail = DETAIL_NONE; detail <= DETAIL_ID; detail++) {

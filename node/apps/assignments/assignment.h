@@ -1,19 +1,22 @@
-/* assignment: reads an assignment from the facts (node/doc/doc_facts.h) of its document. Pure.
+/* assignment: parses an assignment (tests, settings and a roster) from its replicated document. The
+ * document consists of facts: keys with a value and a revision, of which the highest wins. edits.h
+ * writes them. Pure.
  *
  *   fact           value (JSON)
- *   assignment     who created it, and when
- *   setting/KEY    one setting (settings.h), so that changes of two settings both stand
+ *   assignment     the creator and the time of creation
+ *   setting/KEY    one setting, so that concurrent changes of two settings both survive
  *   setting/discard/ID/AT_MS
  *                  true: that attempt of that student is discarded; false: it was restored. A
  *                  setting, because earlier releases warn about the settings that they ignore
  *   student/ID     a student or a group of the roster
  *   extension/ID   that student's deadline, or null
- *   link/ID        nothing: links of an epoch below its revision are void
- *   tests          the check evaluation that has the tests
- *   retry          nothing: faults of runs from before its revision are forgotten (ledger.h)
- *   deleted        nothing
+ *   link/ID        empty: the student's links with an epoch below this revision are revoked
+ *   tests          the "check": the evaluation that holds the tests, and has run them on an
+ *                  empty project and on the model solution, if any
+ *   retry          empty: faults of the mesh from before this revision no longer count
+ *   deleted        empty
  *
- * Revisions are times in ms. The attempts themselves are evaluations (ledger.h). */
+ * Revisions are times in ms. The attempts are not in this document: their runs are evaluations. */
 #ifndef NODE_APPS_ASSIGNMENTS_ASSIGNMENT_H
 #define NODE_APPS_ASSIGNMENTS_ASSIGNMENT_H
 
@@ -35,18 +38,18 @@
 #define ASSIGNMENT_STUDENTS_MAX 4000
 #define ASSIGNMENT_KEY_BYTES    64
 
-/* The holder of one link: a person or a group. */
+/* A person or a group that hands in through one secret link. */
 struct assignee {
     uint64_t id;
     const char *project; /* unique in the assignment, and safe in paths */
     const char *name;
     const char *label;    /* for staff: `name`, for namesakes with an address, a number or an id */
-    const char *platform; /* of the roster, as in struct student_facts; or NULL */
+    const char *platform; /* the course platform that the roster came from; or NULL */
     bool is_group;
     const struct person *members; /* an unknown text is "", an unknown platform NULL */
     size_t member_count;
     struct deadline extension;
-    uint64_t epoch; /* of the valid link */
+    uint64_t epoch; /* the generation of the link; earlier ones are revoked */
 };
 
 struct assignment_tests {
@@ -54,7 +57,7 @@ struct assignment_tests {
     uint64_t previous; /* the check before the last change; 0: none */
     uint64_t changed_ms;
     uint64_t seed;          /* secret; stays when the tests change */
-    enum doc_marking rules; /* stay too */
+    enum doc_marking rules; /* the version of the marking rules; also stays */
     uint32_t scale;
     bool has_solution;
     bool takes_documents; /* the solution has only documents (runner/intake/documents.h) */
@@ -78,7 +81,8 @@ struct assignment {
     struct arena *arena;
 };
 
-/* These take any document, or NULL, and parse next to nothing. A deleted assignment is one. */
+/* Cheap queries that accept any document, or NULL. assignment_is_one() is also true for a deleted
+ * assignment. */
 bool assignment_is_one(const struct doc *doc);
 bool assignment_is_deleted(const struct doc *doc);
 bool assignment_is_published(const struct doc *doc);
@@ -93,12 +97,14 @@ void assignment_fini(struct assignment *self);
 /* Returns borrowed, NULL if the roster lacks the student. */
 const struct assignee *assignment_find(const struct assignment *self, uint64_t student);
 
-/* The later of the class's deadline and the extension, and none if the class has none. Under the
- * old rules, any extension replaces the class's deadline. Borrowed. */
+/* Returns the student's deadline, borrowed: the later of the class's deadline and the extension,
+ * and none if the class has none. Under attempt rules 1, any extension replaces the class's
+ * deadline. */
 const struct deadline *assignment_deadline(const struct assignment *self,
                                            const struct assignee *student);
 
-/* The later of `closes` and the extension, and none without `closes`. Borrowed. */
+/* Returns when the student's hand-ins close, borrowed: the later of the setting `closes` and the
+ * extension. Without that setting, the result's text is NULL. */
 const struct deadline *assignment_closes(const struct assignment *self,
                                          const struct assignee *student);
 
@@ -126,13 +132,13 @@ static inline bool assignment_needs_code(const struct assignment *self)
 /* The student as the project of an evaluation, without files. Borrows. */
 struct doc_project assignee_project(const struct assignee *self);
 
-/* The `doc_user.id` of a student's attempts. */
+/* Returns the user id under which a student's attempts are submitted. */
 uint64_t assignment_user(uint64_t assignment, uint64_t student);
 
 /* Writes the key of a fact about a student. Returns `out`. */
 char *assignment_key(const char *prefix, uint64_t student, char out[ASSIGNMENT_KEY_BYTES]);
 
-/* The same for the fact that discards an attempt. */
+/* Writes the key of the fact that discards an attempt. Returns `out`. */
 char *assignment_discard_key(const struct doc_hand_in *attempt, char out[ASSIGNMENT_KEY_BYTES]);
 
 #endif

@@ -1,5 +1,9 @@
-/* assignment_download: adds a platform's download to an assignment. Each project becomes an attempt
- * of its student, unless repeats.h skips it, so the request can be repeated. */
+/* assignment_download: POST /assignments/<id>/download adds the archive of submissions that an
+ * instructor has downloaded from a course platform.
+ *
+ * The archive is unpacked, its projects are paired with students, and unknown students are
+ * enrolled. Once the roster is stored, each project is submitted as an attempt. Files that the
+ * student has already handed in are usually skipped, so the request can be repeated. */
 #include "node/apps/assignments/assignment_request.h"
 #include "node/apps/assignments/graft.h"
 #include "node/apps/assignments/handlers.h"
@@ -23,7 +27,8 @@ static bool has_new_attempt(const struct assignment_request *self, uint64_t stud
     return false;
 }
 
-/* Names each added attempt. The changes and notes of the refused ones are left out. */
+/* Responds after a partial failure. The response names each added attempt, and omits the changes
+ * and notes of the refused ones. */
 static void refuse_rest(struct assignment_request *self, const struct err *err)
 {
     __attribute__((cleanup(opt_list_fini))) struct opt_list notes = {0};
@@ -117,7 +122,8 @@ static void pair_projects(struct paired *out, const struct ledger *ledger,
         pairing_find(out->ledger->assignment, out->projects, out->project_count, &out->count);
 }
 
-/* Returns NULL if the roster lacks even the student of make_roster_entry(). */
+/* Returns the row of the paired student, else of the student who was enrolled for the project, else
+ * NULL. */
 static const struct ledger_row *find_row(const struct paired *self, const struct pairing *pair)
 {
     const struct enrolled person = make_roster_entry(&self->projects[pair->project]);
@@ -125,7 +131,8 @@ static const struct ledger_row *find_row(const struct paired *self, const struct
                        pair->student ? pair->student->id : enrolled_id(&person.person));
 }
 
-/* The pairs of one student are adjacent. */
+/* Returns why the project is skipped as a duplicate, or NULL. The pairs of one student are
+ * adjacent. */
 static const char *why_repeated(const struct paired *self, const struct pairing *pair,
                                 const struct ledger_row *row)
 {

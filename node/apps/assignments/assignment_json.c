@@ -1,3 +1,5 @@
+/* The JSON of assignments. Staff and students get attempts from the same function, which omits the
+ * marks for a student while the assignment has hidden tests and is not published. */
 #include "node/apps/assignments/assignment_json.h"
 
 #include "node/apps/assignments/standing.h"
@@ -18,7 +20,8 @@ static bool hides_marks(const struct ledger *ledger, const struct ledger_row *ro
     return row->has_hidden && !ledger->assignment->settings.is_published;
 }
 
-/* With `is_hidden`, not even the choice of the best attempt says anything about the marks. */
+/* `is_hidden` omits the marks, and also which attempt is the best, since that would reveal
+ * results. */
 static void put_attempt(const struct ledger *ledger, const struct ledger_row *row,
                         const struct ledger_attempt *attempt, bool is_hidden, struct json_out *out)
 {

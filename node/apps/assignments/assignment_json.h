@@ -1,32 +1,35 @@
-/* assignment_json: assignments and attempts as the staff and as a student see them. Pure. */
+/* assignment_json: writes the JSON responses about assignments and attempts, for the staff and for
+ * a student. Pure. */
 #ifndef NODE_APPS_ASSIGNMENTS_ASSIGNMENT_JSON_H
 #define NODE_APPS_ASSIGNMENTS_ASSIGNMENT_JSON_H
 
 #include "node/apps/assignments/ledger.h"
 #include "node/marks/gaps.h"
 
+/* The inputs of a response, all borrowed. The ledger has each student's attempts. */
 struct assignment_shown {
     const struct ledger *ledger;
-    const struct doc *review; /* node/marks/review.h; or NULL */
+    const struct doc *review; /* the document with the adjusted marks; or NULL */
     enum summary_status tests_status;
     struct gap_causes causes;
     uint64_t now_ms;   /* wall clock */
-    const char *older; /* as in struct edits, but borrowed */
+    const char *older; /* the address of a node that is too old for attempt rules 2; or NULL */
 };
 
-/* Each writes fields of an open object. */
+/* Each function writes fields into an open object. */
 
-/* All but the students. */
+/* Writes the settings, the tests and the counts, but not the students. */
 void assignment_json_head(const struct assignment_shown *self, struct json_out *out);
 
-/* "warnings", and "students": all of them, or one with all attempts. */
+/* Writes "warnings" and "students": all students, or the student `only` with all attempts. */
 void assignment_json_students(const struct assignment_shown *self, const struct ledger_row *only,
                               struct json_out *out);
 
-/* For the student of `row`: no result of a hidden test before the marks are published, and nothing
- * about anybody else. */
+/* Writes the page of the student of `row`. It has nothing about other students, and no result of a
+ * hidden test before the marks are published. */
 void assignment_json_page(const struct assignment_shown *self, const struct ledger_row *row,
                           uint64_t now_ms, struct json_out *out);
+/* Writes one attempt as its student may see it. */
 void assignment_json_receipt(const struct ledger *ledger, const struct ledger_row *row,
                              const struct ledger_attempt *attempt, struct json_out *out);
 

@@ -1,3 +1,6 @@
+/* The steps that the routes of assignments share: finding the assignment, receiving a form, running
+ * a submission, storing the change and responding. Text fields stay in memory; other fields go to
+ * the receiver of ordinary uploads. */
 #include "node/apps/assignments/assignment_request.h"
 
 #include "node/apps/accounts/account_request.h"
@@ -52,7 +55,8 @@ const struct ledger *assignment_in_path(const struct request *request, struct er
     return NULL;
 }
 
-/* Returns an address that is borrowed until the members change; NULL if all are upgraded. */
+/* Returns the address of a node that is too old for attempt rules 2, or NULL. The address is valid
+ * until the membership changes. */
 static const char *find_older_node(const struct backend *backend)
 {
     struct swim_view older;
@@ -84,7 +88,7 @@ static void abandon_job(struct assignment_request *self)
     submit_job_abandon(self->job);
 }
 
-/* A job still runs only when the node ends. */
+/* The job can still be running here only if the node is shutting down. */
 static void fini(struct pending *pending)
 {
     struct assignment_request *self = (struct assignment_request *)pending;
@@ -213,7 +217,7 @@ bool assignment_request_forecast(const struct assignment_request *self, struct f
     return forecast_init(out, assignment_request_doc(self), &self->edits, runs, count);
 }
 
-/* An assignment that is being created has none. */
+/* Computes which marks the request changes. A new assignment has no marks. */
 static void find_changes(struct assignment_request *self)
 {
     const struct backend *backend = self->pending.request.backend;
@@ -365,7 +369,8 @@ int assignment_request_read(struct assignment_request *self, struct err *err)
     return 0;
 }
 
-/* To a student, files that the mesh has lost are the mesh's fault. */
+/* Files that the mesh has lost are not the client's mistake, so "not found" becomes
+ * "unavailable". */
 static void on_job_done(void *arg, const struct submit *submit)
 {
     struct assignment_request *self = arg;

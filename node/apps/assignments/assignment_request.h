@@ -1,5 +1,7 @@
-/* assignment_request: a request about an assignment that waits for its form, for a submission, or
- * for facts to become durable. Once facts are being stored, it goes on without its client. */
+/* assignment_request: the state of an HTTP request that changes an assignment or hands in, while it
+ * waits for its form, for a submission, or for the change to become durable. A handler collects
+ * facts (replicated keys) in `edits`, and calls assignment_request_store(). Once storing has begun,
+ * the request continues even if its client disconnects. */
 #ifndef NODE_APPS_ASSIGNMENTS_ASSIGNMENT_REQUEST_H
 #define NODE_APPS_ASSIGNMENTS_ASSIGNMENT_REQUEST_H
 
@@ -19,9 +21,9 @@ struct assignment_request {
     struct pending pending;
     uint64_t id; /* of the assignment */
     bool is_dry_run;
-    bool is_removal; /* as in struct mesh_edit */
+    bool is_removal; /* it revokes or deletes, and so succeeds without a second node */
     struct edits edits;
-    struct impact changes; /* set by assignment_request_store() */
+    struct impact changes; /* the marks that change; set by assignment_request_store() */
     struct hand_ins batch;
     uint64_t student;
     const struct intake_result *download; /* borrowed from the job */
@@ -31,16 +33,16 @@ struct assignment_request {
         size_t first_note, end_note; /* of `edits`: the notes about this attempt */
     } * downloaded;                  /* owned; for each run of `batch` */
 
-    /* of a form */
+    /* Only for requests with a form: */
     struct submit_job *job;
     struct buf texts[ASSIGNMENT_TEXTS];
     bool has_text[ASSIGNMENT_TEXTS];
-    const char *fields;   /* that the route takes, each with a space on both sides */
-    uint64_t max_bytes;   /* of its files together; 0: the node's limit */
+    const char *fields;   /* the accepted field names, such as " file url " */
+    uint64_t max_bytes;   /* the limit of all files together; 0: the node's limit */
     bool outlives_client; /* the submission is not abandoned when the client leaves */
 
     /* private */
-    enum assignment_text text; /* that is being received; ASSIGNMENT_TEXTS: another field */
+    enum assignment_text text; /* the text being received; ASSIGNMENT_TEXTS for another field */
     assignment_request_fn *then;
     submit_job_done_fn *on_submitted; /* NULL unless the job runs */
     bool is_abandoned;
@@ -48,18 +50,19 @@ struct assignment_request {
     struct receiver receiver; /* of a form; last, because of its alignment */
 };
 
-/* Finds the assignment in the path. Returns borrowed, as classes_find(). Errors (NULL):
- * ERR_NOT_FOUND assignment-not-found, ERR_UNAVAILABLE assignment-on-its-way. */
+/* Returns the ledger (students and attempts) of the assignment that the URL names, valid until the
+ * caller returns to the event loop. Errors (NULL): ERR_NOT_FOUND assignment-not-found,
+ * ERR_UNAVAILABLE assignment-on-its-way. */
 const struct ledger *assignment_in_path(const struct request *request, struct err *err);
 
-/* The same for an id. */
+/* Like assignment_in_path(), for the assignment `id`. */
 const struct ledger *assignment_of_id(const struct backend *backend, uint64_t id, struct err *err);
 
-/* Borrows as the ledger does. */
+/* Collects the inputs of a JSON response. They are valid as long as `ledger` is. */
 struct assignment_shown assignment_shown_of(const struct backend *backend,
                                             const struct ledger *ledger);
 
-/* One of the functions below that take ownership must follow. */
+/* Creates a request. The caller must pass it on to a function that takes `self_owned`. */
 struct assignment_request *assignment_request_new(const struct request *request, uint64_t id);
 
 /* The assignment's document, borrowed; NULL for a new one. */
@@ -67,7 +70,7 @@ const struct doc *assignment_request_doc(const struct assignment_request *self);
 
 void assignment_request_refuse(struct assignment_request *self_owned, const struct err *err);
 
-/* For an edit that has partly succeeded: the problem also has the changes, and these notes. */
+/* Refuses an edit that has partly succeeded. The error response includes `changes` and `notes`. */
 void assignment_request_refuse_rest(struct assignment_request *self_owned, const struct err *err,
                                     const struct opt_list *notes);
 
@@ -78,7 +81,9 @@ void assignment_request_respond(struct assignment_request *self_owned, int statu
 /* Responds with the assignment, the changes and the notes. */
 void assignment_request_show(struct assignment_request *self_owned, int status);
 
-/* forecast_init() with the facts of `edits` and the runs of `batch`. The assignment must exist. */
+/* Computes the assignment as it will be with the facts of `edits` and the runs of `batch`. The
+ * assignment must exist. Returns false if it would be unreadable; call forecast_fini() in any
+ * case. */
 bool assignment_request_forecast(const struct assignment_request *self, struct forecast *out);
 
 /* Finds the `changes` that `edits` and `batch` make. A dry run responds with them, and ends. Any

@@ -1,4 +1,6 @@
-/* assignment_uploads: the staff's forms: a new assignment, other tests, and more students. */
+/* assignment_uploads: the staff's routes that take a form: create an assignment, replace its tests,
+ * and add a roster. Tests are first submitted as a "check", an evaluation without students, whose
+ * id is then stored in the assignment. */
 #include "node/apps/assignments/assignment_request.h"
 #include "node/apps/assignments/graft.h"
 #include "node/apps/assignments/handlers.h"
@@ -64,7 +66,8 @@ static void show_created(struct assignment_request *self)
 
 static void show_changed(struct assignment_request *self) { assignment_request_show(self, 200); }
 
-/* A repeated request has no delta, and changes nothing if the first one was stored. */
+/* Makes the submitted check the assignment's tests. A repeated request has an empty
+ * `submit->delta`, and changes nothing if the first request was stored. */
 static void store_tests(struct assignment_request *self, const struct submit *submit,
                         assignment_request_fn *then)
 {
@@ -114,7 +117,7 @@ static void *open_new(struct http_exchange *x, void *arg, struct err *err)
 
 const struct http_form assignments_new_form = ASSIGNMENT_FORM(open_new);
 
-/* One key of one user gives the same assignment on every node. */
+/* The same Idempotency-Key of the same user gives the same assignment id on every node. */
 static uint64_t choose_id(const struct backend *backend, const struct submit_input *input)
 {
     if (!input->key)

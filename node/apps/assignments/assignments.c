@@ -1,4 +1,6 @@
-/* assignments: the staff's routes of an assignment that take no form. */
+/* assignments: the staff's routes that take no form. They list, show, change and delete
+ * assignments, change single students, and export the students' secret hand-in links. They read the
+ * assignment's ledger, which has a row of attempts for each student. */
 #include "node/api/edit_request.h"
 #include "node/apps/assignments/assignment_request.h"
 #include "node/apps/assignments/classes.h"
@@ -107,7 +109,7 @@ static char *write_link(const struct backend *backend, const struct assignment *
                               auth_keys(backend->config.auth), out);
 }
 
-/* Returns owned: where students reach the mesh, without a slash at the end. */
+/* Returns the URL at which students reach the mesh, without a final slash. Owned; NULL on error. */
 static char *read_base_url(const struct http_exchange *x, struct err *err)
 {
     const char *base = http_query(x, "base"), *host = http_header(x, "Host");
@@ -239,7 +241,7 @@ static void show_student(struct assignment_request *self)
     const struct ledger *ledger = assignment_of_id(backend, self->id, &err);
     const struct assignee *student =
         ledger ? assignment_find(ledger->assignment, self->student) : NULL;
-    if (!student) { /* nobody leaves a roster, so the assignment was deleted */
+    if (!student) { /* students are never removed, so the assignment was deleted */
         assignment_request_refuse(self, &err);
         return;
     }
@@ -287,7 +289,7 @@ void assignments_change_student(struct http_exchange *x, void *arg)
     assignment_request_store(self, show_student);
 }
 
-/* node/apps/assignments/remarker.h purges the evaluations afterwards. */
+/* Only marks the assignment as deleted. The timer in remarker.c purges its evaluations later. */
 void assignments_delete(struct http_exchange *x, void *arg)
 {
     struct request request = request_of(arg, x);

@@ -1,3 +1,7 @@
+/* Builds the document of a class. Each attempt's results are copied under the student's project
+ * number. The control runs (the tests on an empty project and on the solution) follow the students.
+ * The request comes last, from the "check": the evaluation that holds the tests. A complete
+ * document is then sealed, that is, given its final result. */
 #include "node/apps/assignments/class_doc.h"
 
 #include "node/apps/assignments/graft.h"
@@ -95,7 +99,8 @@ static void add_work(struct class_draft *self, const struct doc *from, size_t fi
     apply_delta(self, &work);
 }
 
-/* The controls of a marked attempt have ended well, even if those of the check have not. */
+/* Copies the first control runs that are offered. A marked attempt is offered before the check,
+ * because its control runs have succeeded even if the check's have not. */
 static void add_controls(struct class_draft *self, const struct doc *from)
 {
     if (!self->has_controls)
@@ -129,7 +134,9 @@ static void add_check(struct class_draft *self, const struct doc *check)
     const struct doc_req *tests = check->req;
     struct doc_req req = self->req;
     add_controls(self, check);
-    req.body = hash_of(&self->signature, sizeof self->signature); /* standings are in no digest */
+    /* No digest covers the students' standings, so the signature makes the digest depend on
+     * them. */
+    req.body = hash_of(&self->signature, sizeof self->signature);
     req.options = tests->options;
     req.overlay = tests->overlay;
     req.grading = tests->grading;

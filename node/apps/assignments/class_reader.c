@@ -1,3 +1,6 @@
+/* Builds the document of a class in the thread pool, a few attempts in each step. A signature
+ * identifies the inputs: requests with equal signatures wait for one build, and the last document
+ * is cached under its signature. */
 #include "node/apps/assignments/class_reader.h"
 
 #include "node/apps/assignments/class_doc.h"
@@ -9,7 +12,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 
-#define REPAIR_MS 60000 /* after a loss; a copy that has not come by then may not exist */
+#define REPAIR_MS 60000 /* how long after a loss a peer's copy is still expected */
 
 #define SLICE_DOCUMENTS 16
 
@@ -24,11 +27,11 @@ static const struct pending_kind waiter_kind = {0};
 /* Each document is either in its file or in memory. */
 struct source {
     char *path;
-    const struct doc *view; /* doc_view.h */
+    const struct doc *view; /* a snapshot for the pool's thread, if `path` is NULL */
 };
 
 struct build {
-    struct pool_job job; /* first */
+    struct pool_job job; /* must be first, for the casts */
     struct backend *backend;
     struct class_draft draft;
     struct source *sources;
@@ -112,7 +115,8 @@ static void start_build(struct backend *backend, const struct class_draft *draft
     pool_submit(backend->config.pool, QUEUE_FILES, &self->job);
 }
 
-/* During a repair, a refusal is better than a missing mark: another node may have the attempt. */
+/* Returns this node's data losses, but none while a repair may still bring the data. The request is
+ * then refused, which is better than a missing mark. */
 static struct gap_causes lasting_causes(const struct backend *backend)
 {
     struct gap_causes causes = backend_gap_causes(backend);

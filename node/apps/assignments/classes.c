@@ -1,3 +1,6 @@
+/* The index of assignments. It scans the store at startup, and then follows its notifications. An
+ * assignment is parsed again when its digest changes, and its ledger (the table of attempts) is
+ * recomputed when it is needed after any change. */
 #include "node/apps/assignments/classes.h"
 
 #include "node/apps/assignments/state.h"
@@ -10,12 +13,12 @@
 
 struct known {
     uint64_t id;           /* first, for byid.h */
-    uint64_t *evaluations; /* in order; some may have been deleted */
+    uint64_t *evaluations; /* sorted ids; some may have been deleted */
     size_t count, capacity;
     struct assignment assignment;
     struct ledger ledger;
-    bool is_readable; /* `assignment` is */
-    bool is_current;  /* `ledger` is */
+    bool is_readable; /* `assignment` was parsed successfully */
+    bool is_current;  /* `ledger` is up to date */
 };
 
 struct classes {
@@ -117,7 +120,7 @@ void classes_close(struct backend *backend)
     free(self);
 }
 
-/* ---- asking ---------------------------------------------------------------------------------- */
+/* ---- queries --------------------------------------------------------------------------------- */
 
 uint64_t *classes_list(const struct backend *backend, size_t *count)
 {
@@ -146,7 +149,8 @@ struct marking *classes_runs(const struct backend *backend, uint64_t id, size_t 
     return runs;
 }
 
-/* The store tells of a change only after the request that made it, so the digest decides. */
+/* Compares digests, because the store's notification comes only after the request that made a
+ * change. */
 const struct ledger *classes_find(const struct backend *backend, uint64_t id)
 {
     struct classes *self = classes_of(backend);

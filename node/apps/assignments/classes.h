@@ -1,5 +1,6 @@
-/* classes: the assignments that this node knows, with their ledgers. It follows the store, and
- * computes a ledger again only when somebody asks after a change. For the loop's thread. */
+/* classes: an index of this node's assignments and their evaluations, with a cached ledger (the
+ * table of attempts) for each. A change in the store invalidates a ledger, and the next look-up
+ * recomputes it. Use it only on the event loop's thread. */
 #ifndef NODE_APPS_ASSIGNMENTS_CLASSES_H
 #define NODE_APPS_ASSIGNMENTS_CLASSES_H
 
@@ -10,11 +11,10 @@
 void classes_open(struct backend *backend);
 void classes_close(struct backend *backend);
 
-/* Learns of an evaluation that has just been accepted; the store tells of it only later. */
+/* Indexes an evaluation that has just been accepted, before the store's notification arrives. */
 void classes_notice(const struct backend *backend, uint64_t evaluation);
 
-/* Has all ledgers made again, after evaluations have left the store without a change of a document.
- */
+/* Invalidates all ledgers. Call it when evaluations have left the store without a notification. */
 void classes_refresh(const struct backend *backend);
 
 /* Lists every assignment that a document here names, also deleted ones. Returns an owned array. */
@@ -24,10 +24,11 @@ uint64_t *classes_list(const struct backend *backend, size_t *count);
  * assignment is deleted, or is not here completely. */
 const struct ledger *classes_find(const struct backend *backend, uint64_t id);
 
-/* Returns the states of all evaluations of an assignment, with its checks: an owned array. */
+/* Returns the states of all evaluations of an assignment, including those that only check its
+ * tests. The array is owned, and has space for one more item. */
 struct marking *classes_runs(const struct backend *backend, uint64_t id, size_t *count);
 
-/* The last document of a class that was built, and its `class_draft.signature`. */
+/* The most recently built document of a whole class, and the hash of its inputs. */
 struct class_cache {
     struct doc *doc; /* owned; or NULL */
     uint64_t signature;

@@ -1,3 +1,6 @@
+/* Writes the facts (replicated keys) of an assignment. A revision is the current time, but always
+ * above the stored revision, so a change wins over the value that it replaces. A deletion uses
+ * LAST_REV, which no later change can reach by the clock. */
 #include "node/apps/assignments/edits.h"
 
 #include "node/apps/assignments/admission.h"
@@ -100,8 +103,8 @@ static const json_t *resolve_now(struct edits *self, const json_t *value)
     return self->now;
 }
 
-/* An older member warns about each setting that it does not know, so an unchanged one is not
- * stored. */
+/* A node of an older release warns about each setting that it does not know. While there is such a
+ * node, an unchanged "closes" or "attempt_rules" is not stored, and a changed one is refused. */
 static int store_setting(struct edits *self, const struct doc *doc, const char *key,
                          const json_t *value, struct settings *settings, struct err *err)
 {
@@ -259,7 +262,7 @@ int edits_enrol(struct edits *self, const struct doc *doc, const struct enrolmen
     }
     note_all(self, &after.summary);
     note_all(self, &after.notes);
-    for (size_t i = 0; i < after.renames.count; i++) /* however many they are */
+    for (size_t i = 0; i < after.renames.count; i++) /* not limited by NOTES_MAX */
         opt_list_add(&self->notes, after.renames.items[i]);
     return 0;
 }

@@ -1,4 +1,5 @@
-/* edits: the facts that change an assignment (assignment.h). Pure. */
+/* edits: validates changes of an assignment, and turns them into facts for its document: keys with
+ * a value and a revision, of which the highest wins. The routes store the facts. Pure. */
 #ifndef NODE_APPS_ASSIGNMENTS_EDITS_H
 #define NODE_APPS_ASSIGNMENTS_EDITS_H
 
@@ -6,11 +7,11 @@
 #include "node/apps/assignments/ledger.h"
 #include "proto/base/opt.h"
 
-/* Starts as zeros with `now_ms`, and owns its facts. The caller stores them, also in several
- * deltas. After an error they must not be stored. */
+/* Starts as zeros with `now_ms`, and owns its facts. The caller may store them in several batches,
+ * but must not store them after an error. */
 struct edits {
     uint64_t now_ms; /* wall clock */
-    char *older;     /* owned: the address of a member that lacks DOC_VERSION_ATTEMPTS; or NULL */
+    char *older;     /* owned: the address of a node too old for attempt rules 2; or NULL */
     struct doc_fact *facts;
     size_t count, capacity;
     struct opt_list notes; /* for the instructor */
@@ -25,13 +26,13 @@ void edits_fini(struct edits *self);
 
 void edits_create(struct edits *self, const char *owner);
 
-/* Stores the keys of the object `changes`, and applies them to `settings`, which borrows from it
- * and from `self`. "closes" may be "now". A new assignment gets the newest attempt rules that all
- * members know. */
+/* Adds a fact for each key of the object `changes`, and applies it to `settings`, which then
+ * borrows from `changes` and `self`. "closes" may be "now". A new assignment gets the newest
+ * attempt rules that all nodes support. */
 int edits_set(struct edits *self, const struct doc *doc, const json_t *changes,
               struct settings *settings, struct err *err) ERR_CHECKED;
 
-/* Makes the check `id` with this grading the assignment's tests. Does nothing if it already is. */
+/* Makes the evaluation `id` the source of the assignment's tests, unless it already is. */
 void edits_set_tests(struct edits *self, const struct doc *doc, uint64_t id,
                      const struct doc_grading *grading, bool takes_documents);
 
@@ -53,7 +54,7 @@ void edits_delete(struct edits *self, const struct doc *doc);
 /* Adds a sentence to `notes`. */
 void edits_note(struct edits *self, char *text_owned);
 
-/* The same for a remark about a file; `path` may be "". */
+/* Adds the note "PATH: WHY", or only `why` if `path` is "". */
 void edits_note_about(struct edits *self, const char *path, const char *why);
 
 #endif

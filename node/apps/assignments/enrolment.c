@@ -1,3 +1,6 @@
+/* Parses a roster. The file is read as a table if it has a titled column of names or comes from a
+ * known course platform, and otherwise as a list with one student on each line. Since that involves
+ * guesses, `reading` tells the instructor how the file was understood. */
 #include "node/apps/assignments/enrolment.h"
 
 #include "node/apps/exports/columns.h"
@@ -72,7 +75,7 @@ uint64_t enrolled_group_id(const char *name) { return derive_id("group", name); 
 
 /* ---- tables ---------------------------------------------------------------------------------- */
 
-/* False for an empty cell, and for the rules and fences of a pasted table. */
+/* Returns false for an empty cell, and for mere punctuation such as "---" in a pasted table. */
 static bool is_name(const char *text)
 {
     while (ispunct((unsigned char)*text) || isspace((unsigned char)*text))
@@ -131,10 +134,10 @@ static bool is_extra_row(const struct sheet *sheet, const struct columns *column
             (*name && strcmp(name, sheet_text(sheet, sheet->head, columns->name)) == 0));
 }
 
-/* The rows that have one flaw. */
+/* Counts the rows that have the same flaw. */
 struct flawed {
     size_t count;
-    const char *first; /* the name */
+    const char *first; /* the name in the first of these rows */
 };
 
 static void count_flaw(struct flawed *self, const char *name)
@@ -195,7 +198,7 @@ static void read_table(struct enrolment *self, const struct sheet *sheet,
 
 /* ---- lists ----------------------------------------------------------------------------------- */
 
-/* Returns owned: without the separators and quotes around it. */
+/* Returns an owned copy without the surrounding separators and quotes. */
 static char *trim_cell(const char *text, size_t len)
 {
     while (len > 0 && strchr(" \t,;<>", text[len - 1]))
@@ -270,7 +273,8 @@ static int read_list(struct enrolment *self, const void *bytes, size_t len, stru
     return 0;
 }
 
-/* In a table without titles, "Student" is the role in every row. */
+/* Says whether the column's first cell differs from the next. In a table without titles, "Student"
+ * may be the role in every row, and must not be taken for a title. */
 static bool is_titled(const struct sheet *sheet, size_t column)
 {
     return column != SHEET_NONE && (sheet->head + 1 == sheet->row_count ||

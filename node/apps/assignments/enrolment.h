@@ -7,9 +7,10 @@
 
 struct enrolled {
     struct person person;
-    const char *group;                      /* "" for none */
-    const char *no_group;                   /* the cell, if it says that the person has no group */
-    const char *former_name, *former_email; /* as release 3fc932f7 read a table's row */
+    const char *group;    /* "" for none */
+    const char *no_group; /* the cell, if it says that the person has no group */
+    /* as release 3fc932f7 read them; stored ids may derive from these */
+    const char *former_name, *former_email;
 };
 
 /* Starts as zeros, and owns all texts. */
@@ -17,13 +18,14 @@ struct enrolment {
     struct enrolled *rows;
     size_t count, capacity;
     bool has_group_column;
-    bool is_moodle;     /* its worksheet has that column only if groups hand in together */
+    bool is_moodle;     /* Moodle has a group column only if groups hand in together */
     bool are_new;       /* the caller has found that no row is a stored student */
     struct buf reading; /* sentences that say how the file was read */
     struct arena *arena;
 };
 
-/* Errors: ERR_UNPROCESSABLE bad-roster or worksheet-scale, ERR_TOO_LARGE. */
+/* Parses an uploaded file into `self`. Errors: ERR_UNPROCESSABLE bad-roster or worksheet-scale,
+ * ERR_TOO_LARGE. */
 int enrolment_read(struct enrolment *self, const void *bytes, size_t len,
                    struct err *err) ERR_CHECKED;
 

@@ -1,3 +1,6 @@
+/* Copies requests and results between evaluations. An attempt takes the tests and the control runs
+ * (on an empty project and on the solution) from the assignment's "check" evaluation, so the
+ * control runs need not be repeated for each student. */
 #include "node/apps/assignments/graft.h"
 
 #include "node/doc/doc_copy.h"
@@ -5,7 +8,7 @@
 
 #include <assert.h>
 
-#define NO_LEADER ((struct ballot){.epoch = 1}) /* kept work is no leader's */
+#define NO_LEADER ((struct ballot){.epoch = 1}) /* a term that no leader owns */
 
 void graft_work(const struct doc *from, uint32_t first, uint32_t count, uint32_t to, bool is_kept,
                 struct delta *out)

@@ -1,24 +1,27 @@
-/* graft: evaluations that are made of parts of others. Pure. */
+/* graft: derives the document of an evaluation from parts of other documents. Pure.
+ *
+ * An assignment keeps its tests in a "check": an evaluation that has only the control runs, on an
+ * empty project and on the solution. A run of an attempt combines the check with a student's files.
+ * Results are deltas (partial documents), which the caller frees with delta_fini(). */
 #ifndef NODE_APPS_ASSIGNMENTS_GRAFT_H
 #define NODE_APPS_ASSIGNMENTS_GRAFT_H
 
 #include "node/apps/assignments/ledger.h"
 
-/* Fills `out` (delta_fini) with the plans and results of `count` projects of `from`, beginning with
- * `first`, renumbered to begin with `to`. Borrows their texts. `is_kept` marks them as a rerun's.
- */
+/* Copies the module lists and results of `count` projects of `from`, beginning with `first`, and
+ * renumbers them to begin with `to`. Borrows their texts. `is_kept` marks the results as reused. */
 void graft_work(const struct doc *from, uint32_t first, uint32_t count, uint32_t to, bool is_kept,
                 struct delta *out);
 
-/* Fills `out` (delta_fini) with the draft of a run under the present tests: a request that says
- * whose attempt it is. `files` is NULL if they are yet to be unpacked or cloned.
- * `earlier` is the request of an earlier run of the attempt, or NULL. A first run with
- * `files` is from a download, and so the staff's. */
+/* Makes the draft of a run under the current tests: a request that says whose attempt it is.
+ * `files` is NULL if they have yet to be unpacked or cloned. `earlier` is the request of an earlier
+ * run of the attempt, or NULL. A first run with `files` comes from a course platform's download,
+ * and so counts as added by the staff. */
 void graft_draft(const struct assignment *assignment, const struct assignee *student,
                  struct ledger_place place, const struct doc_project *files,
                  const struct doc_req *earlier, struct delta *out);
 
-/* Returns the project of a draft with the files of another. Borrows from both. */
+/* Returns the project `student` with the files of the project `files`. Borrows from both. */
 struct doc_project graft_files(const struct doc_project *student, const struct doc_project *files);
 
 /* Fills `out` (delta_fini) with the submission of one run of an attempt. The tests, the options,

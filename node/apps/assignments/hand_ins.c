@@ -1,3 +1,5 @@
+/* Keeps up to HAND_INS_AT_ONCE submissions running. A submission can end before submit_job_start()
+ * returns, so `is_filling` keeps its callback from refilling the slots recursively. */
 #include "node/apps/assignments/hand_ins.h"
 
 #include "node/apps/assignments/classes.h"
@@ -56,7 +58,8 @@ static void on_done(void *arg, const struct submit *submit)
         fill_slots(slot->batch);
 }
 
-/* The store consumes the path, and equal submissions share one file. */
+/* Gives the job its own hard link, because the store consumes the path and equal submissions share
+ * one file. */
 static int link_bundle(struct submit_job *job, const char *bundle, struct err *err)
 {
     struct submit_input *input = submit_job_input(job);
@@ -64,7 +67,8 @@ static int link_bundle(struct submit_job *job, const char *bundle, struct err *e
     return link(bundle, input->draft_bundle) ? submit_job_disk_error(err) : 0;
 }
 
-/* All runs of an assignment's batches share one turn, so students who hand in do not wait. */
+/* The assignment is the submitter of all runs, so they share one turn in the fair queue, and
+ * students who hand in do not wait for a whole batch. */
 static void submit_next(struct hand_ins *self, struct hand_in_slot *slot)
 {
     struct err err = ERR_INIT;

@@ -1,4 +1,6 @@
-/* hand_ins: submits many runs of attempts whose files are bundles already, a few at a time. */
+/* hand_ins: submits a batch of runs of attempts, a few at a time. It serves downloads from course
+ * platforms, and attempts that run again. Their files are already bundles: the store's archives of
+ * one project each. */
 #ifndef NODE_APPS_ASSIGNMENTS_HAND_INS_H
 #define NODE_APPS_ASSIGNMENTS_HAND_INS_H
 
@@ -6,7 +8,7 @@
 
 #define HAND_INS_AT_ONCE 8
 
-/* Called once, when no run is left to submit. It may end the batch. */
+/* Called once, when every run has been accepted or refused. It may call hand_ins_fini(). */
 typedef void hand_ins_done_fn(void *arg);
 
 /* Starts as zeros. */
@@ -46,14 +48,14 @@ static inline bool hand_ins_is_accepted(const struct hand_ins *self, size_t inde
     return self->items[index].is_accepted;
 }
 
-/* Before the start: the state that the run of a draft will have at first. */
+/* Returns the initial state of a run that has not been submitted yet, for previews. */
 struct marking hand_ins_marking(const struct hand_ins *self, size_t index);
 
 /* `done` may be called from within this call. `self` must not move until then. */
 void hand_ins_start(struct hand_ins *self, struct backend *backend, hand_ins_done_fn *done,
                     void *arg);
 
-/* Frees, and leaves zeros. Between the start and `done`, only when the node ends. */
+/* Frees and zeroes the batch. Between the start and `done`, call it only if the node shuts down. */
 void hand_ins_fini(struct hand_ins *self);
 
 #endif

@@ -1,3 +1,5 @@
+/* Compares a class before and after an edit: first the mark of each student or group, then the
+ * marks of people who move between them. A "link" is the hand-in URL of one student or group. */
 #include "node/apps/assignments/impact.h"
 
 #include "node/apps/assignments/moves.h"
@@ -48,7 +50,7 @@ static struct impact_mark final_mark(const struct standing *standing)
                                 standing->is_pending && !standing->has_mark};
 }
 
-/* Two pending marks may turn out to differ if they have different grounds. */
+/* Two pending marks may turn out to differ if the edit changes how they are computed. */
 static bool may_differ(struct impact_mark a, struct impact_mark b, bool has_other_grounds)
 {
     return a.is_set != b.is_set || a.e5 != b.e5 || a.is_pending != b.is_pending ||

@@ -1,5 +1,6 @@
-/* impact: whose marks an edit changes, and why. The ledger is computed again on a copy that has
- * the edit's facts, so a dry run and the edit itself give the same list. Pure. */
+/* impact: finds the marks that an edit of an assignment changes, and why, for the edit's response.
+ * The ledger (the table of attempts) is recomputed on an edited copy, so a dry run and the edit
+ * itself give the same list. Pure. */
 #ifndef NODE_APPS_ASSIGNMENTS_IMPACT_H
 #define NODE_APPS_ASSIGNMENTS_IMPACT_H
 
@@ -12,8 +13,9 @@ struct forecast {
     struct ledger ledger;
 };
 
-/* `runs` are those of ledger_init(), with any that the edit adds. `out` borrows nothing, and needs
- * forecast_fini() in any case. Returns false where assignment_read() would. */
+/* Applies `edits` to a copy of `doc`. `runs` are the assignment's evaluations, with any that the
+ * edit adds. `out` borrows nothing, and needs forecast_fini() in any case. Returns false if the
+ * edited assignment is deleted or incomplete. */
 bool forecast_init(struct forecast *out, const struct doc *doc, const struct edits *edits,
                    const struct marking *runs, size_t count);
 void forecast_fini(struct forecast *self); /* a zeroed one is fine */
@@ -22,7 +24,7 @@ void forecast_fini(struct forecast *self); /* a zeroed one is fine */
 /* A final mark, as the staff see it. */
 struct impact_mark {
     bool is_set;
-    uint32_t e5;     /* 0 unless set */
+    uint32_t e5;     /* the mark times 100,000; 0 unless set */
     bool is_pending; /* not set, because a run has yet to decide */
 };
 
@@ -40,10 +42,10 @@ struct impact {
     struct opt_list notes; /* about effects that change no final mark, and advice */
 };
 
-/* All that decides the marks of a class. */
+/* The inputs of a class's marks, before or after the edit. */
 struct impact_side {
     const struct ledger *ledger;
-    const struct doc *review; /* or NULL */
+    const struct doc *review; /* the document with the adjusted marks; or NULL */
 };
 
 /* Adds each student whose final mark differs, or may differ when the runs have ended. A person who

@@ -1,3 +1,7 @@
+/* Computes the ledger. The runs (evaluations, each a `struct marking`) are sorted by student and
+ * arrival, so each attempt is a contiguous range. A student's attempts are then judged oldest
+ * first, because each permitted one uses up part of the limit. Ties are broken by creation time and
+ * id, so the result does not depend on the order in which a node received the runs. */
 #include "node/apps/assignments/ledger.h"
 
 #include "proto/base/mem.h"
@@ -50,7 +54,8 @@ static uint32_t deduct_late_penalty(const struct settings *settings, const struc
 
 /* ---- one attempt ----------------------------------------------------------------------------- */
 
-/* Of equal runs the first one counts, but the last fault says when to run again. */
+/* Prefers the run with the lowest state. Among equals the first wins, except among faults: the last
+ * fault determines when to run again. */
 static void choose_runs(struct ledger_attempt *self, const struct assignment *assignment,
                         const struct marking *runs, size_t count)
 {
@@ -168,7 +173,8 @@ static void fill_row(struct ledger *self, struct ledger_row *row, size_t run_cou
 
 /* ---- the class ------------------------------------------------------------------------------- */
 
-/* If the solution lacks a package, no run is marked. */
+/* Returns why the marks of the class are withheld, or NULL. Missing packages matter here only
+ * without a solution: if the solution lacks a package, no run is marked anyway. */
 static const char *why_withheld(const struct ledger *self)
 {
     size_t count = self->assignment->student_count;
@@ -207,7 +213,7 @@ void ledger_init(struct ledger *out, const struct assignment *assignment,
         if (ledger_takes_run(assignment, run))
             out->runs[kept++] = *run;
     }
-    out->strays = kept; /* until the rows take theirs */
+    out->strays = kept; /* fill_row() subtracts each student's runs */
     qsort(out->runs, kept, sizeof *out->runs,
           assignment->settings.has_new_rules ? by_order : by_time);
     for (size_t i = 0; i < assignment->student_count; i++) {
@@ -257,7 +263,8 @@ static bool has_attempt_at(const struct ledger_row *row, uint64_t at_ms)
     return false;
 }
 
-/* The time identifies an attempt. An earlier millisecond makes no student late. */
+/* The time identifies an attempt, so it must be unique. It moves backwards, which cannot make a
+ * student late. */
 struct ledger_place ledger_next_place(const struct ledger *self, const struct ledger_row *row,
                                       uint64_t now_ms, bool has_older_member)
 {
@@ -282,7 +289,7 @@ bool ledger_is_misordered(const struct ledger_row *row)
     return false;
 }
 
-/* A clone may finish first, so that the attempt has files if it is restored. */
+/* A run that is still cloning may continue, so that the attempt has files if it is restored. */
 bool ledger_must_stop(const struct ledger_attempt *attempt)
 {
     return attempt->is_discarded && attempt->run && attempt->run->state == MARKING_RUNNING &&

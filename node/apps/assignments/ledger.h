@@ -1,25 +1,28 @@
-/* ledger: the attempts of each student, and which of them counts. A pure function of an
- * assignment and of its evaluations, so nodes that have the same documents agree.
+/* ledger: the attempts of each student, and which of them counts. All marks of an assignment come
+ * from here. It is a pure function of the assignment and its evaluations, so nodes with the same
+ * documents agree.
  *
- * An attempt is the group of runs with one student and one time of arrival. It is permitted if the
- * staff added it, or if it is within the limit and was not refused for being late. An attempt
- * without files is not permitted, and does not count against the limit. Its repository is never
- * cloned again, whoever is at fault: a later clone could have commits that were not handed in.
+ * A run is one evaluation of a student's files, summarised in a `struct marking`. An attempt is the
+ * group of runs with one student and one time of arrival. It is permitted if the staff added it, or
+ * if it is within the limit and was not refused for being late. An attempt without files is not
+ * permitted, and does not count against the limit. Its repository is never cloned again, whoever is
+ * at fault: a later clone could have commits that were not handed in.
  *
- * A discarded attempt keeps its number, is not permitted, and does not count against the limit. */
+ * A discarded attempt keeps its number, is not permitted, and does not count against the limit.
+ * Values named `_e5` are in 1/100,000 of a mark. */
 #ifndef NODE_APPS_ASSIGNMENTS_LEDGER_H
 #define NODE_APPS_ASSIGNMENTS_LEDGER_H
 
 #include "node/apps/assignments/assignment.h"
 #include "node/score/marking.h"
 
-#define LEDGER_FAULTS_MAX 30 /* then an attempt is MARKING_STALLED; they take about a day */
+#define LEDGER_FAULTS_MAX 30 /* about a day of retries; then an attempt is MARKING_STALLED */
 
 struct ledger_attempt {
     uint32_t number;                /* from 1 */
     const struct marking *files;    /* a run that has the files, if any has */
-    const struct marking *run;      /* that counts under the present tests; or NULL */
-    const struct marking *previous; /* that was marked under the tests before; or NULL */
+    const struct marking *run;      /* the run that counts under the current tests; or NULL */
+    const struct marking *previous; /* a marked run under the previous tests; or NULL */
     enum marking_state state;       /* MARKING_RUNNING also while it waits for a run */
     uint32_t faults;                /* of the mesh, since the tests changed or the last retry */
     bool is_permitted;
@@ -32,12 +35,14 @@ struct ledger_row {
     const struct assignee *student;
     const struct ledger_attempt *attempts; /* the oldest first */
     size_t attempt_count;
-    uint32_t permitted;                   /* attempts */
-    uint32_t used;                        /* of the limit */
-    const struct ledger_attempt *counted; /* or NULL. Without a mark while that could change */
+    uint32_t permitted; /* the number of permitted attempts */
+    uint32_t used;      /* the attempts that count against the limit */
+    /* The attempt that gives the mark, or NULL. If the best attempt counts, an attempt that still
+     * waits for its mark is chosen, because it may turn out best. */
+    const struct ledger_attempt *counted;
     bool has_previous;
-    uint32_t previous_e5; /* the mark that the tests before gave */
-    bool has_hidden;      /* tests, which a mark would reveal */
+    uint32_t previous_e5; /* the mark under the previous tests */
+    bool has_hidden;      /* there are hidden tests, whose results a mark would reveal */
 };
 
 struct ledger {
@@ -45,11 +50,11 @@ struct ledger {
     struct ledger_row *rows;             /* one for each of its students, in their order */
     size_t handed_in;                    /* students with an attempt that counts */
     size_t pending;                      /* permitted attempts that wait for a mark */
-    size_t stalled;                      /* those that wait for edits_retry() instead */
-    size_t discarded;                    /* attempts */
-    size_t strays; /* runs of students whom the roster lacks; they are ignored */
-    /* Why no mark of an attempt may be shown: the counted ones share a symptom (symptoms.h).
-     * Static, and follows "because"; or NULL. */
+    size_t stalled;   /* permitted attempts that wait for the staff to retry them */
+    size_t discarded; /* discarded attempts */
+    size_t strays;    /* runs of students whom the roster lacks; they are ignored */
+    /* Why no mark may be shown, or NULL: the counted attempts share a sign that the tests are
+     * broken. The text is static, and fits after "because". */
     const char *withheld;
 
     /* private */
@@ -60,7 +65,8 @@ struct ledger {
 /* Says whether a run is part of an attempt at this assignment. */
 bool ledger_takes_run(const struct assignment *assignment, const struct marking *run);
 
-/* Copies `runs`, which may be in any order. The check among them says whether tests are hidden. */
+/* Computes the ledger. Copies `runs`, which may be in any order. They should include the evaluation
+ * that holds the tests, which says whether any are hidden. */
 void ledger_init(struct ledger *out, const struct assignment *assignment,
                  const struct marking *runs, size_t count);
 void ledger_fini(struct ledger *self);
@@ -80,24 +86,25 @@ uint64_t ledger_evaluation(const struct ledger_attempt *attempt);
 int ledger_admit(const struct ledger *self, const struct ledger_row *row, uint64_t now_ms,
                  struct err *err) ERR_CHECKED;
 
-/* As in struct doc_hand_in. */
+/* An attempt's time of arrival, which identifies it, and its sort key. `order_ms` is 0 unless the
+ * nodes' clocks would put the attempt before an earlier one. */
 struct ledger_place {
     uint64_t at_ms, order_ms;
 };
 
-/* Places a new attempt after all that `row` has. The old rules ignore the order, so it is left out
- * where it would hide the attempt from an older member of the mesh. */
+/* Places a new attempt after all attempts of `row`. Attempt rules 1 ignore `order_ms`, so under
+ * them it is omitted if it would hide the attempt from a node of an older release. */
 struct ledger_place ledger_next_place(const struct ledger *self, const struct ledger_row *row,
                                       uint64_t now_ms, bool has_older_member);
 
-/* Says whether the new rules would give the attempts of `row` another order. */
+/* Says whether attempt rules 2 would give the attempts of `row` another order. */
 bool ledger_is_misordered(const struct ledger_row *row);
 
 /* Says whether the attempt is discarded, and its `run` should be cancelled now. */
 bool ledger_must_stop(const struct ledger_attempt *attempt);
 
-/* Says whether an attempt needs a new run now: the tests have changed, or the mesh spoiled the last
- * run some time ago. That time grows from 5 s to an hour. */
+/* Says whether an attempt needs a new run now: the tests have changed, or the last run ended in a
+ * fault of the mesh and its backoff has passed. The backoff grows from 5 s to an hour. */
 bool ledger_is_due(const struct ledger_attempt *attempt, uint64_t now_ms);
 
 #endif

@@ -1,3 +1,6 @@
+/* For each link (a student or group that hands in), the old and new members are matched, which
+ * leaves those who left and those who joined. Matching these two lists across all links gives the
+ * moves. The remaining people are looked up in the whole old or new roster. */
 #include "node/apps/assignments/moves.h"
 
 #include "node/marks/table.h"
@@ -20,9 +23,9 @@ const struct assignee **moves_origins(const struct assignment *before,
     return origins;
 }
 
-/* People, each with the holder of a link before and afterwards. */
+/* A list of people, each with their student or group before and after the change. */
 struct memberships {
-    const struct person **people; /* NULL: has been paired */
+    const struct person **people; /* an item becomes NULL once it is matched */
     struct holder {
         const struct assignee *before, *after;
     } * holders;

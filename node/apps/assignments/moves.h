@@ -1,5 +1,6 @@
-/* moves: the people who join or leave a link between two rosters of one assignment. Such a person's
- * mark can change although no row of the ledger does. Pure. */
+/* moves: finds the people who change groups between two rosters of one assignment, for the list of
+ * changed marks. Each student or group has one hand-in link and one mark, so a person who moves to
+ * another link can get another mark although no attempt changes. Pure. */
 #ifndef NODE_APPS_ASSIGNMENTS_MOVES_H
 #define NODE_APPS_ASSIGNMENTS_MOVES_H
 

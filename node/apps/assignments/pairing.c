@@ -1,3 +1,5 @@
+/* Presents an assignment's people as the rows of a worksheet, lets the roster module match them
+ * with the downloaded projects, and converts the matches back to students and groups. */
 #include "node/apps/assignments/pairing.h"
 
 #include "proto/base/mem.h"

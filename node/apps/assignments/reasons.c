@@ -1,3 +1,5 @@
+/* Describes how an edit affects a student's attempts. Only attempts that can decide the mark are
+ * mentioned: those that count before and after, or all of them while the best is still unknown. */
 #include "node/apps/assignments/reasons.h"
 
 #include <assert.h>
@@ -49,7 +51,7 @@ static const char *why_admitted(struct reasons_side before, const struct ledger_
     return is_refused(before, was) ? "is no longer refused as late" : "is now within the limit";
 }
 
-/* In hundredths of a percent. */
+/* Returns the deduction for lateness, in hundredths of a percent. */
 static uint64_t compute_deduction(struct reasons_side side, const struct ledger_attempt *attempt)
 {
     return attempt && attempt->is_permitted

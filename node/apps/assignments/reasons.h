@@ -1,5 +1,5 @@
-/* reasons: says why a student's automatic mark differs between two ledgers of one assignment, for
- * the staff. Pure. */
+/* reasons: explains to the staff why an edit changes a student's automatic mark. It compares the
+ * student's row in two ledgers (tables of attempts), from before and after the edit. Pure. */
 #ifndef NODE_APPS_ASSIGNMENTS_REASONS_H
 #define NODE_APPS_ASSIGNMENTS_REASONS_H
 

@@ -1,3 +1,8 @@
+/* The background work of assignments. On each tick, the node looks at the assignments for which it
+ * is responsible. It submits the runs that are due, cancels those of discarded attempts, and purges
+ * the evaluations of deleted assignments. Each tick does a bounded amount, and waits for the
+ * submissions and purges of the last one. No progress is stored: the documents show what is
+ * left. */
 #include "node/apps/assignments/remarker.h"
 
 #include "node/apps/assignments/classes.h"
@@ -27,6 +32,8 @@ struct remarker {
     uint64_t resume_ms; /* monotonic */
 };
 
+/* Chooses one node for each assignment by rendezvous hashing. Workers, draining nodes and nodes
+ * below the protocol `version` do not compete. */
 static bool is_responsible_node(const struct backend *backend, uint64_t assignment,
                                 unsigned version)
 {
@@ -109,7 +116,7 @@ static void on_submitted(void *arg)
 
 static void stop_discarded(struct remarker *self, const struct ledger *ledger)
 {
-    uint64_t runs[BATCH_MAX]; /* a cancellation ends the life of the ledger */
+    uint64_t runs[BATCH_MAX]; /* collected first, because a cancellation invalidates the ledger */
     size_t count = 0;
     for (size_t i = 0; i < ledger->assignment->student_count; i++)
         for (size_t a = 0; a < ledger->rows[i].attempt_count && count < BATCH_MAX; a++)

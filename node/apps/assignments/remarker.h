@@ -9,7 +9,8 @@
 
 #include "node/request/backend.h"
 
-/* Creates and frees `assignments_state.remarker`; after and before `classes` and `submit_jobs`. */
+/* These start and stop the timer. It uses the index of classes and the submission jobs, so open it
+ * after them and close it before them. */
 void remarker_open(struct backend *backend);
 void remarker_close(struct backend *backend);
 

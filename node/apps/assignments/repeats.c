@@ -9,7 +9,8 @@ static bool has_files(const struct ledger_attempt *attempt, const struct hash *t
     return memcmp(&attempt->files->tree, tree, sizeof *tree) == 0;
 }
 
-/* No deadline and no limit applies to a download, so a penalised attempt cannot stand for one. */
+/* A platform's download is exempt from the deadline and the limit. So it is no duplicate of an
+ * attempt that was late or not permitted, even with the same files. */
 static bool is_penalised(const struct ledger_attempt *attempt)
 {
     return !attempt->files->of.by_staff && (!attempt->is_permitted || attempt->late_days > 0);

@@ -1,4 +1,5 @@
-/* repeats: decides about a submission of a download whose files the student already has. Pure. */
+/* repeats: detects duplicates when an instructor adds a course platform's download, so that adding
+ * it twice creates no further attempts. Files are compared by their hash, the `tree`. Pure. */
 #ifndef NODE_APPS_ASSIGNMENTS_REPEATS_H
 #define NODE_APPS_ASSIGNMENTS_REPEATS_H
 

@@ -1,3 +1,7 @@
+/* Lists the test functions of both versions, and follows each hidden test into the new one: to the
+ * same module if it is there, else to any newly arrived function of the same name. Then the two
+ * visibilities are compared. The lists come from the "survey", which finds functions without
+ * running the tests; for the previous tests, results add the generated ones. */
 #include "node/apps/assignments/revealed.h"
 
 #include "node/marks/sight.h"
@@ -20,7 +24,8 @@ static const char *const openings[CHANGES] = {
     [UNKNOWN] = ("these files hide tests as they run, so only the check of the new tests shows "
                  "which are visible")};
 
-/* A function, or one of its cases. Without a name: all tests of a module that no list has. */
+/* A test function, or one of its cases. An empty name stands for all unlisted tests of the
+ * module. */
 struct test {
     const char *module; /* as in `doc_grading.modules` */
     const char *name;
@@ -37,19 +42,19 @@ struct side {
 
 struct comparison {
     struct side before, now;
-    json_t *arrived; /* indexes of the new tests that are new in their place, by strip_classes() */
-    json_t *names[CHANGES]; /* as keys */
+    json_t *arrived; /* indexes of the tests that are new in their module, by function name */
+    json_t *names[CHANGES]; /* for each kind of change, a set of test ids */
 };
 
 /* ---- the tests of each side ------------------------------------------------------------------ */
 
-/* Returns owned. */
+/* Returns the test's node id, owned. */
 static char *format_id(struct test test)
 {
     return mem_printf("%s%s%s%s", test.module, *test.name ? "::" : "", test.name, test.parameters);
 }
 
-/* Returns borrowed, or NULL. A module and its hidden part are one place. */
+/* Returns borrowed, or NULL. A module and its hidden part count as one module. */
 static const struct test *find_test(const struct side *self, const char *module, const char *name)
 {
     owned_mem char *id = format_id((struct test){module, name, ""});
@@ -99,7 +104,7 @@ static void note_change(struct comparison *self, enum change change, struct test
     json_object_set_new(self->names[change], sight_plain_id(id), json_true());
 }
 
-/* Generated tests are known only from the runs of the controls. */
+/* Generated tests are known only from the control runs, on the empty project and the solution. */
 static void add_results(struct comparison *self, const struct summary *check)
 {
     for (size_t m = 0; m < check->control_module_count; m++) {
@@ -145,7 +150,6 @@ static const char *find_module(const struct side *self, const struct side *other
     return NULL;
 }
 
-/* Without the classes. */
 static const char *strip_classes(const char *name)
 {
     const char *colon = strrchr(name, ':');
@@ -197,7 +201,7 @@ static void follow_test(struct comparison *self, struct test test, bool is_liste
         note_change(self, GONE, test);
 }
 
-/* Rows may hide single cases of a function more than the others. */
+/* A rule with parameters may hide single cases of a function more strictly than the others. */
 static void follow_cases(struct comparison *self, struct test test, bool is_listed)
 {
     const struct doc_grading *grading = self->before.grading;

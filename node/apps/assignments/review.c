@@ -1,4 +1,5 @@
-/* review: the routes that adjust a mark, and rename an evaluation. */
+/* review: the routes that adjust a mark by hand, and rename an evaluation. Both changes are stored
+ * in a separate document, the "review", which an evaluation shares with its reruns. */
 #include "node/marks/review.h"
 #include "node/apps/assignments/handlers.h"
 
@@ -28,7 +29,8 @@ static void store_change(const struct request *request, const struct doc *doc,
     edit_request_start(request, &(struct mesh_edit){.deltas = {delta}}, buf_str(response));
 }
 
-/* Such a node would replicate the change, and serve results without it. */
+/* Refuses while a node of an older release is in the mesh: it would replicate the change, but serve
+ * results without it. */
 static int check_releases(const struct request *request, const char *what, struct err *err)
 {
     struct swim_view older;
@@ -60,8 +62,9 @@ static int check_exists(const struct request *request, uint64_t id, struct err *
                       "evaluation %" PRIu64 " does not exist", id);
 }
 
-/* A class lacks the students without an attempt, so its roster decides who is meant. Returns a
- * project of `summary`, or `absent`, or NULL with the errors of check_exists() and names_find(). */
+/* Finds the project that the URL names. The summary of a class lacks students without an attempt,
+ * so the roster is searched, and `absent` is filled in and returned for them. Returns NULL on
+ * error. */
 static const struct summary_project *find_project(const struct request *request,
                                                   const struct summary *summary,
                                                   struct summary_project *absent, struct err *err)
@@ -104,7 +107,7 @@ static void put_changes(const struct backend *backend, uint64_t id,
     doc_free(edited);
 }
 
-/* A NULL `adjustment` removes the project's. */
+/* Stores an adjustment and responds. A NULL `adjustment` removes the project's adjustment. */
 static void adjust_mark(const struct request *request, const struct doc *doc,
                         const struct summary_project *project, struct adjustment *adjustment)
 {

@@ -1,3 +1,5 @@
+/* Each setting is a row of the table in settings_set(). A setter may write before it validates,
+ * because it works on a copy that is kept only on success. */
 #include "node/apps/assignments/settings.h"
 
 #include "node/doc/doc_grading.h"

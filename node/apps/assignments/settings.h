@@ -1,5 +1,5 @@
-/* settings: the rules of an assignment, as the instructor writes them in JSON. Pure.
- * docs/instructors/assignments.md lists the keys. */
+/* settings: parses, validates and writes the settings of an assignment, which the instructor gives
+ * as JSON. Requests and stored values go through the same functions. Pure. */
 #ifndef NODE_APPS_ASSIGNMENTS_SETTINGS_H
 #define NODE_APPS_ASSIGNMENTS_SETTINGS_H
 
@@ -24,7 +24,7 @@ struct settings {
     uint32_t attempts; /* 0: no limit */
     bool counts_best;  /* else the last attempt counts */
     uint64_t max_bytes;
-    uint32_t scale; /* 0: as the tests say */
+    uint32_t scale; /* the maximum mark; 0: the tests decide */
     bool has_groups;
     bool is_published;
     bool has_new_rules; /* "attempt_rules" is 2; assignments of earlier releases have 1 */

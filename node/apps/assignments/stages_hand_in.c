@@ -1,5 +1,6 @@
-/* The stages that make a run of a student's attempt. The assignment's check has surveyed the tests
- * and run the controls, so neither happens again. */
+/* The submission stages that make a run of a student's attempt. They join the student's files with
+ * the assignment's "check", the evaluation that holds its tests. The check has already listed the
+ * tests and run them on the empty project and the solution, so there are no stages for that. */
 #include "node/apps/assignments/stages.h"
 
 #include "node/apps/assignments/graft.h"
@@ -48,7 +49,7 @@ static int join_tests(struct submit *self, const struct submit_event *event,
                               "was handed in, and no attempt was used");
         req.hand_in.needs_code &= input->git.url_count > 0;
         project = graft_files(&project, files);
-        project.student.is_late = false; /* a student's file name says nothing about that */
+        project.student.is_late = false; /* the student chose the file name */
         req.kind = input->git.url_count > 0 ? DOC_GIT : DOC_ZIP;
         req.ignored = sent.req->ignored;
         req.ignored_count = sent.req->ignored_count;

@@ -1,6 +1,7 @@
-/* The stages for tests that replace those of an assignment: the new tests inherit settings
- * (runner/intake/inherit.h), and tests that become visible are named. Tests with a [hidden] of
- * their own need nothing of the previous ones, so they can also replace tests that are lost. */
+/* The submission stages for tests that replace those of an assignment. They fetch the previous
+ * tests from their "check" (the evaluation that holds them), let the new tests inherit settings,
+ * and name the tests that become visible. Tests with their own [hidden] section need nothing from
+ * the previous ones, so they can also replace tests that are lost. */
 #include "node/apps/assignments/stages.h"
 
 #include "node/apps/assignments/graft.h"
@@ -111,7 +112,8 @@ static const struct submit_stage stage_inherit = {unpack_again, on_unpacked};
 
 /* ---- after the check ------------------------------------------------------------------------- */
 
-/* Only the previous tests show that a line names a module of a format, such as a notebook. */
+/* Refuses an inherited line of settings whose module is gone. Only the previous tests show that the
+ * line names a module in another format, such as a notebook. */
 static int check_line(const struct submit_grading *now, const struct doc_grading *before,
                       const char *what, uint32_t line, struct err *err)
 {

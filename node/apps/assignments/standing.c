@@ -1,3 +1,5 @@
+/* Computes a student's final mark and explains it, in the same sentences as the feedback. "Nota" is
+ * the automatic mark, and `_e5` values are in 1/100,000 of a mark. */
 #include "node/apps/assignments/standing.h"
 
 #include "node/marks/mark.h"
@@ -86,7 +88,8 @@ void standing_fini(struct standing *self) { adjustment_fini(&self->adjustment); 
 
 /* ---- sentences ------------------------------------------------------------------------------- */
 
-/* The standing in the form that the sentences of reports take. Borrows. */
+/* Presents the standing as a project, for the functions that write sentences. Borrows from
+ * `self`. */
 static struct summary_project as_project(const struct standing *self)
 {
     return (struct summary_project){

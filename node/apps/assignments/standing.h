@@ -1,5 +1,6 @@
-/* standing: a student's mark and its warnings, from one row of the ledger and the review. Pages,
- * feedback and exports all start from here. Pure. */
+/* standing: a student's final mark and its warnings. It combines the student's row of the ledger
+ * (the attempts) with the review (marks adjusted by hand). Pages, feedback and exports all start
+ * from here. Pure. */
 #ifndef NODE_APPS_ASSIGNMENTS_STANDING_H
 #define NODE_APPS_ASSIGNMENTS_STANDING_H
 
@@ -10,13 +11,16 @@
 
 /* Reasons for the staff to look at a student. An adjustment settles the first two. */
 enum standing_warning {
+    /* The mark is 0. */
     STANDING_ZERO,
+    /* An earlier attempt has a better mark than the one that counts. */
     STANDING_EARLIER_BETTER,
+    /* The automatic mark has changed since it was adjusted. */
     STANDING_OUTDATED,
     STANDING_WARNINGS
 };
 
-/* Marks are out of `scale`, and 0 where there is none. */
+/* Marks are out of `scale`, multiplied by 100,000, and 0 where there is none. */
 struct standing {
     uint32_t scale;
     bool has_mark;
@@ -39,8 +43,8 @@ void standing_fini(struct standing *self); /* a zeroed one is fine */
 /* The automatic mark of any attempt, counted or not. NULL has no mark. */
 struct doc_standing standing_of_attempt(const struct ledger_attempt *attempt, bool is_withheld);
 
-/* What `audience` may know of the place of an attempt's evaluation in the ledger. The deduction
- * is right even if the ledger has not seen the result yet. */
+/* Returns whether the evaluation `run` is late and whether it counts, as far as `audience` may
+ * know. The deduction is right even if the ledger has not seen the result yet. */
 struct gaps_attempt standing_of_run(const struct ledger *ledger, const struct doc *run,
                                     enum audience audience);
 

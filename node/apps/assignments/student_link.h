@@ -1,9 +1,10 @@
-/* student_link: the secret in a student's personal link: signed, and stored nowhere. Pure.
+/* student_link: the secret token in the URL through which a student hands in. It is signed, and
+ * stored nowhere. Pure.
  *
- *     "tml_" | assignment 7 | student 7 | epoch 7 | tag 16        in hex digits
+ *     "tml_" | assignment 7 | student 7 | epoch 7 | tag 16        bytes, written in hex
  *
- * The tag is BLAKE2b under a key that follows from the cluster's, so every node can check a link.
- * The assignment's document says whether the epoch still counts. */
+ * The tag is BLAKE2b under a key derived from the mesh key, so every node can verify a link. The
+ * epoch is the link's generation: raising it in the assignment's document revokes earlier links. */
 #ifndef NODE_APPS_ASSIGNMENTS_STUDENT_LINK_H
 #define NODE_APPS_ASSIGNMENTS_STUDENT_LINK_H
 

@@ -1,4 +1,6 @@
-/* student_page: the two routes of a student's link. */
+/* student_page: the routes that students call with their personal link. GET /attempts shows the
+ * student's row of the ledger (the table of attempts). POST /attempts hands in files or a
+ * repository, and responds with a receipt. */
 #include "node/apps/assignments/assignment_request.h"
 #include "node/apps/assignments/classes.h"
 #include "node/apps/assignments/graft.h"
@@ -51,7 +53,8 @@ void student_page_show(struct http_exchange *x, void *arg)
 
 /* ---- the receipt ----------------------------------------------------------------------------- */
 
-/* The node that decided about the key may have the document before this one does. */
+/* Finds the state of the accepted run. Another node may have resolved the Idempotency-Key and
+ * stored the document first; then the state is made from the request. */
 static bool find_run(const struct backend *backend, const struct ledger *ledger,
                      const struct submit *submit, struct marking *out)
 {
@@ -80,7 +83,7 @@ static void put_receipt(const struct backend *backend, const struct ledger *clas
         if (runs[i].id == assignment->tests.id ||
             (runs[i].of.student == run->of.student && runs[i].id != run->id))
             runs[kept++] = runs[i];
-    runs[kept++] = *run; /* the array has one more item */
+    runs[kept++] = *run; /* classes_runs() leaves space for one more */
     ledger_init(&ledger, assignment, runs, kept);
     ledger.withheld = class->withheld;
     const struct ledger_row *row = ledger_find(&ledger, run->of.student);

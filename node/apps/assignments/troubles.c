@@ -1,3 +1,5 @@
+/* The texts about missing or doubtful marks. Most warnings scan the ledger (the table of attempts),
+ * and list the students who are affected. */
 #include "node/apps/assignments/troubles.h"
 
 #include "node/score/caveats.h"
@@ -25,7 +27,7 @@ const char *troubles_of_attempt(const struct ledger_attempt *attempt)
     return texts[attempt->state];
 }
 
-/* Warns with `lead` and the first of `names`, if there are any. */
+/* Adds the warning "LEAD: NAME, NAME" with at most NAMES_MAX names, unless `names` is empty. */
 static void add_list(const char *lead, const struct opt_list *names, struct opt_list *out)
 {
     owned_buf text = BUF_INIT;
@@ -38,7 +40,8 @@ static void add_list(const char *lead, const struct opt_list *names, struct opt_
         opt_list_add(out, buf_str(&text));
 }
 
-/* A lost hand-in matters until a later one arrives on time. */
+/* Returns the student's newest attempt in `state` that needs attention, or NULL. A failed clone
+ * needs it only until a later attempt arrives on time. */
 static const struct ledger_attempt *find_trouble(const struct ledger_row *row,
                                                  enum marking_state state)
 {
@@ -113,7 +116,7 @@ void troubles_of_node(const struct ledger *ledger, struct gap_causes causes, str
         opt_list_add(out, TROUBLES_LOST_TESTS);
 }
 
-/* Returns NULL if the new rules would treat the student as the old ones do. */
+/* Returns NULL if attempt rules 2 would treat the student as rules 1 do. */
 static const char *why_rules_differ(const struct ledger *ledger, const struct ledger_row *row)
 {
     struct assignment switched = *ledger->assignment;

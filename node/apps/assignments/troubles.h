@@ -1,4 +1,5 @@
-/* troubles: messages that tell students and staff why an attempt has no mark. Pure. */
+/* troubles: the messages that tell a student why an attempt has no mark, and the warnings that tell
+ * the staff why marks are missing or doubtful. They appear in an assignment's JSON. Pure. */
 #ifndef NODE_APPS_ASSIGNMENTS_TROUBLES_H
 #define NODE_APPS_ASSIGNMENTS_TROUBLES_H
 
@@ -14,10 +15,11 @@ const char *troubles_of_attempt(const struct ledger_attempt *attempt);
 /* Adds a warning to `out` for each kind of trouble that the staff must know of. */
 void troubles_of_class(const struct ledger *ledger, struct opt_list *out);
 
-/* Adds the warnings of gaps.h, and names the lost parts of the assignment for the staff. */
+/* Adds warnings about lost or stale data, and names the attempts and tests that this node has
+ * lost. */
 void troubles_of_node(const struct ledger *ledger, struct gap_causes causes, struct opt_list *out);
 
-/* Warns if the member at the address `older` cannot apply the assignment's rules. NULL: all can. */
+/* Warns if the node at the address `older` is too old for the assignment's rules. Accepts NULL. */
 void troubles_of_release(const struct ledger *ledger, const char *older, struct opt_list *out);
 
 #endif

@@ -1,5 +1,6 @@
-/* worksheet: POST /evaluation/<id>/worksheet: a course's own worksheet comes back with the marks.
- */
+/* POST /evaluation/<id>/worksheet takes the table of students that a course platform has exported,
+ * and returns it with the marks filled in. With ?report=1 it returns a JSON report on the
+ * changes. */
 #include "node/apps/assignments/classes.h"
 #include "node/apps/assignments/handlers.h"
 #include "node/apps/assignments/pairing.h"
@@ -21,7 +22,7 @@ struct sheet_request {
     struct buf groups;
     const struct roster_class *people; /* of an assignment; else NULL */
     bool has_groups;
-    uint32_t out_of; /* 0: not given */
+    uint32_t out_of; /* the maximum mark in hundredths; 0: not given */
     int64_t is_report, keeps_marks;
 };
 

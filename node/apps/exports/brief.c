@@ -1,3 +1,6 @@
+/* Writes a short comment for one student from the matrix of test outcomes. Each failed test
+ * function gets a line, "NAME: MESSAGE". Consecutive functions with the same message share a line,
+ * so a message is held back until a different one appears. */
 #include "node/apps/exports/brief.h"
 
 #include "node/marks/mark.h"
@@ -15,9 +18,9 @@ struct writer {
     const struct brief_spec *spec;
     struct buf *to;
     size_t lines;
-    size_t hidden;               /* that failed, and have no name */
-    const char *pending_message; /* what the functions of this line say, and is not written yet */
-    bool is_pending_skip;        /* `pending_message` is the reason of a skip, or "" */
+    size_t hidden;                       /* failed tests whose names students may not see */
+    const char *pending_message;         /* the message that will end the current line; or NULL */
+    bool is_pending_skip;                /* `pending_message` is the reason of a skip, or "" */
     const struct summary_module *module; /* the last one that was looked up, or NULL */
 };
 
@@ -45,7 +48,7 @@ static void put_break(struct writer *self)
     buf_puts(self->to, self->spec->is_html ? "<br>" : "\n");
 }
 
-/* A test's name behind its module, and as many bytes of it as its function has. */
+/* Returns the test's id without its module, and sets `len` to its length without parameters. */
 static const char *find_function_name(const char *test, const char *module, size_t *len)
 {
     size_t path = strlen(module);
@@ -64,7 +67,7 @@ static bool is_same_function(const struct matrix *matrix, size_t a, size_t b)
            memcmp(left, right, a_len) == 0;
 }
 
-/* The first line that says something ends a line of ours. */
+/* Ends the current line with the first non-empty line of the pending message. */
 static void put_message(struct writer *self)
 {
     const char *message = self->pending_message;
@@ -123,7 +126,8 @@ static enum visibility get_visibility(const struct matrix *matrix, size_t p, siz
                     matrix->tests[t], get_credit(matrix, p, t)->visibility);
 }
 
-/* Names a function of `count` tests by the `first` of its `bad` ones. */
+/* Writes the name of a function with `count` tests, of which `bad` failed. `first` is the column of
+ * the first failure. */
 static void put_name(struct writer *self, size_t p, size_t first, size_t bad, size_t count)
 {
     const struct matrix *matrix = self->spec->matrix;

@@ -10,7 +10,7 @@
 struct brief_spec {
     const struct matrix *matrix;
     const struct scores *scores;
-    uint32_t out_of; /* hundredths */
+    uint32_t out_of; /* the maximum mark, in hundredths */
     bool is_html;    /* as Moodle keeps comments; else plain text */
 };
 

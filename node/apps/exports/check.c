@@ -1,4 +1,5 @@
-/* check: GET /evaluation/<id>/check, the instructor's tests as the controls see them. */
+/* check: GET /evaluation/<id>/check reports how the instructor's tests did in the control runs, on
+ * an empty project and on the model solution. */
 #include "node/apps/exports/checkup.h"
 #include "node/apps/exports/handlers.h"
 #include "node/report/document.h"

@@ -1,3 +1,5 @@
+/* Writes the report on an instructor's tests: a verdict, the marks of the control runs (an empty
+ * project and the model solution), and each test function's points, visibility and outcomes. */
 #include "node/apps/exports/checkup.h"
 
 #include "node/marks/mark.h"

@@ -1,3 +1,7 @@
+/* Guesses the meaning of a table's columns. The students' columns are found by their titles. The
+ * platform is recognised next: Canvas, Blackboard and Brightspace by titles, and Moodle, whose
+ * titles are translated, by the form of its cells. The column for marks is chosen last. If it is
+ * ambiguous, the error lists the candidates. */
 #include "node/apps/exports/columns.h"
 
 #include "node/apps/exports/titles.h"
@@ -13,8 +17,8 @@
 
 #define DIGITS           "0123456789"
 #define TITLES_BYTES_MAX 340  /* in a message */
-#define COLUMNS_MAX      64   /* that are searched; each search reads all rows */
-#define TITLES_MAX       1024 /* that are looked up */
+#define COLUMNS_MAX      64   /* columns whose cells are searched; each search reads all rows */
+#define TITLES_MAX       1024 /* columns whose titles are looked up */
 #define NUMBER_BYTES_MIN 4
 #define MOODLE_WORDS_MIN 5 /* bytes before a participant's number; "up2026" is a login */
 
@@ -148,9 +152,10 @@ struct person columns_person(const struct columns *self, const struct sheet *she
                            .number = people_number_key(number) ? number + (*number == '#') : ""};
 }
 
-/* Whether a test holds for every student, and for one at least. */
+/* A predicate on the text of a cell. */
 typedef bool cell_fn(const char *text, void *arg);
 
+/* Says whether `test` accepts every student's cell in `column`. False if there are no students. */
 static bool is_true_for_all_students(const struct columns *self, const struct sheet *sheet,
                                      size_t column, cell_fn *test, void *arg)
 {
@@ -172,7 +177,7 @@ static size_t searched_columns(const struct sheet *sheet)
     return sheet_columns(sheet) < COLUMNS_MAX ? sheet_columns(sheet) : COLUMNS_MAX;
 }
 
-/* The length of the words in "Participant 41234"; 0 for text of another form. */
+/* Returns the length of the text before the number in "Participant 41234"; 0 for another form. */
 static size_t measure_prefix(const char *text)
 {
     size_t len = strcspn(text, DIGITS);
@@ -231,7 +236,7 @@ static bool is_mark(const char *text, void *arg)
            columns_is_excused(text);
 }
 
-/* The same text in every row. `arg`: the text. */
+/* Says whether the cell equals the first one, which is remembered in `arg`. */
 static bool is_same(const char *text, void *arg)
 {
     const char **same = arg;
@@ -239,8 +244,8 @@ static bool is_same(const char *text, void *arg)
     return strcmp(*same, text) == 0;
 }
 
-/* "Monday, 2 November 2026, 10:11 AM" in any language, "-" or nothing. `arg`: whether a cell was
- * not empty. */
+/* Accepts "Monday, 2 November 2026, 10:11 AM" in any language, "-" and an empty cell. Sets the bool
+ * at `arg` if the cell is not empty. */
 static bool is_date(const char *text, void *arg)
 {
     size_t digits = 0;
@@ -289,7 +294,8 @@ static bool take_maximum(struct columns *self, const struct sheet *sheet, size_t
     return true;
 }
 
-/* By the English titles, else from the right, because profile fields on the left may be numbers. */
+/* Finds the columns of the mark and its maximum by their English titles. Otherwise searches from
+ * the right, because profile fields on the left may be numbers too. */
 static void find_maximum(struct columns *self, const struct sheet *sheet, bool has_participants)
 {
     if (take_maximum(self, sheet, sheet_find_title(sheet, "Grade"),
@@ -452,7 +458,8 @@ static enum fit rate_title(const struct columns *self, const char *title, const 
     return name_len > 0 ? FIT_ASSIGNMENT_WORDS : FIT_WORDS;
 }
 
-/* Lists the titles that fit `wanted` as well as `fit`; for FIT_NONE the assignments, else all. */
+/* Refuses with a list of candidates: the titles that match `wanted` at the level `fit`. For
+ * FIT_NONE it lists the assignments, or all titles if there are none. */
 static int refuse_column(const struct columns *self, const struct sheet *sheet, const char *why,
                          const char *wanted, enum fit fit, struct err *err)
 {
@@ -476,7 +483,7 @@ static int refuse_column(const struct columns *self, const struct sheet *sheet, 
 static int find_wanted(struct columns *self, const struct sheet *sheet, const char *typed,
                        struct err *err)
 {
-    owned_buf spaced = BUF_INIT; /* as sheet_text() has the titles */
+    owned_buf spaced = BUF_INIT; /* with whitespace normalised, as in the titles */
     buf_puts(&spaced, typed);
     saved_blanks(&spaced, 0);
     const char *text = buf_str(&spaced);
@@ -500,7 +507,8 @@ static int find_wanted(struct columns *self, const struct sheet *sheet, const ch
 
 /* ---- any table ------------------------------------------------------------------------------- */
 
-/* As the marks are written that are there; else as people write who separate by semicolons. */
+/* Uses the decimal separator of the existing marks. Without any, a table that is separated by
+ * semicolons gets a comma. */
 static char find_decimal_point(const struct columns *self, const struct sheet *sheet)
 {
     for (size_t r = sheet->head + 1; r < sheet->row_count; r++) {
@@ -567,7 +575,7 @@ static size_t find_emails(const struct columns *self, const struct sheet *sheet,
     return found;
 }
 
-/* Numbers of rows are short. */
+/* Rejects short numbers, which probably just count the rows. */
 static bool is_student_number(const char *text, void *arg)
 {
     (void)arg;

@@ -27,7 +27,7 @@ struct columns {
     size_t unlocked; /* Moodle's "Grade can be changed", if it has this title */
     size_t comments;
     uint32_t out_of; /* the maximum mark in hundredths; 0: the table does not say */
-    char point;      /* before decimals */
+    char point;      /* the decimal separator */
 };
 
 /* Finds the columns. `wanted`: the title of the marks' column, or whole words of it; with NULL the
@@ -36,7 +36,7 @@ struct columns {
 int columns_find(struct columns *out, const struct sheet *sheet, const char *wanted,
                  struct err *err) ERR_CHECKED;
 
-/* The same for a table that need not take marks; `mark` may be SHEET_NONE. Errors:
+/* Like columns_find(), for a table that need not take marks; `mark` may be SHEET_NONE. Errors:
  * ERR_UNPROCESSABLE "worksheet-scale". */
 int columns_find_students(struct columns *out, const struct sheet *sheet,
                           struct err *err) ERR_CHECKED;

@@ -1,4 +1,4 @@
-/* csv: tables for spreadsheets and gradebooks (RFC 4180). Pure. */
+/* csv: writes tables (RFC 4180) for spreadsheets and gradebooks, cell by cell. Pure. */
 #ifndef NODE_APPS_EXPORTS_CSV_H
 #define NODE_APPS_EXPORTS_CSV_H
 
@@ -13,11 +13,11 @@ struct csv {
     bool is_begun;  /* the row has a cell */
 };
 
-/* Appends a cell with a user's text, as plain_text() leaves it. What a spreadsheet would take for a
- * formula gets a `'` in front. */
+/* Appends a cell with untrusted text, without control codes. Text that a spreadsheet would take for
+ * a formula gets a `'` in front. */
 void csv_text(struct csv *self, const char *text);
 
-/* Appends a cell with text of our own: a number, or nothing. */
+/* Appends a cell with trusted text, such as a number, without guarding against formulas. */
 void csv_plain(struct csv *self, const char *text);
 void csv_count(struct csv *self, uint64_t count);
 void csv_end_row(struct csv *self);

@@ -1,5 +1,6 @@
-/* export: results in the forms that other programs read: spreadsheets, gradebooks, build servers.
- */
+/* export: the routes that serve results for other programs: CSV for spreadsheets, Moodle and
+ * Canvas, JUnit XML, and Gradescope's JSON. Each has node/report load as much as it needs (the
+ * summary, the matrix of outcomes, or all tests), and passes that to a pure formatter. */
 #include "node/apps/exports/gradebook.h"
 #include "node/apps/exports/gradescope.h"
 #include "node/apps/exports/handlers.h"

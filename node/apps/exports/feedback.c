@@ -1,3 +1,6 @@
+/* Writes the students' feedback. Each page starts with the mark, and grows as the tests arrive
+ * module by module. The callbacks get all tests, because hidden ones add to the lost points, so
+ * this file must hide them itself. feedback_end() appends the totals. */
 #include "node/apps/exports/feedback.h"
 
 #include "node/marks/cells.h"
@@ -18,7 +21,7 @@
 #define LINES_MAX   6 /* of an error outside of the tests */
 #define EXCERPT_MAX 300
 
-/* Appends at most WORDS_MAX bytes, cut at a character. */
+/* Appends at most EXCERPT_MAX bytes, without splitting a UTF-8 character. */
 static void put_truncated(struct buf *to, const char *at, size_t len)
 {
     size_t kept = len < EXCERPT_MAX ? len : EXCERPT_MAX;
@@ -29,12 +32,14 @@ static void put_truncated(struct buf *to, const char *at, size_t len)
         buf_puts(to, "…");
 }
 
+/* Says whether marks must be left out, because they would reveal hidden tests before publishing. */
 static bool is_masked(const struct feedback *self)
 {
     return self->audience == AUDIENCE_EARLY && self->hides_any;
 }
 
-/* `lost` is negative for extra points. */
+/* Appends the cost of a failure. `lost` is in 1/100,000 of a mark, and negative for extra
+ * credit. */
 static void put_cost(const struct feedback *self, int64_t lost, struct buf *to)
 {
     const struct summary *summary = self->scores->summary;
@@ -166,7 +171,8 @@ static void put_explanation(const struct feedback *self, const struct summary_mo
     explain(*message ? message : NULL, *details ? details : NULL, module->path,
             self->scores->summary->grading, &excerpt);
     put_line(to, "", excerpt.check);
-    /* The text of a format may begin with a comparison, and go on with a hint. */
+    /* Another autograder's text may begin with a comparison and go on with a hint, so it stays
+     * whole. */
     if (excerpt.expected.at &&
         said_message(test, module->path) == json_in_str(test, "message", "")) {
         put_line(to, "expected: ", excerpt.expected);
@@ -371,8 +377,9 @@ void feedback_end(struct feedback *self)
         if (!self->hides_any) /* an error outside of the tests may quote a hidden one */
             put_faults(&self->scores->summary->projects[p], &page->text);
         if (page->own_failed_test) {
-            owned_mem char *id =
-                plain_text(page->own_failed_test); /* a sequence could swallow a quote later */
+            /* Clean the id first: an escape sequence in it could later swallow the closing
+             * quote. */
+            owned_mem char *id = plain_text(page->own_failed_test);
             buf_puts(&page->text, "\nTo run one again: python -m pytest ");
             put_argument(id, &page->text);
             buf_putc(&page->text, '\n');

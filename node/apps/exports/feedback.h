@@ -1,7 +1,6 @@
-/* feedback: a text for each student: the mark, and what failed: where in their own code, what was
- * expected and what came. Pure.
- *
- * Hidden tests have a name and no words, or are only counted. */
+/* feedback: writes a plain-text report for each student, for feedback.txt and feedback.zip. It has
+ * the mark and each failure, with its location in the student's code and the expected and actual
+ * values. Hidden tests are named without messages, or only counted. Pure. */
 #ifndef NODE_APPS_EXPORTS_FEEDBACK_H
 #define NODE_APPS_EXPORTS_FEEDBACK_H
 
@@ -10,38 +9,40 @@
 #include "node/marks/teller.h"
 #include "proto/base/buf.h"
 
-#define FEEDBACK_WHOLE_MAX ((size_t)64 << 10)  /* bytes; later explanations are short */
-#define FEEDBACK_TEXT_MAX  ((size_t)128 << 10) /* bytes; the rest is counted */
+/* bytes of a page after which explanations are shortened */
+#define FEEDBACK_WHOLE_MAX ((size_t)64 << 10)
+/* bytes of a page after which failures are only counted */
+#define FEEDBACK_TEXT_MAX ((size_t)128 << 10)
 
 struct feedback_page {
     struct buf text;
     struct buf passed;      /* the output of passed tests, which follows the failures */
-    size_t left_out;        /* failed tests that have no room */
-    size_t hidden;          /* failed tests without a name */
-    int64_t hidden_cost;    /* as scores_to_mark() has it */
-    char *last_explanation; /* by the last one; equal words stand there once */
-    char *own_failed_test;  /* the id of a failed test that the student has */
+    size_t left_out;        /* failed tests beyond FEEDBACK_TEXT_MAX */
+    size_t hidden;          /* failed tests whose names are hidden */
+    int64_t hidden_cost;    /* their cost, in 1/100,000 of a mark */
+    char *last_explanation; /* owned; an equal explanation is not repeated */
+    char *own_failed_test;  /* owned: the id of a failed test in the student's own files */
 };
 
 struct feedback {
     const struct scores *scores; /* borrowed */
-    uint32_t out_of;             /* hundredths */
+    uint32_t out_of;             /* the maximum mark, in hundredths */
     enum audience audience;
     bool hides_any;
-    struct feedback_page *texts; /* one a project of the summary */
+    struct feedback_page *texts; /* one for each project of the summary */
 };
 
 void feedback_init(struct feedback *out, const struct scores *scores, uint32_t out_of,
                    enum audience audience);
 void feedback_fini(struct feedback *self);
 
-/* Writes the ends; then the texts are complete, and safe for a terminal. */
+/* Call it after the last module. It completes the texts, and removes terminal control codes. */
 void feedback_end(struct feedback *self);
 
-extern const struct teller feedback_teller; /* its self is a struct feedback */
+extern const struct teller feedback_teller; /* its callbacks take a struct feedback */
 
-/* Appends the path of a project's text in a zip: "Ana Silva/feedback.txt", or what the course
- * platform that it came from takes back. */
+/* Appends the path of a project's text in a zip: "Ana Silva/feedback.txt", or the name that Moodle
+ * or Canvas needs to import it. */
 void feedback_put_path(const struct summary_project *project, struct buf *to);
 
 #endif

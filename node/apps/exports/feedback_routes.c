@@ -1,4 +1,5 @@
-/* feedback: GET /evaluation/<id>/feedback.zip and feedback.txt: what students are told. */
+/* The routes of feedback for students: GET /evaluation/<id>/feedback.txt for one project, and
+ * feedback.zip, which is built in memory, with a text for each. */
 #include "node/apps/exports/feedback.h"
 #include "node/apps/exports/handlers.h"
 #include "node/report/writer.h"
@@ -29,8 +30,8 @@ static int report_zip_error(struct err *err, zip_error_t *why)
     return rc;
 }
 
-/* Texts stay where they are until the zip is closed. They are small: packing them would take longer
- * than sending them. */
+/* libzip borrows the texts until the zip is closed. They are not compressed, which would take
+ * longer than sending them. */
 static int add_texts(zip_t *zip, const struct writer *self, struct err *err)
 {
     const struct feedback *feedback = self->state;
@@ -110,8 +111,8 @@ static void *open_writer(struct writer *self)
     return writer;
 }
 
-/* Feedback is always for students. Its teller needs the real names to add up the points of hidden
- * tests, and hides them itself, so the writer reads the whole view. */
+/* Feedback is always for students. Its formatter needs the real names to add up the points of
+ * hidden tests, and hides them itself, so the results are read with the staff's view. */
 static void start_feedback(struct request request, const struct doc *doc,
                            const struct writer_kind *kind)
 {

@@ -1,3 +1,5 @@
+/* Writes new CSV tables with a row for each project. To fill in an existing table, see
+ * worksheet.c. */
 #include "node/apps/exports/gradebook.h"
 
 #include "node/apps/exports/brief.h"
@@ -23,7 +25,7 @@ static const char *outcome_of(const struct summary_project *project)
     return outcome ? outcome : summary_phase_name(project->phase);
 }
 
-/* Why it ended so: its own reason, else that of a module. */
+/* Returns the project's message, else the first message of its modules, else "". */
 static const char *message_of(const struct summary *summary, const struct summary_project *project)
 {
     const char *message = project->message;
@@ -34,7 +36,8 @@ static const char *message_of(const struct summary *summary, const struct summar
     return message ? message : "";
 }
 
-/* The message, after the reason for a missing or changed mark, or one above the maximum. */
+/* Writes the message cell. It first explains a mark that is missing, changed or above the
+ * maximum. */
 static void put_message(const struct gradebook *self, struct csv *csv,
                         const struct summary_project *project)
 {
@@ -130,7 +133,7 @@ void gradebook_moodle(const struct gradebook *self, struct buf *to)
     }
 }
 
-/* What stands in front of the marks: the student's columns, which Canvas wants by these names. */
+/* Writes the five columns that Canvas requires before the marks. */
 static void put_student(struct csv *csv, const char *name, const char *id)
 {
     csv_text(csv, name);

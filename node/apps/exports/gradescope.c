@@ -1,3 +1,5 @@
+/* Streams one project's results as Gradescope's results.json. Students read that file, so the
+ * messages of hidden tests are left out unless Gradescope holds them back until publishing. */
 #include "node/apps/exports/gradescope.h"
 
 #include "node/marks/cells.h"
@@ -17,7 +19,7 @@ static void put_plain(struct json_out *out, const char *key, const char *text)
     json_out_key_str(out, key, plain);
 }
 
-/* Returns NULL if the tests speak for themselves. */
+/* Returns why there is no mark, or else the project's message; NULL if there is nothing to say. */
 static const char *explain_mark(const struct summary *summary,
                                 const struct summary_project *project)
 {

@@ -8,14 +8,16 @@
 
 struct gradescope {
     const struct scores *scores;
-    uint32_t out_of; /* hundredths */
+    uint32_t out_of; /* the maximum mark, in hundredths */
     struct json_out out;
     bool lacks_details;
 };
 
+/* Starts the JSON in `to`. Set `scores` and `out_of` first, then pass the tests to the callbacks
+ * below, and finish with gradescope_end(). */
 void gradescope_begin(struct gradescope *self, const struct summary_project *project,
                       struct buf *to);
 void gradescope_end(struct gradescope *self);
-extern const struct teller gradescope_teller; /* its self is a struct gradescope */
+extern const struct teller gradescope_teller; /* its callbacks take a struct gradescope */
 
 #endif

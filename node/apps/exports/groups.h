@@ -1,4 +1,5 @@
-/* groups: the members of each group, from Canvas's export of a group set. Pure. */
+/* groups: reads Canvas's CSV export of a group set, so that a worksheet can give a group's mark to
+ * all of its members. Pure. */
 #ifndef NODE_APPS_EXPORTS_GROUPS_H
 #define NODE_APPS_EXPORTS_GROUPS_H
 
@@ -8,7 +9,7 @@
 struct groups {
     struct sheet sheet;
     size_t name;       /* the column of the groups' names */
-    struct table rows; /* by columns_id_key() of a Canvas user id */
+    struct table rows; /* the row of each Canvas user, by the hash of the id */
 };
 
 /* Borrows `bytes`. Errors: ERR_UNPROCESSABLE "worksheet-groups". On failure there is nothing to

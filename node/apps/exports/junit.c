@@ -1,3 +1,5 @@
+/* Streams JUnit XML. CI servers look only at test cases, so every problem that belongs to no test
+ * is written as an extra case in error. Otherwise an incomplete run would look successful. */
 #include "node/apps/exports/junit.h"
 
 #include "node/marks/plain.h"
@@ -14,7 +16,8 @@
 #define RUNNING   "no result yet: the evaluation is still running"
 #define CANCELLED "no result: the evaluation was cancelled"
 
-/* Text or an attribute's value. XML has no way to write U+FFFE and U+FFFF; they become U+FFFD. */
+/* Escapes text or an attribute's value. XML cannot represent U+FFFE and U+FFFF; they become
+ * U+FFFD. */
 static void put_text(struct buf *to, const char *raw, bool is_attribute)
 {
     owned_mem char *text = plain_text(raw);
@@ -93,7 +96,8 @@ static void begin(void *state, const struct summary_module *module)
                            "\"/></properties>\n");
 }
 
-/* As pytest has it: "tests.test_calc.TestMul"; of several projects with the project in front. */
+/* Writes "classname" as pytest does: "tests.test_calc.TestMul". If there are several projects, the
+ * project's name comes first. */
 static void put_class(const struct junit *self, const struct summary_module *module,
                       const char *test, const char *name)
 {
@@ -241,7 +245,7 @@ static void put_faults(struct junit *self, const struct summary_project *project
     buf_puts(self->to, "</testsuite>\n");
 }
 
-/* Returns NULL if the cases of the project's modules and faults say all. */
+/* Returns the text of an extra error case for the project, or NULL if its other cases suffice. */
 static const char *why_no_project_result(const struct summary_project *project)
 {
     bool has_cases = project->fault_count > 0 ||

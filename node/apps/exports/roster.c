@@ -1,3 +1,6 @@
+/* Matches the rows of a table of students with the authors of projects: groups by name first, then
+ * single people, then the other members of Canvas groups. Each step sees only what is unmatched.
+ * The hash tables record when a key has several values, and such a key matches nothing. */
 #include "node/apps/exports/roster.h"
 
 #include "node/apps/exports/titles.h"
@@ -16,9 +19,10 @@ struct matcher {
     const struct summary *summary;
     const struct roster_row *rows;
     size_t row_count;
-    const struct roster_class *people; /* of a worksheet's projects; or NULL */
+    /* the roster, if a worksheet is for an assignment; or NULL */
+    const struct roster_class *people;
     bool has_moodle_groups, has_canvas_groups;
-    const struct sheet *sheet; /* NULL for a download, as is the next */
+    const struct sheet *sheet; /* NULL for a platform's download, as is `columns` */
     const struct columns *columns;
 };
 
@@ -88,7 +92,8 @@ static void add_authors(const struct matcher *self, size_t p, size_t prefix)
     add_author(self->out, p, person);
 }
 
-/* What all names begin with says nothing of one: "tp1-" of "tp1-anasilva". */
+/* Returns the length of the prefix that all project names share, such as "tp1-" in "tp1-anasilva".
+ * It identifies no student. */
 static size_t common_prefix(const struct summary *summary)
 {
     size_t len = summary->project_count > 1 ? strlen(summary->projects[0].name) : 0;
@@ -274,8 +279,8 @@ static void find_group_numbers(const struct matcher *self)
     }
 }
 
-/* Gives the authors their facts from the assignment. Sets an item of `absent` for each person of
- * the class who has no project. */
+/* Completes the authors with the addresses, numbers and group members of the assignment's roster.
+ * Sets an item of `absent` for each person of the class who has no project. */
 static void add_class(const struct matcher *self, const struct person **absent)
 {
     struct roster *out = self->out;
@@ -304,8 +309,9 @@ static void add_class(const struct matcher *self, const struct person **absent)
     }
 }
 
-/* Returns owned: the unmatched authors, then `class_count` items for the people without a project,
- * whose rows a namesake must not get. A second link of an author is left out. */
+/* Returns an owned array: the unmatched authors, then `class_count` items for the people without a
+ * project, whose rows a namesake must not get. An author's second entry in the roster is left
+ * out. */
 static const struct person **list_sought(const struct matcher *self, size_t class_count)
 {
     struct roster *out = self->out;

@@ -19,7 +19,7 @@
 struct roster_row {
     struct person person; /* `name` NULL: the row is no student's */
     const char *group;    /* "" for none */
-    const char *project;  /* in an assignment's roster: the student's or the group's */
+    const char *project;  /* in an assignment: the project name of the student or group */
 };
 
 /* The people of an assignment. The members of a group are adjacent. */

@@ -1,3 +1,6 @@
+/* The file is parsed in its own encoding, and each cell remembers its byte range. Writing copies
+ * the original bytes and splices the changed cells in, so the file keeps the form in which its
+ * platform exported it. The separator is found by trying each candidate on the first rows. */
 #include "node/apps/exports/sheet.h"
 
 #include "node/apps/exports/csv.h"
@@ -10,7 +13,7 @@
 #include <string.h>
 #include <strings.h>
 
-#define SAMPLE_ROWS 50 /* that the separator is chosen by */
+#define SAMPLE_ROWS 50 /* the rows that are read to detect the separator */
 
 /* ---- characters ------------------------------------------------------------------------------ */
 
@@ -59,7 +62,7 @@ static size_t put_character(const struct sheet *self, size_t at, size_t end, str
     return 2;
 }
 
-/* Finds out what the bytes are; returns where the text begins. */
+/* Detects the encoding, and returns the length of the byte order mark. */
 static size_t find_encoding(struct sheet *self)
 {
     const uint8_t *at = self->bytes;
@@ -71,7 +74,7 @@ static size_t find_encoding(struct sheet *self)
         return 2;
     }
     if (len >= 4 && !at[0] != !at[1] && !at[0] == !at[2] && !at[1] == !at[3]) {
-        self->width = 2; /* plain letters with zeros between them */
+        self->width = 2; /* UTF-16 without a mark: every other byte is zero */
         self->is_big_endian = !at[0];
         return 0;
     }
@@ -80,8 +83,8 @@ static size_t find_encoding(struct sheet *self)
     return mark;
 }
 
-/* All letters together say which page it is, as with names in archives; but a spreadsheet writes
- * those of Windows. */
+/* Guesses the code page from the letters of all cells. Only Windows pages are candidates, because
+ * spreadsheets write those. */
 static void choose_page(struct sheet *self)
 {
     struct codepage_votes votes = {0};
@@ -96,7 +99,8 @@ static void choose_page(struct sheet *self)
 
 static bool is_line_end(uint32_t unit) { return unit == '\n' || unit == '\r'; }
 
-/* Returns where the cell at `at` ends; `self->len` and no separator there is the last one's end. */
+/* Returns the end of the cell at `at`: the offset of the next separator, line end or end of
+ * file. */
 static size_t cell_end(const struct sheet *self, size_t at, bool *is_quoted)
 {
     size_t w = self->width, end = self->len - self->len % w;
@@ -107,7 +111,7 @@ static size_t cell_end(const struct sheet *self, size_t at, bool *is_quoted)
                 continue;
             if (at + w >= end || unit_at(self, at + w) != '"')
                 break;
-            at += w; /* two of them are one */
+            at += w; /* a doubled quote is an escaped one */
         }
         at += at < end ? w : 0;
     }
@@ -117,7 +121,7 @@ static size_t cell_end(const struct sheet *self, size_t at, bool *is_quoted)
     return at;
 }
 
-/* Reads up to `rows_max` rows; returns where the next one begins. */
+/* Replaces the rows and cells with up to `rows_max` rows, read from the offset `at`. */
 static void read_rows(struct sheet *self, size_t at, size_t rows_max)
 {
     size_t w = self->width, end = self->len - self->len % w;
@@ -139,7 +143,8 @@ static void read_rows(struct sheet *self, size_t at, size_t rows_max)
     }
 }
 
-/* How many rows have as many cells as most have, each counted as that many; 0 where that is one. */
+/* Rates the current separator: the largest number of cells in rows of equal length. Rows with a
+ * single cell do not count. */
 static size_t rate_consistency(const struct sheet *self)
 {
     size_t best = 0;
@@ -153,7 +158,7 @@ static size_t rate_consistency(const struct sheet *self)
     return best;
 }
 
-/* "sep=;" says it, and is no row. */
+/* Reads Excel's line "sep=;". Returns the offset after it, or `from` if there is none. */
 static size_t read_separator_line(struct sheet *self, size_t from)
 {
     static const char word[] = "sep=";
@@ -225,7 +230,7 @@ static void read_texts(struct sheet *self)
     }
 }
 
-/* The first row that has a name for most columns that are not empty. */
+/* Finds the row of titles: the first with text in most of the used columns, and in at least two. */
 static bool find_head(struct sheet *self)
 {
     owned_mem bool *is_used = mem_new_array(self->cell_count + 1, sizeof *is_used);
@@ -322,7 +327,7 @@ static uint32_t decode_code_point(const char *at, size_t len)
     return point;
 }
 
-/* Appends UTF-8 as the table has its characters. */
+/* Converts UTF-8 to the table's encoding, and appends it. */
 static void encode_text(const struct sheet *self, const char *text, size_t len, struct buf *to)
 {
     for (size_t i = 0, step; i < len; i += step) {
@@ -350,7 +355,8 @@ static int by_place(const void *a, const void *b)
     return u64_compare(left->column, right->column);
 }
 
-/* Columns that the row lacks are added behind its last one. */
+/* Copies the file from the offset `from` up to the changed cell, writes that cell, and returns the
+ * offset to continue at. A short row is extended; `added` counts its new cells. */
 static size_t put_change(const struct sheet *self, const struct sheet_change *change, size_t from,
                          size_t *added, struct buf *to)
 {

@@ -1,10 +1,9 @@
-/* sheet: somebody else's table: read as people and their programs save it, and written again with
- * some cells changed and every other byte as it was. Pure.
+/* sheet: reads an uploaded CSV table, such as a worksheet or roster, and writes it back with some
+ * cells changed and every other byte preserved. Pure.
  *
- * It is in UTF-8, UTF-16 or a code page, and separated by commas, semicolons, tabs or bars. A line
- * "sep=;" in front is Excel's. Titles and empty rows may stand above the row with the columns'
- * names.
- */
+ * The encoding (UTF-8, UTF-16 or a code page) and the separator (comma, semicolon, tab or bar) are
+ * detected. Excel's first line "sep=;" is understood. Headings and empty rows may precede the row
+ * of column titles. */
 #ifndef NODE_APPS_EXPORTS_SHEET_H
 #define NODE_APPS_EXPORTS_SHEET_H
 
@@ -20,8 +19,8 @@
 #define SHEET_NONE      SIZE_MAX          /* no column; its cells are empty */
 
 struct sheet_cell {
-    size_t at, end;   /* its bytes, with the quotes */
-    const char *text; /* UTF-8, without quotes and blanks around it */
+    size_t at, end;   /* its range in the file, including quotes */
+    const char *text; /* UTF-8, without quotes and surrounding whitespace */
     bool is_quoted;
 };
 
@@ -37,8 +36,8 @@ struct sheet_change {
 struct sheet {
     const uint8_t *bytes; /* borrowed */
     size_t len;
-    size_t width;       /* bytes of a character's unit: 2 for UTF-16, else 1 */
-    bool is_big_endian; /* UTF-16 with the larger byte first */
+    size_t width;       /* bytes of a code unit: 2 for UTF-16, else 1 */
+    bool is_big_endian; /* only for UTF-16 */
     bool is_utf8;       /* else the bytes are of a code page, unless width is 2 */
     enum codepage page;
     char separator;
@@ -48,31 +47,31 @@ struct sheet {
     struct sheet_row *rows;
     size_t row_count;
     size_t row_capacity;
-    size_t head; /* the row with the columns' names; those behind it have data */
+    size_t head; /* the row of column titles; data follows it */
     char *texts;
     struct sheet_change *changes;
     size_t change_count;
     size_t change_capacity;
 };
 
-/* Errors: ERR_UNPROCESSABLE "worksheet-table" for what is no table, ERR_TOO_LARGE
- * "field-too-large". On failure there is nothing to free. */
+/* Parses `bytes`, which `out` borrows. Errors: ERR_UNPROCESSABLE "worksheet-table" if they are no
+ * table, ERR_TOO_LARGE "field-too-large". On failure there is nothing to free. */
 int sheet_read(struct sheet *out, const void *bytes, size_t len, struct err *err) ERR_CHECKED;
 void sheet_fini(struct sheet *self);
 #define owned_sheet __attribute__((cleanup(sheet_fini))) struct sheet
 
 /* Returns the text of a cell, "" where the row has none. Borrowed. */
 const char *sheet_text(const struct sheet *self, size_t row, size_t column);
-size_t sheet_columns(const struct sheet *self); /* of the head */
+size_t sheet_columns(const struct sheet *self); /* the number of cells in the row of titles */
 
 /* Returns the first column with this title in any case of ASCII, or SHEET_NONE. */
 size_t sheet_find_title(const struct sheet *self, const char *title);
 
-/* Notes a new text for a cell, which has none noted yet. */
+/* Records a copy of a cell's new text for sheet_write(). Call it at most once for each cell. */
 void sheet_set(struct sheet *self, size_t row, size_t column, const char *text);
 
-/* Appends the table with the changes. A code page has no room for every letter: what is not ASCII
- * is written there as HTML has it ("&#233;"). */
+/* Appends the table with the changes. A code page cannot represent every character, so there
+ * non-ASCII characters become HTML references ("&#233;"). */
 void sheet_write(struct sheet *self, struct buf *to);
 
 #endif

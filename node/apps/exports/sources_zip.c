@@ -1,7 +1,9 @@
-/* sources_zip: GET /evaluation/<id>/sources.zip: a folder with the files of each project.
+/* sources_zip: GET /evaluation/<id>/sources.zip returns a folder with the files of each project.
  *
- * libzip reads the content of its entries only when it closes the zip. So the bundles are unpacked
- * into one spool file first, a project in each step, and memory does not grow with the files. */
+ * The store has a project as a "bundle", an archive that may be a patch on a base bundle. Missing
+ * bundles are fetched from peers. libzip reads the content of its entries only when it closes the
+ * zip, so the bundles are unpacked into one spool file first, a project in each step. Memory
+ * therefore does not grow with the files. */
 #include "node/apps/exports/handlers.h"
 #include "node/request/pending.h"
 #include "proto/base/file.h"

@@ -1,3 +1,4 @@
+/* The word lists by which the titles and special cells of rosters and worksheets are recognised. */
 #include "node/apps/exports/titles.h"
 
 #include "proto/base/mem.h"
@@ -5,7 +6,8 @@
 
 #include <string.h>
 
-/* All words are written as people_letters() returns them, with a space on each side. */
+/* The words are normalised by people_letters() (lower case, without accents or punctuation), and
+ * have a space on each side. */
 static const char *const titles[TITLE_UNKNOWN] = {
     [TITLE_FULL_NAME] =
         " fullname studentname vollstandigername nomcomplet nombrecompleto nomecompleto "

@@ -1,5 +1,5 @@
-/* titles: the words of rosters and worksheets in common languages. Letter case, accents, spaces and
- * punctuation are ignored. Pure. */
+/* titles: recognises the column titles and special cells of rosters and worksheets, in common
+ * languages. Letter case, accents, spaces and punctuation are ignored. Pure. */
 #ifndef NODE_APPS_EXPORTS_TITLES_H
 #define NODE_APPS_EXPORTS_TITLES_H
 

@@ -1,3 +1,6 @@
+/* Matches the rows of a course platform's worksheet with projects, and fills in each matched row
+ * unless it is excused, locked or to be kept. Replaced marks, unmatched students and doubts about
+ * the matching go into the report. */
 #include "node/apps/exports/worksheet.h"
 
 #include "node/apps/exports/brief.h"
@@ -41,7 +44,7 @@ static void note_row(const struct filler *self, enum worksheet_kind kind, size_t
 
 /* ---- cells ----------------------------------------------------------------------------------- */
 
-/* "13.33 of 20; 4 of 6 tests passed", as brief_put() begins. */
+/* Recognises a comment of an earlier export by its start: "13.33 of 20; 4 of 6 tests passed". */
 static bool is_generated_comment(const char *comment)
 {
     size_t mark = strspn(comment, "0123456789.");

@@ -24,20 +24,20 @@ enum worksheet_kind {
     WORKSHEET_CAPPED,     /* `cell` is the maximum, written in place of `mark` */
     WORKSHEET_NO_ROW,     /* no row fits the student, or several do */
     WORKSHEET_NO_MARK,    /* the project has no mark; its rows stay */
-    WORKSHEET_NO_PROJECT, /* a student of the worksheet */
+    WORKSHEET_NO_PROJECT, /* a student of the worksheet has no project */
     WORKSHEET_WARNING,    /* `text` is a sentence */
 };
 
 struct worksheet_note {
     enum worksheet_kind kind;
     char *text; /* the student's name */
-    char *cell; /* "" where the kind has none, as is the next */
+    char *cell; /* `cell` and `mark` are "" if the kind does not use them */
     char *mark;
 };
 
 struct worksheet_report {
     size_t filled;        /* rows that have the evaluation's mark now */
-    size_t kept_comments; /* that somebody else wrote */
+    size_t kept_comments; /* comments that stay, because testmesh did not write them */
     uint32_t out_of;      /* the maximum that was used, in hundredths */
     struct worksheet_note *notes;
     size_t note_count;

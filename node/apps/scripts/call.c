@@ -1,3 +1,7 @@
+/* Runs scripts ("calls") for clients and peers. The scheduler in loadbalance/calls.h is a state
+ * machine without I/O. call_step() gives it each event and applies its effects: run a script here,
+ * send it to a peer, stop it or refuse it. If an effect fails at once, the failure is delivered
+ * later from the event loop, so call_step() is not re-entered for it. */
 #include "node/apps/scripts/call_inner.h"
 
 #include "proto/base/array.h"
@@ -8,7 +12,7 @@
 #include <event2/event.h>
 #include <string.h>
 
-/* Beside time and memory, which have options. */
+/* The fixed limits of a script. Its time and memory are configurable. */
 #define KEPT_BYTES   1048576 /* of each stream */
 #define OUTPUT_BYTES (UINT64_C(16) << 20)
 #define DISK_BYTES   (UINT64_C(64) << 20)
@@ -108,7 +112,7 @@ static void take_result(const struct call *self, struct job_result *from, struct
                                 .output = buf_take(&from->output.kept),
                                 .errors = buf_take(&from->errors.kept)};
     files_read(&out->files, self->is_apart ? from->folder : -1, CALL_SCRIPT);
-    mem_close_at(&from->folder); /* what is in it counts as memory of the next in this slot */
+    mem_close_at(&from->folder); /* its files would count as memory of the slot's next job */
 }
 
 static void on_done(void *arg, struct job *job, struct job_result *from)
@@ -168,9 +172,9 @@ static int start_job(struct call *self, unsigned slot, struct err *err)
     return self->job ? 0 : (int)err->code;
 }
 
-/* ---- what the machine wants ------------------------------------------------------------------ */
+/* ---- the scheduler's effects ----------------------------------------------------------------- */
 
-/* Whoever could not have it is told from the loop, as though it had been refused there. */
+/* Records that the call could not be started or sent. on_deferred() informs the scheduler. */
 static void defer_event(struct call *self, enum calls_event_kind deferred_event)
 {
     self->deferred_event = deferred_event;
@@ -186,7 +190,7 @@ static void run_call(struct call *self, unsigned slot)
     defer_event(self, CALLS_ENDED);
 }
 
-/* A client of ours is told by call_start(). */
+/* For a local client, call_start() finds the call freed and returns the error. */
 static void refuse_call(struct call *self)
 {
     if (self->peer)

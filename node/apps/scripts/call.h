@@ -1,7 +1,8 @@
-/* call: a script that somebody waits for: it runs here or at a peer, and leaves nothing behind.
+/* call: runs one script for a waiting client of POST /execute or POST /eval, on this node or on a
+ * peer. Nothing is stored.
  *
- * Where it runs is decided in loadbalance/calls.h. Calls have slots of their own, beside those of
- * modules, so that a script never waits for a test suite. All of it is for the loop's thread. */
+ * The state machine in loadbalance/calls.h chooses the node. Calls have their own slots, so a
+ * script never waits for a test suite. Use these functions only on the event loop's thread. */
 #ifndef NODE_APPS_SCRIPTS_CALL_H
 #define NODE_APPS_SCRIPTS_CALL_H
 
@@ -15,7 +16,7 @@
 #define CALL_SOURCE_MAX WIRE_SOURCE_MAX
 #define CALL_INPUT_MAX  WIRE_INPUT_MAX
 #define CALL_WAITING    1024
-#define CALL_BYTES_MAX  ((size_t)256 << 20) /* of all that run or wait */
+#define CALL_BYTES_MAX  ((size_t)256 << 20) /* the total of all running and queued calls */
 
 struct call;
 struct call_host;
@@ -27,17 +28,17 @@ struct call_config {
     const struct job_environment *environment; /* without packages */
     unsigned slots;                            /* scripts at a time */
     unsigned slot_first;                       /* the engine's slots from here on are for calls */
-    uint64_t memory_bytes;                     /* of one */
+    uint64_t memory_bytes;                     /* the limit of one script */
     bool is_unsandboxed;
 };
 
 /* Returns owned; copies `config`. */
 struct call_host *call_host_new(const struct call_config *config);
 
-/* The engine must be gone, and nobody may wait any more. NULL is fine. */
+/* The engine must have been freed, and no client may still wait. Accepts NULL. */
 void call_host_free(struct call_host *self);
 
-/* From now on takes nothing from peers. */
+/* Refuses further scripts from peers. Called when the node drains. */
 void call_host_close(struct call_host *self);
 
 struct call_spec {
@@ -45,10 +46,10 @@ struct call_spec {
     struct buf input;  /* for stdin; at most CALL_INPUT_MAX */
     struct buf args;   /* each ends with a zero byte; at most WIRE_ARGS_MAX */
     uint32_t limit_ms;
-    bool is_apart; /* stderr is wanted by itself, and the files too */
+    bool is_apart; /* return stderr separately, and the files that the script wrote */
 };
 
-/* Lent to the callback; what it takes out of the buffers is the caller's. */
+/* The result is valid during the callback, which may take over the contents of its buffers. */
 struct call_result {
     enum outcome outcome;
     int exit_code; /* as a shell has it: 128 + the signal */
@@ -59,8 +60,8 @@ struct call_result {
     bool is_unsandboxed; /* the node that ran it has no sandbox */
 };
 
-/* Called once, from the loop. `result` is NULL where it did not run by a fault of ours: then `err`
- * says why. `call` is freed when it returns. */
+/* Called once, from the event loop; the call is no longer valid. If a fault of the mesh kept the
+ * script from running, `result` is NULL and `err` says why. */
 typedef void call_done_fn(void *arg, const struct err *err, struct call_result *result);
 
 /* Runs a script, perhaps later. Takes the buffers out of `spec`. Returns borrowed, valid until
@@ -69,11 +70,11 @@ typedef void call_done_fn(void *arg, const struct err *err, struct call_result *
 struct call *call_start(struct call_host *self, struct call_spec *spec, call_done_fn *done,
                         void *arg, struct err *err);
 
-/* Nobody waits for it any more: ends it. `done` is not called, and `call` no longer valid. */
+/* Cancels a call whose client has left. `done` is not called, and `call` becomes invalid. */
 void call_drop(struct call *call);
 
 struct call_stats {
-    uint64_t outcomes[OUTCOME_COUNT]; /* of those that ran here, for whomever */
+    uint64_t outcomes[OUTCOME_COUNT]; /* of the scripts that ran here, also for peers */
     struct histogram took;
     unsigned slots, running, waiting;
 };

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-/* ---- who there is ---------------------------------------------------------------------------- */
+/* ---- finding peers --------------------------------------------------------------------------- */
 
 struct calls_peer *call_list_peers(const struct call_host *host, size_t *count)
 {
@@ -22,14 +22,14 @@ struct calls_peer *call_list_peers(const struct call_host *host, size_t *count)
     return peers;
 }
 
-/* ---- what is sent ---------------------------------------------------------------------------- */
+/* ---- sending --------------------------------------------------------------------------------- */
 
 static struct wire_bytes to_wire_bytes(const struct buf *from)
 {
     return (struct wire_bytes){.data = (const uint8_t *)from->data, .len = from->len};
 }
 
-/* An id and a `rid` are the same number to whoever asked: he has no two calls 2^32 apart. */
+/* The request id is the low 32 bits of the call's id. No two live calls are 2^32 ids apart. */
 bool call_send(struct call *self, uint64_t peer)
 {
     return host_send(self->host->config.host, peer,
@@ -72,7 +72,7 @@ static void put_result(const struct call_result *result, struct wire_return *out
     out->left_out = files->left_out;
 }
 
-/* Who cannot be told now will find out that it takes too long. */
+/* A failure to send is ignored, because the peer's call will time out. */
 void call_return(const struct call *self, enum wire_how_returned how,
                  const struct call_result *result)
 {

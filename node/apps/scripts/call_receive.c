@@ -6,7 +6,8 @@
 
 #include <string.h>
 
-/* A member that announces no Python announces no tier either. */
+/* Tier 0 means no sandbox, unless the peer announces no Python: then it announces no tier
+ * either. */
 static bool is_unsandboxed(const struct call_host *host, uint64_t peer)
 {
     struct swim_view view;
@@ -96,7 +97,7 @@ static void receive_return(struct call_host *host, uint64_t peer, const struct w
     struct call *call = find_sent(host, peer, msg->rid);
     struct call_result result = {0};
     if (!call)
-        return; /* nobody waits for it any more */
+        return; /* the call was cancelled, or is no longer with this peer */
     uint64_t id = call->id;
     call->sent_to = 0;
     bool is_done = msg->how == WIRE_RETURN_DONE && take_result(msg, &result);

@@ -1,4 +1,4 @@
-/* eval: POST /eval: runs a snippet and answers with what it printed. */
+/* eval: POST /eval runs a snippet of Python, and responds with its output. */
 
 #include "node/apps/scripts/call.h"
 #include "node/apps/scripts/handlers.h"
@@ -14,7 +14,7 @@ struct snippet {
     struct http_exchange *x;
     struct call *call;
     const struct auth *auth;
-    uint64_t account; /* whose; see auth_begin_call() */
+    uint64_t account; /* the account whose limit on running scripts this one counts against */
 };
 
 static void on_done(void *arg, const struct err *err, struct call_result *result)
@@ -82,7 +82,7 @@ void eval_handle(struct http_exchange *x, void *arg)
     http_reply_problem(x, &err);
 }
 
-/* In the words that clients of an older service know. */
+/* Returns the message that existing clients of /eval expect, and may change `status` for them. */
 static const char *choose_error_message(const struct http_exchange *x, const struct err *err,
                                         int *status)
 {

@@ -35,7 +35,7 @@ struct execution {
     enum field field;
     size_t bytes;
     struct call *call;
-    uint64_t account; /* whose; see auth_begin_call() */
+    uint64_t account; /* the account whose limit on running scripts this one counts against */
 };
 
 /* ---- the form -------------------------------------------------------------------------------- */
@@ -67,7 +67,7 @@ static int part_begin(void *state, const struct http_form_part *part, struct err
     unsigned field = 0;
     while (field < FIELD_OTHER && strcmp(fields[field].name, part->name) != 0)
         field++;
-    /* As the older service has it: what has no name is no file. */
+    /* For compatibility with existing clients, a part without a file name is not the script. */
     if (field == FIELD_FILE && (!part->filename || !*part->filename))
         field = FIELD_OTHER;
     self->field = (enum field)field;
@@ -148,8 +148,8 @@ static void put_file(struct json_out *out, const struct file *file)
     json_out_close_object(out);
 }
 
-/* What was written to stderr, between a line about the time limit and an end of line: the form of
- * the older service. */
+/* Writes the field "error" as existing clients expect it: a line about a timeout if there was one,
+ * the trimmed stderr, and a newline. */
 static void put_errors(struct json_out *out, const struct call_result *result)
 {
     static const char whitespace[] = " \t\r\n\f\v";
@@ -245,7 +245,7 @@ void execute_handle(struct http_exchange *x, void *arg)
     http_reply_problem(x, &err);
 }
 
-/* A problem document, in which clients of the older service find what they look for. */
+/* Adds the fields "output" and "files", which existing clients expect, to an error response. */
 void execute_refuse(const struct http_exchange *x, const struct err *err, struct http_refusal *out)
 {
     struct err missing = ERR_INIT;
@@ -255,6 +255,6 @@ void execute_refuse(const struct http_exchange *x, const struct err *err, struct
         buf_clear(&out->body);
         problem_write(&out->body, &missing, http_path(x), NULL, 0);
     }
-    out->body.len--; /* the object goes on */
+    out->body.len--; /* remove the closing brace */
     buf_puts(&out->body, ",\"output\":\"\",\"files\":[]}");
 }

@@ -1,3 +1,5 @@
+/* Walks a finished script's folder. The script is untrusted, so depth, entries and bytes are
+ * limited. */
 #include "node/apps/scripts/files.h"
 
 #include "proto/base/array.h"
@@ -88,7 +90,7 @@ static void visit_entry(struct walk *walk, int folder, const char *name, const c
     if (fstatat(folder, name, &st, AT_SYMLINK_NOFOLLOW) != 0 ||
         (!S_ISREG(st.st_mode) && !S_ISDIR(st.st_mode)))
         return;
-    /* The folder is nobody else's any more: what was seen is what is opened. */
+    /* No other process uses the folder, so the entry cannot have changed since fstatat(). */
     owned_fd int fd = openat(folder, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0 || (S_ISDIR(st.st_mode) && depth == DEPTH_MAX))
         walk->files->left_out++;
@@ -117,7 +119,7 @@ void files_read(struct files *self, int folder, const char *excluded)
     *self = (struct files){0};
     if (folder < 0)
         return;
-    (void)fchmod(folder, 0700); /* whatever the script did to it */
+    (void)fchmod(folder, 0700); /* the script may have removed the permissions */
     walk_folder(&walk, folder, NULL, excluded, 0);
 }
 

@@ -1,4 +1,4 @@
-/* files: what a script left in its folder. */
+/* files: collects the files that a script has written, for the response of POST /execute. */
 #ifndef NODE_APPS_SCRIPTS_FILES_H
 #define NODE_APPS_SCRIPTS_FILES_H
 
@@ -18,12 +18,12 @@ struct file {
 struct files {
     struct file *list; /* owned */
     size_t count;
-    uint32_t left_out; /* more there were, or larger ones, or they cannot be read */
+    uint32_t left_out; /* the entries that exceeded a limit or could not be read */
 };
 
-/* Reads the regular files below `folder` (a descriptor; -1: none) by their names; `excluded` is
- * left out, a name in the folder itself, and so is byte code. Follows no link. Nobody else must
- * have the folder any more. */
+/* Reads the regular files below the descriptor `folder` (-1 for none), in order of name. Skips the
+ * top-level name `excluded`, bytecode and symbolic links. No other process may still use the
+ * folder. */
 void files_read(struct files *self, int folder, const char *excluded);
 void files_fini(struct files *self);
 

@@ -1,4 +1,4 @@
-/* request: what a client says of a script, read. Pure. */
+/* request: parses the fields of POST /execute and POST /eval. Pure. */
 #ifndef NODE_APPS_SCRIPTS_REQUEST_H
 #define NODE_APPS_SCRIPTS_REQUEST_H
 
@@ -8,8 +8,8 @@
 #include <stdint.h>
 
 #define REQUEST_ARGS_MAX 65536 /* bytes of all arguments */
-#define REQUEST_MS       10000 /* that a script may take */
-#define REQUEST_MS_MAX   60000 /* … at the client's wish */
+#define REQUEST_MS       10000 /* the default time limit of a script */
+#define REQUEST_MS_MAX   60000 /* the highest time limit that a client may choose */
 
 /* Reads the arguments, `["-n", 3]`, and appends each with a zero byte behind it; an empty text has
  * none. Errors: ERR_INVALID "bad-json", ERR_UNPROCESSABLE "bad-call". */
