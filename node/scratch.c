@@ -1,13 +1,13 @@
 #include "node/scratch.h"
 
+#include "proto/base/dir.h"
 #include "proto/base/file.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -37,16 +37,13 @@ static void remove_if_abandoned(const char *path)
 
 static void sweep(const char *parent)
 {
-    DIR *dir = opendir(parent);
-    if (!dir)
-        return;
-    for (const struct dirent *entry = readdir(dir); entry; entry = readdir(dir)) {
-        if (strncmp(entry->d_name, PREFIX, strlen(PREFIX)) != 0)
+    owned_dir DIR *dir = opendir(parent);
+    for (const char *name; (name = dir_next_name(dir));) {
+        if (!str_starts_with(name, PREFIX))
             continue;
-        owned_mem char *path = mem_printf("%s/%s", parent, entry->d_name);
+        owned_mem char *path = mem_printf("%s/%s", parent, name);
         remove_if_abandoned(path);
     }
-    closedir(dir);
 }
 
 static int skip_file(void *self, int fd)

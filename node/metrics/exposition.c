@@ -1,11 +1,11 @@
 #include "node/metrics/exposition.h"
+#include "proto/base/str.h"
 
 #include <assert.h>
 #include <ctype.h>
 #include <inttypes.h>
 #include <math.h>
 #include <stdbool.h>
-#include <string.h>
 
 #define US_PER_S UINT64_C(1000000)
 
@@ -16,12 +16,6 @@ static bool is_word(const char *text)
     while (isalnum((unsigned char)*text) || *text == '_')
         text++;
     return *text == '\0';
-}
-
-static bool ends_with(const char *text, const char *end)
-{
-    size_t len = strlen(text), end_len = strlen(end);
-    return len > end_len && strcmp(text + len - end_len, end) == 0;
 }
 
 /* Backslash and line feed, and in labels the quotation mark, are written with a backslash. */
@@ -48,7 +42,7 @@ void exposition_family(struct exposition *self, enum exposition_kind kind, const
     static const char *const kinds[] = {[EXPOSITION_COUNTER] = "counter",
                                         [EXPOSITION_GAUGE] = "gauge",
                                         [EXPOSITION_HISTOGRAM] = "histogram"};
-    assert(is_word(name) && ends_with(name, "_total") == (kind == EXPOSITION_COUNTER));
+    assert(is_word(name) && str_ends_with(name, "_total") == (kind == EXPOSITION_COUNTER));
     self->family = name;
     self->kind = kind;
     buf_printf(self->to, "# HELP %s ", name);

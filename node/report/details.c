@@ -5,6 +5,7 @@
 #include "node/report/report.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -138,7 +139,7 @@ static bool is_selected_module(const struct page *self, const struct summary_mod
     const char *path = sight_plain_id(module->path);
     return module->phase == SUMMARY_FINISHED && (!self->project || self->project->p == module->p) &&
            (!self->module || strcmp(self->module, module->path) == 0) &&
-           (!self->test || strncmp(self->test, path, strlen(path)) == 0) &&
+           (!self->test || str_starts_with(self->test, path)) &&
            (!self->outcome || !view_tests_blob(module) || module->is_masked ||
             *count_of(&module->rec->tally, self->outcome) > 0);
 }

@@ -9,6 +9,7 @@
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
 #include "proto/base/opt.h"
+#include "proto/base/str.h"
 #include "runner/intake/layout.h"
 
 #include <inttypes.h>
@@ -397,7 +398,7 @@ bool document_shows_remark(const struct doc_grading *grading, const char *why)
     if (!doc_has_format(grading) || strcmp(why, LAYOUT_NO_PYTHON) != 0)
         return true;
     for (size_t i = 0; i < countof(titles); i++)
-        if (strncmp(grading->formats[0], titles[i], strlen(titles[i])) == 0)
+        if (str_starts_with(grading->formats[0], titles[i]))
             return false;
     return true;
 }

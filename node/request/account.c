@@ -1,6 +1,7 @@
 #include "node/request/account.h"
 
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 #include "proto/base/utf8.h"
 
 #include <inttypes.h>
@@ -120,7 +121,7 @@ struct doc_fact *account_deletion(const struct doc *doc, struct buf *value, size
     facts[0] = (struct doc_fact){.key = ACCOUNT_FACT, .rev = last_rev, .value = buf_str(value)};
     *count = 1;
     for (const struct doc_fact *at = doc_fact_after(doc, ACCOUNT_ROOM);
-         at && *count < DOC_FACTS_MAX && strncmp(at->key, ACCOUNT_ROOM, strlen(ACCOUNT_ROOM)) == 0;
+         at && *count < DOC_FACTS_MAX && str_starts_with(at->key, ACCOUNT_ROOM);
          at = doc_fact_after(doc, at->key))
         facts[(*count)++] = (struct doc_fact){.key = at->key, .rev = last_rev, .value = ""};
     return facts;

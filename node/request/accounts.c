@@ -1,8 +1,10 @@
 #include "node/request/accounts.h"
 
+#include "proto/base/array.h"
 #include "proto/base/byid.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
+#include "proto/base/u64.h"
 
 #include <assert.h>
 #include <string.h>
@@ -39,27 +41,20 @@ static uint64_t hash_of_email(const char *email)
     return hash_u64(folded, len);
 }
 
-static bool is_before(const struct place *a, const struct place *b)
+static int compare_entries(const void *key, const void *item)
 {
+    const struct place *a = key, *b = item;
     if (a->hash != b->hash)
-        return a->hash < b->hash;
+        return u64_compare(a->hash, b->hash);
     if (a->created_ms != b->created_ms)
-        return a->created_ms < b->created_ms;
-    return a->row && b->row && a->row->id < b->row->id;
+        return u64_compare(a->created_ms, b->created_ms);
+    return a->row && b->row ? u64_compare(a->row->id, b->row->id) : 0;
 }
 
 /* Returns the index of the first that is not before `what`. */
 static size_t index_of(const struct places *self, const struct place *what)
 {
-    size_t low = 0, high = self->count;
-    while (low < high) {
-        size_t mid = low + (high - low) / 2;
-        if (is_before(&self->list[mid], what))
-            low = mid + 1;
-        else
-            high = mid;
-    }
-    return low;
+    return array_lower_bound(what, self->list, self->count, sizeof *self->list, compare_entries);
 }
 
 static void add_place(struct places *self, const struct place *what)

@@ -1,5 +1,6 @@
 #include "node/submit/repositories.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "runner/git/reason.h"
 #include "runner/intake/fold.h"
@@ -22,22 +23,16 @@ struct names {
     size_t count;
 };
 
+static int by_folded_name(const void *folded, const void *item)
+{
+    return strcmp(folded, (*(struct given *const *)item)->folded);
+}
+
 /* Where it is, or belongs. */
 static bool find(const struct names *self, const char *folded, size_t *at)
 {
-    size_t low = 0, high = self->count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        int order = strcmp(self->items[middle]->folded, folded);
-        if (order == 0) {
-            *at = middle;
-            return true;
-        }
-        low = order < 0 ? middle + 1 : low;
-        high = order < 0 ? high : middle;
-    }
-    *at = low;
-    return false;
+    *at = array_lower_bound(folded, self->items, self->count, sizeof *self->items, by_folded_name);
+    return *at < self->count && strcmp(self->items[*at]->folded, folded) == 0;
 }
 
 static bool find_name(const struct names *self, const char *name, char *folded, size_t *at)

@@ -3,6 +3,7 @@
 
 #include "node/submit/repositories.h"
 #include "proto/base/mem.h"
+#include "proto/base/path.h"
 #include "runner/intake/nested.h"
 
 #include <string.h>
@@ -10,9 +11,7 @@
 /* A project at the top of an archive is named after the file that the user chose. */
 static char *top_name(const char *filename)
 {
-    const char *name = filename ? filename : "project";
-    const char *slash = strrchr(name, '/');
-    const char *base = slash ? slash + 1 : name;
+    const char *base = path_base_name(filename ? filename : "project");
     size_t stem = nested_stem(base, strlen(base));
     size_t len = stem ? stem : strlen(base);
     return len ? mem_strndup(base, len) : mem_strdup("project");
