@@ -7,7 +7,7 @@
 #include <event2/event.h>
 #include <string.h>
 
-static void is_alive(struct http_exchange *x, void *arg)
+static void respond_healthy(struct http_exchange *x, void *arg)
 {
     (void)arg;
     static const char ok[] = "ok\n";
@@ -15,7 +15,7 @@ static void is_alive(struct http_exchange *x, void *arg)
 }
 
 /* Asked before any body is read. */
-static int refuse(const struct http_exchange *x, void *arg, struct err *err)
+static int refuse_request(const struct http_exchange *x, void *arg, struct err *err)
 {
     (void)x;
     (void)arg;
@@ -24,31 +24,31 @@ static int refuse(const struct http_exchange *x, void *arg, struct err *err)
 }
 
 static const struct http_route routes[] = {
-    {.method = "GET", .pattern = "/healthz", .scope = HTTP_PUBLIC, .handler = is_alive},
-    {.method = "GET", .pattern = "/*rest", .scope = HTTP_GUARDED, .handler = is_alive},
-    {.method = "POST", .pattern = "/*rest", .scope = HTTP_GUARDED, .handler = is_alive},
-    {.method = "DELETE", .pattern = "/*rest", .scope = HTTP_GUARDED, .handler = is_alive},
+    {.method = "GET", .pattern = "/healthz", .scope = HTTP_PUBLIC, .handler = respond_healthy},
+    {.method = "GET", .pattern = "/*rest", .scope = HTTP_GUARDED, .handler = respond_healthy},
+    {.method = "POST", .pattern = "/*rest", .scope = HTTP_GUARDED, .handler = respond_healthy},
+    {.method = "DELETE", .pattern = "/*rest", .scope = HTTP_GUARDED, .handler = respond_healthy},
 };
 
-static bool names_port(const char *address)
+static bool has_fixed_port(const char *address)
 {
     const char *port = strrchr(address, ':');
     return port && strcmp(port, ":0") != 0;
 }
 
-static void begin(struct early *self)
+static void start_server(struct early *self)
 {
     static const char *const any[] = {"*", NULL};
     self->server =
         http_server_new(self->base, &(struct http_config){.routes = routes,
                                                           .route_count = countof(routes),
-                                                          .authorize = refuse,
+                                                          .authorize = refuse_request,
                                                           .hosts = any,
                                                           .limits = http_limits_default()});
     for (size_t i = 0; i < self->listen_count; i++) {
         struct err err = ERR_INIT;
         uint16_t port;
-        if (names_port(self->listen[i]) &&
+        if (has_fixed_port(self->listen[i]) &&
             http_server_listen(self->server, self->listen[i], &port, &err))
             log_warn("early_listen", "%s", err.text); /* the node will say more of that */
     }
@@ -57,7 +57,7 @@ static void begin(struct early *self)
 void early_answer(struct early *self)
 {
     if (!self->server)
-        begin(self);
+        start_server(self);
     event_base_loop(self->base, EVLOOP_NONBLOCK);
 }
 

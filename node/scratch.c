@@ -12,8 +12,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define PREFIX "testmesh-worker-"
-#define MARK   "SCRATCH" /* gets this name only when it is locked */
+#define PREFIX    "testmesh-worker-"
+#define LOCK_FILE "SCRATCH" /* gets this name only when it is locked */
 
 static void remove_folder(const char *path)
 {
@@ -27,15 +27,15 @@ static void remove_if_abandoned(const char *path)
     struct stat st;
     if (lstat(path, &st) != 0 || !S_ISDIR(st.st_mode) || st.st_uid != geteuid())
         return;
-    owned_mem char *mark = mem_printf("%s/" MARK, path);
-    owned_fd int fd = open(mark, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
+    owned_mem char *lock_path = mem_printf("%s/" LOCK_FILE, path);
+    owned_fd int fd = open(lock_path, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
     if (fd < 0 || flock(fd, LOCK_EX | LOCK_NB) != 0)
         return;
     log_info("scratch_abandoned", "path=%s deleting the folder of a killed worker", path);
     remove_folder(path);
 }
 
-static void sweep(const char *parent)
+static void remove_abandoned_folders(const char *parent)
 {
     owned_dir DIR *dir = opendir(parent);
     for (const char *name; (name = dir_next_name(dir));) {
@@ -46,14 +46,14 @@ static void sweep(const char *parent)
     }
 }
 
-static int skip_file(void *self, int fd)
+static int skip_file_sync(void *self, int fd)
 {
     (void)self;
     (void)fd;
     return 0;
 }
 
-static int skip_folder(void *self, const char *path)
+static int skip_folder_sync(void *self, const char *path)
 {
     (void)self;
     (void)path;
@@ -64,18 +64,19 @@ int scratch_open(struct scratch *self, const char *parent, struct err *err)
 {
     if (file_make_dirs(parent, 0755, err))
         return err->code;
-    sweep(parent);
+    remove_abandoned_folders(parent);
     owned_mem char *path = mem_printf("%s/" PREFIX "XXXXXX", parent);
     if (!mkdtemp(path))
         return err_set(err, ERR_IO, "create a folder in %s: %m", parent);
-    owned_mem char *mark = mem_printf("%s/" MARK, path);
-    owned_mem char *unlocked = mem_printf("%s.new", mark);
+    owned_mem char *lock_path = mem_printf("%s/" LOCK_FILE, path);
+    owned_mem char *unlocked = mem_printf("%s.new", lock_path);
     *self = (struct scratch){.path = steal_ptr(&path), .ops = disk_ops_system};
-    self->ops.sync = skip_file;
-    self->ops.sync_dir = self->ops.sync_all = skip_folder;
+    self->ops.sync = skip_file_sync;
+    self->ops.sync_dir = self->ops.sync_all = skip_folder_sync;
     self->lock = open(unlocked, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    if (self->lock < 0 || flock(self->lock, LOCK_EX | LOCK_NB) != 0 || rename(unlocked, mark) != 0)
-        return err_set(err, ERR_IO, "lock %s: %m", mark);
+    if (self->lock < 0 || flock(self->lock, LOCK_EX | LOCK_NB) != 0 ||
+        rename(unlocked, lock_path) != 0)
+        return err_set(err, ERR_IO, "lock %s: %m", lock_path);
     return 0;
 }
 

@@ -8,10 +8,10 @@
 #include <unistd.h>
 
 /* Where the mode cannot be changed, the probes find and report the consequence. */
-static void let_pass(const struct unsandboxed *self, bool may_pass)
+static void allow_traversal(const struct unsandboxed *self, bool is_allowed)
 {
     if (geteuid() == 0 && self->secrets[0] != NULL)
-        (void)chmod(self->secrets[0], self->data_mode | (may_pass ? S_IXOTH : 0));
+        (void)chmod(self->secrets[0], self->data_mode | (is_allowed ? S_IXOTH : 0));
 }
 
 int unsandboxed_init(struct unsandboxed *self, const struct node_options *options,
@@ -29,14 +29,15 @@ int unsandboxed_init(struct unsandboxed *self, const struct node_options *option
     }
     self->tests = self->installers =
         (struct restrictions){.helper = program, .secrets = (const char *const *)self->secrets};
-    let_pass(self, true);
+    allow_traversal(self, true);
     return 0;
 }
 
 void unsandboxed_settle(const struct unsandboxed *self, const char *why_no_sandbox)
 {
     owned_buf text = BUF_INIT;
-    let_pass(self, self->tests.has[RESTRICTION_USER] || self->installers.has[RESTRICTION_USER]);
+    allow_traversal(self,
+                    self->tests.has[RESTRICTION_USER] || self->installers.has[RESTRICTION_USER]);
     restrictions_describe(&self->tests, &text);
     buf_puts(&text, "; installers: ");
     restrictions_describe(&self->installers, &text);
@@ -54,7 +55,7 @@ void unsandboxed_print(const struct unsandboxed *self)
 
 void unsandboxed_fini(struct unsandboxed *self)
 {
-    let_pass(self, false);
+    allow_traversal(self, false);
     for (size_t i = 0; i < countof(self->secrets); i++)
         free(self->secrets[i]);
 }

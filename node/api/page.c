@@ -31,12 +31,12 @@ struct pages {
 };
 
 /* Text of strangers cannot become markup or a script under it. */
-static const char policy[] =
+static const char security_policy[] =
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
     "form-action 'self'; base-uri 'none'; frame-ancestors 'none'; require-trusted-types-for "
     "'script'; trusted-types 'none'";
 
-static const char *type_of(const char *name)
+static const char *content_type_of(const char *name)
 {
     const char *end = strrchr(name, '.');
     if (strcmp(end, ".js") == 0)
@@ -53,7 +53,7 @@ static int read_file(const struct backend *self, const char *name, struct buf *o
 
 /* A file without indentation and comments, which browsers need not load. A comment of web/ has one
  * line. */
-static void put_plain(const unsigned char *bytes, size_t len, struct buf *out)
+static void put_minified(const unsigned char *bytes, size_t len, struct buf *out)
 {
     const char *at = (const char *)bytes;
     for (const char *end = at + len; at < end;) {
@@ -83,7 +83,7 @@ void page_open(struct backend *self)
     self->pages = mem_new(sizeof *self->pages);
     hash_init(&state);
     for (size_t i = 0; i < countof(assets); i++) {
-        put_plain(assets[i].bytes, *assets[i].len, &self->pages->files[i]);
+        put_minified(assets[i].bytes, *assets[i].len, &self->pages->files[i]);
         hash_update(&state, self->pages->files[i].data, self->pages->files[i].len);
     }
     hash_final(&state, &hash);
@@ -94,8 +94,8 @@ void page_open(struct backend *self)
  * those of two versions. */
 static void put_page(const struct backend *self, const char *text, struct buf *out)
 {
-    static const char mark[] = "{assets}";
-    for (const char *at; (at = strstr(text, mark)); text = at + strlen(mark)) {
+    static const char placeholder[] = "{assets}";
+    for (const char *at; (at = strstr(text, placeholder)); text = at + strlen(placeholder)) {
         buf_append(out, text, (size_t)(at - text));
         buf_printf(out, "/assets/%s", self->pages->version);
     }
@@ -107,13 +107,13 @@ void page_show(struct http_exchange *x, void *arg)
     const struct backend *self = arg;
     struct err err = ERR_INIT;
     owned_buf page = BUF_INIT;
-    owned_buf own = BUF_INIT;
-    if (self->config.web_dir && read_file(self, "page.html", &own, &err)) {
+    owned_buf from_disk = BUF_INIT;
+    if (self->config.web_dir && read_file(self, "page.html", &from_disk, &err)) {
         http_reply_problem(x, &err);
         return;
     }
-    put_page(self, self->config.web_dir ? buf_str(&own) : (const char *)web_page_html, &page);
-    http_set_header(x, "Content-Security-Policy", policy);
+    put_page(self, self->config.web_dir ? buf_str(&from_disk) : (const char *)web_page_html, &page);
+    http_set_header(x, "Content-Security-Policy", security_policy);
     http_set_header(x, "Referrer-Policy", "no-referrer");
     http_set_header(x, "Cache-Control", "no-cache");
     http_set_header(x, "Vary", "Accept");
@@ -127,7 +127,7 @@ bool page_is_wanted(const struct http_exchange *x)
     return accept && strstr(accept, "text/html");
 }
 
-static const struct asset *find(const char *name)
+static const struct asset *find_asset(const char *name)
 {
     for (size_t i = 0; i < countof(assets); i++)
         if (strcmp(assets[i].name, name) == 0)
@@ -139,20 +139,20 @@ void page_asset(struct http_exchange *x, void *arg)
 {
     const struct backend *self = arg;
     struct err err = ERR_INIT;
-    const struct asset *asset = find(http_param(x, "name"));
+    const struct asset *asset = find_asset(http_param(x, "name"));
     if (!asset ||
         (!self->config.web_dir && strcmp(http_param(x, "version"), self->pages->version) != 0)) {
         err_set(&err, ERR_NOT_FOUND, "this node has no such file");
         http_reply_problem(x, &err);
         return;
     }
-    owned_buf own = BUF_INIT;
+    owned_buf from_disk = BUF_INIT;
     if (!self->config.web_dir) {
         http_set_header(x, "Cache-Control", "public, max-age=31536000, immutable");
-        http_reply(x, 200, type_of(asset->name), &self->pages->files[asset - assets]);
-    } else if (read_file(self, asset->name, &own, &err)) {
+        http_reply(x, 200, content_type_of(asset->name), &self->pages->files[asset - assets]);
+    } else if (read_file(self, asset->name, &from_disk, &err)) {
         http_reply_problem(x, &err);
     } else {
-        http_reply_take(x, 200, type_of(asset->name), &own);
+        http_reply_take(x, 200, content_type_of(asset->name), &from_disk);
     }
 }

@@ -9,7 +9,7 @@
 
 #define US_PER_S UINT64_C(1000000)
 
-static bool is_word(const char *text)
+static bool is_identifier(const char *text)
 {
     if (!isalpha((unsigned char)*text) && *text != '_')
         return false;
@@ -42,7 +42,7 @@ void exposition_family(struct exposition *self, enum exposition_kind kind, const
     static const char *const kinds[] = {[EXPOSITION_COUNTER] = "counter",
                                         [EXPOSITION_GAUGE] = "gauge",
                                         [EXPOSITION_HISTOGRAM] = "histogram"};
-    assert(is_word(name) && str_ends_with(name, "_total") == (kind == EXPOSITION_COUNTER));
+    assert(is_identifier(name) && str_ends_with(name, "_total") == (kind == EXPOSITION_COUNTER));
     self->family = name;
     self->kind = kind;
     buf_printf(self->to, "# HELP %s ", name);
@@ -55,21 +55,21 @@ static void put_head(struct exposition *self, const char *suffix,
                      const struct exposition_labels *labels, const char *le)
 {
     struct buf *to = self->to;
-    char before = '{';
+    char separator = '{';
     buf_puts(to, self->family);
     buf_puts(to, suffix);
     for (size_t i = 0; labels && i < EXPOSITION_LABELS && labels->pairs[i].name; i++) {
-        assert(is_word(labels->pairs[i].name) && labels->pairs[i].value);
-        buf_printf(to, "%c%s=\"", before, labels->pairs[i].name);
+        assert(is_identifier(labels->pairs[i].name) && labels->pairs[i].value);
+        buf_printf(to, "%c%s=\"", separator, labels->pairs[i].name);
         put_escaped(to, labels->pairs[i].value, true);
         buf_putc(to, '"');
-        before = ',';
+        separator = ',';
     }
     if (le) {
-        buf_printf(to, "%cle=\"%s\"", before, le);
-        before = ',';
+        buf_printf(to, "%cle=\"%s\"", separator, le);
+        separator = ',';
     }
-    if (before == ',')
+    if (separator == ',')
         buf_putc(to, '}');
     buf_putc(to, ' ');
 }

@@ -51,19 +51,19 @@ static size_t find_route(const struct backend *backend, const char *method, cons
     return at;
 }
 
-void metrics_answered(const struct http_answered *what, void *arg)
+void metrics_answered(const struct http_answered *response, void *arg)
 {
     struct backend *backend = arg;
     struct metrics_http *self = backend->http;
-    size_t at = find_route(backend, what->method, what->pattern);
-    int class = what->status / 100;
+    size_t at = find_route(backend, response->method, response->pattern);
+    int class = response->status / 100;
     self->routes[at].answers[class > 0 && class < METRICS_CLASSES ? class : 0]++;
-    histogram_add(&self->routes[at].took, what->took_us);
-    self->bytes_in += what->bytes_in;
-    self->bytes_out += what->bytes_out;
-    if (!what->problem)
+    histogram_add(&self->routes[at].took, response->took_us);
+    self->bytes_in += response->bytes_in;
+    self->bytes_out += response->bytes_out;
+    if (!response->problem)
         return;
-    size_t row = (size_t)(what->problem - problem_at(0));
+    size_t row = (size_t)(response->problem - problem_at(0));
     self->problems[row]++;
     self->refused[row] += at < backend->route_count && backend->routes[at].handler == upload_handle;
 }
@@ -114,7 +114,7 @@ static void put_reasons(struct exposition *out, const char *name, const char *he
             exposition_uint(out, EXPOSITION_LABEL("reason", row->code), counts[i]);
 }
 
-static uint64_t accepted(const struct backend *backend)
+static uint64_t count_accepted_uploads(const struct backend *backend)
 {
     uint64_t count = 0;
     for (size_t at = 0; at < backend->route_count; at++)
@@ -138,7 +138,8 @@ void metrics_put_http(struct exposition *out, const struct backend *backend,
     put_reasons(out, "testmesh_uploads_refused_total", "Refused evaluations, by reason.",
                 backend->http->refused);
     exposition_counter(out, "testmesh_uploads_accepted_total",
-                       "Accepted evaluations, including repeated requests.", accepted(backend));
+                       "Accepted evaluations, including repeated requests.",
+                       count_accepted_uploads(backend));
     exposition_gauge(out, "testmesh_uploads_in_progress",
                      "Uploads that are being received, unpacked or stored.",
                      submit_jobs_count(backend));

@@ -83,7 +83,7 @@ static void put_members(struct exposition *out, const struct swim *swim)
 
 /* ---- counters of the machines ---------------------------------------------------------------- */
 
-#define SOURCES 12
+#define SOURCES_MAX 12
 
 /* One family, and the counters (host_each_counter()) that are its samples. */
 struct family {
@@ -94,7 +94,7 @@ struct family {
     struct {
         const char *part, *counter;
         const char *value; /* of the label */
-    } sources[SOURCES];
+    } sources[SOURCES_MAX];
 };
 
 static const struct family families[] = {
@@ -288,23 +288,25 @@ static const struct family families[] = {
      {{"statuses", "waiting", NULL}}},
 };
 
-struct found {
+struct counter_value {
     const char *part, *counter;
     uint64_t value;
 };
 
 struct counters {
-    struct found *items;
-    size_t count, room;
+    struct counter_value *items;
+    size_t count, capacity;
 };
 
-static void collect(void *arg, const char *part, const char *name, uint64_t value)
+static void collect_counter(void *arg, const char *part, const char *name, uint64_t value)
 {
     struct counters *self = arg;
-    array_append(self->items, self->count, self->room, (struct found){part, name, value});
+    array_append(self->items, self->count, self->capacity,
+                 (struct counter_value){part, name, value});
 }
 
-static const struct found *find(const struct counters *self, const char *part, const char *counter)
+static const struct counter_value *find_counter(const struct counters *self, const char *part,
+                                                const char *counter)
 {
     for (size_t i = 0; i < self->count; i++)
         if (strcmp(self->items[i].counter, counter) == 0 && strcmp(self->items[i].part, part) == 0)
@@ -317,9 +319,9 @@ static void put_family(struct exposition *out, const struct family *family,
                        const struct counters *counters)
 {
     exposition_family(out, family->kind, family->name, family->help);
-    for (size_t i = 0; i < SOURCES && family->sources[i].part; i++) {
-        const struct found *found =
-            find(counters, family->sources[i].part, family->sources[i].counter);
+    for (size_t i = 0; i < SOURCES_MAX && family->sources[i].part; i++) {
+        const struct counter_value *found =
+            find_counter(counters, family->sources[i].part, family->sources[i].counter);
         if (found)
             exposition_uint(out,
                             family->label
@@ -333,7 +335,7 @@ void metrics_put_mesh(struct exposition *out, const struct backend *backend)
 {
     struct counters counters = {0};
     put_members(out, host_members(backend->config.host));
-    host_each_counter(backend->config.host, collect, &counters);
+    host_each_counter(backend->config.host, collect_counter, &counters);
     for (size_t i = 0; i < countof(families); i++)
         put_family(out, &families[i], &counters);
     free(counters.items);

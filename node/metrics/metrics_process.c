@@ -12,7 +12,7 @@
 /* "." and ".." and the folder's own are among them. */
 #define NOT_COUNTED 3
 
-static double seconds(struct timeval time)
+static double to_seconds(struct timeval time)
 {
     return (double)time.tv_sec + (double)time.tv_usec / 1e6;
 }
@@ -24,7 +24,7 @@ static void put_cpu(struct exposition *out)
         return;
     exposition_family(out, EXPOSITION_COUNTER, "process_cpu_seconds_total",
                       "CPU time of this process, without tests.");
-    exposition_real(out, EXPOSITION_NONE, seconds(used.ru_utime) + seconds(used.ru_stime));
+    exposition_real(out, EXPOSITION_NONE, to_seconds(used.ru_utime) + to_seconds(used.ru_stime));
 }
 
 static void put_memory(struct exposition *out)

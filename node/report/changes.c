@@ -2,11 +2,11 @@
 
 #include "proto/base/mem.h"
 
-void changes_picture_fini(struct changes_picture *self)
+void changes_fingerprint_fini(struct changes_fingerprint *self)
 {
     free(self->projects);
     free(self->modules);
-    *self = (struct changes_picture){0};
+    *self = (struct changes_fingerprint){0};
 }
 
 void changes_fini(struct changes *self)
@@ -16,9 +16,9 @@ void changes_fini(struct changes *self)
     *self = (struct changes){0};
 }
 
-void changes_reserve(struct changes_picture *self, size_t projects, size_t modules)
+void changes_reserve(struct changes_fingerprint *self, size_t projects, size_t modules)
 {
-    *self = (struct changes_picture){
+    *self = (struct changes_fingerprint){
         .projects = mem_new_array(projects + 1, sizeof *self->projects),
         .project_count = projects,
         .modules = mem_new_array(modules + 1, sizeof *self->modules),
@@ -38,7 +38,7 @@ static bool find_modules(const struct changes_module *before, size_t known,
     return known <= count;
 }
 
-bool changes_find(const struct changes_picture *before, const struct changes_picture *now,
+bool changes_find(const struct changes_fingerprint *before, const struct changes_fingerprint *now,
                   struct changes *out)
 {
     *out = (struct changes){.projects = mem_new_array(now->project_count + 1, sizeof(bool)),

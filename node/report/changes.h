@@ -19,7 +19,7 @@ struct changes_project {
     size_t module_count;
 };
 
-struct changes_picture {
+struct changes_fingerprint {
     struct changes_project *projects;
     size_t project_count;
     struct changes_module *modules; /* of all projects, one after the other */
@@ -35,15 +35,15 @@ struct changes {
 };
 
 /* Both zeroed and without arrays, or of changes_reserve(). */
-void changes_picture_fini(struct changes_picture *self);
+void changes_fingerprint_fini(struct changes_fingerprint *self);
 void changes_fini(struct changes *self);
 
 /* Makes the arrays, zeroed. */
-void changes_reserve(struct changes_picture *self, size_t projects, size_t modules);
+void changes_reserve(struct changes_fingerprint *self, size_t projects, size_t modules);
 
 /* Compares, and fills `out` (changes_fini). Returns false if something that was there is gone or is
  * another now: no list of what is new can tell that, so the whole must be shown. */
-bool changes_find(const struct changes_picture *before, const struct changes_picture *now,
+bool changes_find(const struct changes_fingerprint *before, const struct changes_fingerprint *now,
                   struct changes *out);
 
 #endif

@@ -18,8 +18,8 @@ struct code {
     bool is_list;
 };
 
-static int walk(const struct project_files *files, const struct bundle_visitor *visitor, void *arg,
-                struct err *err)
+static int walk_files(const struct project_files *files, const struct bundle_visitor *visitor,
+                      void *arg, struct err *err)
 {
     int fd = files->pending.blob_fd;
     return fd < 0 ? 0 : patched_walk_project(files->base_fd, fd, visitor, arg, err);
@@ -59,7 +59,7 @@ static int put_list(const struct project_files *files, struct buf *to, struct er
     json_out_init(&list.out, to);
     json_out_open_object(&list.out);
     json_out_key_array(&list.out, "files");
-    if (walk(files, &visitor, &list, err))
+    if (walk_files(files, &visitor, &list, err))
         return err->code;
     json_out_close_array(&list.out);
     json_out_key_uint(&list.out, "more", list.count > FILES_MAX ? list.count - FILES_MAX : 0);
@@ -73,8 +73,8 @@ struct file {
     const char *path;
     bool is_found;
     uint64_t bytes;
-    char *link;       /* says where it leads; NULL for a file */
-    struct buf start; /* at most TEXT_MAX_BYTES */
+    char *link;               /* says where it leads; NULL for a file */
+    struct buf start_request; /* at most TEXT_MAX_BYTES */
 };
 
 static int begin_file(void *arg, const struct tar_item *item, struct err *err)
@@ -92,10 +92,10 @@ static int begin_file(void *arg, const struct tar_item *item, struct err *err)
 static int take_content(void *arg, const char *bytes, size_t len, struct err *err)
 {
     struct file *self = arg;
-    size_t room = TEXT_MAX_BYTES - self->start.len;
+    size_t free_bytes = TEXT_MAX_BYTES - self->start.len;
     (void)err;
     if (self->is_found)
-        buf_append(&self->start, bytes, len < room ? len : room);
+        buf_append(&self->start, bytes, len < free_bytes ? len : free_bytes);
     return 0;
 }
 
@@ -140,7 +140,7 @@ static int put_file(const struct project_files *files, const char *path, struct 
 {
     static const struct bundle_visitor visitor = {.begin = begin_file, .content = take_content};
     struct file file = {.path = path};
-    int rc = walk(files, &visitor, &file, err);
+    int rc = walk_files(files, &visitor, &file, err);
     rc = rc == ERR_CANCELLED ? 0 : rc;
     if (!rc && !file.is_found)
         rc = err_refuse(err, ERR_NOT_FOUND, "file-not-found", "the project has no file %.200s",
@@ -177,7 +177,7 @@ static void respond(struct pending *pending)
     pending_work(pending, QUEUE_REPORTS, respond_in_pool, NULL);
 }
 
-static void start(const struct request *request, const struct doc *doc, bool is_list)
+static void start_request(const struct request *request, const struct doc *doc, bool is_list)
 {
     static const struct pending_kind kind = {.fini = project_files_fini};
     struct err err = ERR_INIT;
@@ -191,6 +191,12 @@ static void start(const struct request *request, const struct doc *doc, bool is_
     project_files_open(&self->files, doc->id, &project, respond);
 }
 
-void code_list(const struct request *request, const struct doc *doc) { start(request, doc, true); }
+void code_list(const struct request *request, const struct doc *doc)
+{
+    start_request(request, doc, true);
+}
 
-void code_show(const struct request *request, const struct doc *doc) { start(request, doc, false); }
+void code_show(const struct request *request, const struct doc *doc)
+{
+    start_request(request, doc, false);
+}

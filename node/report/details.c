@@ -218,12 +218,12 @@ static void put_place(struct json_out *out, const struct explain_place *place)
     json_out_close_object(out);
 }
 
-static void put_words(struct json_out *out, const char *key, struct words words)
+static void put_span(struct json_out *out, const char *key, struct words span)
 {
-    if (!words.at)
+    if (!span.at)
         return;
     json_out_key(out, key);
-    json_out_strn(out, words.at, words.len);
+    json_out_strn(out, span.at, span.len);
 }
 
 /* A failed `assert A == B`, as the feedback explains it. The text of a format stays whole. */
@@ -237,9 +237,9 @@ static void put_comparison(struct json_out *out, const json_t *record, const cha
     if (!found.expected.at)
         return;
     json_out_key_object(out, "comparison");
-    put_words(out, "check", found.check);
-    put_words(out, "expected", found.expected);
-    put_words(out, "got", found.got);
+    put_span(out, "check", found.check);
+    put_span(out, "expected", found.expected);
+    put_span(out, "got", found.got);
     json_out_close_object(out);
 }
 

@@ -179,7 +179,7 @@ bool document_has_mean(enum summary_status status)
     return status == SUMMARY_DONE || status == SUMMARY_FAILED;
 }
 
-static void put_only(struct json_out *out, uint64_t count, const char *how)
+static void put_order_note(struct json_out *out, uint64_t count, const char *how)
 {
     owned_mem char *note =
         count > 0 ? mem_printf("tests that failed %s: %llu", how, (unsigned long long)count) : NULL;
@@ -205,14 +205,14 @@ static void put_faults(struct json_out *out, const struct summary_project *proje
     json_out_close_array(out);
 }
 
-static void put_new_lines(struct json_out *out, const char *text, struct buf *said)
+static void put_new_lines(struct json_out *out, const char *text, struct buf *content)
 {
     for (const char *at = text ? text : ""; *at; at += *at == '\n') {
         owned_mem char *line = mem_strndup(at, strcspn(at, "\n"));
         at += strlen(line);
-        if (strstr(buf_str(said), line))
+        if (strstr(buf_str(content), line))
             continue;
-        buf_printf(said, "%s\n", line);
+        buf_printf(content, "%s\n", line);
         json_out_str(out, line);
     }
 }
@@ -221,13 +221,13 @@ static void put_new_lines(struct json_out *out, const char *text, struct buf *sa
 static void put_module_notes(struct json_out *out, const struct summary *summary,
                              const struct summary_project *project)
 {
-    owned_buf said = BUF_INIT;
+    owned_buf content = BUF_INIT;
     for (size_t m = 0; m < project->module_count; m++) {
         const struct summary_module *module = &summary->modules[project->first_module + m];
         size_t count;
         const struct doc_rec *const *recs = summary_records(module, &count);
         for (size_t i = 0; i < count; i++)
-            put_new_lines(out, recs[i]->notes, &said);
+            put_new_lines(out, recs[i]->notes, &content);
     }
 }
 
@@ -239,7 +239,7 @@ static void put_date_note(struct json_out *out, const struct summary_project *pr
         json_out_str(out, buf_str(&note));
 }
 
-static void put_compared(struct json_out *out, const char *text)
+static void put_mirror_comparison(struct json_out *out, const char *text)
 {
     owned_json *compared = text ? json_in_parse(text, strlen(text), NULL) : NULL;
     if (!json_is_object(compared))
@@ -290,7 +290,7 @@ static void put_project(struct json_out *out, const struct view *view,
     if (project->python)
         json_out_key_str(out, "python", project->python);
     put_optional(out, "recipe", project->recipe);
-    put_compared(out, project->compared);
+    put_mirror_comparison(out, project->compared);
     if (project->as_of)
         json_out_key_str(out, "as_of", project->as_of);
     json_out_key_array(out, "notes");
@@ -308,8 +308,10 @@ static void put_project(struct json_out *out, const struct view *view,
             mem_printf("tests left to the caller's machine: %llu", (unsigned long long)elsewhere);
         json_out_str(out, note);
     }
-    put_only(out, project->only_alone, "with other modules and passed when their module ran alone");
-    put_only(out, project->only_together, "without other modules and passed together with them");
+    put_order_note(out, project->only_alone,
+                   "with other modules and passed when their module ran alone");
+    put_order_note(out, project->only_together,
+                   "without other modules and passed together with them");
     json_out_close_array(out);
     put_faults(out, project);
     if (project->coverage > 0)
@@ -418,8 +420,8 @@ static void put_rows(struct rows *self, const struct doc_ignored *rows, size_t c
 }
 
 /* Functions that no project finished: then the limit is too short, or the test is at fault. */
-static void put_late(struct rows *self, const struct summary *summary,
-                     const struct doc_grading *grading)
+static void put_timeout_remarks(struct rows *self, const struct summary *summary,
+                                const struct doc_grading *grading)
 {
     for (size_t i = 0; i < summary->late_count && self->shown < DOC_IGNORED_MAX; i++) {
         owned_mem char *path = mem_printf("%s::%s", summary->late[i].path, summary->late[i].name);
@@ -441,7 +443,7 @@ static void put_all_rows(struct json_out *out, const struct view *view, bool rem
     const struct doc_req *req = remarks && view->is_student ? NULL : doc->req;
     json_out_key_array(out, remarks ? "remarks" : "ignored");
     if (req && remarks && summary->late_count > 0)
-        put_late(&rows, summary, req->grading);
+        put_timeout_remarks(&rows, summary, req->grading);
     if (req)
         put_rows(&rows, remarks ? req->remarks : req->ignored,
                  remarks ? req->remark_count : req->ignored_count);
@@ -573,9 +575,9 @@ char *document_tag(const struct doc *doc, const struct doc *review, const struct
 /* ---- what it looks like ---------------------------------------------------------------------- */
 
 /* By numbers alone: there may be tens of thousands. */
-static uint64_t module_text(const struct summary_module *module)
+static uint64_t hash_module(const struct summary_module *module)
 {
-    const uint64_t said[] = {
+    const uint64_t content[] = {
         module->phase,
         module->outcome,
         module->blame,
@@ -593,25 +595,25 @@ static uint64_t module_text(const struct summary_module *module)
         module->parts,
         module->rec ? module->rec->dig : 0,
     };
-    return hash_u64(said, sizeof said);
+    return hash_u64(content, sizeof content);
 }
 
 /* But for the clocks of what runs. */
-static uint64_t project_text(struct buf *scratch, const struct view *view,
+static uint64_t hash_project(struct buf *scratch, const struct view *view,
                              const struct summary_project *project, const struct host_live *live,
                              size_t p)
 {
     struct json_out out;
-    struct summary_project still = *project;
-    if (still.phase != SUMMARY_FINISHED)
-        still.ms = 0;
+    struct summary_project without_clock = *project;
+    if (without_clock.phase != SUMMARY_FINISHED)
+        without_clock.ms = 0;
     buf_clear(scratch);
     json_out_init(&out, scratch);
-    put_project(&out, view, &still, live, p);
+    put_project(&out, view, &without_clock, live, p);
     return hash_u64(scratch->data, scratch->len);
 }
 
-static uint64_t rest_text(struct buf *scratch, const struct view *view)
+static uint64_t hash_remarks(struct buf *scratch, const struct view *view)
 {
     struct json_out out;
     buf_clear(scratch);
@@ -624,20 +626,20 @@ static uint64_t rest_text(struct buf *scratch, const struct view *view)
     return hash_u64(scratch->data, scratch->len);
 }
 
-void document_picture(struct changes_picture *picture, const struct view *view,
-                      const struct host_live *live)
+void document_fingerprint(struct changes_fingerprint *fingerprint, const struct view *view,
+                          const struct host_live *live)
 {
     const struct summary *summary = &view->summary;
     owned_buf scratch = BUF_INIT;
-    changes_reserve(picture, summary->project_count, summary->module_count);
+    changes_reserve(fingerprint, summary->project_count, summary->module_count);
     for (size_t p = 0; p < summary->project_count; p++)
-        picture->projects[p] = (struct changes_project){
-            .text = project_text(&scratch, view, &summary->projects[p], live, p),
+        fingerprint->projects[p] = (struct changes_project){
+            .text = hash_project(&scratch, view, &summary->projects[p], live, p),
             .module_count = summary->projects[p].module_count};
     for (size_t m = 0; m < summary->module_count; m++) {
         const struct summary_module *module = &summary->modules[m];
-        picture->modules[m] = (struct changes_module){
-            .name = hash_u64(module->path, strlen(module->path)), .text = module_text(module)};
+        fingerprint->modules[m] = (struct changes_module){
+            .name = hash_u64(module->path, strlen(module->path)), .text = hash_module(module)};
     }
-    picture->rest = rest_text(&scratch, view);
+    fingerprint->rest = hash_remarks(&scratch, view);
 }

@@ -14,9 +14,9 @@ void document_put(struct buf *text, const struct view *view, const struct host_l
 void document_put_project(struct buf *text, const struct view *view, const struct host_live *live,
                           uint64_t stale_ms, const struct summary_project *project);
 
-/* Fills `picture` (changes_picture_fini) with hashes of the document's parts. */
-void document_picture(struct changes_picture *picture, const struct view *view,
-                      const struct host_live *live);
+/* Fills `picture` (changes_fingerprint_fini) with hashes of the document's parts. */
+void document_fingerprint(struct changes_fingerprint *fingerprint, const struct view *view,
+                          const struct host_live *live);
 
 /* Text for an ETag; owned. It changes with all progress, but not with the clocks of running
  * modules. `review` may be NULL. */

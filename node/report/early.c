@@ -8,16 +8,16 @@
 #include <event2/event.h>
 #include <string.h>
 
-#define ASK_US         100000
+#define POLL_US        100000
 #define LINE_MAX_BYTES (2u << 20)
 
 /* A node that runs tests of the evaluation, or has done so. */
 struct source {
     struct early *owner;
     uint64_t peer;
-    uint64_t from;   /* the place in its lines */
-    struct buf rest; /* the beginning of a line */
-    bool is_asked;
+    uint64_t from;           /* the place in its lines */
+    struct buf partial_line; /* the beginning of a line */
+    bool is_polling;
     struct source *next;
 };
 
@@ -45,19 +45,19 @@ static void on_piece(void *arg, bool is_running, const struct capture_piece *pie
     struct source *source = arg;
     owned_buf text = BUF_INIT;
     (void)is_running;
-    source->is_asked = false;
+    source->is_polling = false;
     if (piece->len == 0)
         return;
     source->from = piece->next;
     const char *end = piece->bytes + piece->len;
     for (const char *at = piece->bytes; at < end;) {
         const char *stop = memchr(at, '\n', (size_t)(end - at));
-        if (source->rest.len < LINE_MAX_BYTES)
-            buf_append(&source->rest, at, (size_t)((stop ? stop : end) - at));
+        if (source->partial_line.len < LINE_MAX_BYTES)
+            buf_append(&source->partial_line, at, (size_t)((stop ? stop : end) - at));
         if (!stop)
             break;
-        put_event(&text, buf_str(&source->rest), source->rest.len);
-        buf_clear(&source->rest);
+        put_event(&text, buf_str(&source->partial_line), source->partial_line.len);
+        buf_clear(&source->partial_line);
         at = stop + 1;
     }
     if (text.len > 0) {
@@ -69,12 +69,12 @@ static void on_piece(void *arg, bool is_running, const struct capture_piece *pie
         event_active(source->owner->timer, EV_TIMEOUT, 0);
 }
 
-static void ask(struct source *source)
+static void poll_source(struct source *source)
 {
     const struct early *self = source->owner;
-    if (source->is_asked || http_stream_is_behind(self->x))
+    if (source->is_polling || http_stream_is_behind(self->x))
         return;
-    source->is_asked = true;
+    source->is_polling = true;
     host_peek_early(self->host, self->eval, source->peer, source->from, on_piece, source);
 }
 
@@ -99,7 +99,7 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
     for (size_t i = 0; i < count; i++)
         add_source(self, peers[i]);
     for (struct source *source = self->sources; source; source = source->next)
-        ask(source);
+        poll_source(source);
 }
 
 struct early *early_start(const struct request *request, uint64_t eval)
@@ -107,7 +107,7 @@ struct early *early_start(const struct request *request, uint64_t eval)
     struct early *self = mem_new(sizeof *self);
     *self = (struct early){.host = request->backend->config.host, .x = request->x, .eval = eval};
     self->timer = event_new(request->backend->config.base, -1, EV_PERSIST, on_tick, self);
-    event_add(self->timer, &(struct timeval){.tv_usec = ASK_US});
+    event_add(self->timer, &(struct timeval){.tv_usec = POLL_US});
     return self;
 }
 
@@ -118,7 +118,7 @@ void early_stop(struct early *self_owned)
     for (struct source *source = self_owned->sources, *next; source; source = next) {
         next = source->next;
         host_forget(self_owned->host, source);
-        buf_fini(&source->rest);
+        buf_fini(&source->partial_line);
         free(source);
     }
     event_free(self_owned->timer);

@@ -26,17 +26,17 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define LOOK_US       500000
-#define COMMENT_TICKS 30 /* 15 s */
-#define AT_ONCE       16 /* clients that are served before the loop looks at all else */
+#define POLL_US           500000
+#define COMMENT_TICKS     30 /* 15 s */
+#define STREAMS_PER_SLICE 16 /* clients that are served before the loop looks at all else */
 
 /* What a client has been told. */
-enum told { TOLD_NOTHING, TOLD_ALL, TOLD_TOO_LITTLE };
+enum sync_state { STREAM_NEW, STREAM_CURRENT, STREAM_BEHIND };
 
 struct stream {
     struct pending pending;
     struct watched *watched;
-    enum told told;
+    enum sync_state sync_state;
     struct early *early; /* or NULL */
     LIST_ENTRY(stream) links;
 };
@@ -47,20 +47,20 @@ struct watched {
     enum audience audience; /* each view has its own texts */
     struct event *timer;
     unsigned ticks;
-    bool is_asking;
-    bool is_looking; /* beside the loop, which then leaves all but the streams as it is */
+    bool is_refreshing;
+    bool is_rendering; /* beside the loop, which then leaves all but the streams as it is */
     LIST_HEAD(, stream) streams;
-    struct changes_picture picture; /* of the last look */
-    char etag[HTTP_ETAG];           /* "": not looked at yet */
+    struct changes_fingerprint fingerprint; /* of the last look */
+    char etag[HTTP_ETAG];                   /* "": not looked at yet */
     uint64_t stale_ms;
     bool is_over;
-    enum summary_status status; /* of the last look, as is … */
-    struct http_piece *state;   /* … NULL until somebody needs it */
-    struct http_piece *news;    /* what a round hands out; NULL where only some lack a state */
-    bool is_comment;            /* the news are none */
+    enum summary_status status;   /* of the last look, as is … */
+    struct http_piece *state;     /* … NULL until somebody needs it */
+    struct http_piece *broadcast; /* what a round hands out; NULL where only some lack a state */
+    bool is_comment;              /* the news are none */
     bool is_comment_due;
-    struct stream *turn; /* who is next in the round; NULL: there is none */
-    struct event *go_on; /* with the round */
+    struct stream *next_stream; /* who is next in the round; NULL: there is none */
+    struct event *resume_event; /* with the round */
     LIST_ENTRY(watched) links;
 };
 
@@ -106,7 +106,7 @@ static struct http_piece *piece_of_end(enum summary_status status)
 }
 
 /* What there is to tell at a look. */
-struct look {
+struct update {
     struct pool_job work; /* first */
     struct watched *watched;
     const struct doc *doc, *review; /* doc_view.h */
@@ -116,10 +116,10 @@ struct look {
     bool is_search;
     bool is_new;       /* it looks otherwise than at the last look */
     bool is_state_due; /* somebody lacks it */
-    struct http_piece *news, *state;
+    struct http_piece *broadcast, *state;
 };
 
-static void put_document(const struct look *self, struct buf *data, const struct changes *only)
+static void put_document(const struct update *self, struct buf *data, const struct changes *only)
 {
     if (self->is_search)
         search_put(self->watched->backend->config.store, data, self->doc);
@@ -128,8 +128,8 @@ static void put_document(const struct look *self, struct buf *data, const struct
 }
 
 /* `only` NULL: the whole. */
-static struct http_piece *piece_of(const struct look *self, const char *name,
-                                   const struct changes *only)
+static struct http_piece *render_event(const struct update *self, const char *name,
+                                       const struct changes *only)
 {
     struct watched *watched = self->watched;
     owned_buf data = BUF_INIT;
@@ -148,10 +148,10 @@ static void watched_free(struct watched *self)
     LIST_REMOVE(self, links);
     host_forget(self->backend->config.host, self);
     event_free(self->timer);
-    event_free(self->go_on);
-    changes_picture_fini(&self->picture);
+    event_free(self->resume_event);
+    changes_fingerprint_fini(&self->fingerprint);
     http_piece_drop(self->state);
-    http_piece_drop(self->news);
+    http_piece_drop(self->broadcast);
     free(self);
 }
 
@@ -159,34 +159,35 @@ static void watched_free(struct watched *self)
 static void stream_fini(struct pending *pending)
 {
     struct stream *self = (struct stream *)pending;
-    if (self->watched->turn == self)
-        self->watched->turn = LIST_NEXT(self, links);
+    if (self->watched->next_stream == self)
+        self->watched->next_stream = LIST_NEXT(self, links);
     LIST_REMOVE(self, links);
     early_stop(self->early);
 }
 
 /* The last word ends the answer. */
-static void send_to(struct stream *self, struct http_piece *piece)
+static void send_piece(struct stream *self, struct http_piece *piece)
 {
     http_stream_send(self->pending.request.x, piece);
-    self->told = TOLD_ALL;
+    self->sync_state = STREAM_CURRENT;
     if (self->watched->is_over)
         http_stream_end(pending_end(&self->pending).x);
 }
 
 /* An EventSource sends the header when it connects again; a new one can only write a URL. Quotes
  * are easily lost on the way. */
-static bool knows(const struct http_exchange *x, const char *etag)
+static bool has_version(const struct http_exchange *x, const char *etag)
 {
-    const char *said = http_query(x, "after");
-    if (!said)
-        said = http_header(x, "last-event-id");
-    if (!said)
+    const char *last_id = http_query(x, "after");
+    if (!last_id)
+        last_id = http_header(x, "last-event-id");
+    if (!last_id)
         return false;
-    said += strncmp(said, "W/", 2) == 0 ? 2 : 0;
-    said += *said == '"';
+    last_id += strncmp(last_id, "W/", 2) == 0 ? 2 : 0;
+    last_id += *last_id == '"';
     size_t len = strlen(etag) - 2;
-    return strncmp(said, etag + 1, len) == 0 && strspn(said + len, "\"") == strlen(said + len);
+    return strncmp(last_id, etag + 1, len) == 0 &&
+           strspn(last_id + len, "\"") == strlen(last_id + len);
 }
 
 /* What it had before it came still counts: then only a sign of life, or the end, is due. */
@@ -195,32 +196,32 @@ static void send_greeting(struct stream *to)
     const struct watched *watched = to->watched;
     struct http_piece *piece =
         watched->is_over ? piece_of_end(watched->status) : piece_of_comment();
-    send_to(to, piece);
+    send_piece(to, piece);
     http_piece_drop(piece);
 }
 
 /* Whether it is to get the whole document, and can take it. */
 static bool lacks_state(const struct stream *self)
 {
-    if (self->told == TOLD_NOTHING)
-        return !knows(self->pending.request.x, self->watched->etag);
-    return self->told == TOLD_TOO_LITTLE && !http_stream_is_behind(self->pending.request.x);
+    if (self->sync_state == STREAM_NEW)
+        return !has_version(self->pending.request.x, self->watched->etag);
+    return self->sync_state == STREAM_BEHIND && !http_stream_is_behind(self->pending.request.x);
 }
 
 /* Gives it what it lacks, if it has read what it got. */
-static void serve(struct stream *self)
+static void serve_stream(struct stream *self)
 {
     const struct watched *watched = self->watched;
     if (lacks_state(self)) {
         if (watched->state)
-            send_to(self, watched->state);
-    } else if (self->told == TOLD_NOTHING) {
+            send_piece(self, watched->state);
+    } else if (self->sync_state == STREAM_NEW) {
         send_greeting(self);
-    } else if (self->told == TOLD_ALL && watched->news) {
+    } else if (self->sync_state == STREAM_CURRENT && watched->broadcast) {
         if (!http_stream_is_behind(self->pending.request.x))
-            send_to(self, watched->news);
+            send_piece(self, watched->broadcast);
         else if (!watched->is_comment)
-            self->told = TOLD_TOO_LITTLE;
+            self->sync_state = STREAM_BEHIND;
     }
 }
 
@@ -232,64 +233,64 @@ static bool is_state_awaited(const struct watched *self)
     return false;
 }
 
-static void ask(struct watched *self);
+static void refresh_doc(struct watched *self);
 
 /* The rest comes after whatever else is due on the loop. Who came too late for the texts of this
  * round does not wait for the next tick. */
-static void serve_some(struct watched *self)
+static void serve_slice(struct watched *self)
 {
-    for (unsigned i = 0; i < AT_ONCE && self->turn; i++) {
-        struct stream *at = self->turn;
-        self->turn = LIST_NEXT(at, links);
-        serve(at);
+    for (unsigned i = 0; i < STREAMS_PER_SLICE && self->next_stream; i++) {
+        struct stream *at = self->next_stream;
+        self->next_stream = LIST_NEXT(at, links);
+        serve_stream(at);
     }
-    if (self->turn) {
-        event_add(self->go_on, &(struct timeval){0});
+    if (self->next_stream) {
+        event_add(self->resume_event, &(struct timeval){0});
         return;
     }
-    http_piece_drop(steal_ptr(&self->news));
+    http_piece_drop(steal_ptr(&self->broadcast));
     if (!self->state && is_state_awaited(self))
-        ask(self);
+        refresh_doc(self);
 }
 
-static void on_go_on(evutil_socket_t fd, short what, void *arg)
+static void on_resume(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
-    serve_some(arg);
+    serve_slice(arg);
 }
 
 /* ---- looking --------------------------------------------------------------------------------- */
 
-static struct http_piece *find_change(const struct look *look)
+static struct http_piece *find_change(const struct update *update)
 {
-    struct watched *self = look->watched;
-    struct changes_picture picture;
+    struct watched *self = update->watched;
+    struct changes_fingerprint fingerprint;
     struct changes changes = {0};
     struct http_piece *change = NULL;
-    bool is_first = self->picture.projects == NULL;
-    document_picture(&picture, &look->view, &look->live);
-    bool is_list = changes_find(&self->picture, &picture, &changes);
+    bool is_first = self->fingerprint.projects == NULL;
+    document_fingerprint(&fingerprint, &update->view, &update->live);
+    bool is_list = changes_find(&self->fingerprint, &fingerprint, &changes);
     if (!is_first)
-        change = is_list && !look->is_search ? piece_of(look, "change", &changes)
-                                             : piece_of(look, "state", NULL);
+        change = is_list && !update->is_search ? render_event(update, "change", &changes)
+                                               : render_event(update, "state", NULL);
     changes_fini(&changes);
-    changes_picture_fini(&self->picture);
-    self->picture = picture;
+    changes_fingerprint_fini(&self->fingerprint);
+    self->fingerprint = fingerprint;
     return change;
 }
 
 /* Whether it looks otherwise than at the last look. How stale it is counts in seconds. */
-static bool note_look(struct watched *self, const struct look *look, uint64_t stale_ms)
+static bool record_version(struct watched *self, const struct update *update, uint64_t stale_ms)
 {
     char etag[HTTP_ETAG];
     owned_mem char *tag =
-        document_tag(look->doc, look->review, &look->live, look->gaps, self->audience);
+        document_tag(update->doc, update->review, &update->live, update->gaps, self->audience);
     http_etag(tag, etag);
     if (strcmp(etag, self->etag) == 0 && stale_ms / 1000 == self->stale_ms / 1000)
         return false;
-    self->is_over = doc_is_final(look->doc);
-    self->status = summary_status_of(look->doc);
+    self->is_over = doc_is_final(update->doc);
+    self->status = summary_status_of(update->doc);
     self->stale_ms = stale_ms;
     memcpy(self->etag, etag, sizeof etag);
     http_piece_drop(steal_ptr(&self->state));
@@ -298,72 +299,72 @@ static bool note_look(struct watched *self, const struct look *look, uint64_t st
 
 static void begin_round(struct watched *self)
 {
-    self->is_comment = !self->news && self->is_comment_due;
+    self->is_comment = !self->broadcast && self->is_comment_due;
     if (self->is_comment)
-        self->news = piece_of_comment();
+        self->broadcast = piece_of_comment();
     self->is_comment_due = false;
-    self->turn = LIST_FIRST(&self->streams);
-    serve_some(self);
+    self->next_stream = LIST_FIRST(&self->streams);
+    serve_slice(self);
 }
 
-static bool make_texts(struct pool_job *work)
+static bool render_events(struct pool_job *work)
 {
-    struct look *look = (struct look *)work;
-    view_init(&look->view, look->doc, look->review, &look->live.live, look->gaps,
-              look->watched->audience);
-    if (look->is_new)
-        look->news = find_change(look);
-    if (look->is_state_due)
-        look->state = piece_of(look, "state", NULL);
-    view_fini(&look->view);
+    struct update *update = (struct update *)work;
+    view_init(&update->view, update->doc, update->review, &update->live.live, update->gaps,
+              update->watched->audience);
+    if (update->is_new)
+        update->broadcast = find_change(update);
+    if (update->is_state_due)
+        update->state = render_event(update, "state", NULL);
+    view_fini(&update->view);
     return false;
 }
 
-static void on_texts(struct pool_job *work)
+static void on_rendered(struct pool_job *work)
 {
-    owned_mem struct look *look = (struct look *)work;
-    struct watched *self = look->watched;
-    self->is_looking = false;
-    self->news = look->news;
-    if (look->state)
-        self->state = look->state;
-    doc_view_free(look->doc);
-    doc_view_free(look->review);
-    host_live_fini(&look->live);
+    owned_mem struct update *update = (struct update *)work;
+    struct watched *self = update->watched;
+    self->is_rendering = false;
+    self->broadcast = update->broadcast;
+    if (update->state)
+        self->state = update->state;
+    doc_view_free(update->doc);
+    doc_view_free(update->review);
+    host_live_fini(&update->live);
     begin_round(self);
 }
 
 /* Begins a round that tells everybody how the document here stands. During one nothing is looked
  * at: the next tick does it. */
-static void look(struct watched *self, const struct doc *doc, uint64_t stale_ms)
+static void publish_update(struct watched *self, const struct doc *doc, uint64_t stale_ms)
 {
-    if (self->turn || self->is_looking)
+    if (self->next_stream || self->is_rendering)
         return;
     struct gaps gaps = apps_gaps_of(self->backend, doc, self->audience);
-    struct look *look = mem_new(sizeof *look);
-    *look = (struct look){.work = {.step = make_texts, .done = on_texts},
-                          .watched = self,
-                          .doc = doc,
-                          .review = reviews_of(self->backend, doc, gaps),
-                          .gaps = gaps,
-                          .is_search = doc->req && doc->req->search};
-    host_live(self->backend->config.host, doc->id, &look->live);
-    look->is_new = note_look(self, look, stale_ms);
-    look->is_state_due = !self->state && is_state_awaited(self);
-    if (look->is_new || look->is_state_due) {
-        look->doc = doc_view_new(doc);
-        look->review = reviews_snapshot(look->review);
-        self->is_looking = true;
-        pool_submit(self->backend->config.pool, QUEUE_DOCUMENTS, &look->work);
+    struct update *update = mem_new(sizeof *update);
+    *update = (struct update){.work = {.step = render_events, .done = on_rendered},
+                              .watched = self,
+                              .doc = doc,
+                              .review = reviews_of(self->backend, doc, gaps),
+                              .gaps = gaps,
+                              .is_search = doc->req && doc->req->search};
+    host_live(self->backend->config.host, doc->id, &update->live);
+    update->is_new = record_version(self, update, stale_ms);
+    update->is_state_due = !self->state && is_state_awaited(self);
+    if (update->is_new || update->is_state_due) {
+        update->doc = doc_view_new(doc);
+        update->review = reviews_snapshot(update->review);
+        self->is_rendering = true;
+        pool_submit(self->backend->config.pool, QUEUE_DOCUMENTS, &update->work);
         return;
     }
-    host_live_fini(&look->live);
-    free(look);
+    host_live_fini(&update->live);
+    free(update);
     begin_round(self);
 }
 
 /* A document that cannot be read any more has no end to tell: clients come again, and are told. */
-static void give_up(struct watched *self)
+static void end_streams(struct watched *self)
 {
     for (struct stream *at = LIST_FIRST(&self->streams), *next; at; at = next) {
         next = LIST_NEXT(at, links);
@@ -376,42 +377,43 @@ static void on_blob(void *arg, struct blob_checked *result)
     struct watched *self = arg;
     const struct doc *doc = store_find(self->backend->config.store, self->id, NULL);
     (void)result;
-    self->is_asking = false;
+    self->is_refreshing = false;
     if (doc)
-        look(self, doc, 0);
+        publish_update(self, doc, 0);
     else
-        give_up(self);
+        end_streams(self);
 }
 
-static void on_asked(void *arg, uint64_t id, bool is_known, uint64_t stale_ms)
+static void on_refreshed(void *arg, uint64_t id, bool is_known, uint64_t stale_ms)
 {
     struct watched *self = arg;
     const struct doc *doc = store_find(self->backend->config.store, id, NULL);
     (void)is_known;
-    const struct doc_rec *lacks = doc ? search_lacks(self->backend->config.store, doc) : NULL;
-    if (lacks) {
-        host_blob(
-            self->backend->config.host,
-            &(struct host_wanted){id, lacks->node, &lacks->cases, STORE_EXT_CASES, BLOB_INSPECT},
-            on_blob, self);
+    const struct doc_rec *missing =
+        doc ? search_find_missing(self->backend->config.store, doc) : NULL;
+    if (missing) {
+        host_blob(self->backend->config.host,
+                  &(struct host_wanted){id, missing->node, &missing->cases, STORE_EXT_CASES,
+                                        BLOB_INSPECT},
+                  on_blob, self);
         return;
     }
-    self->is_asking = false;
+    self->is_refreshing = false;
     if (doc)
-        look(self, doc, stale_ms);
+        publish_update(self, doc, stale_ms);
     else
-        give_up(self);
+        end_streams(self);
 }
 
-static void ask(struct watched *self)
+static void refresh_doc(struct watched *self)
 {
-    if (self->is_asking)
+    if (self->is_refreshing)
         return;
-    self->is_asking = true;
+    self->is_refreshing = true;
     if (self->is_over) /* only those that were behind are left */
-        on_asked(self, self->id, true, 0);
+        on_refreshed(self, self->id, true, 0);
     else
-        host_ask(self->backend->config.host, self->id, on_asked, self);
+        host_ask(self->backend->config.host, self->id, on_refreshed, self);
 }
 
 static void on_tick(evutil_socket_t fd, short what, void *arg)
@@ -419,25 +421,26 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
     (void)fd;
     (void)what;
     struct watched *self = arg;
-    if (LIST_EMPTY(&self->streams) && !self->is_looking) {
+    if (LIST_EMPTY(&self->streams) && !self->is_rendering) {
         watched_free(self);
         return;
     }
     if (++self->ticks % COMMENT_TICKS == 0)
         self->is_comment_due = true;
-    ask(self);
+    refresh_doc(self);
 }
 
 void events_final(struct backend *self, uint64_t id)
 {
     for (struct watched *at = LIST_FIRST(&self->reports->watched); at; at = LIST_NEXT(at, links))
         if (at->id == id)
-            ask(at);
+            refresh_doc(at);
 }
 
 /* ---- a new client ---------------------------------------------------------------------------- */
 
-static struct watched *watch(struct backend *backend, uint64_t id, enum audience audience)
+static struct watched *find_or_add_watched(struct backend *backend, uint64_t id,
+                                           enum audience audience)
 {
     struct watched *self = LIST_FIRST(&backend->reports->watched);
     while (self && (self->id != id || self->audience != audience))
@@ -447,8 +450,8 @@ static struct watched *watch(struct backend *backend, uint64_t id, enum audience
     self = mem_new(sizeof *self);
     *self = (struct watched){.backend = backend, .id = id, .audience = audience};
     self->timer = event_new(backend->config.base, -1, EV_PERSIST, on_tick, self);
-    self->go_on = event_new(backend->config.base, -1, 0, on_go_on, self);
-    event_add(self->timer, &(struct timeval){.tv_usec = LOOK_US});
+    self->resume_event = event_new(backend->config.base, -1, 0, on_resume, self);
+    event_add(self->timer, &(struct timeval){.tv_usec = POLL_US});
     LIST_INSERT_HEAD(&backend->reports->watched, self, links);
     return self;
 }
@@ -477,17 +480,17 @@ void events_show(const struct request *request, const struct doc *doc)
     if (!http_stream_begin(x, "text/event-stream"))
         return;
     struct stream *self = pending_new(request, &kind, sizeof *self);
-    self->watched = watch(request->backend, doc->id, request_audience(request));
+    self->watched = find_or_add_watched(request->backend, doc->id, request_audience(request));
     /* Early failures do not pass through a view. */
     self->early = is_early && !request->viewer.is_student ? early_start(request, doc->id) : NULL;
     LIST_INSERT_HEAD(&self->watched->streams, self, links);
-    look(self->watched, doc, request->stale_ms);
+    publish_update(self->watched, doc, request->stale_ms);
 }
 
 void events_end_all(struct backend *self)
 {
     for (struct watched *at = LIST_FIRST(&self->reports->watched); at; at = LIST_NEXT(at, links))
-        give_up(at);
+        end_streams(at);
 }
 
 void events_free_all(struct backend *self)

@@ -99,7 +99,7 @@ static int read_listing(const struct http_exchange *x, struct listing *listing, 
     return 0;
 }
 
-static void answer_list(struct http_exchange *x, const struct listing *listing)
+static void send_list(struct http_exchange *x, const struct listing *listing)
 {
     owned_buf text = BUF_INIT;
     struct json_out out;
@@ -137,5 +137,5 @@ void listing_show(struct http_exchange *x, void *arg)
     store_each(listing.request.backend->config.store, before[0], before[1], list_entry, &listing);
     json_out_close_array(&listing.ids);
     json_out_close_array(&listing.items);
-    answer_list(x, &listing);
+    send_list(x, &listing);
 }

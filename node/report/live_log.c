@@ -58,7 +58,7 @@ static void put_text(struct json_out *out, const struct capture_piece *piece)
     json_out_key_str(out, "text", buf_str(&text));
 }
 
-static void answer(struct http_exchange *x, bool is_running, const struct capture_piece *piece)
+static void send_piece(struct http_exchange *x, bool is_running, const struct capture_piece *piece)
 {
     owned_buf text = BUF_INIT;
     struct json_out out;
@@ -77,7 +77,7 @@ static void answer(struct http_exchange *x, bool is_running, const struct captur
 
 /* ---- a module that has ended ----------------------------------------------------------------- */
 
-static bool answer_stored(struct pending *pending)
+static bool send_stored(struct pending *pending)
 {
     struct live_log *self = (struct live_log *)pending;
     struct err err = ERR_INIT;
@@ -96,16 +96,16 @@ static bool answer_stored(struct pending *pending)
     else if (self->is_plain)
         http_reply_take(pending->request.x, 200, "text/plain; charset=utf-8", &text);
     else
-        answer(pending->request.x, false, &piece);
+        send_piece(pending->request.x, false, &piece);
     return false;
 }
 
 static void read_stored(struct pending *pending)
 {
-    pending_work(pending, QUEUE_REPORTS, answer_stored, NULL);
+    pending_work(pending, QUEUE_REPORTS, send_stored, NULL);
 }
 
-static void answer_ended(struct live_log *self, const struct summary_module *module)
+static void fetch_stored(struct live_log *self, const struct summary_module *module)
 {
     size_t count;
     const struct doc_rec *const *recs = summary_records(module, &count);
@@ -126,7 +126,7 @@ static void answer_ended(struct live_log *self, const struct summary_module *mod
 
 static void poll_module(struct live_log *self);
 
-static void on_asked(void *arg, uint64_t id, bool is_known, uint64_t stale_ms)
+static void on_refreshed(void *arg, uint64_t id, bool is_known, uint64_t stale_ms)
 {
     (void)id;
     (void)is_known;
@@ -134,10 +134,10 @@ static void on_asked(void *arg, uint64_t id, bool is_known, uint64_t stale_ms)
     poll_module(arg);
 }
 
-static void ask_mesh(struct pending *pending)
+static void refresh_doc(struct pending *pending)
 {
     struct live_log *self = (struct live_log *)pending;
-    host_ask(pending->request.backend->config.host, self->peek.eval, on_asked, self);
+    host_ask(pending->request.backend->config.host, self->peek.eval, on_refreshed, self);
 }
 
 /* The module has ended only when its result is there, whether or not a node runs it now. */
@@ -149,13 +149,13 @@ static void on_output(void *arg, bool is_running, const struct capture_piece *pi
         clock_mono_ms() < self->until_ms && !self->viewing.pending.request.backend->is_draining;
     (void)is_running;
     if (piece->len == 0 && has_time)
-        pending_sleep(&self->viewing.pending, POLL_MS, ask_mesh);
+        pending_sleep(&self->viewing.pending, POLL_MS, refresh_doc);
     else
-        answer(pending_end(&self->viewing.pending).x, true,
-               piece->len > 0 || piece->next > 0 ? piece : &nothing);
+        send_piece(pending_end(&self->viewing.pending).x, true,
+                   piece->len > 0 || piece->next > 0 ? piece : &nothing);
 }
 
-static void peek(struct live_log *self)
+static void fetch_live_output(struct live_log *self)
 {
     host_peek(self->viewing.pending.request.backend->config.host, &self->peek, on_output, self);
 }
@@ -185,9 +185,9 @@ static void on_view(struct viewing *viewing, const struct view *view)
         self->peek.m = module->m;
         self->has_module = plan != NULL;
         self->plan = plan ? plan->hash : 0;
-        peek(self);
+        fetch_live_output(self);
     } else if (module) {
-        answer_ended(self, module);
+        fetch_stored(self, module);
     } else if (project && names_awaits_modules(&view->summary, project)) {
         on_output(self, false, &(struct capture_piece){0});
     } else {
@@ -210,7 +210,7 @@ static void poll_module(struct live_log *self)
     const struct doc *doc =
         store_find(self->viewing.pending.request.backend->config.store, self->peek.eval, NULL);
     if (doc && is_still_open(self, doc))
-        peek(self);
+        fetch_live_output(self);
     else
         find_module(self, doc);
 }
@@ -223,7 +223,7 @@ void live_log_show_parts(const struct request *request, uint64_t eval,
     struct live_log *self = pending_new(request, &kind, sizeof *self);
     self->peek.eval = eval;
     self->is_plain = true;
-    answer_ended(self, module);
+    fetch_stored(self, module);
 }
 
 void live_log_show(const struct request *request, const struct doc *doc)

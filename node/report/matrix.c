@@ -102,8 +102,8 @@ static void put_matrix(struct buf *text, struct view *view, const struct matrix 
     buf_putc(text, '\n');
 }
 
-static void answer(struct http_exchange *x, struct view *view, const struct matrix *matrix,
-                   const void *arg)
+static void send_matrix(struct http_exchange *x, struct view *view, const struct matrix *matrix,
+                        const void *arg)
 {
     (void)arg;
     const struct doc *doc = view->doc;
@@ -124,5 +124,5 @@ static void answer(struct http_exchange *x, struct view *view, const struct matr
 
 void matrix_show(const struct request *request, const struct doc *doc)
 {
-    matrix_read(request, doc, AUDIENCE_STAFF, answer, NULL);
+    matrix_read(request, doc, AUDIENCE_STAFF, send_matrix, NULL);
 }

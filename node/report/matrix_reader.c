@@ -22,7 +22,7 @@ static struct reports *cache_of(const struct reader *reader)
 }
 
 /* The key of a module's cells. Cells with replaced texts depend on the lists of both runs. */
-static struct hash list_of(const struct reader *reader, const struct summary_module *module)
+static struct hash cache_key_of(const struct reader *reader, const struct summary_module *module)
 {
     struct hash lists[2] = {module->rec->cases};
     if (module->second && module->second->rec)
@@ -32,7 +32,7 @@ static struct hash list_of(const struct reader *reader, const struct summary_mod
 
 static uint32_t *index_of(struct matrix_reader *self, const struct summary_module *module)
 {
-    const struct hash list = list_of(&self->reader, module);
+    const struct hash list = cache_key_of(&self->reader, module);
     uint64_t key;
     memcpy(&key, list.bytes, sizeof key);
     return table_at(&self->by_hash, key);
@@ -59,7 +59,7 @@ static enum reader_choice begin(struct reader *reader, const struct summary_modu
 {
     struct matrix_reader *self = (struct matrix_reader *)reader;
     struct reports *cache = cache_of(reader);
-    const struct hash list = list_of(reader, module);
+    const struct hash list = cache_key_of(reader, module);
     pthread_mutex_lock(&cache->cells_mutex);
     self->cells[reader->at] = cells_hold(cache->cells, &list);
     pthread_mutex_unlock(&cache->cells_mutex);
@@ -78,7 +78,7 @@ static void end(struct reader *reader, const struct summary_module *module, bool
 {
     struct matrix_reader *self = (struct matrix_reader *)reader;
     struct reports *cache = cache_of(reader);
-    const struct hash list = list_of(reader, module);
+    const struct hash list = cache_key_of(reader, module);
     struct cells_maker *maker = steal_ptr(&self->maker);
     if (!is_whole) {
         cells_maker_free(maker);

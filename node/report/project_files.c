@@ -2,7 +2,7 @@
 
 #include "proto/base/mem.h"
 
-static void refuse(struct pending *pending, const struct pending_blob *blob)
+static void refuse_missing_blob(struct pending *pending, const struct pending_blob *blob)
 {
     struct err err = ERR_INIT;
     pending_blob_error(blob, pending->blob_fd, "sources-gone", "no reachable node has the files",
@@ -14,7 +14,7 @@ static void on_bundle(struct pending *pending)
 {
     struct project_files *self = (struct project_files *)pending;
     if (pending->blob_fd < 0)
-        refuse(pending, &self->bundle);
+        refuse_missing_blob(pending, &self->bundle);
     else
         self->then(pending);
 }
@@ -23,7 +23,7 @@ static void on_base(struct pending *pending)
 {
     struct project_files *self = (struct project_files *)pending;
     if (pending->blob_fd < 0) {
-        refuse(pending, &self->base);
+        refuse_missing_blob(pending, &self->base);
         return;
     }
     self->base_fd = steal_fd(&pending->blob_fd);

@@ -100,8 +100,8 @@ static void add_missing(struct reader *self, const struct summary_module *module
 /* Lists the next blobs that are missing or damaged, beginning with the current module's. */
 static void find_missing(struct reader *self)
 {
-    size_t most = self->kind->fetch_max ? self->kind->fetch_max : self->count;
-    for (self->fetched = self->at; self->fetched < self->count && self->missing_count < most;) {
+    size_t limit = self->kind->fetch_max ? self->kind->fetch_max : self->count;
+    for (self->fetched = self->at; self->fetched < self->count && self->missing_count < limit;) {
         const struct summary_module *module = self->modules[self->fetched++];
         add_missing(self, module);
         if (needs_second(self, module))
@@ -343,7 +343,7 @@ static bool run_slice(struct pending *pending)
 
 static void fetch_missing(struct pending *pending);
 
-static void resume(struct pending *pending)
+static void resume_reading(struct pending *pending)
 {
     pending_work(pending, QUEUE_REPORTS, run_slice, fetch_missing);
 }
@@ -351,7 +351,7 @@ static void resume(struct pending *pending)
 static void fetch_missing(struct pending *pending)
 {
     struct reader *self = (struct reader *)pending;
-    pending_get_blobs(pending, self->doc->id, self->missing, self->missing_count, resume);
+    pending_get_blobs(pending, self->doc->id, self->missing, self->missing_count, resume_reading);
     self->missing_count = 0;
 }
 
@@ -363,5 +363,5 @@ void reader_start(struct reader *self)
         request->viewer.is_student ? request_audience(request) : self->recipient;
     self->gaps = apps_gaps_of(request->backend, self->doc, audience);
     self->review = reviews_snapshot(reviews_of(request->backend, self->doc, self->gaps));
-    resume(&self->pending);
+    resume_reading(&self->pending);
 }

@@ -17,13 +17,13 @@ static void put_text(struct json_out *out, const char *key, const json_t *texts)
 }
 
 /* As a person would tell it. */
-static void put_words(struct buf *words, const struct doc_found *found, const json_t *texts,
-                      uint32_t rounds)
+static void put_description(struct buf *description, const struct doc_found *found,
+                            const json_t *texts, uint32_t rounds)
 {
     static const char *const keys[] = {"input", "expected", "got", "error"};
     static const char *const titles[] = {"Input", "Expected", "Got", "Error"};
     static const struct {
-        const char *verdict, *words;
+        const char *verdict, *description;
     } heads[] = {{"runtime_error", "failed"},
                  {"time_limit", "exceeded the time limit"},
                  {"compile_error", "does not compile"}};
@@ -32,20 +32,20 @@ static void put_words(struct buf *words, const struct doc_found *found, const js
         if (strcmp(found->verdict, heads[i].verdict) != 0)
             continue;
         is_different = false;
-        buf_printf(words, "The %s%s %s:\n", found->program,
-                   strcmp(found->program, "tested") == 0 ? " program" : "", heads[i].words);
+        buf_printf(description, "The %s%s %s:\n", found->program,
+                   strcmp(found->program, "tested") == 0 ? " program" : "", heads[i].description);
     }
     if (is_different)
-        buf_puts(words, "Divergent test:\n");
+        buf_puts(description, "Divergent test:\n");
     for (size_t i = 0; i < countof(keys); i++) {
         const char *text = json_in_str(texts, keys[i], NULL);
         size_t len = text ? strlen(text) : 0;
         if (text)
-            buf_printf(words, "%s:\n%s%s", titles[i], text,
+            buf_printf(description, "%s:\n%s%s", titles[i], text,
                        len > 0 && text[len - 1] == '\n' ? "" : "\n");
     }
     if (rounds > 0)
-        buf_printf(words, "Finished in %" PRIu32 " iterations\n", rounds);
+        buf_printf(description, "Finished in %" PRIu32 " iterations\n", rounds);
 }
 
 static void put_example(struct json_out *out, const struct doc_found *found, const json_t *texts)
@@ -72,7 +72,7 @@ static void put_result(struct json_out *out, const struct doc *doc,
     const char *lost = state->lost                   ? state->lost->message
                        : plan && plan->setup.message ? plan->setup.message
                                                      : NULL;
-    owned_buf words = BUF_INIT;
+    owned_buf description = BUF_INIT;
     json_out_key_str(out, "verdict",
                      !is_done || (lost && !found) ? NULL
                      : found                      ? found->verdict
@@ -82,17 +82,17 @@ static void put_result(struct json_out *out, const struct doc *doc,
     json_out_key_bool(out, "incomplete", lost != NULL);
     if (is_done && found) {
         put_example(out, found, texts);
-        put_words(&words, found, texts, state->rounds);
+        put_description(&description, found, texts, state->rounds);
     } else {
         json_out_key(out, "counterexample");
         json_out_null(out);
         if (is_done && !lost)
-            buf_printf(&words, "No difference\nFinished in %" PRIu32 " iterations\n",
+            buf_printf(&description, "No difference\nFinished in %" PRIu32 " iterations\n",
                        state->rounds);
     }
     if (lost)
-        buf_printf(&words, "Some rounds could not be run: %s\n", lost);
-    json_out_key_str(out, "output", buf_str(&words));
+        buf_printf(&description, "Some rounds could not be run: %s\n", lost);
+    json_out_key_str(out, "output", buf_str(&description));
 }
 
 void search_put(const struct store *store, struct buf *text, const struct doc *doc)
@@ -119,14 +119,14 @@ void search_put(const struct store *store, struct buf *text, const struct doc *d
     buf_putc(text, '\n');
 }
 
-const struct doc_rec *search_lacks(const struct store *store, const struct doc *doc)
+const struct doc_rec *search_find_missing(const struct store *store, const struct doc *doc)
 {
     const struct doc_rec *found = doc->req && doc->req->search ? doc_search_state(doc).found : NULL;
     owned_fd int fd = found ? store_open_blob(store, &found->cases, STORE_EXT_CASES, NULL) : -1;
     return fd < 0 ? found : NULL;
 }
 
-static void answer(const struct request *request, const struct doc *doc)
+static void send_search(const struct request *request, const struct doc *doc)
 {
     owned_buf text = BUF_INIT;
     search_put(request->backend->config.store, &text, doc);
@@ -145,7 +145,7 @@ static void on_fetched(struct pending *pending)
     struct err err = ERR_INIT;
     const struct doc *doc = store_find(request.backend->config.store, id, &err);
     if (doc)
-        answer(&request, doc);
+        send_search(&request, doc);
     else
         http_reply_problem(request.x, &err);
 }
@@ -153,9 +153,9 @@ static void on_fetched(struct pending *pending)
 void search_respond(const struct request *request, const struct doc *doc)
 {
     static const struct pending_kind kind = {0};
-    const struct doc_rec *found = search_lacks(request->backend->config.store, doc);
+    const struct doc_rec *found = search_find_missing(request->backend->config.store, doc);
     if (!found) {
-        answer(request, doc);
+        send_search(request, doc);
         return;
     }
     struct fetching *self = pending_new(request, &kind, sizeof *self);

@@ -12,6 +12,6 @@ void search_put(const struct store *store, struct buf *text, const struct doc *d
 
 /* The record with the counterexample, if its texts are missing or damaged; else NULL, also for an
  * evaluation of tests. */
-const struct doc_rec *search_lacks(const struct store *store, const struct doc *doc);
+const struct doc_rec *search_find_missing(const struct store *store, const struct doc *doc);
 
 #endif

@@ -41,7 +41,7 @@ static void send_listing(struct http_exchange *x, const struct listing *tree)
 }
 
 /* Replaces the open patch with a temporary bundle of the whole tree. */
-static int merge(struct pending *pending, const struct patched *tree, struct err *err)
+static int flatten_patch(struct pending *pending, const struct patched *tree, struct err *err)
 {
     owned_fd int dir =
         open(store_tmp_dir(pending->request.backend->config.store), O_RDONLY | O_CLOEXEC);
@@ -61,7 +61,7 @@ static bool read_listed(struct pending *pending)
     if (!rc && self->wants_listing)
         send_listing(pending->request.x, &tree.merged);
     else if (!rc && self->files.base_fd >= 0)
-        rc = merge(pending, &tree, &err);
+        rc = flatten_patch(pending, &tree, &err);
     else if (!rc)
         pending->blob_bytes -= tree.bytes[PATCHED_PATCH].len + BUNDLE_LISTING_FRAME;
     if (rc)

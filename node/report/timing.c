@@ -85,7 +85,7 @@ static bool respond_in_pool(struct pending *pending)
 
 static void timing_fini(struct pending *pending) { doc_view_free(((struct timing *)pending)->doc); }
 
-static void respond(const struct request *request, const struct doc *doc, put_fn *put)
+static void start_report(const struct request *request, const struct doc *doc, put_fn *put)
 {
     static const struct pending_kind kind = {.fini = timing_fini};
     assert(!request->viewer.is_student);
@@ -100,10 +100,10 @@ static void respond(const struct request *request, const struct doc *doc, put_fn
 
 void timing_timeline(const struct request *request, const struct doc *doc)
 {
-    respond(request, doc, put_timeline);
+    start_report(request, doc, put_timeline);
 }
 
 void timing_bottleneck(const struct request *request, const struct doc *doc)
 {
-    respond(request, doc, put_bottleneck);
+    start_report(request, doc, put_bottleneck);
 }

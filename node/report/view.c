@@ -26,7 +26,7 @@ static const struct summary_module *full_module(const struct view *self,
 
 /* ---- the summary ----------------------------------------------------------------------------- */
 
-static void *copy(struct view *self, const void *from, size_t count, size_t size)
+static void *copy_array(struct view *self, const void *from, size_t count, size_t size)
 {
     self->arena = self->arena ? self->arena : arena_new(4096);
     void *to = arena_take(self->arena, (count + 1) * size);
@@ -85,7 +85,7 @@ static void replace_message(struct view *self, struct summary_module *module)
     if (!module->rec || !module->rec->message || !view_replaces_texts(self, module))
         return;
     const struct doc_rec *second = module->second ? module->second->rec : NULL;
-    struct doc_rec *rec = copy(self, module->rec, 1, sizeof *rec);
+    struct doc_rec *rec = copy_array(self, module->rec, 1, sizeof *rec);
     rec->message = second && second->message && second->outcome == rec->outcome ? second->message
                                                                                 : SECOND_NO_MESSAGE;
     module->rec = rec;
@@ -206,7 +206,7 @@ static bool may_hide(const struct summary *summary, enum audience audience)
 }
 
 /* Gives an attempt the mark that it has in its class. */
-static void follow_ledger(struct summary *summary, struct gaps_attempt attempt)
+static void apply_attempt_standing(struct summary *summary, struct gaps_attempt attempt)
 {
     struct summary_project *project = &summary->projects[0];
     if (attempt.is_withheld)
@@ -232,7 +232,7 @@ void view_init(struct view *out, const struct doc *doc, const struct doc *review
                          .recipient = audience};
     summary_init(&out->full, doc, live);
     if (out->full.hand_in.student && out->full.project_count == 1)
-        follow_ledger(&out->full, gaps.attempt);
+        apply_attempt_standing(&out->full, gaps.attempt);
     review_apply(&out->review, review, &out->full);
     choose_runs(out);
     *shown = out->full;
@@ -246,8 +246,9 @@ void view_init(struct view *out, const struct doc *doc, const struct doc *review
     shown->grading = NULL;
     if (!may_hide(&out->full, audience))
         return;
-    shown->projects = copy(out, shown->projects, shown->project_count, sizeof *shown->projects);
-    shown->modules = copy(out, shown->modules, shown->module_count, sizeof *shown->modules);
+    shown->projects =
+        copy_array(out, shown->projects, shown->project_count, sizeof *shown->projects);
+    shown->modules = copy_array(out, shown->modules, shown->module_count, sizeof *shown->modules);
     for (size_t p = 0; p < shown->project_count; p++)
         hide_project(out, &shown->projects[p]);
     if (audience == AUDIENCE_EARLY)
@@ -274,7 +275,7 @@ void view_fini(struct view *self)
     *self = (struct view){0};
 }
 
-static const struct scores *scores(struct view *self)
+static const struct scores *get_scores(struct view *self)
 {
     if (!self->has_scores)
         scores_init(&self->scores, &self->full, self->full.grading);
@@ -285,7 +286,7 @@ static const struct scores *scores(struct view *self)
 const struct scores *view_scores(struct view *self)
 {
     assert(!self->is_student);
-    return scores(self);
+    return get_scores(self);
 }
 
 /* ---- modules and tests ----------------------------------------------------------------------- */
@@ -328,9 +329,9 @@ struct view_test view_test(struct view *self, const struct summary_module *modul
     const struct summary_module *full = full_module(self, module);
     owned_json *record = record_owned ? record_owned : record_of_module(self, module);
     const char *name = json_in_str(record, "test", full->path);
-    const struct credit told = told_credit(record);
+    const struct credit credit = told_credit(record);
     enum visibility visibility =
-        sight_of(self->full.grading, self->audience, full->path, name, told.visibility);
+        sight_of(self->full.grading, self->audience, full->path, name, credit.visibility);
     if (module->is_masked && (visibility != VISIBILITY_ALL || strcmp(name, full->path) == 0))
         return (struct view_test){0};
     char letter = cell_letter(json_in_str(record, "outcome", ""));
@@ -339,18 +340,18 @@ struct view_test view_test(struct view *self, const struct summary_module *modul
                              .lacks_details = visibility != VISIBILITY_ALL,
                              .counts_as_failed =
                                  cell_is_skip(letter) &&
-                                 result_is_lost_skip(scores(self), full, name, &told, letter),
+                                 result_is_lost_skip(get_scores(self), full, name, &credit, letter),
                              .has_score = doc_has_format(self->full.grading) &&
                                           !(self->is_student && self->full.withheld)};
     if (test.has_score && self->full.projects[full->p].whole > 0)
-        test.score = scores_of(scores(self), full, name, &told, letter);
-    if ((cell_is_bad(letter) || test.counts_as_failed || told.earned > told.points) &&
+        test.score = scores_of(get_scores(self), full, name, &credit, letter);
+    if ((cell_is_bad(letter) || test.counts_as_failed || credit.earned > credit.points) &&
         mark_has_nota(&self->summary.projects[full->p])) {
-        struct score score = scores_of(scores(self), full, name, &told, letter);
-        test.cost_e5 = scores_to_mark(scores(self), full, score.points - score.earned);
+        struct score score = scores_of(get_scores(self), full, name, &credit, letter);
+        test.cost_e5 = scores_to_mark(get_scores(self), full, score.points - score.earned);
     }
     test.is_hidden = !self->is_student && sight_of(self->full.grading, AUDIENCE_STUDENT, full->path,
-                                                   name, told.visibility) != VISIBILITY_ALL;
+                                                   name, credit.visibility) != VISIBILITY_ALL;
     return test;
 }
 

@@ -6,10 +6,10 @@
 
 /* The actions that scopes grant. */
 static const struct rule {
-    const char *what;  /* for messages */
-    unsigned any;      /* scopes that grant it for every subject */
-    unsigned own;      /* scopes that grant it for the viewer's own evaluations */
-    bool for_students; /* is possible in the student's view */
+    const char *description; /* for messages */
+    unsigned any;            /* scopes that grant it for every subject */
+    unsigned own;            /* scopes that grant it for the viewer's own evaluations */
+    bool for_students;       /* is possible in the student's view */
 } rules[ACCESS_ACTIONS] = {
     [ACCESS_SIGN_UP] = {"create accounts", .any = SCOPE_EVALUATE},
     [ACCESS_RUN] = {"run programs", .any = SCOPE_RUN},
@@ -54,7 +54,7 @@ static int refuse_credentials(struct err *err)
     return err_refuse(err, ERR_UNAUTHORIZED, "bad-credentials", "Could not validate credentials");
 }
 
-static int refuse_scopes(const struct viewer *viewer, const char *what, unsigned needed,
+static int refuse_scopes(const struct viewer *viewer, const char *description, unsigned needed,
                          struct err *err)
 {
     if (viewer->kind == VIEWER_ANONYMOUS)
@@ -62,17 +62,18 @@ static int refuse_scopes(const struct viewer *viewer, const char *what, unsigned
     if (viewer->kind == VIEWER_UNKNOWN_TOKEN)
         return err_set(err, ERR_UNAUTHORIZED, "this node does not know the token");
     if (viewer->kind == VIEWER_LINK)
-        return err_set(err, ERR_FORBIDDEN, "a student's link may not %s", what);
+        return err_set(err, ERR_FORBIDDEN, "a student's link may not %s", description);
     if (needed == SCOPE_LINK)
-        return err_set(err, ERR_FORBIDDEN, "only a student's link may %s", what);
+        return err_set(err, ERR_FORBIDDEN, "only a student's link may %s", description);
     owned_buf names = BUF_INIT;
     scopes_put(needed, " or ", &names);
     return err_set(err, ERR_FORBIDDEN, "this %s may not %s; that needs the scope %s",
-                   viewer->kind == VIEWER_ACCOUNT ? "account" : "token", what, buf_str(&names));
+                   viewer->kind == VIEWER_ACCOUNT ? "account" : "token", description,
+                   buf_str(&names));
 }
 
-static bool allows(const struct rule *rule, const struct viewer *viewer,
-                   const struct access_subject *subject)
+static bool has_needed_scope(const struct rule *rule, const struct viewer *viewer,
+                             const struct access_subject *subject)
 {
     bool is_own = !subject || (viewer->id != 0 && viewer->id == subject->user);
     return viewer->scopes & (rule->any | (is_own ? rule->own : 0));
@@ -85,12 +86,13 @@ static bool is_visible(const struct rule *rule, const struct viewer *viewer,
     if (subject->account)
         return viewer->kind == VIEWER_OPERATOR ||
                (viewer->kind == VIEWER_ACCOUNT && viewer->id == subject->account);
-    return allows(rule, viewer, subject) || allows(&rules[ACCESS_READ], viewer, subject);
+    return has_needed_scope(rule, viewer, subject) ||
+           has_needed_scope(&rules[ACCESS_READ], viewer, subject);
 }
 
 /* An attempt is a record of what a student handed in, and its mark is the class's to adjust. */
-static int check_part(enum access_action action, const struct access_subject *subject,
-                      struct err *err)
+static int check_assignment_rules(enum access_action action, const struct access_subject *subject,
+                                  struct err *err)
 {
     if (action == ACCESS_CHANGE && subject->part != ACCESS_ALONE)
         return err_refuse(
@@ -121,15 +123,15 @@ int access_decide(const struct viewer *viewer, enum access_action action,
                           "the link is incomplete or was revoked, or its assignment was deleted");
     if (action == ACCESS_ACCOUNT)
         return viewer->kind == VIEWER_ACCOUNT ? 0 : refuse_credentials(err);
-    if (!allows(rule, viewer, NULL))
-        return refuse_scopes(viewer, rule->what, rule->any | rule->own, err);
+    if (!has_needed_scope(rule, viewer, NULL))
+        return refuse_scopes(viewer, rule->description, rule->any | rule->own, err);
     if (subject && !is_visible(rule, viewer, subject))
         return err_set(err, ERR_NOT_FOUND, "it does not exist");
-    if (!allows(rule, viewer, subject))
-        return refuse_scopes(viewer, rule->what, rule->any, err);
+    if (!has_needed_scope(rule, viewer, subject))
+        return refuse_scopes(viewer, rule->description, rule->any, err);
     if (viewer->is_student && !rule->for_students)
         return err_set(err, ERR_FORBIDDEN, "this is not part of the student's view");
-    return subject ? check_part(action, subject, err) : 0;
+    return subject ? check_assignment_rules(action, subject, err) : 0;
 }
 
 bool access_allows(const struct viewer *viewer, enum access_action action,

@@ -15,7 +15,7 @@ void account_fini(struct account *self)
     *self = (struct account){0};
 }
 
-static int bad(struct err *err, const char *why)
+static int refuse_account(struct err *err, const char *why)
 {
     return err_refuse(err, ERR_UNPROCESSABLE, "bad-account", "%s", why);
 }
@@ -36,11 +36,12 @@ int account_check(const char *name, const char *email, struct err *err)
 {
     const char *at = strrchr(email, '@');
     if (!is_printable(name, ACCOUNT_NAME_MAX) || strchr(name, '/'))
-        return bad(err, "username must have 1 to 64 bytes, without a slash, control characters, or "
-                        "whitespace at its ends");
+        return refuse_account(
+            err, "username must have 1 to 64 bytes, without a slash, control characters, or "
+                 "whitespace at its ends");
     if (!is_printable(email, ACCOUNT_EMAIL_MAX) || strchr(email, ' ') || !at || at == email ||
         !at[1])
-        return bad(err, "email must be an address such as ana@example.org");
+        return refuse_account(err, "email must be an address such as ana@example.org");
     return 0;
 }
 
@@ -50,7 +51,7 @@ int account_check_passwords(const char *current, const char *wanted, struct err 
     for (const char *at = wanted; at && *at; at++)
         characters += ((unsigned char)*at & 0xc0) != 0x80; /* the first byte of one, in UTF-8 */
     if (!current || !*current || strlen(current) > ACCOUNT_PASSWORD_MAX)
-        return bad(err, "password must be the current password");
+        return refuse_account(err, "password must be the current password");
     if (!wanted || characters < ACCOUNT_PASSWORD_MIN || strlen(wanted) > ACCOUNT_PASSWORD_MAX)
         return err_refuse(err, ERR_UNPROCESSABLE, "bad-account",
                           "new_password must have at least %d characters and at most %d bytes",
@@ -149,10 +150,10 @@ static int change_scopes(struct account *self, const json_t *scopes, struct err 
         const char *name = json_string_value(json_array_get(scopes, i));
         unsigned scope = name ? scope_find(name, strlen(name)) : 0;
         if (!scope)
-            return bad(err, "scopes must be a list of names among " SCOPE_NAMES);
+            return refuse_account(err, "scopes must be a list of names among " SCOPE_NAMES);
         self->scopes |= scope;
     }
-    return json_is_array(scopes) ? 0 : bad(err, "scopes must be a list");
+    return json_is_array(scopes) ? 0 : refuse_account(err, "scopes must be a list");
 }
 
 static int change_number(uint32_t *to, const json_t *value, const char *what, struct err *err)
@@ -165,14 +166,14 @@ static int change_number(uint32_t *to, const json_t *value, const char *what, st
     return 0;
 }
 
-int account_change(struct account *self, const json_t *wishes, struct err *err)
+int account_change(struct account *self, const json_t *changes, struct err *err)
 {
-    const json_t *scopes = json_object_get(wishes, "scopes");
-    const json_t *calls = json_object_get(wishes, "calls");
-    const json_t *searches = json_object_get(wishes, "searches");
-    const json_t *disabled = json_object_get(wishes, "disabled");
+    const json_t *scopes = json_object_get(changes, "scopes");
+    const json_t *calls = json_object_get(changes, "calls");
+    const json_t *searches = json_object_get(changes, "searches");
+    const json_t *disabled = json_object_get(changes, "disabled");
     if (disabled && !json_is_boolean(disabled))
-        return bad(err, "disabled must be true or false");
+        return refuse_account(err, "disabled must be true or false");
     if (disabled)
         self->is_disabled = json_is_true(disabled);
     if ((scopes && change_scopes(self, scopes, err)) ||

@@ -65,7 +65,7 @@ int account_read(struct account *self, const char *text, struct err *err) ERR_CH
 /* Changes `self` as an operator says: {"scopes": ["run", "evaluate"], "calls": 8, "searches": 2,
  * "disabled": false}, of which each is optional. Errors: ERR_UNPROCESSABLE bad-account; then `self`
  * may be changed in part. */
-int account_change(struct account *self, const json_t *wishes, struct err *err) ERR_CHECKED;
+int account_change(struct account *self, const json_t *changes, struct err *err) ERR_CHECKED;
 
 /* Writes the members that account_change() reads into an open object. */
 void account_put_rights(const struct account *self, struct json_out *out);

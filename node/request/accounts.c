@@ -10,22 +10,22 @@
 #include <string.h>
 
 /* Names and emails are found by their hash; of equal ones the earliest account stands first. */
-struct place {
+struct index_entry {
     uint64_t hash;
     uint64_t created_ms;
     const struct accounts_row *row;
 };
 
-struct places {
-    struct place *list; /* in order; owned */
-    size_t count, room;
+struct text_index {
+    struct index_entry *list; /* in order; owned */
+    size_t count, capacity;
 };
 
 struct accounts {
     struct accounts_row **rows; /* by id */
-    size_t count, room;
+    size_t count, capacity;
     size_t known;
-    struct places names, emails;
+    struct text_index names, emails;
 };
 
 /* ---- finding by text ------------------------------------------------------------------------- */
@@ -43,7 +43,7 @@ static uint64_t hash_of_email(const char *email)
 
 static int compare_entries(const void *key, const void *item)
 {
-    const struct place *a = key, *b = item;
+    const struct index_entry *a = key, *b = item;
     if (a->hash != b->hash)
         return u64_compare(a->hash, b->hash);
     if (a->created_ms != b->created_ms)
@@ -52,42 +52,42 @@ static int compare_entries(const void *key, const void *item)
 }
 
 /* Returns the index of the first that is not before `what`. */
-static size_t index_of(const struct places *self, const struct place *what)
+static size_t find_position(const struct text_index *self, const struct index_entry *entry)
 {
-    return array_lower_bound(what, self->list, self->count, sizeof *self->list, compare_entries);
+    return array_lower_bound(entry, self->list, self->count, sizeof *self->list, compare_entries);
 }
 
-static void add_place(struct places *self, const struct place *what)
+static void add_entry(struct text_index *self, const struct index_entry *entry)
 {
-    size_t at = index_of(self, what);
-    self->list = mem_grow(self->list, &self->room, self->count + 1, sizeof *self->list);
+    size_t at = find_position(self, entry);
+    self->list = mem_grow(self->list, &self->capacity, self->count + 1, sizeof *self->list);
     memmove(&self->list[at + 1], &self->list[at], (self->count - at) * sizeof *self->list);
-    self->list[at] = *what;
+    self->list[at] = *entry;
     self->count++;
 }
 
-static void remove_place(struct places *self, const struct place *what)
+static void remove_entry(struct text_index *self, const struct index_entry *entry)
 {
-    size_t at = index_of(self, what);
-    assert(at < self->count && self->list[at].row == what->row);
+    size_t at = find_position(self, entry);
+    assert(at < self->count && self->list[at].row == entry->row);
     self->count--;
     memmove(&self->list[at], &self->list[at + 1], (self->count - at) * sizeof *self->list);
 }
 
-static const struct accounts_row *first_of(const struct places *self, uint64_t hash)
+static const struct accounts_row *find_earliest(const struct text_index *self, uint64_t hash)
 {
-    size_t at = index_of(self, &(struct place){.hash = hash});
+    size_t at = find_position(self, &(struct index_entry){.hash = hash});
     return at < self->count && self->list[at].hash == hash ? self->list[at].row : NULL;
 }
 
-static struct place name_place(const struct accounts_row *row)
+static struct index_entry name_entry(const struct accounts_row *row)
 {
-    return (struct place){hash_of_name(row->is.name), row->is.created_ms, row};
+    return (struct index_entry){hash_of_name(row->is.name), row->is.created_ms, row};
 }
 
-static struct place email_place(const struct accounts_row *row)
+static struct index_entry email_entry(const struct accounts_row *row)
 {
-    return (struct place){hash_of_email(row->is.email), row->is.created_ms, row};
+    return (struct index_entry){hash_of_email(row->is.email), row->is.created_ms, row};
 }
 
 /* ---- learning -------------------------------------------------------------------------------- */
@@ -108,7 +108,7 @@ void accounts_free(struct accounts *self)
     free(self);
 }
 
-static struct accounts_row *row_of(struct accounts *self, uint64_t id)
+static struct accounts_row *find_or_add_row(struct accounts *self, uint64_t id)
 {
     struct accounts_row *row = byid_find(self->rows, self->count, id);
     if (row)
@@ -117,86 +117,86 @@ static struct accounts_row *row_of(struct accounts *self, uint64_t id)
     row->id = id;
     row->is =
         (struct account){.calls = ACCOUNT_CALLS, .searches = ACCOUNT_SEARCHES, .scopes = SCOPE_RUN};
-    self->rows = byid_add(self->rows, &self->count, &self->room, row);
+    self->rows = byid_add(self->rows, &self->count, &self->capacity, row);
     return row;
 }
 
 void accounts_learn(struct accounts *self, const struct doc *doc)
 {
     const struct doc_fact *fact = doc_fact(doc, ACCOUNT_FACT);
-    struct account is;
+    struct account account;
     struct err err = ERR_INIT;
-    if (!fact || account_read(&is, fact->value, &err)) {
+    if (!fact || account_read(&account, fact->value, &err)) {
         if (fact)
-            account_fini(&is);
+            account_fini(&account);
         return;
     }
-    struct accounts_row *row = row_of(self, doc->id);
-    struct place name = {0}, email = {0};
+    struct accounts_row *row = find_or_add_row(self, doc->id);
+    struct index_entry name = {0}, email = {0};
     if (row->is_known) {
-        name = name_place(row);
-        email = email_place(row);
-        remove_place(&self->names, &name);
-        remove_place(&self->emails, &email);
+        name = name_entry(row);
+        email = email_entry(row);
+        remove_entry(&self->names, &name);
+        remove_entry(&self->emails, &email);
     }
     self->known += !row->is_known;
     account_fini(&row->is);
-    row->is = is;
+    row->is = account;
     row->is_known = true;
     row->epoch = account_epoch(doc);
-    name = name_place(row);
-    email = email_place(row);
-    add_place(&self->names, &name);
-    add_place(&self->emails, &email);
+    name = name_entry(row);
+    email = email_entry(row);
+    add_entry(&self->names, &name);
+    add_entry(&self->emails, &email);
 }
 
 /* ---- asking ---------------------------------------------------------------------------------- */
 
-static bool counts(const struct accounts *self, const struct accounts_row *row)
+static bool is_effective(const struct accounts *self, const struct accounts_row *row)
 {
-    return !row->is.is_deleted && first_of(&self->names, hash_of_name(row->is.name)) == row &&
-           first_of(&self->emails, hash_of_email(row->is.email)) == row;
+    return !row->is.is_deleted && find_earliest(&self->names, hash_of_name(row->is.name)) == row &&
+           find_earliest(&self->emails, hash_of_email(row->is.email)) == row;
 }
 
 const struct accounts_row *accounts_by_name(const struct accounts *self, const char *name)
 {
-    const struct accounts_row *row = first_of(&self->names, hash_of_name(name));
-    return row && counts(self, row) ? row : NULL;
+    const struct accounts_row *row = find_earliest(&self->names, hash_of_name(name));
+    return row && is_effective(self, row) ? row : NULL;
 }
 
 const struct accounts_row *accounts_by_email(const struct accounts *self, const char *email)
 {
-    const struct accounts_row *row = first_of(&self->emails, hash_of_email(email));
-    return row && counts(self, row) ? row : NULL;
+    const struct accounts_row *row = find_earliest(&self->emails, hash_of_email(email));
+    return row && is_effective(self, row) ? row : NULL;
 }
 
 const struct accounts_row *accounts_by_id(const struct accounts *self, uint64_t id)
 {
     const struct accounts_row *row = byid_find(self->rows, self->count, id);
-    return row && row->is_known && counts(self, row) ? row : NULL;
+    return row && row->is_known && is_effective(self, row) ? row : NULL;
 }
 
 void accounts_each(const struct accounts *self, accounts_fn *fn, void *arg)
 {
     for (size_t i = 0; i < self->count; i++)
-        if (self->rows[i]->is_known && counts(self, self->rows[i]))
+        if (self->rows[i]->is_known && is_effective(self, self->rows[i]))
             fn(arg, self->rows[i]);
 }
 
 size_t accounts_count(const struct accounts *self) { return self->known; }
 
 /* Of an account that is not here yet the ticket itself is all that is known. */
-enum accounts_verdict accounts_judge(struct accounts *self, const struct keys *keys,
-                                     const char *text, uint64_t now_s,
-                                     const struct accounts_row **out)
+enum accounts_verdict accounts_verify_ticket(struct accounts *self, const struct keys *keys,
+                                             const char *text, uint64_t now_s,
+                                             const struct accounts_row **out)
 {
     struct ticket ticket;
     if (!ticket_read(&ticket, keys, text))
         return ACCOUNTS_FORGED;
     if (ticket.expires_s && ticket.expires_s <= now_s)
         return ACCOUNTS_EXPIRED;
-    const struct accounts_row *row = row_of(self, ticket.account);
-    if (row->is_known && !counts(self, row))
+    const struct accounts_row *row = find_or_add_row(self, ticket.account);
+    if (row->is_known && !is_effective(self, row))
         return ACCOUNTS_GONE;
     if (ticket.epoch < row->epoch)
         return ACCOUNTS_REVOKED;
@@ -208,7 +208,7 @@ enum accounts_verdict accounts_judge(struct accounts *self, const struct keys *k
 
 bool accounts_begin_call(struct accounts *self, uint64_t id)
 {
-    struct accounts_row *row = row_of(self, id);
+    struct accounts_row *row = find_or_add_row(self, id);
     if (row->calls >= row->is.calls)
         return false;
     row->calls++;
@@ -217,7 +217,7 @@ bool accounts_begin_call(struct accounts *self, uint64_t id)
 
 void accounts_end_call(struct accounts *self, uint64_t id)
 {
-    struct accounts_row *row = row_of(self, id);
+    struct accounts_row *row = find_or_add_row(self, id);
     assert(row->calls > 0);
     row->calls--;
 }

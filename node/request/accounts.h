@@ -53,9 +53,9 @@ enum accounts_verdict {
 };
 
 /* Judges a ticket. ACCOUNTS_GOOD: `row` gets its account, borrowed. */
-enum accounts_verdict accounts_judge(struct accounts *self, const struct keys *keys,
-                                     const char *ticket, uint64_t now_s,
-                                     const struct accounts_row **row);
+enum accounts_verdict accounts_verify_ticket(struct accounts *self, const struct keys *keys,
+                                             const char *ticket, uint64_t now_s,
+                                             const struct accounts_row **row);
 
 /* Counts a script of an account. False if it has as many as it may have; else accounts_end_call()
  * must follow. */

@@ -32,7 +32,7 @@ struct auth {
     struct tokens users;
     struct tokens operators;
     struct accounts *accounts;
-    struct keys own;         /* from the operator's token */
+    struct keys local_keys;  /* from the operator's token */
     const struct keys *keys; /* that sign tickets */
 };
 
@@ -105,9 +105,9 @@ struct auth *auth_new(const char *token_file, const char *operator_file, struct 
     for (size_t i = 0; i < self->operators.count; i++)
         strcpy(self->operators.list[i].viewer.name, "operator");
     self->accounts = accounts_new();
-    self->own.count = 1;
-    memcpy(self->own.key[0].bytes, self->operators.list[0].hash.bytes, KEYS_BYTES);
-    self->keys = &self->own;
+    self->local_keys.count = 1;
+    memcpy(self->local_keys.key[0].bytes, self->operators.list[0].hash.bytes, KEYS_BYTES);
+    self->keys = &self->local_keys;
     return self;
 }
 
@@ -126,7 +126,7 @@ void auth_free(struct auth *self)
     free(self->users.list);
     free(self->operators.list);
     accounts_free(self->accounts);
-    keys_wipe(&self->own);
+    keys_wipe(&self->local_keys);
     free(self);
 }
 
@@ -151,14 +151,14 @@ static const struct token *find_session(const struct auth *self, const char *ses
     uint64_t now_s = clock_wall_ms() / 1000;
     for (size_t i = 0; i < countof(lists); i++)
         for (size_t j = 0; j < lists[i]->count; j++)
-            if (session_is_of(session, &lists[i]->list[j].hash, now_s))
+            if (session_is_valid_for(session, &lists[i]->list[j].hash, now_s))
                 return &lists[i]->list[j];
     return NULL;
 }
 
 /* What a user sends: a header, or the cookie of a browser. An operator's requests need the header.
  */
-static const char *sent(const struct http_exchange *x, char cookie[SESSION_MAX])
+static const char *find_credential(const struct http_exchange *x, char cookie[SESSION_MAX])
 {
     const char *token = http_bearer(x);
     if (token || http_is_cross_origin(x))
@@ -166,24 +166,27 @@ static const char *sent(const struct http_exchange *x, char cookie[SESSION_MAX])
     return session_find(http_header(x, "Cookie"), cookie) ? cookie : NULL;
 }
 
-static enum accounts_verdict judge(const struct auth *self, const char *token,
-                                   const struct accounts_row **row)
+static enum accounts_verdict verify_ticket(const struct auth *self, const char *token,
+                                           const struct accounts_row **row)
 {
-    return accounts_judge(self->accounts, self->keys, token, clock_wall_ms() / 1000, row);
+    return accounts_verify_ticket(self->accounts, self->keys, token, clock_wall_ms() / 1000, row);
 }
 
 const struct accounts_row *auth_account(const struct auth *self, const struct http_exchange *x)
 {
     char cookie[SESSION_MAX];
-    const char *token = sent(x, cookie);
+    const char *token = find_credential(x, cookie);
     const struct accounts_row *row = NULL;
-    return token && ticket_is_one(token) && judge(self, token, &row) == ACCOUNTS_GOOD ? row : NULL;
+    return token && ticket_is_well_formed(token) &&
+                   verify_ticket(self, token, &row) == ACCOUNTS_GOOD
+               ? row
+               : NULL;
 }
 
 static struct viewer account_viewer(const struct auth *self, const char *ticket)
 {
     const struct accounts_row *row;
-    if (judge(self, ticket, &row) != ACCOUNTS_GOOD)
+    if (verify_ticket(self, ticket, &row) != ACCOUNTS_GOOD)
         return (struct viewer){.kind = VIEWER_BAD_TICKET};
     struct viewer viewer = {.kind = VIEWER_ACCOUNT, .scopes = row->is.scopes, .id = row->id};
     snprintf(viewer.name, sizeof viewer.name, "account %s", row->is.name ? row->is.name : "?");
@@ -195,7 +198,7 @@ static struct viewer account_viewer(const struct auth *self, const char *ticket)
 struct viewer auth_viewer(const struct auth *self, const struct http_exchange *x)
 {
     char cookie[SESSION_MAX];
-    const char *text = sent(x, cookie);
+    const char *text = find_credential(x, cookie);
     const struct token *operator_token = text ? find_token(&self->operators, text) : NULL;
     const struct token *token = operator_token;
     struct viewer viewer = {.kind = text ? VIEWER_UNKNOWN_TOKEN : VIEWER_ANONYMOUS,
@@ -206,7 +209,7 @@ struct viewer auth_viewer(const struct auth *self, const struct http_exchange *x
         token = find_session(self, text);
     if (token)
         viewer = token->viewer;
-    else if (text && ticket_is_one(text))
+    else if (text && ticket_is_well_formed(text))
         viewer = account_viewer(self, text);
     viewer.has_bearer = http_bearer(x) != NULL;
     if (operator_token && viewer.has_bearer)
@@ -220,7 +223,7 @@ int auth_log_in(const struct auth *self, const char *token, char out[SESSION_MAX
     struct hash hash = hash_token(token);
     if (find_hash(&self->users, &hash) || find_hash(&self->operators, &hash))
         session_write(&hash, clock_wall_ms() / 1000 + SESSION_S, out);
-    else if (ticket_is_one(token) && judge(self, token, &row) == ACCOUNTS_GOOD)
+    else if (ticket_is_well_formed(token) && verify_ticket(self, token, &row) == ACCOUNTS_GOOD)
         snprintf(out, SESSION_MAX, "%s", token);
     else
         return err_set(err, ERR_UNAUTHORIZED, "this node does not know the token");
@@ -252,7 +255,7 @@ void auth_user(const struct auth *self, const struct http_exchange *x, bool has_
 {
     const struct accounts_row *row = auth_account(self, x);
     char cookie[SESSION_MAX];
-    const char *token = self->users.count > 0 || has_app_token ? sent(x, cookie) : NULL;
+    const char *token = self->users.count > 0 || has_app_token ? find_credential(x, cookie) : NULL;
     const struct token *session = token ? find_session(self, token) : NULL;
     out[0] = '\0';
     if (!row && !token)

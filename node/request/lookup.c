@@ -31,7 +31,7 @@ bool lookup_is_search(const struct request *request)
     return request->action == ACCESS_RUN || request->action == ACCESS_READ_SEARCH;
 }
 
-static const char *not_found(const struct request *request)
+static const char *not_found_reason(const struct request *request)
 {
     return lookup_is_search(request) ? "search-not-found" : "evaluation-not-found";
 }
@@ -49,7 +49,7 @@ static int check_doc(const struct request *request, const struct doc *doc, struc
     return access_decide(&request->viewer, request->action, &subject, err);
 }
 
-static void finish(const struct request *request, uint64_t id, request_doc_fn *then)
+static void finish_lookup(const struct request *request, uint64_t id, request_doc_fn *then)
 {
     char text[ID_EVAL_TEXT];
     struct err err = ERR_INIT;
@@ -69,31 +69,31 @@ static void finish(const struct request *request, uint64_t id, request_doc_fn *t
         return;
     }
     if (err.code == ERR_NOT_FOUND)
-        err_refuse(&err, ERR_NOT_FOUND, not_found(request), "%s %s does not exist",
+        err_refuse(&err, ERR_NOT_FOUND, not_found_reason(request), "%s %s does not exist",
                    lookup_is_search(request) ? "stress test" : "evaluation",
                    id_eval_format(id, text));
     http_reply_problem(request->x, &err);
 }
 
-static void on_asked(void *arg, uint64_t id, bool is_known, uint64_t stale_ms)
+static void on_refreshed(void *arg, uint64_t id, bool is_known, uint64_t stale_ms)
 {
     struct lookup *self = arg;
     request_doc_fn *then = self->then;
     struct request request = pending_end(&self->pending);
     (void)is_known;
     request.stale_ms = stale_ms;
-    finish(&request, id, then);
+    finish_lookup(&request, id, then);
 }
 
-static void ask_mesh(struct request request, uint64_t id, request_doc_fn *then)
+static void refresh_doc(struct request request, uint64_t id, request_doc_fn *then)
 {
     const struct backend_config *config = &request.backend->config;
     const struct doc *doc = store_find(config->store, id, NULL);
     request.stale_ms = 0;
     if (doc && (doc_is_final(doc) || apps_doc_owner(request.backend, doc)))
-        finish(&request, id, then);
+        finish_lookup(&request, id, then);
     else
-        host_ask(config->host, id, on_asked, lookup_new(&request, &waits_for_mesh, id, then));
+        host_ask(config->host, id, on_refreshed, lookup_new(&request, &waits_for_mesh, id, then));
 }
 
 /* ---- a document that is only on the disk ----------------------------------------------------- */
@@ -131,7 +131,7 @@ static void on_read(struct pool_job *job)
         store_take_document(self->backend->config.store, path, self->doc);
     for (struct lookup *at; (at = find_waiting(self->backend, self->id));) {
         request_doc_fn *then = at->then;
-        ask_mesh(pending_end(&at->pending), self->id, then);
+        refresh_doc(pending_end(&at->pending), self->id, then);
     }
 }
 
@@ -141,7 +141,7 @@ void lookup_id(const struct request *request, uint64_t id, request_doc_fn *then)
     struct backend *backend = request->backend;
     owned_mem char *path = store_document_path(backend->config.store, id);
     if (!path) {
-        ask_mesh(*request, id, then);
+        refresh_doc(*request, id, then);
         return;
     }
     if (!find_waiting(backend, id)) {
@@ -166,8 +166,8 @@ static void lookup_text(const struct request *request, const char *text)
         lookup_id(request, id, route->with_doc);
         return;
     }
-    err_refuse(&err, ERR_NOT_FOUND, not_found(request), "\"%.40s\" is not the id of %s", text,
-               lookup_is_search(request) ? "a stress test" : "an evaluation");
+    err_refuse(&err, ERR_NOT_FOUND, not_found_reason(request), "\"%.40s\" is not the id of %s",
+               text, lookup_is_search(request) ? "a stress test" : "an evaluation");
     http_reply_problem(request->x, &err);
 }
 

@@ -69,7 +69,7 @@ void pending_end_all(struct backend *backend)
 
 /* ---- timers and blobs ------------------------------------------------------------------------ */
 
-static void resume(struct pending *self)
+static void resume_request(struct pending *self)
 {
     event_del(self->timer);
     if (self->fetch.blobs) {
@@ -95,7 +95,7 @@ static void on_timer(evutil_socket_t fd, short what, void *arg)
     if (is_opening_here(self))
         pending_sleep(self, FETCH_TIMEOUT_MS, self->then);
     else
-        resume(self);
+        resume_request(self);
 }
 
 void pending_sleep(struct pending *self, uint64_t ms, pending_fn *then)
@@ -132,7 +132,7 @@ static void on_blob(void *arg, struct blob_checked *result)
     self->fetch.active--;
     fetch_more(self);
     if (self->fetch.active == 0)
-        resume(self);
+        resume_request(self);
 }
 
 static void start_fetch(struct pending *self, uint64_t eval, const struct pending_blob *blobs,

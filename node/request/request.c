@@ -52,13 +52,13 @@ bool request_is_served(const struct backend *backend, const struct route *route)
     static const struct {
         const char *pattern;
         bool is_private; /* without a token file it would be open to everybody */
-    } of_workers[] = {{"/healthz", false},    {"/readyz", false}, {"/ping", false},
-                      {"/drain", false},      {"/kill", false},   {"/problems/:code", false},
-                      {"/metrics", true},     {"/load", true},    {"/nodes", true},
-                      {"/acknowledge", false}};
-    for (size_t i = 0; backend->config.is_worker && i < countof(of_workers); i++)
-        if (strcmp(route->http.pattern, of_workers[i].pattern) == 0)
-            return !(of_workers[i].is_private && backend->config.is_exposed);
+    } worker_routes[] = {{"/healthz", false},    {"/readyz", false}, {"/ping", false},
+                         {"/drain", false},      {"/kill", false},   {"/problems/:code", false},
+                         {"/metrics", true},     {"/load", true},    {"/nodes", true},
+                         {"/acknowledge", false}};
+    for (size_t i = 0; backend->config.is_worker && i < countof(worker_routes); i++)
+        if (strcmp(route->http.pattern, worker_routes[i].pattern) == 0)
+            return !(worker_routes[i].is_private && backend->config.is_exposed);
     return !backend->config.is_worker;
 }
 

@@ -19,16 +19,16 @@ char *session_write(const struct hash *token, uint64_t until_s, char out[SESSION
     return out;
 }
 
-bool session_is_of(const char *text, const struct hash *token, uint64_t now_s)
+bool session_is_valid_for(const char *text, const struct hash *token, uint64_t now_s)
 {
     char time[DIGITS + 1] = "";
-    char right[SESSION_MAX];
+    char expected[SESSION_MAX];
     if (strlen(text) != DIGITS + HASH_HEX - 1)
         return false;
     memcpy(time, text, DIGITS);
     uint64_t until_s = strtoull(time, NULL, 16); /* anything else has no right MAC */
-    session_write(token, until_s, right);
-    return sodium_memcmp(text, right, DIGITS + HASH_HEX - 1) == 0 && until_s > now_s;
+    session_write(token, until_s, expected);
+    return sodium_memcmp(text, expected, DIGITS + HASH_HEX - 1) == 0 && until_s > now_s;
 }
 
 bool session_find(const char *header, char out[SESSION_MAX])

@@ -19,7 +19,7 @@
 char *session_write(const struct hash *token, uint64_t until_s, char out[SESSION_MAX]);
 
 /* Says whether `text` is a session of that token that has not ended. */
-bool session_is_of(const char *text, const struct hash *token, uint64_t now_s);
+bool session_is_valid_for(const char *text, const struct hash *token, uint64_t now_s);
 
 /* Finds our cookie in a Cookie header, which may be NULL. False where there is none. */
 bool session_find(const char *header, char out[SESSION_MAX]);

@@ -26,7 +26,7 @@ struct ticket {
 char *ticket_write(const struct ticket *self, const struct keys *keys, char out[TICKET_TEXT]);
 
 /* Says whether a token has the form of a ticket, whoever signed it. */
-bool ticket_is_one(const char *text);
+bool ticket_is_well_formed(const char *text);
 
 /* Reads one that any of the keys has signed; false for all else. */
 bool ticket_read(struct ticket *self, const struct keys *keys, const char *text);

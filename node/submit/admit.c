@@ -21,9 +21,9 @@ static void add_member(struct admission_state *state, const struct swim_view *vi
     state->replicas += !(view->member.flags & (WIRE_FLAG_DRAINING | WIRE_FLAG_WORKER));
 }
 
-static struct admission_state look_around(const struct backend *backend,
-                                          const struct http_exchange *x,
-                                          const struct submitter *who)
+static struct admission_state gather_state(const struct backend *backend,
+                                           const struct http_exchange *x,
+                                           const struct submitter *submitter)
 {
     const struct swim *swim = host_members(backend->config.host);
     struct mesh_load load = host_load(backend->config.host);
@@ -37,9 +37,9 @@ static struct admission_state look_around(const struct backend *backend,
         .replicas_wanted = 1,
         .uploads = submit_jobs_count(backend),
         .uploads_max = (uint32_t)(connections / UPLOADS_SHARE),
-        .waiting = submitter_waiting(backend, who->id),
+        .waiting = submitter_waiting(backend, submitter->id),
         .module_ms = load.waiting ? (uint32_t)(load.waiting_ms / load.waiting) : MODULE_MS,
-        .is_shared = who->is_address,
+        .is_shared = submitter->is_address,
         .bytes = length > 0 ? (uint64_t)length : 0};
     for (size_t i = 0; i < swim_count(swim); i++) {
         struct swim_view view;
@@ -52,8 +52,8 @@ static struct admission_state look_around(const struct backend *backend,
     return state;
 }
 
-static int refuse_by(enum admission_verdict verdict, const struct admission_state *state,
-                     struct err *err)
+static int refuse_upload(enum admission_verdict verdict, const struct admission_state *state,
+                         struct err *err)
 {
     switch (verdict) {
     case ADMISSION_OK:
@@ -80,15 +80,15 @@ static int refuse_by(enum admission_verdict verdict, const struct admission_stat
 }
 
 int admit_upload(const struct backend *backend, struct http_exchange *x,
-                 const struct submitter *who, struct err *err)
+                 const struct submitter *submitter, struct err *err)
 {
-    struct admission_state state = look_around(backend, x, who);
+    struct admission_state state = gather_state(backend, x, submitter);
     struct admission admission = admission_judge(&state);
     if (admission.verdict == ADMISSION_OK)
         return 0;
     http_set_headerf(x, "Retry-After", "%u", admission.retry_after_s);
     int rc = backend_check_ready(backend, err);
-    return rc ? rc : refuse_by(admission.verdict, &state, err);
+    return rc ? rc : refuse_upload(admission.verdict, &state, err);
 }
 
 /* ---- searches -------------------------------------------------------------------------------- */
@@ -108,7 +108,7 @@ static int check_compilers(const struct stress_request *request, struct err *err
 
 /* How many searches an account has open: in the mesh as far as is known here, and on their way. One
  * that is asked for again, under its key, is no further one. */
-struct counting {
+struct search_count {
     uint64_t account;
     const char *key;
     size_t count;
@@ -116,10 +116,10 @@ struct counting {
 
 static bool count_search(void *arg, const struct doc *doc)
 {
-    struct counting *self = arg;
+    struct search_count *self = arg;
     const struct doc_search *search = doc->req ? doc->req->search : NULL;
-    bool is_again = search && self->key && doc->req->key && strcmp(self->key, doc->req->key) == 0;
-    self->count += search && search->account == self->account && !doc->cancel && !is_again;
+    bool is_retry = search && self->key && doc->req->key && strcmp(self->key, doc->req->key) == 0;
+    self->count += search && search->account == self->account && !doc->cancel && !is_retry;
     return true;
 }
 
@@ -131,7 +131,7 @@ int admit_search(const struct backend *backend, const struct http_exchange *x,
         return err->code;
     if (!row)
         return 0;
-    struct counting open = {row->id, http_header(x, "Idempotency-Key"), submitting};
+    struct search_count open = {row->id, http_header(x, "Idempotency-Key"), submitting};
     store_each_unsealed(backend->config.store, count_search, &open);
     if (open.count < row->is.searches)
         return 0;

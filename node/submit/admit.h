@@ -8,7 +8,7 @@
 /* Says whether one more upload of `who` is taken in now. If not, Retry-After is set.
  * Errors: ERR_BUSY, ERR_UNAVAILABLE, with the reason. */
 int admit_upload(const struct backend *backend, struct http_exchange *x,
-                 const struct submitter *who, struct err *err) ERR_CHECKED;
+                 const struct submitter *submitter, struct err *err) ERR_CHECKED;
 
 /* Checks that this node has the compilers, and that an account is within its quota. `submitting`
  * counts the account's searches that have no document yet. Errors: ERR_UNAVAILABLE, ERR_BUSY. */

@@ -32,7 +32,8 @@ static bool read_address(const char *text, size_t len, uint8_t out[CLIENT_BYTES]
 
 /* Goes from the end of one header to its beginning. Returns whether it may go on in the one before.
  */
-static bool follow(const struct git_networks *proxies, const char *list, uint8_t out[CLIENT_BYTES])
+static bool follow_proxies(const struct git_networks *proxies, const char *list,
+                           uint8_t out[CLIENT_BYTES])
 {
     for (size_t end = strlen(list);; end--) {
         size_t begin = end;
@@ -52,6 +53,6 @@ void client_find(const struct git_networks *proxies, const char *peer, const cha
     memset(out, 0, CLIENT_BYTES);
     if (!read_address(peer, strlen(peer), out))
         return;
-    while (count > 0 && follow(proxies, forwarded[count - 1], out))
+    while (count > 0 && follow_proxies(proxies, forwarded[count - 1], out))
         count--;
 }

@@ -21,12 +21,15 @@ static const struct {
     [FORM_JSON] = {FORM_JSON_FIELD, .max_bytes = GIT_REQUEST_MAX - 1, .is_secret = true},
 };
 
-static const char *name_of(unsigned field)
+static const char *field_name(unsigned field)
 {
     return field < SUBMIT_ARCHIVES ? submit_archive_name(field) : fields[field].name;
 }
 
-static bool has(const struct submit_form *self, unsigned field) { return self->seen >> field & 1; }
+static bool has_field(const struct submit_form *self, unsigned field)
+{
+    return self->seen >> field & 1;
+}
 
 void submit_form_init(struct submit_form *out, struct submit_input *input)
 {
@@ -51,9 +54,9 @@ int submit_form_begin(struct submit_form *self, const char *name, const char *fi
 {
     struct submit_input *input = self->input;
     unsigned field = 0;
-    while (field < FORM_UNKNOWN && strcmp(name_of(field), name) != 0)
+    while (field < FORM_UNKNOWN && strcmp(field_name(field), name) != 0)
         field++;
-    bool is_repeated = field != FORM_UNKNOWN && has(self, field);
+    bool is_repeated = field != FORM_UNKNOWN && has_field(self, field);
     if (is_repeated && field >= SUBMIT_ARCHIVES)
         return err_refuse(err, ERR_INVALID, "field-twice", "the field \"%s\" is present twice",
                           name);
@@ -77,7 +80,7 @@ int submit_form_begin(struct submit_form *self, const char *name, const char *fi
 int submit_form_data(struct submit_form *self, const void *bytes, size_t len, struct err *err)
 {
     unsigned field = self->field;
-    assert(has(self, field));
+    assert(has_field(self, field));
     if (field == FORM_UNKNOWN || !fields[field].is_secret)
         hash_update(&self->hashing, bytes, len);
     if (field < SUBMIT_ARCHIVES || field == FORM_UNKNOWN)
@@ -126,7 +129,7 @@ static int finish_archive(struct submit_form *self, struct err *err)
 {
     struct submit_input *input = self->input;
     struct buf *options = &self->texts[FORM_OPTIONS];
-    if (!has(self, SUBMIT_PROJECTS) && input->kind != SUBMIT_CHECK)
+    if (!has_field(self, SUBMIT_PROJECTS) && input->kind != SUBMIT_CHECK)
         return err_refuse(
             err, ERR_INVALID, "field-missing",
             "the form has no field \"file\" with the zip of projects, nor \"projects\"");
@@ -141,9 +144,11 @@ static int finish_archive(struct submit_form *self, struct err *err)
 
 static int finish_check(struct submit_form *self, struct err *err)
 {
-    if (has(self, SUBMIT_TESTS) && !has(self, SUBMIT_PROJECTS) && !has(self, FORM_JSON))
+    if (has_field(self, SUBMIT_TESTS) && !has_field(self, SUBMIT_PROJECTS) &&
+        !has_field(self, FORM_JSON))
         return finish_archive(self, err);
-    return err_refuse(err, ERR_INVALID, has(self, SUBMIT_TESTS) ? "field-mixed" : "field-missing",
+    return err_refuse(err, ERR_INVALID,
+                      has_field(self, SUBMIT_TESTS) ? "field-mixed" : "field-missing",
                       "a check takes the field \"tests\", perhaps \"solution\", and no projects");
 }
 
@@ -165,7 +170,7 @@ static int finish_repositories(struct submit_form *self, struct err *err)
     if (git_request_read(&input->git, json->data, json->len, err))
         return err->code;
     input->digest = input->git.digest;
-    if (has(self, SUBMIT_TESTS)) {
+    if (has_field(self, SUBMIT_TESTS)) {
         hash_update(&self->hashing, &input->git.digest, sizeof input->git.digest);
         hash_final(&self->hashing, &input->digest);
     }
@@ -180,13 +185,13 @@ static int check_rerun_fields(const struct submit_form *self, struct err *err)
     const unsigned meaningful =
         1u << SUBMIT_PROJECTS | 1u << FORM_OPTIONS | 1u << FORM_JSON | 1u << FORM_ENV;
     for (size_t i = 0; i < countof(inherited); i++)
-        if (has(self, inherited[i]))
+        if (has_field(self, inherited[i]))
             return err_refuse(
                 err, ERR_UNPROCESSABLE, "unprocessable",
                 "the field \"%s\" is taken from the earlier evaluation; to change it, send "
                 "a new evaluation",
-                name_of(inherited[i]));
-    if (self->input->rerun.has_changes && !has(self, SUBMIT_PROJECTS))
+                field_name(inherited[i]));
+    if (self->input->rerun.has_changes && !has_field(self, SUBMIT_PROJECTS))
         return err_refuse(err, ERR_INVALID, "field-missing",
                           "changes: the form has no field \"file\" with the changed files");
     if (self->seen && !(self->seen & meaningful))
@@ -199,7 +204,7 @@ static int check_rerun_fields(const struct submit_form *self, struct err *err)
 static int finish_rerun(struct submit_form *self, struct err *err)
 {
     struct submit_input *input = self->input;
-    const struct buf *json = &self->texts[has(self, FORM_JSON) ? FORM_JSON : FORM_OPTIONS];
+    const struct buf *json = &self->texts[has_field(self, FORM_JSON) ? FORM_JSON : FORM_OPTIONS];
     if (rerun_request_read(&input->rerun, buf_str(json), json->len, err) ||
         check_rerun_fields(self, err))
         return err->code;
@@ -219,5 +224,5 @@ int submit_form_finish(struct submit_form *self, struct err *err)
         return finish_rerun(self, err);
     if (self->input->kind == SUBMIT_CHECK)
         return finish_check(self, err);
-    return has(self, FORM_JSON) ? finish_repositories(self, err) : finish_archive(self, err);
+    return has_field(self, FORM_JSON) ? finish_repositories(self, err) : finish_archive(self, err);
 }

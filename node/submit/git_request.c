@@ -12,13 +12,13 @@
 
 #define NAME_MAX_BYTES 1024
 
-static int bad(struct err *err, const char *reason, const char *what)
+static int refuse_body(struct err *err, const char *reason, const char *what)
 {
     return err_refuse(err, ERR_UNPROCESSABLE, reason, "%s", what);
 }
 
 /* The library keeps strings as they were; nobody else holds this one. */
-static void wipe(const json_t *string)
+static void wipe_string(const json_t *string)
 {
     if (json_is_string(string))
         explicit_bzero((char *)(uintptr_t)json_string_value(string), json_string_length(string));
@@ -32,10 +32,12 @@ static int read_token(struct git_request *self, const json_t *value, struct err 
     size_t len = text ? strlen(text) : 0;
     token_narrow(&text, &len);
     if (!text || len > FETCH_TOKEN_MAX)
-        return bad(err, "bad-token", "auth_token must be a string of at most 1024 characters");
+        return refuse_body(err, "bad-token",
+                           "auth_token must be a string of at most 1024 characters");
     for (size_t i = 0; i < len; i++)
         if (text[i] <= ' ' || text[i] == 0x7f)
-            return bad(err, "bad-token", "auth_token contains whitespace or an invalid character");
+            return refuse_body(err, "bad-token",
+                               "auth_token contains whitespace or an invalid character");
     self->token = len ? wipe_keep(text, len) : NULL;
     return 0;
 }
@@ -54,12 +56,12 @@ static int read_projects(struct git_request *self, const json_t *list, struct er
 {
     size_t count = json_array_size(list);
     if (!json_is_array(list) || count == 0 || count > GIT_PROJECTS_MAX)
-        return bad(err, "bad-projects", "projects must be a list of 1 to 1000 URLs");
+        return refuse_body(err, "bad-projects", "projects must be a list of 1 to 1000 URLs");
     self->urls = mem_new_array(count, sizeof *self->urls);
     for (size_t i = 0; i < count; i++) {
         const char *url = json_string_value(json_array_get(list, i));
         if (!url)
-            return bad(err, "bad-projects", "projects must be a list of strings");
+            return refuse_body(err, "bad-projects", "projects must be a list of strings");
         self->urls[self->url_count++] = copy_url(url);
     }
     return 0;
@@ -71,7 +73,7 @@ static int read_name(struct git_request *self, const json_t *value, struct err *
     if (json_is_null(value))
         return 0;
     if (!name || strlen(name) > NAME_MAX_BYTES)
-        return bad(err, "unprocessable", "name must be a string of at most 1024 bytes");
+        return refuse_body(err, "unprocessable", "name must be a string of at most 1024 bytes");
     self->name = name[0] ? mem_strdup(name) : NULL;
     return 0;
 }
@@ -82,7 +84,7 @@ static int read_by(struct git_request *self, const json_t *value, struct err *er
     if (json_is_null(value))
         return 0;
     if (!by)
-        return bad(err, "unprocessable", "by must be a string");
+        return refuse_body(err, "unprocessable", "by must be a string");
     self->by = by[0] ? mem_strdup(by) : NULL;
     return submit_check_by(by, err);
 }
@@ -90,13 +92,13 @@ static int read_by(struct git_request *self, const json_t *value, struct err *er
 static int read_statuses(struct git_request *self, const json_t *value, struct err *err)
 {
     if (!json_is_boolean(value) && !json_is_null(value))
-        return bad(err, "unprocessable", "statuses must be true or false");
+        return refuse_body(err, "unprocessable", "statuses must be true or false");
     self->statuses = json_is_true(value);
     return 0;
 }
 
-static int read_member(struct git_request *self, const char *key, const json_t *value,
-                       struct err *err)
+static int read_field(struct git_request *self, const char *key, const json_t *value,
+                      struct err *err)
 {
     if (strcmp(key, "auth_token") == 0)
         return read_token(self, value, err);
@@ -122,7 +124,7 @@ static int read_member(struct git_request *self, const char *key, const json_t *
 }
 
 /* The URLs in their one form, in the order sent: that decides which of two gets the plain name. */
-static void digest(struct git_request *self)
+static void compute_digest(struct git_request *self)
 {
     struct hash_state state;
     hash_init(&state);
@@ -151,16 +153,19 @@ int git_request_read(struct git_request *self, char *text, size_t len, struct er
     explicit_bzero(text, len);
     if (!root)
         return ERR_INVALID;
-    int rc = json_is_object(root) ? 0 : bad(err, "bad-projects", "the body must be a JSON object");
+    int rc = json_is_object(root)
+                 ? 0
+                 : refuse_body(err, "bad-projects", "the body must be a JSON object");
     for (void *at = json_object_iter(root); at && !rc; at = json_object_iter_next(root, at))
-        rc = read_member(self, json_object_iter_key(at), json_object_iter_value(at), err);
-    wipe(json_object_get(root, "auth_token"));
+        rc = read_field(self, json_object_iter_key(at), json_object_iter_value(at), err);
+    wipe_string(json_object_get(root, "auth_token"));
     if (!rc && self->url_count == 0)
-        rc = bad(err, "bad-projects", "projects is missing; it is a list of URLs of repositories");
+        rc = refuse_body(err, "bad-projects",
+                         "projects is missing; it is a list of URLs of repositories");
     if (!rc && self->statuses && !self->token)
-        rc = bad(err, "statuses-token", "statuses need auth_token, which is missing");
+        rc = refuse_body(err, "statuses-token", "statuses need auth_token, which is missing");
     if (!rc)
-        digest(self);
+        compute_digest(self);
     return rc;
 }
 

@@ -5,16 +5,16 @@
 
 #include <string.h>
 
-struct placing {
+struct order_search {
     const struct backend *backend;
     const char *name;
     uint64_t created_ms, order_ms;
 };
 
 /* Entries come latest first, so with correct clocks the first one ends the walk. */
-static bool look_at(void *arg, const struct store_entry *entry)
+static bool visit_entry(void *arg, const struct store_entry *entry)
 {
-    struct placing *self = arg;
+    struct order_search *self = arg;
     if (entry->order_ms < self->created_ms)
         return false;
     const char *name = review_name(reviews_find(self->backend, entry->origin), entry->name);
@@ -25,10 +25,11 @@ static bool look_at(void *arg, const struct store_entry *entry)
 
 uint64_t order_find(const void *backend, const struct doc_req *req)
 {
-    struct placing self = {.backend = backend, .name = req->name, .created_ms = req->created_ms};
+    struct order_search self = {
+        .backend = backend, .name = req->name, .created_ms = req->created_ms};
     if (req->rerun_of)
         self.name = review_name(reviews_find(backend, req->origin ? req->origin : req->rerun_of),
                                 req->name);
-    store_each(self.backend->config.store, UINT64_MAX, UINT64_MAX, look_at, &self);
+    store_each(self.backend->config.store, UINT64_MAX, UINT64_MAX, visit_entry, &self);
     return self.order_ms;
 }

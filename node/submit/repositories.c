@@ -12,24 +12,24 @@
 
 /* A name that was given, as names are compared, and the number for the next one like it: a class
  * sends hundreds that are called the same. */
-struct given {
+struct used_name {
     char folded[FOLDED_MAX];
     unsigned next;
 };
 
 /* In the order of their folded names. */
 struct names {
-    struct given **items;
+    struct used_name **items;
     size_t count;
 };
 
 static int by_folded_name(const void *folded, const void *item)
 {
-    return strcmp(folded, (*(struct given *const *)item)->folded);
+    return strcmp(folded, (*(struct used_name *const *)item)->folded);
 }
 
 /* Where it is, or belongs. */
-static bool find(const struct names *self, const char *folded, size_t *at)
+static bool find_folded(const struct names *self, const char *folded, size_t *at)
 {
     *at = array_lower_bound(folded, self->items, self->count, sizeof *self->items, by_folded_name);
     return *at < self->count && strcmp(self->items[*at]->folded, folded) == 0;
@@ -38,16 +38,16 @@ static bool find(const struct names *self, const char *folded, size_t *at)
 static bool find_name(const struct names *self, const char *name, char *folded, size_t *at)
 {
     fold_path(name, folded, FOLDED_MAX);
-    return find(self, folded, at);
+    return find_folded(self, folded, at);
 }
 
-static void insert(struct names *self, const char *folded, size_t at)
+static void insert_name(struct names *self, const char *folded, size_t at)
 {
-    struct given *given = mem_new(sizeof *given);
-    memcpy(given->folded, folded, strlen(folded) + 1);
-    given->next = 2;
+    struct used_name *used = mem_new(sizeof *used);
+    memcpy(used->folded, folded, strlen(folded) + 1);
+    used->next = 2;
     memmove(&self->items[at + 1], &self->items[at], (self->count - at) * sizeof *self->items);
-    self->items[at] = given;
+    self->items[at] = used;
     self->count++;
 }
 
@@ -60,7 +60,7 @@ static void names_fini(struct names *self)
 
 /* Returns owned: the project's own name, or with a number behind it where that is taken. Names are
  * given in the order of the request, so that the first of two has the plain one. */
-static char *name_for(struct names *self, const char *raw)
+static char *make_unique_name(struct names *self, const char *raw)
 {
     char clean[LAYOUT_NAME_MAX + 1];
     char name[LAYOUT_NAME_MAX + 1];
@@ -69,12 +69,12 @@ static char *name_for(struct names *self, const char *raw)
     layout_name_clean(raw, clean);
     memcpy(name, clean, sizeof name);
     if (find_name(self, clean, folded, &at)) {
-        struct given *first = self->items[at];
+        struct used_name *first = self->items[at];
         do
             layout_name_number(clean, first->next++, name);
         while (find_name(self, name, folded, &at));
     }
-    insert(self, folded, at);
+    insert_name(self, folded, at);
     return mem_strdup(name);
 }
 
@@ -85,29 +85,30 @@ static int by_name(const void *a, const void *b)
 }
 
 /* What may be told again of text that is no URL which we take: it may hold a password. */
-static const char *shown(const char *url)
+static const char *redact_url(const char *url)
 {
     return strpbrk(url, "@?#") || strlen(url) > GIT_URL_MAX ? "(a URL that may contain a secret)"
                                                             : url;
 }
 
-static void add_good(struct intake_result *out, struct names *names, const struct git_url *url)
+static void add_repository(struct intake_result *out, struct names *names,
+                           const struct git_url *url)
 {
     struct buf source = BUF_INIT;
     git_url_put(url, &source);
-    char *name = name_for(names, git_url_name(url));
+    char *name = make_unique_name(names, git_url_name(url));
     out->projects[out->project_count++] =
         (struct intake_project){.name = name, .source = buf_steal(&source)};
 }
 
-static void add_bad(struct intake_result *out, struct names *names, const char *url,
-                    const struct err *why)
+static void add_invalid_url(struct intake_result *out, struct names *names, const char *url,
+                            const struct err *why)
 {
     owned_mem char *number = mem_printf("project-%zu", out->project_count + 1);
-    char *name = name_for(names, number);
+    char *name = make_unique_name(names, number);
     out->projects[out->project_count++] =
         (struct intake_project){.name = name,
-                                .source = mem_strdup(shown(url)),
+                                .source = mem_strdup(redact_url(url)),
                                 .failure = mem_printf("%s (%s)", why->text, err_name(why)),
                                 .is_clusters = !git_reason_is_projects(why->reason)};
 }
@@ -126,10 +127,10 @@ int repositories_name(const struct git_request *request, const struct git_hosts 
         if (git_url_parse(&url, request->urls[i], hosts, &why) == 0) {
             if (good++ == 0)
                 *token_for = url;
-            add_good(out, &names, &url);
+            add_repository(out, &names, &url);
             continue;
         }
-        add_bad(out, &names, request->urls[i], &why);
+        add_invalid_url(out, &names, request->urls[i], &why);
         if (first.code == ERR_NONE)
             (void)err_refuse(&first, why.code, why.reason, "projects[%zu]: %.400s", i, why.text);
     }

@@ -14,9 +14,9 @@
 
 #include <string.h>
 
-#define NOBODY        ((struct ballot){.epoch = 1}) /* what was kept is no leader's work */
-#define VERSIONS_LOST "the earlier versions of its packages could not be kept, and are chosen again"
-#define NO_EFFECT     " has no effect: a rerun keeps the earlier value; upload again to change it"
+#define NO_LEADER_BALLOT ((struct ballot){.epoch = 1}) /* what was kept is no leader's work */
+#define VERSIONS_LOST    "the earlier versions of its packages could not be kept, and are chosen again"
+#define NO_EFFECT        " has no effect: a rerun keeps the earlier value; upload again to change it"
 
 /* One project of the new evaluation. */
 struct entry {
@@ -26,7 +26,7 @@ struct entry {
     bool is_changed;
     bool is_named;  /* by the request */
     char *own_name; /* of a new project, which may have a namesake; else NULL */
-    char *told;     /* the remark on what was sent; or NULL */
+    char *remark;   /* the remark on what was sent; or NULL */
 };
 
 struct rerun {
@@ -54,7 +54,7 @@ static bool is_wanted(const struct rerun *self, const struct entry *entry)
 }
 
 /* A repository that could not be cloned may be there now. But a rerun has no token. */
-static void open_again(const struct rerun *self, struct entry *entry)
+static void retry_clone(const struct rerun *self, struct entry *entry)
 {
     uint32_t p = (uint32_t)entry->earlier;
     const struct doc_source *source = doc_source(self->earlier, p);
@@ -112,7 +112,7 @@ static int by_name(const void *a, const void *b)
     return strcmp(((const struct entry *)a)->project.name, ((const struct entry *)b)->project.name);
 }
 
-static int merge(struct rerun *self, struct err *err)
+static int merge_projects(struct rerun *self, struct err *err)
 {
     const struct doc_req *sent = self->sent;
     owned_mem size_t *earlier_of = mem_new_array(sent->project_count + 1, sizeof *earlier_of);
@@ -218,15 +218,15 @@ static void keep_results(const struct rerun *self, uint32_t p, const struct doc_
             struct doc_rec *to = &recs[out->res_count++];
             *to = *doc_counted(self->earlier, plan->p, m + i);
             to->p = p;
-            to->ballot = NOBODY;
+            to->ballot = NO_LEADER_BALLOT;
             to->cached = true;
         }
     }
 }
 
 /* A plan stays where something of it does: what runs anew as a whole is prepared anew. */
-static void keep(const struct rerun *self, uint32_t p, struct doc_plan *plans, struct doc_rec *recs,
-                 struct delta *out)
+static void keep_plan_and_results(const struct rerun *self, uint32_t p, struct doc_plan *plans,
+                                  struct doc_rec *recs, struct delta *out)
 {
     const struct entry *entry = &self->entries[p];
     const struct doc_plan *plan =
@@ -247,7 +247,7 @@ static void keep(const struct rerun *self, uint32_t p, struct doc_plan *plans, s
     struct doc_plan *to = &plans[out->plan_count++];
     *to = *plan;
     to->p = p;
-    to->ballot = NOBODY;
+    to->ballot = NO_LEADER_BALLOT;
 }
 
 /* ---- what people are told -------------------------------------------------------------------- */
@@ -315,33 +315,33 @@ static char *describe_sent(const struct rerun *self, const struct entry *entry)
                : mem_printf("%s (sent as %s)", what, as);
 }
 
-static void say_what_came(const struct rerun *self, struct rows *to)
+static void remark_on_sent(const struct rerun *self, struct rows *to)
 {
     for (size_t i = 0; i < self->count; i++) {
         struct entry *entry = &self->entries[i];
         if (!entry->sent)
             continue;
-        entry->told = describe_sent(self, entry);
-        add_row(to, entry->project.name, entry->told);
+        entry->remark = describe_sent(self, entry);
+        add_row(to, entry->project.name, entry->remark);
     }
 }
 
-static void say_what_is_ignored(const struct rerun *self, struct rows *to)
+static void remark_on_ignored_options(const struct rerun *self, struct rows *to)
 {
     static const struct doc_grading none;
-    const struct submit_options *asked = self->request->asked;
+    const struct submit_options *options = self->request->asked;
     const struct doc_grading *kept =
         self->earlier->req->grading ? self->earlier->req->grading : &none;
     enum submit_own own_tests = kept->counts_own  ? SUBMIT_OWN_COUNT
                                 : kept->keeps_own ? SUBMIT_OWN_KEEP
                                                   : SUBMIT_OWN_SKIP;
-    if (!asked)
+    if (!options)
         return;
-    if (asked->scale && asked->scale != (kept->scale ? kept->scale : DOC_SCALE_DEFAULT))
+    if (options->scale && options->scale != (kept->scale ? kept->scale : DOC_SCALE_DEFAULT))
         add_row(to, "", "the option scale" NO_EFFECT);
-    if (asked->own_tests != SUBMIT_OWN_UNSAID && asked->own_tests != own_tests)
+    if (options->own_tests != SUBMIT_OWN_UNSET && options->own_tests != own_tests)
         add_row(to, "", "the option own_tests" NO_EFFECT);
-    if (asked->test_timeout_s && asked->test_timeout_s * 1000 != kept->test_timeout_ms)
+    if (options->test_timeout_s && options->test_timeout_s * 1000 != kept->test_timeout_ms)
         add_row(to, "", "the option test_timeout_s" NO_EFFECT);
 }
 
@@ -349,7 +349,7 @@ static void say_what_is_ignored(const struct rerun *self, struct rows *to)
 
 /* Returns `doc_project.kept` of a project of which `kept_results` stay. */
 static uint32_t keep_recipe(const struct rerun *self, const struct entry *entry,
-                            size_t kept_results, struct rerun_kept *kept, struct rows *told)
+                            size_t kept_results, struct rerun_kept *kept, struct rows *new_remarks)
 {
     if (entry->is_changed || self->request->options)
         return 0;
@@ -358,7 +358,7 @@ static uint32_t keep_recipe(const struct rerun *self, const struct entry *entry,
         return 0;
     uint32_t row = rerun_kept_add(kept, &self->request->logs, plan);
     if (row == 0 && plan->module_count > 0)
-        add_row(told, entry->project.name, VERSIONS_LOST);
+        add_row(new_remarks, entry->project.name, VERSIONS_LOST);
     return row;
 }
 
@@ -400,7 +400,7 @@ static struct doc_req renew_request(const struct rerun *self)
 }
 
 /* Copies the whole: what it consists of is borrowed. */
-static void build(const struct rerun *self, struct delta *out)
+static void build_delta(const struct rerun *self, struct delta *out)
 {
     const struct doc_req *before = self->earlier->req;
     owned_mem struct doc_project *projects =
@@ -414,29 +414,29 @@ static void build(const struct rerun *self, struct delta *out)
     owned_mem struct doc_kept *recipes = mem_new_array(before->project_count + 1, sizeof *recipes);
     struct rerun_kept kept = {.rows = recipes};
     struct rows left_out = {.list = ignored};
-    struct rows told = {.list = remarks};
+    struct rows new_remarks = {.list = remarks};
     struct delta delta = {.id = self->earlier->id, .plans = plans, .res = recs};
     size_t total = self->count;
-    say_what_is_ignored(self, &told);
+    remark_on_ignored_options(self, &new_remarks);
     for (size_t p = doc_student_count(before); p < before->project_count; p++)
         self->entries[total++] =
             (struct entry){.project = before->projects[p], .earlier = (int64_t)p};
     for (uint32_t p = 0; p < total; p++) {
         size_t first = delta.res_count;
-        keep(self, p, plans, recs, &delta);
+        keep_plan_and_results(self, p, plans, recs, &delta);
         projects[p] = self->entries[p].project;
         projects[p].kept =
-            keep_recipe(self, &self->entries[p], delta.res_count - first, &kept, &told);
+            keep_recipe(self, &self->entries[p], delta.res_count - first, &kept, &new_remarks);
     }
     add_rows(self, &left_out, before->ignored, before->ignored_count, self->sent->ignored,
              self->sent->ignored_count);
-    say_what_came(self, &told);
-    add_rows(self, &told, before->remarks, before->remark_count, self->sent->remarks,
+    remark_on_sent(self, &new_remarks);
+    add_rows(self, &new_remarks, before->remarks, before->remark_count, self->sent->remarks,
              self->sent->remark_count);
     for (uint32_t p = 0; p < before->project_count; p++) {
         const struct doc_source *source = doc_source(self->earlier, p);
         if (source)
-            add_rows(self, &told, source->remarks, source->remark_count, NULL, 0);
+            add_rows(self, &new_remarks, source->remarks, source->remark_count, NULL, 0);
     }
     struct doc_req req = renew_request(self);
     req.projects = projects;
@@ -446,13 +446,13 @@ static void build(const struct rerun *self, struct delta *out)
     __attribute__((cleanup(kept_weights_fini))) struct kept_weights weights;
     bool keeps_results = delta.res_count > 0 && recs[0].p < self->count;
     req.grading = kept_weights_init(&weights, self->earlier, keeps_results);
-    const struct submit_options *asked = self->request->asked;
-    if (asked && asked->trusts_tests && doc_has_real_runners(req.grading))
+    const struct submit_options *options = self->request->asked;
+    if (options && options->trusts_tests && doc_has_real_runners(req.grading))
         weights.grading.trusts_tests = true;
     req.ignored = ignored;
     req.ignored_count = left_out.count;
     req.remarks = remarks;
-    req.remark_count = told.count;
+    req.remark_count = new_remarks.count;
     delta.req = &req;
     delta_copy(&delta, out);
 }
@@ -464,15 +464,17 @@ int rerun_delta(const struct doc *earlier, const struct rerun_request *request,
     owned_mem struct entry *entries = mem_new_array(most + 1, sizeof *entries);
     struct rerun self = {.earlier = earlier, .request = request, .sent = sent, .entries = entries};
     *out = (struct delta){0};
-    int rc = check_env(&self, err) || merge(&self, err) || find_named(&self, err) ? err->code : 0;
+    int rc = check_env(&self, err) || merge_projects(&self, err) || find_named(&self, err)
+                 ? err->code
+                 : 0;
     for (size_t i = 0; !rc && i < self.count; i++)
         if (!entries[i].is_changed)
-            open_again(&self, &entries[i]);
+            retry_clone(&self, &entries[i]);
     if (!rc)
-        build(&self, out);
+        build_delta(&self, out);
     for (size_t i = 0; i < self.count; i++) {
         free(entries[i].own_name);
-        free(entries[i].told);
+        free(entries[i].remark);
     }
     return rc;
 }

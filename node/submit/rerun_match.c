@@ -7,10 +7,10 @@
 
 #include <string.h>
 
-#define SEVERAL (-1) /* in a table, in the place of a project's number */
+#define AMBIGUOUS (-1) /* in a table, in the place of a project's number */
 
 /* In the order in which they are tried. */
-enum key { KEY_ID, KEY_SHOWN, KEY_SHOWN_FOLDED, KEY_NAME_FOLDED, KEYS };
+enum key { KEY_ID, KEY_DISPLAY_NAME, KEY_DISPLAY_NAME_FOLDED, KEY_NAME_FOLDED, KEYS };
 
 struct person {
     enum platform platform;
@@ -32,7 +32,7 @@ struct match {
 /* ---- keys ------------------------------------------------------------------------------------ */
 
 /* Returns owned. */
-static char *folded(const char *name)
+static char *fold_name(const char *name)
 {
     char out[2 * STUDENT_TEXT];
     fold_path(name, out, sizeof out);
@@ -51,14 +51,15 @@ static char *id_key(const struct doc_project *project, const struct student *stu
 }
 
 /* Returns owned: the numbers of the people who are not yet paired, by one of their keys. */
-static json_t *table_of(const struct side *side, enum key key)
+static json_t *index_unpaired(const struct side *side, enum key key)
 {
     json_t *table = json_object();
     for (size_t i = 0; i < side->count; i++) {
         const char *text = side->people[i].keys[key];
         if (text && !side->people[i].is_paired)
             json_object_set_new_nocheck(
-                table, text, json_integer(json_object_get(table, text) ? SEVERAL : (json_int_t)i));
+                table, text,
+                json_integer(json_object_get(table, text) ? AMBIGUOUS : (json_int_t)i));
     }
     return table;
 }
@@ -66,14 +67,14 @@ static json_t *table_of(const struct side *side, enum key key)
 static size_t find_only(const json_t *table, const char *text)
 {
     const json_t *found = text ? json_object_get(table, text) : NULL;
-    return found && json_integer_value(found) != SEVERAL ? (size_t)json_integer_value(found)
-                                                         : RERUN_UNMATCHED;
+    return found && json_integer_value(found) != AMBIGUOUS ? (size_t)json_integer_value(found)
+                                                           : RERUN_UNMATCHED;
 }
 
 /* Projects share an id if the name of their upload happens to look like a platform's. */
 static void drop_shared_ids(struct side *self)
 {
-    owned_json *ids = table_of(self, KEY_ID);
+    owned_json *ids = index_unpaired(self, KEY_ID);
     for (size_t i = 0; i < self->count; i++)
         if (find_only(ids, self->people[i].keys[KEY_ID]) != i)
             free(steal_ptr(&self->people[i].keys[KEY_ID]));
@@ -85,11 +86,12 @@ static void side_init(struct side *self, const struct doc_project *projects, siz
     for (size_t i = 0; i < count; i++) {
         struct student student;
         student_read_stored(&projects[i], &student);
-        self->people[i] = (struct person){.platform = student.platform,
-                                          .keys = {[KEY_ID] = id_key(&projects[i], &student),
-                                                   [KEY_SHOWN] = mem_strdup(student.name),
-                                                   [KEY_SHOWN_FOLDED] = folded(student.name),
-                                                   [KEY_NAME_FOLDED] = folded(projects[i].name)}};
+        self->people[i] =
+            (struct person){.platform = student.platform,
+                            .keys = {[KEY_ID] = id_key(&projects[i], &student),
+                                     [KEY_DISPLAY_NAME] = mem_strdup(student.name),
+                                     [KEY_DISPLAY_NAME_FOLDED] = fold_name(student.name),
+                                     [KEY_NAME_FOLDED] = fold_name(projects[i].name)}};
     }
     drop_shared_ids(self);
 }
@@ -110,7 +112,7 @@ static bool have_different_ids(const struct person *a, const struct person *b)
            strcmp(a->keys[KEY_ID], b->keys[KEY_ID]) != 0;
 }
 
-static void pair(struct match *self, size_t sent, size_t earlier)
+static void pair_projects(struct match *self, size_t sent, size_t earlier)
 {
     if (earlier == RERUN_UNMATCHED || self->sent.people[sent].is_paired ||
         have_different_ids(&self->sent.people[sent], &self->earlier.people[earlier]))
@@ -122,49 +124,49 @@ static void pair(struct match *self, size_t sent, size_t earlier)
 /* Pairs the people whose key nobody else on their side has. */
 static void pair_by(struct match *self, enum key key)
 {
-    owned_json *earlier = table_of(&self->earlier, key);
-    owned_json *sent = table_of(&self->sent, key);
+    owned_json *earlier = index_unpaired(&self->earlier, key);
+    owned_json *sent = index_unpaired(&self->sent, key);
     for (size_t i = 0; i < self->sent.count; i++) {
         const char *text = self->sent.people[i].keys[key];
         if (find_only(sent, text) == i)
-            pair(self, i, find_only(earlier, text));
+            pair_projects(self, i, find_only(earlier, text));
     }
 }
 
 /* In "corrections/ana" and in "ana/code" intake cannot tell which folder is the student's. */
 static void pair_by_folder(struct match *self, const char *folder)
 {
-    owned_json *shown = table_of(&self->earlier, KEY_SHOWN_FOLDED);
-    owned_json *names = table_of(&self->earlier, KEY_NAME_FOLDED);
+    owned_json *display_names = index_unpaired(&self->earlier, KEY_DISPLAY_NAME_FOLDED);
+    owned_json *names = index_unpaired(&self->earlier, KEY_NAME_FOLDED);
     owned_mem char *path = mem_strdup(folder);
     for (char *rest = path; rest;) {
-        owned_mem char *part = folded(strsep(&rest, "/"));
-        pair(self, 0, find_only(shown, part));
-        pair(self, 0, find_only(names, part));
+        owned_mem char *part = fold_name(strsep(&rest, "/"));
+        pair_projects(self, 0, find_only(display_names, part));
+        pair_projects(self, 0, find_only(names, part));
     }
 }
 
-static void pair_the_only_one(struct match *self, const char *folder)
+static void pair_single_project(struct match *self, const char *folder)
 {
     bool is_of_platform = self->sent.people[0].platform != PLATFORM_NONE;
     if (folder && !is_of_platform)
         pair_by_folder(self, folder);
     if (self->earlier.count == 1 &&
         !(is_of_platform && self->earlier.people[0].platform != PLATFORM_NONE))
-        pair(self, 0, 0);
+        pair_projects(self, 0, 0);
 }
 
 static int check_namesakes(const struct match *self, struct err *err)
 {
-    owned_json *shown = table_of(&self->earlier, KEY_SHOWN_FOLDED);
+    owned_json *display_names = index_unpaired(&self->earlier, KEY_DISPLAY_NAME_FOLDED);
     for (size_t i = 0; i < self->sent.count; i++) {
         const struct person *person = &self->sent.people[i];
-        const json_t *found = json_object_get(shown, person->keys[KEY_SHOWN_FOLDED]);
-        if (!person->is_paired && !person->keys[KEY_ID] && json_integer_value(found) == SEVERAL)
+        const json_t *found = json_object_get(display_names, person->keys[KEY_DISPLAY_NAME_FOLDED]);
+        if (!person->is_paired && !person->keys[KEY_ID] && json_integer_value(found) == AMBIGUOUS)
             return err_refuse(err, ERR_UNPROCESSABLE, "unprocessable",
                               "the earlier evaluation has more than one student \"%s\"; send the "
                               "platform's download, or give the folder the name of the project",
-                              person->keys[KEY_SHOWN]);
+                              person->keys[KEY_DISPLAY_NAME]);
     }
     return 0;
 }
@@ -180,7 +182,7 @@ int rerun_match(const struct doc_req *earlier, const struct doc_req *sent, const
     for (enum key key = 0; key < KEYS; key++)
         pair_by(&self, key);
     if (sent->project_count == 1)
-        pair_the_only_one(&self, folder);
+        pair_single_project(&self, folder);
     int rc = check_namesakes(&self, err);
     side_fini(&self.earlier);
     side_fini(&self.sent);

@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-static int bad(struct err *err, const char *what)
+static int refuse_body(struct err *err, const char *what)
 {
     return err_refuse(err, ERR_UNPROCESSABLE, "unprocessable", "%s", what);
 }
@@ -16,24 +16,24 @@ static int read_projects(struct rerun_request *self, const json_t *list, struct 
 {
     size_t count = json_array_size(list);
     if (!json_is_array(list) || count > DOC_PROJECTS_MAX)
-        return bad(err, "projects must be a list of names");
+        return refuse_body(err, "projects must be a list of names");
     self->projects = mem_new_array(count + 1, sizeof *self->projects);
     for (size_t i = 0; i < count; i++) {
         const char *name = json_string_value(json_array_get(list, i));
         if (!name)
-            return bad(err, "projects must be a list of names");
+            return refuse_body(err, "projects must be a list of names");
         self->projects[self->project_count++] = mem_strdup(name);
     }
-    return count > 0 ? 0 : bad(err, "projects is empty; leave it out to run all of them");
+    return count > 0 ? 0 : refuse_body(err, "projects is empty; leave it out to run all of them");
 }
 
 /* As text, since options are read from that everywhere. */
 static int read_options(struct rerun_request *self, const json_t *value, struct err *err)
 {
     if (!json_is_object(value))
-        return bad(err, "options must be an object");
+        return refuse_body(err, "options must be an object");
     self->options = json_dumps(value, JSON_COMPACT);
-    return self->options ? 0 : bad(err, "options cannot be read");
+    return self->options ? 0 : refuse_body(err, "options cannot be read");
 }
 
 static int read_changes(struct rerun_request *self, const json_t *value, struct err *err)
@@ -42,20 +42,20 @@ static int read_changes(struct rerun_request *self, const json_t *value, struct 
     size_t count = json_array_size(list);
     if (!json_is_object(value) || json_object_size(value) > (list ? 1 : 0) ||
         (list && !json_is_array(list)))
-        return bad(err, "changes must be {\"removed\": [PATH, …]}");
+        return refuse_body(err, "changes must be {\"removed\": [PATH, …]}");
     self->has_changes = true;
     self->removed = mem_new_array(count + 1, sizeof *self->removed);
     for (size_t i = 0; i < count; i++) {
         const char *path = json_string_value(json_array_get(list, i));
         if (!path || !path_is_below(path))
-            return bad(err, "changes: removed must be a list of paths in the project");
+            return refuse_body(err, "changes: removed must be a list of paths in the project");
         self->removed[self->removed_count++] = mem_strdup(path);
     }
     return 0;
 }
 
-static int read_member(struct rerun_request *self, const char *key, const json_t *value,
-                       struct err *err)
+static int read_field(struct rerun_request *self, const char *key, const json_t *value,
+                      struct err *err)
 {
     const char *text = json_string_value(value);
     if (json_is_null(value))
@@ -68,14 +68,14 @@ static int read_member(struct rerun_request *self, const char *key, const json_t
         return read_options(self, value, err);
     if (strcmp(key, "only") == 0) {
         self->is_failed = text && strcmp(text, "failed") == 0;
-        return self->is_failed ? 0 : bad(err, "only must be \"failed\"");
+        return self->is_failed ? 0 : refuse_body(err, "only must be \"failed\"");
     }
     if (strcmp(key, "by") != 0)
         return err_refuse(
             err, ERR_UNPROCESSABLE, "unprocessable",
             "unknown field \"%.40s\"; known are only, projects, changes, options and by", key);
     if (!text)
-        return bad(err, "by must be a string");
+        return refuse_body(err, "by must be a string");
     if (submit_check_by(text, err))
         return (int)err->code;
     self->by = text[0] ? mem_strdup(text) : NULL;
@@ -90,29 +90,29 @@ int rerun_request_read(struct rerun_request *self, const char *text, size_t len,
     owned_json *root = json_in_saved(text, len, err);
     if (!root)
         return (int)err->code;
-    int rc = json_is_object(root) ? 0 : bad(err, "the body must be a JSON object");
+    int rc = json_is_object(root) ? 0 : refuse_body(err, "the body must be a JSON object");
     for (void *at = json_object_iter(root); at && !rc; at = json_object_iter_next(root, at))
-        rc = read_member(self, json_object_iter_key(at), json_object_iter_value(at), err);
+        rc = read_field(self, json_object_iter_key(at), json_object_iter_value(at), err);
     return rc;
 }
 
-int rerun_request_take_changes(struct rerun_request *self, struct buf *options, uint64_t *of,
-                               struct err *err)
+int rerun_request_take_changes(struct rerun_request *self, struct buf *options,
+                               uint64_t *earlier_id, struct err *err)
 {
     struct err later = ERR_INIT; /* the reader of the options reports it */
     owned_json *root = json_in_saved(buf_str(options), options->len, &later);
     json_t *changes = json_object_get(root, "changes");
     if (!changes)
         return 0;
-    if (!id_eval_parse(json_in_str(changes, "of", ""), of))
-        return bad(err, "changes: of must be the id of an evaluation, as a string");
+    if (!id_eval_parse(json_in_str(changes, "of", ""), earlier_id))
+        return refuse_body(err, "changes: of must be the id of an evaluation, as a string");
     json_object_del(changes, "of");
     if (read_changes(self, changes, err))
         return (int)err->code;
     json_object_del(root, "changes");
     owned_mem char *rest = json_dumps(root, JSON_COMPACT);
     if (!rest)
-        return bad(err, "options cannot be read");
+        return refuse_body(err, "options cannot be read");
     buf_clear(options);
     buf_puts(options, rest);
     return 0;

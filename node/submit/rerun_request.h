@@ -38,8 +38,8 @@ void rerun_request_fini(struct rerun_request *self);
 
 /* The options of a new evaluation may have "changes": {"of": ID, "removed": […]}. Moves that key
  * out of the JSON text, into `self` and `of`. Errors: ERR_UNPROCESSABLE unprocessable. */
-int rerun_request_take_changes(struct rerun_request *self, struct buf *options, uint64_t *of,
-                               struct err *err) ERR_CHECKED;
+int rerun_request_take_changes(struct rerun_request *self, struct buf *options,
+                               uint64_t *earlier_id, struct err *err) ERR_CHECKED;
 
 /* Builds in `out` (delta_fini) the submission that runs `earlier` again: its request, with the
  * projects of `sent` in the place of their students' (rerun_match.h), or beside them; and the plans

@@ -8,8 +8,8 @@
 
 #define ID_DRAWS 8
 
-static int admit(struct submit *self, const struct submit_facts *facts, struct submit_effect *out,
-                 struct err *err)
+static int admit_submission(struct submit *self, const struct submit_facts *facts,
+                            struct submit_effect *out, struct err *err)
 {
     const struct submit_input *input = &self->input;
     (void)out;
@@ -31,7 +31,7 @@ static int admit(struct submit *self, const struct submit_facts *facts, struct s
     return 0;
 }
 
-const struct submit_stage stage_admit = {.begin = admit};
+const struct submit_stage stage_admit = {.begin = admit_submission};
 
 /* ---- the Idempotency-Key --------------------------------------------------------------------- */
 
@@ -45,7 +45,7 @@ static uint64_t id_of_key(const struct submit *self)
     return id ? id : 1;
 }
 
-static int ask_for_key(struct submit *self, const struct submit_facts *facts,
+static int look_up_key(struct submit *self, const struct submit_facts *facts,
                        struct submit_effect *out, struct err *err)
 {
     (void)facts;
@@ -77,7 +77,7 @@ static int on_key(struct submit *self, const struct submit_event *event,
     return 0;
 }
 
-const struct submit_stage stage_look_up_key = {ask_for_key, on_key};
+const struct submit_stage stage_look_up_key = {look_up_key, on_key};
 
 /* ---- bundles and secrets --------------------------------------------------------------------- */
 
@@ -96,8 +96,8 @@ static size_t add_bundles(struct submit_bundle *to, const struct intake_result *
     return count;
 }
 
-static int store(struct submit *self, const struct submit_facts *facts, struct submit_effect *out,
-                 struct err *err)
+static int store_blobs(struct submit *self, const struct submit_facts *facts,
+                       struct submit_effect *out, struct err *err)
 {
     static char none[] = "";
     const struct intake_result *const results[] = {&self->unpacked[SUBMIT_PROJECTS],
@@ -142,7 +142,7 @@ static int on_stored(struct submit *self, const struct submit_event *event,
     return event->err ? (*err = *event->err).code : 0;
 }
 
-const struct submit_stage stage_store = {store, on_stored};
+const struct submit_stage stage_store = {store_blobs, on_stored};
 
 /* ---- the mesh -------------------------------------------------------------------------------- */
 
@@ -179,8 +179,8 @@ static uint64_t place_in_lists(const struct doc_req *req, const struct submit_fa
     return is_ordered ? facts->find_order(facts->order_arg, req) : 0;
 }
 
-static int announce(struct submit *self, const struct submit_facts *facts,
-                    struct submit_effect *out, struct err *err)
+static int announce_evaluation(struct submit *self, const struct submit_facts *facts,
+                               struct submit_effect *out, struct err *err)
 {
     (void)err;
     if (self->input.is_dry_run) {
@@ -213,10 +213,10 @@ static int on_announced(struct submit *self, const struct submit_event *event,
     return 0;
 }
 
-const struct submit_stage stage_announce = {announce, on_announced};
+const struct submit_stage stage_announce = {announce_evaluation, on_announced};
 
-static int preview(struct submit *self, const struct submit_facts *facts, struct submit_effect *out,
-                   struct err *err)
+static int end_as_preview(struct submit *self, const struct submit_facts *facts,
+                          struct submit_effect *out, struct err *err)
 {
     (void)facts;
     (void)out;
@@ -225,4 +225,4 @@ static int preview(struct submit *self, const struct submit_facts *facts, struct
     return 0;
 }
 
-const struct submit_stage stage_preview = {.begin = preview};
+const struct submit_stage stage_preview = {.begin = end_as_preview};

@@ -42,8 +42,8 @@ static int check_paths(struct submit *self, struct err *err)
                       options->paths[at]);
 }
 
-static int check(struct submit *self, const struct submit_facts *facts, struct submit_effect *out,
-                 struct err *err)
+static int check_settings(struct submit *self, const struct submit_facts *facts,
+                          struct submit_effect *out, struct err *err)
 {
     struct submit_input *input = &self->input;
     struct submit_grading *grading = &self->grading;
@@ -76,7 +76,7 @@ static int check(struct submit *self, const struct submit_facts *facts, struct s
     return check_paths(self, err);
 }
 
-const struct submit_stage stage_check = {.begin = check};
+const struct submit_stage stage_check = {.begin = check_settings};
 
 /* ---- controls -------------------------------------------------------------------------------- */
 

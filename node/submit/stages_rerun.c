@@ -41,8 +41,8 @@ static int check_earlier(const struct submit *self, const struct submit_event *e
     return doc->req ? 0 : refuse_gone(err, "list of projects of the earlier evaluation");
 }
 
-static int ask_earlier(struct submit *self, const struct submit_facts *facts,
-                       struct submit_effect *out, struct err *err)
+static int look_up_earlier(struct submit *self, const struct submit_facts *facts,
+                           struct submit_effect *out, struct err *err)
 {
     (void)facts;
     (void)err;
@@ -80,10 +80,10 @@ static int find_changed(struct submit *self, const struct doc *doc, struct err *
     return doc_hash_is_set(&project.bundle) ? 0 : refuse_gone(err, "files that were changed");
 }
 
-static int ask_changed(struct submit *self, const struct submit_facts *facts,
-                       struct submit_effect *out, struct err *err)
+static int look_up_changed(struct submit *self, const struct submit_facts *facts,
+                           struct submit_effect *out, struct err *err)
 {
-    return self->input.rerun.has_changes ? ask_earlier(self, facts, out, err) : 0;
+    return self->input.rerun.has_changes ? look_up_earlier(self, facts, out, err) : 0;
 }
 
 static int read_changed(struct submit *self, const struct submit_event *event,
@@ -94,7 +94,7 @@ static int read_changed(struct submit *self, const struct submit_event *event,
 }
 
 /* A new evaluation takes only files from the earlier one. */
-const struct submit_stage stage_read_changed = {ask_changed, read_changed};
+const struct submit_stage stage_read_changed = {look_up_changed, read_changed};
 
 static int read_earlier(struct submit *self, const struct submit_event *event,
                         const struct submit_facts *facts, struct err *err)
@@ -112,7 +112,7 @@ static int read_earlier(struct submit *self, const struct submit_event *event,
     return find_changed(self, event->doc, err);
 }
 
-const struct submit_stage stage_read_earlier = {ask_earlier, read_earlier};
+const struct submit_stage stage_read_earlier = {look_up_earlier, read_earlier};
 
 static int read_log(struct submit *self, const struct submit_facts *facts,
                     struct submit_effect *out, struct err *err)
@@ -138,8 +138,8 @@ static int on_log(struct submit *self, const struct submit_event *event,
 
 const struct submit_stage stage_read_logs = {read_log, on_log};
 
-static struct submit_effect fetch(struct submit *self, const struct hash *hashes, size_t count,
-                                  const struct hash *base)
+static struct submit_effect make_fetch_effect(struct submit *self, const struct hash *hashes,
+                                              size_t count, const struct hash *base)
 {
     self->bundles = mem_resize(self->bundles, count + 1, sizeof *self->bundles);
     for (size_t i = 0; i < count; i++)
@@ -158,8 +158,8 @@ static int fetch_base(struct submit *self, const struct submit_facts *facts,
     (void)err;
     const struct hash parts[] = {self->changed.base.bundle, self->changed.patch};
     if (self->input.rerun.has_changes)
-        *out = fetch(self, parts, doc_hash_is_set(&parts[1]) ? 2 : 1,
-                     self->changed.is_listed ? parts : NULL);
+        *out = make_fetch_effect(self, parts, doc_hash_is_set(&parts[1]) ? 2 : 1,
+                                 self->changed.is_listed ? parts : NULL);
     return 0;
 }
 
@@ -187,11 +187,11 @@ static int on_earlier(struct submit *self, const struct submit_event *event,
     return 0;
 }
 
-const struct submit_stage stage_find_earlier = {ask_earlier, on_earlier};
+const struct submit_stage stage_find_earlier = {look_up_earlier, on_earlier};
 
 /* The merge is pure, but it marks the earlier class. As an effect it can leave the event loop. */
-static int merge(struct submit *self, const struct submit_facts *facts, struct submit_effect *out,
-                 struct err *err)
+static int merge_earlier(struct submit *self, const struct submit_facts *facts,
+                         struct submit_effect *out, struct err *err)
 {
     const struct intake_result *projects = &self->unpacked[SUBMIT_PROJECTS];
     assert(self->earlier && !self->delta.req);
@@ -218,7 +218,7 @@ static int on_merged(struct submit *self, const struct submit_event *event,
     return submit_run_check(self->delta.req, err);
 }
 
-const struct submit_stage stage_merge_earlier = {merge, on_merged};
+const struct submit_stage stage_merge_earlier = {merge_earlier, on_merged};
 
 static bool was_sent(const struct submit *self, const struct hash *bundle)
 {
@@ -246,7 +246,7 @@ static int fetch_kept(struct submit *self, const struct submit_facts *facts,
     for (size_t p = 0; p < req->project_count; p++)
         if (doc_hash_is_set(&req->projects[p].base.bundle))
             base = &req->projects[p].base.bundle;
-    *out = fetch(self, hashes, kept, base);
+    *out = make_fetch_effect(self, hashes, kept, base);
     return 0;
 }
 
@@ -254,7 +254,7 @@ static int on_kept(struct submit *self, const struct submit_event *event,
                    const struct submit_facts *facts, struct err *err)
 {
     const struct doc_req *req = self->delta.req;
-    const char *whose = "the instructor's tests";
+    const char *owner = "the instructor's tests";
     (void)facts;
     if (event->err && !event->missing)
         return (*err = *event->err).code;
@@ -263,8 +263,8 @@ static int on_kept(struct submit *self, const struct submit_event *event,
     for (size_t p = 0; p < req->project_count; p++)
         if (memcmp(&req->projects[p].bundle, event->missing, sizeof(struct hash)) == 0 ||
             memcmp(&req->projects[p].base.bundle, event->missing, sizeof(struct hash)) == 0)
-            whose = p < doc_student_count(req) ? req->projects[p].name : "the solution";
-    owned_mem char *what = mem_printf("files of %.200s", whose);
+            owner = p < doc_student_count(req) ? req->projects[p].name : "the solution";
+    owned_mem char *what = mem_printf("files of %.200s", owner);
     return refuse_missing(err, what, event->missing);
 }
 

@@ -70,8 +70,8 @@ static enum doc_marking choose_marking(const struct submit_input *input, unsigne
     return version >= DOC_VERSION_RUNNERS ? DOC_MARKING_REAL_RUNNERS : DOC_MARKING_IMITATED;
 }
 
-static int ask(struct submit *self, const struct submit_facts *facts, struct submit_effect *out,
-               struct err *err)
+static int start_survey(struct submit *self, const struct submit_facts *facts,
+                        struct submit_effect *out, struct err *err)
 {
     const struct intake_project *tests = tests_of(self);
     (void)err;
@@ -97,11 +97,11 @@ static int on_report(struct submit *self, const struct submit_event *event,
     return rc && given->inherited_line == 1 ? err_wrap(err, "with the previous testmesh.ini") : rc;
 }
 
-const struct submit_stage stage_survey = {ask, on_report};
+const struct submit_stage stage_survey = {start_survey, on_report};
 
 /* ---- its archives ---------------------------------------------------------------------------- */
 
-static struct submit_effect unpack(enum submit_archive archive)
+static struct submit_effect make_unpack_effect(enum submit_archive archive)
 {
     return (struct submit_effect){.kind = SUBMIT_UNPACK,
                                   .archive = archive,
@@ -118,7 +118,7 @@ static int unpack_solution(struct submit *self, const struct submit_facts *facts
     (void)err;
     if (tests && json_in_bool(tests->given->survey, "has_solution", false) &&
         !has_own_solution(self, tests->given))
-        *out = unpack(SUBMIT_SOLUTION);
+        *out = make_unpack_effect(SUBMIT_SOLUTION);
     return 0;
 }
 
@@ -143,7 +143,7 @@ static int unpack_tests(struct submit *self, const struct submit_facts *facts,
     (void)facts;
     (void)err;
     if (doc_has_format(&self->grading.doc))
-        *out = unpack(SUBMIT_TESTS);
+        *out = make_unpack_effect(SUBMIT_TESTS);
     return 0;
 }
 

@@ -26,7 +26,7 @@ static enum submit_archive archive_of(const struct submit *self)
 
 /* Listed bundles are for `pytest --mesh`. They have other tree hashes, so a rerun begins to list
  * only where it keeps no results, and takes the new rules (rerun_delta.c). */
-static bool lists(const struct submit *self, const struct submit_facts *facts)
+static bool needs_listing(const struct submit *self, const struct submit_facts *facts)
 {
     const struct submit_input *input = &self->input;
     bool may_begin =
@@ -47,8 +47,8 @@ static bool may_be_exact(const struct submit *self)
            !self->changed.has_overlay;
 }
 
-static int unpack(struct submit *self, const struct submit_facts *facts, struct submit_effect *out,
-                  struct err *err)
+static int unpack_archive(struct submit *self, const struct submit_facts *facts,
+                          struct submit_effect *out, struct err *err)
 {
     const struct submit_input *input = &self->input;
     enum submit_archive archive = archive_of(self);
@@ -78,7 +78,7 @@ static int unpack(struct submit *self, const struct submit_facts *facts, struct 
                    .is_exact = input->options.is_exact,
                    .paths = input->options.doc.paths,
                    .path_count = input->options.doc.path_count,
-                   .lists = archive == SUBMIT_PROJECTS && lists(self, facts),
+                   .lists = archive == SUBMIT_PROJECTS && needs_listing(self, facts),
                    .is_base_listed = has_changes && self->changed.is_listed,
                    .removed = removed.out,
                    .removed_count = input->rerun.removed_count}};
@@ -106,9 +106,9 @@ static int on_unpacked(struct submit *self, const struct submit_event *event,
     return take_result(self, archive_of(self), event, err);
 }
 
-const struct submit_stage stage_unpack_projects = {unpack, on_unpacked};
-const struct submit_stage stage_unpack_tests = {unpack, on_unpacked};
-const struct submit_stage stage_unpack_solution = {unpack, on_unpacked};
+const struct submit_stage stage_unpack_projects = {unpack_archive, on_unpacked};
+const struct submit_stage stage_unpack_tests = {unpack_archive, on_unpacked};
+const struct submit_stage stage_unpack_solution = {unpack_archive, on_unpacked};
 
 /* The leader clones them after the acceptance. */
 static int name_repositories(struct submit *self, const struct submit_facts *facts,

@@ -6,9 +6,9 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define NEEDED 3 /* of the programs */
+#define REQUIRED_PROGRAMS 3 /* of the programs */
 
-static int bad(struct err *err, const char *what)
+static int refuse_body(struct err *err, const char *what)
 {
     return err_refuse(err, ERR_UNPROCESSABLE, "unprocessable", "%s", what);
 }
@@ -53,7 +53,7 @@ static int read_program(struct stress_request *self, size_t number, const json_t
 
 static const struct {
     const char *name;
-    int64_t least, most, usual;
+    int64_t min, max, default_value;
 } numbers[] = {
     {"rounds", 1, DOC_ROUNDS_MAX, 1000}, {"seed", 0, (int64_t)DOC_SEED_MAX, 1},
     {"size", 1, 1000000000, 100},        {"time_limit_ms", 10, 10000, 2000},
@@ -62,22 +62,22 @@ static const struct {
 
 static int read_number(int64_t *out, size_t number, const json_t *value, struct err *err)
 {
-    int64_t least = numbers[number].least;
-    int64_t most = numbers[number].most;
-    if (json_is_integer(value) && json_integer_value(value) >= least &&
-        json_integer_value(value) <= most) {
+    int64_t min = numbers[number].min;
+    int64_t max = numbers[number].max;
+    if (json_is_integer(value) && json_integer_value(value) >= min &&
+        json_integer_value(value) <= max) {
         *out = json_integer_value(value);
         return 0;
     }
     return err_refuse(err, ERR_UNPROCESSABLE, "unprocessable",
                       "%s must be a whole number from %" PRId64 " to %" PRId64,
-                      numbers[number].name, least, most);
+                      numbers[number].name, min, max);
 }
 
 /* ---- all of it ------------------------------------------------------------------------------- */
 
-static int read_member(struct stress_request *self, int64_t *values, const char *key,
-                       const json_t *value, struct err *err)
+static int read_field(struct stress_request *self, int64_t *values, const char *key,
+                      const json_t *value, struct err *err)
 {
     if (json_is_null(value))
         return 0;
@@ -95,14 +95,14 @@ static int read_member(struct stress_request *self, int64_t *values, const char 
 
 static int check_programs(const struct stress_request *self, struct err *err)
 {
-    for (size_t i = 0; i < NEEDED; i++)
+    for (size_t i = 0; i < REQUIRED_PROGRAMS; i++)
         if (!self->programs[i].language)
             return err_refuse(err, ERR_UNPROCESSABLE, "unprocessable", "%s is missing",
                               search_programs[i]);
     return 0;
 }
 
-static void digest(struct stress_request *self)
+static void compute_digest(struct stress_request *self)
 {
     struct hash_state state;
     const struct doc_search *search = &self->search;
@@ -113,10 +113,10 @@ static void digest(struct stress_request *self)
     hash_update(&state, values, sizeof values);
     for (size_t i = 0; i < SEARCH_PROGRAMS; i++) {
         const struct stress_program *program = &self->programs[i];
-        const char *words[] = {program->language ? program->language->name : "",
+        const char *texts[] = {program->language ? program->language->name : "",
                                program->source ? program->source : ""};
-        for (size_t word = 0; word < countof(words); word++)
-            hash_update(&state, words[word], strlen(words[word]) + 1);
+        for (size_t t = 0; t < countof(texts); t++)
+            hash_update(&state, texts[t], strlen(texts[t]) + 1);
     }
     hash_final(&state, &self->digest);
 }
@@ -126,21 +126,21 @@ int stress_request_read(struct stress_request *self, const char *text, size_t le
     int64_t values[countof(numbers)];
     *self = (struct stress_request){0};
     for (size_t i = 0; i < countof(numbers); i++)
-        values[i] = numbers[i].usual;
+        values[i] = numbers[i].default_value;
     owned_json *root = json_in_saved(text, len, err);
     if (!root)
         return err->code;
     if (!json_is_object(root))
-        return bad(err, "the body must be a JSON object");
+        return refuse_body(err, "the body must be a JSON object");
     for (void *at = json_object_iter(root); at; at = json_object_iter_next(root, at))
-        if (read_member(self, values, json_object_iter_key(at), json_object_iter_value(at), err))
+        if (read_field(self, values, json_object_iter_key(at), json_object_iter_value(at), err))
             return err->code;
     self->search = (struct doc_search){.rounds = (uint32_t)values[0],
                                        .seed = (uint64_t)values[1],
                                        .size = (uint32_t)values[2],
                                        .time_limit_ms = (uint32_t)values[3],
                                        .memory_mb = (uint32_t)values[4]};
-    digest(self);
+    compute_digest(self);
     return check_programs(self, err);
 }
 

@@ -14,7 +14,7 @@
 #define ACCEPT &stage_store, &stage_build_request, &stage_announce
 
 /* The last stage of each row decides the outcome. A stage skips an archive that was not sent. */
-static const struct submit_stage *const kinds[SUBMIT_KINDS][STAGES_MAX] = {
+static const struct submit_stage *const stages_by_kind[SUBMIT_KINDS][STAGES_MAX] = {
     [SUBMIT_ARCHIVE] = {BEGIN, &stage_read_changed, &stage_fetch_base, UNPACK, CHECK, ACCEPT},
     [SUBMIT_CHECK] = {BEGIN, UNPACK, CHECK, ACCEPT},
     [SUBMIT_REPOSITORIES] = {BEGIN, UNPACK, &stage_name_repositories, CHECK, ACCEPT},
@@ -25,7 +25,7 @@ static const struct submit_stage *const kinds[SUBMIT_KINDS][STAGES_MAX] = {
                       &stage_fetch_kept, &stage_store, &stage_announce},
 };
 
-static void advance(struct submit *self, int rc)
+static void advance_stage(struct submit *self, int rc)
 {
     if (rc < 0)
         self->outcome.kind = SUBMIT_REFUSED;
@@ -40,7 +40,7 @@ static void finish_stage(struct submit *self, const struct submit_event *event,
     bool is_needed = !self->is_abandoned || self->outstanding == SUBMIT_ANNOUNCE;
     self->outstanding = SUBMIT_WAIT;
     if (is_needed)
-        advance(self, (*self->stage)->finish(self, event, facts, &self->outcome.err));
+        advance_stage(self, (*self->stage)->finish(self, event, facts, &self->outcome.err));
 }
 
 struct submit_effect submit_step(struct submit *self, const struct submit_event *event,
@@ -51,7 +51,7 @@ struct submit_effect submit_step(struct submit *self, const struct submit_event 
     assert((event->kind == SUBMIT_START) == (self->outstanding == SUBMIT_WAIT));
     switch (event->kind) {
     case SUBMIT_START:
-        self->stage = self->input.stages ? self->input.stages : kinds[self->input.kind];
+        self->stage = self->input.stages ? self->input.stages : stages_by_kind[self->input.kind];
         break;
     case SUBMIT_RETURN:
         finish_stage(self, event, facts);
@@ -72,7 +72,7 @@ struct submit_effect submit_step(struct submit *self, const struct submit_event 
             self->outstanding = effect.kind;
             return effect;
         }
-        advance(self, rc);
+        advance_stage(self, rc);
     }
     return (struct submit_effect){.kind = SUBMIT_EXIT};
 }

@@ -22,8 +22,8 @@ bool submit_grading_inherits(const struct submit_grading *self, unsigned line)
     return self->inherited_line > 0 && line >= self->inherited_line;
 }
 
-static int refuse(const struct submit_grading *self, const struct ini_row *row, const char *why,
-                  struct err *err)
+static int refuse_row(const struct submit_grading *self, const struct ini_row *row, const char *why,
+                      struct err *err)
 {
     if (submit_grading_inherits(self, row->line))
         return err_refuse(err, ERR_UNPROCESSABLE, "bad-settings", GIVEN_INHERITED ": %.100s %s",
@@ -32,7 +32,7 @@ static int refuse(const struct submit_grading *self, const struct ini_row *row, 
                       self->path, row->line, row->key, why);
 }
 
-static void note(struct submit_grading *self, const char *path, char *why_owned)
+static void add_note(struct submit_grading *self, const char *path, char *why_owned)
 {
     array_append(self->notes, self->note_count, self->note_capacity,
                  (struct submit_note){.path = mem_strdup(path), .why = why_owned});
@@ -40,26 +40,26 @@ static void note(struct submit_grading *self, const char *path, char *why_owned)
 
 void submit_grading_note(struct submit_grading *self, const char *text)
 {
-    note(self, SURVEY_PATH, mem_strdup(text));
+    add_note(self, SURVEY_PATH, mem_strdup(text));
 }
 
 bool submit_read_points(const char *text, uint32_t *milli)
 {
     uint64_t value = 0;
-    size_t digits = 0, behind = 0;
-    bool is_behind = false;
+    size_t digits = 0, decimals = 0;
+    bool is_fraction = false;
     for (; *text; text++) {
-        if ((*text == '.' || *text == ',') && !is_behind) {
-            is_behind = true;
+        if ((*text == '.' || *text == ',') && !is_fraction) {
+            is_fraction = true;
             continue;
         }
         if (*text < '0' || *text > '9' || ++digits > 12)
             return false;
-        if (is_behind && ++behind > 3)
+        if (is_fraction && ++decimals > 3)
             continue; /* finer than is counted */
         value = value * 10 + (uint64_t)(*text - '0');
     }
-    for (; behind < 3; behind++)
+    for (; decimals < 3; decimals++)
         value *= 10;
     *milli = (uint32_t)value;
     return digits > 0 && value <= DOC_POINTS_MAX;
@@ -85,11 +85,11 @@ static int check_file(const struct submit_grading *self, const struct ini_row *r
     owned_mem char *why =
         near ? mem_printf("names no test module; did you mean %.*s?", (int)near_len, near)
              : mem_strdup("names no test module");
-    return refuse(self, row, why, err);
+    return refuse_row(self, row, why, err);
 }
 
 /* "+2" and "2 extra" are extra credit. */
-static bool read_worth(const char *value, struct doc_points *out)
+static bool read_points_value(const char *value, struct doc_points *out)
 {
     const char *number = value + (value[0] == '+');
     number += strspn(number, " \t");
@@ -127,14 +127,14 @@ static bool add_hidden(struct submit_grading *self, const char *what, struct doc
 static int take_points(struct submit_grading *self, const struct ini_row *row, struct err *err)
 {
     struct doc_points points = {.line = row->line};
-    if (!read_worth(row->value, &points))
-        return refuse(self, row,
-                      "must be a number of points from 0 to 1000, with + in front for extra credit",
-                      err);
+    if (!read_points_value(row->value, &points))
+        return refuse_row(
+            self, row,
+            "must be a number of points from 0 to 1000, with + in front for extra credit", err);
     if (check_file(self, row, err))
         return err->code;
     if (!add_points(self, row->key, points))
-        return refuse(self, row, "exceeds the number of rows that a section may have", err);
+        return refuse_row(self, row, "exceeds the number of rows that a section may have", err);
     return 0;
 }
 
@@ -142,22 +142,22 @@ static int take_hidden(struct submit_grading *self, const struct ini_row *row, s
 {
     bool is_named = strcasecmp(row->value, "name") == 0 || row->value[0] == '\0';
     if (!is_named && strcasecmp(row->value, "count") != 0)
-        return refuse(self, row, "must be name or count: what students see of the test", err);
+        return refuse_row(self, row, "must be name or count: what students see of the test", err);
     if (check_file(self, row, err))
         return err->code;
     if (!add_hidden(self, row->key, (struct doc_hidden){.is_named = is_named, .line = row->line}))
-        return refuse(self, row, "exceeds the number of rows that a section may have", err);
+        return refuse_row(self, row, "exceeds the number of rows that a section may have", err);
     return 0;
 }
 
 static int take_variable(struct submit_grading *self, const struct ini_row *row, struct err *err)
 {
-    owned_mem char *both = mem_printf("%s=%s", row->key, row->value);
+    owned_mem char *definition = mem_printf("%s=%s", row->key, row->value);
     if (!variables_is_name(row->key, strlen(row->key)))
-        return refuse(self, row, "is not the name of a variable", err);
-    if (strlen(both) > DOC_TEXT_MAX || self->variables.count == DOC_WORDS_MAX)
-        return refuse(self, row, "exceeds the limit of 128 variables of 2 KB each", err);
-    opt_list_add(&self->variables, both);
+        return refuse_row(self, row, "is not the name of a variable", err);
+    if (strlen(definition) > DOC_TEXT_MAX || self->variables.count == DOC_WORDS_MAX)
+        return refuse_row(self, row, "exceeds the limit of 128 variables of 2 KB each", err);
+    opt_list_add(&self->variables, definition);
     return 0;
 }
 
@@ -173,7 +173,7 @@ static int take_test_timeout(struct submit_grading *self, const struct ini_row *
 {
     uint64_t ms;
     if (!submit_read_timeout(row->value, &ms))
-        return refuse(self, row, "must be a time such as 10s or 2m, or \"none\"", err);
+        return refuse_row(self, row, "must be a time such as 10s or 2m, or \"none\"", err);
     self->doc.test_timeout_ms = (uint32_t)ms;
     return 0;
 }
@@ -184,14 +184,15 @@ static int take_own_tests(struct submit_grading *self, const struct ini_row *row
     self->doc.keeps_own = strcasecmp(row->value, "keep") == 0;
     return self->doc.counts_own || self->doc.keeps_own || strcasecmp(row->value, "skip") == 0
                ? 0
-               : refuse(self, row, "must be skip, keep or count", err);
+               : refuse_row(self, row, "must be skip, keep or count", err);
 }
 
 static int take_scale(struct submit_grading *self, const struct ini_row *row, struct err *err)
 {
     int64_t number;
     if (!opt_read_int(row->value, &number) || number < 1 || number > DOC_SCALE_MAX)
-        return refuse(self, row, "must be the maximum mark, a whole number from 1 to 1000", err);
+        return refuse_row(self, row, "must be the maximum mark, a whole number from 1 to 1000",
+                          err);
     self->doc.scale = (uint32_t)number;
     return 0;
 }
@@ -199,14 +200,15 @@ static int take_scale(struct submit_grading *self, const struct ini_row *row, st
 static int take_services(struct submit_grading *self, const struct ini_row *row, struct err *err)
 {
     struct err why = ERR_INIT;
-    return service_read_set(row->value, &self->services, &why) ? refuse(self, row, why.text, err)
-                                                               : 0;
+    return service_read_set(row->value, &self->services, &why)
+               ? refuse_row(self, row, why.text, err)
+               : 0;
 }
 
 static int take_setup(struct submit_grading *self, const struct ini_row *row, struct err *err)
 {
     if (strlen(row->value) > DOC_TEXT_MAX)
-        return refuse(self, row, "exceeds the limit of 2 KB; call a script instead", err);
+        return refuse_row(self, row, "exceeds the limit of 2 KB; call a script instead", err);
     free(self->setup);
     self->setup = *row->value ? mem_strdup(row->value) : NULL;
     return 0;
@@ -220,7 +222,7 @@ static void note_unknown(struct submit_grading *self, const struct ini_row *row)
             : mem_printf("unknown section [%.100s]; known are testmesh, env, points and hidden",
                          row->section);
     if (why)
-        note(self, self->path, mem_printf("line %u: %s", row->line, why));
+        add_note(self, self->path, mem_printf("line %u: %s", row->line, why));
 }
 
 /* The survey has checked the values that Python reads. */
@@ -272,7 +274,7 @@ static int take_row(void *arg, const struct ini_row *row, struct err *err)
     case INI_MISTAKE:
         break;
     }
-    return why ? refuse(self, row, why, err) : 0;
+    return why ? refuse_row(self, row, why, err) : 0;
 }
 
 /* ---- the survey ------------------------------------------------------------------------------ */
@@ -315,7 +317,8 @@ static void take_runs(struct submit_grading *self, const json_t *survey)
     }
 }
 
-static int place(struct submit_grading *self, const char *key, const char *path, struct err *err)
+static int add_placement(struct submit_grading *self, const char *key, const char *path,
+                         struct err *err)
 {
     const char *why = path ? placement_add(&self->placement, key, path) : NULL;
     return why ? err_refuse(err, ERR_UNPROCESSABLE, "tests-refused", "%s %.200s %s", key, path, why)
@@ -339,7 +342,7 @@ static int take_survey(struct submit_grading *self, const json_t *survey, struct
         buf_printf(&titles, "%s%s", i > 0 ? "; " : "format: ", text);
     }
     if (titles.len > 0)
-        note(self, SURVEY_PATH, buf_steal(&titles));
+        add_note(self, SURVEY_PATH, buf_steal(&titles));
     self->doc.formats = doc_words_of(&self->formats).items;
     self->doc.format_count = self->formats.count;
     for (size_t i = 0; i < DOC_LISTED_MAX && (text = text_at(survey, "functions", i)); i++)
@@ -347,14 +350,14 @@ static int take_survey(struct submit_grading *self, const json_t *survey, struct
     for (size_t i = 0; (text = text_at(survey, "keys", i)); i++)
         buf_printf(&self->keys, " %s", text);
     for (size_t i = 0; (text = text_at(survey, "warnings", i)); i++)
-        note(self, SURVEY_PATH, mem_strdup(text));
+        add_note(self, SURVEY_PATH, mem_strdup(text));
     if (timeout_ms > 0)
         self->doc.test_timeout_ms =
             timeout_ms < TIMEOUT_MAX_MS ? (uint32_t)timeout_ms : TIMEOUT_MAX_MS;
     take_runs(self, survey);
-    int rc = place(self, "submission", json_in_str(survey, "submission", NULL), err);
+    int rc = add_placement(self, "submission", json_in_str(survey, "submission", NULL), err);
     for (size_t i = 0; !rc && (text = text_at(survey, "starters", i)); i++)
-        rc = place(self, "starter", text, err);
+        rc = add_placement(self, "starter", text, err);
     return rc ? rc : take_survey_rows(self, survey, err);
 }
 
@@ -376,9 +379,10 @@ static int take_given(struct submit_grading *self, const struct given *given, st
     if (take_survey(self, given->survey, err))
         return err->code;
     if (given->module_count == 0)
-        note(self, "",
-             mem_strdup("the upload contains no test module: its files are added to each project, "
-                        "and the project's own tests count"));
+        add_note(
+            self, "",
+            mem_strdup("the upload contains no test module: its files are added to each project, "
+                       "and the project's own tests count"));
     if (!given->settings)
         return 0;
     self->doc.settings_path = self->path = given->settings_path;
@@ -407,7 +411,7 @@ int submit_grading_read(struct submit_grading *self, const struct given *given,
     if (rc)
         return rc;
     self->doc.placement = self->placement.len > 0 ? buf_str(&self->placement) : NULL;
-    if (options->own_tests != SUBMIT_OWN_UNSAID) {
+    if (options->own_tests != SUBMIT_OWN_UNSET) {
         self->doc.counts_own = options->own_tests == SUBMIT_OWN_COUNT;
         self->doc.keeps_own = options->own_tests == SUBMIT_OWN_KEEP;
     }
@@ -419,10 +423,10 @@ int submit_grading_read(struct submit_grading *self, const struct given *given,
     return 0;
 }
 
-static char *say_field(const char *name)
+static char *describe_unknown_field(const char *name)
 {
     size_t len = 0;
-    if (submit_option_is(name))
+    if (submit_option_exists(name))
         return mem_printf("the form field \"%.100s\" is ignored: it belongs in the JSON of the "
                           "field \"options\"",
                           name);
@@ -435,7 +439,7 @@ static char *say_field(const char *name)
 void submit_grading_note_fields(struct submit_grading *self, const struct opt_list *names)
 {
     for (size_t i = 0; i < names->count; i++)
-        note(self, "", say_field(names->items[i]));
+        add_note(self, "", describe_unknown_field(names->items[i]));
 }
 
 void submit_grading_note_limit(struct submit_grading *self, uint32_t timeout_s, uint64_t limit_ms)
@@ -444,29 +448,31 @@ void submit_grading_note_limit(struct submit_grading *self, uint32_t timeout_s, 
     const struct {
         const char *name;
         uint64_t ms;
-    } asked[] = {{"timeout_s", (uint64_t)timeout_s * 1000},
-                 {"test_timeout", test_ms == SUBMIT_TEST_TIMEOUT_MS ? 0 : test_ms}};
-    for (size_t i = 0; i < countof(asked); i++)
-        if (limit_ms > 0 && asked[i].ms > limit_ms)
-            note(self, "",
-                 mem_printf("%s is %g s, but this node ends a module after %g s (its option "
-                            "--module-timeout)",
-                            asked[i].name, (double)asked[i].ms / 1e3, (double)limit_ms / 1e3));
+    } requested[] = {{"timeout_s", (uint64_t)timeout_s * 1000},
+                     {"test_timeout", test_ms == SUBMIT_TEST_TIMEOUT_MS ? 0 : test_ms}};
+    for (size_t i = 0; i < countof(requested); i++)
+        if (limit_ms > 0 && requested[i].ms > limit_ms)
+            add_note(self, "",
+                     mem_printf("%s is %g s, but this node ends a module after %g s (its option "
+                                "--module-timeout)",
+                                requested[i].name, (double)requested[i].ms / 1e3,
+                                (double)limit_ms / 1e3));
 }
 
 void submit_grading_note_rules(struct submit_grading *self, bool is_inherited)
 {
     if (self->doc.module_count > 0 && self->doc.rules < DOC_MARKING_NEWEST)
-        note(self, SURVEY_PATH,
-             mem_printf("the earlier rules of marking apply, because %s: the runners of other "
-                        "graders are imitated, and a student's conftest.py is loaded",
-                        is_inherited ? "the assignment was created with them"
-                                     : "a node ran an earlier release when the tests were sent"));
+        add_note(self, SURVEY_PATH,
+                 mem_printf("the earlier rules of marking apply, because %s: the runners of other "
+                            "graders are imitated, and a student's conftest.py is loaded",
+                            is_inherited
+                                ? "the assignment was created with them"
+                                : "a node ran an earlier release when the tests were sent"));
 }
 
 void submit_grading_note_env(struct submit_grading *self)
 {
-    note(self, "", mem_strdup("the students' code can read the values of the variables"));
+    add_note(self, "", mem_strdup("the students' code can read the values of the variables"));
 }
 
 void submit_grading_fini(struct submit_grading *self)

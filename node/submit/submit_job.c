@@ -87,7 +87,7 @@ struct submit_job *submit_job_new(struct backend *backend, struct err *err)
 }
 
 /* Replaces the pin. `base` may be none. */
-static void pin(struct submit_job *self, const struct hash *base)
+static void pin_base(struct submit_job *self, const struct hash *base)
 {
     struct store *store = self->backend->config.store;
     if (doc_hash_is_set(&self->pinned))
@@ -107,7 +107,7 @@ void submit_job_free(struct submit_job *self)
     store_remove_tmp(config->store, self->folder);
     self->backend->submit_jobs->count--;
     submit_fini(&self->submit);
-    pin(self, &(struct hash){0});
+    pin_base(self, &(struct hash){0});
     opt_list_fini(&self->fetched);
     free(self->folder);
     free(self);
@@ -126,14 +126,14 @@ char *submit_job_archive_path(const struct submit_job *self, enum submit_archive
 
 /* Each function that performs an effect ends in one call of step(), now or later. That call may
  * free the submission. */
-static void step(struct submit_job *self, struct submit_event event);
+static void handle_event(struct submit_job *self, struct submit_event event);
 
 static const struct err *failure_or_null(const struct err *err)
 {
     return err && err->code != ERR_NONE ? err : NULL;
 }
 
-static void on_asked(void *arg, uint64_t id, bool is_known, uint64_t stale_ms)
+static void on_looked_up(void *arg, uint64_t id, bool is_known, uint64_t stale_ms)
 {
     struct submit_job *self = arg;
     const struct backend_config *config = &self->backend->config;
@@ -144,7 +144,7 @@ static void on_asked(void *arg, uint64_t id, bool is_known, uint64_t stale_ms)
     event.standing = host_standing(config->host, id, &event.replicas);
     event.doc = store_find(config->store, id, &err);
     event.err = event.doc ? NULL : &err;
-    step(self, event);
+    handle_event(self, event);
 }
 
 static void on_unpacked(void *arg, struct intake_result *result, const struct err *err)
@@ -152,8 +152,8 @@ static void on_unpacked(void *arg, struct intake_result *result, const struct er
     struct submit_job *self = arg;
     self->intake = NULL;
     unpack_queue_finish(&self->backend->submit_jobs->queue, &self->entry);
-    step(self, (struct submit_event){
-                   .kind = SUBMIT_RETURN, .unpacked = result, .err = result ? NULL : err});
+    handle_event(self, (struct submit_event){
+                           .kind = SUBMIT_RETURN, .unpacked = result, .err = result ? NULL : err});
 }
 
 static const char *fetched_path(const struct submit_job *self, const struct hash *bundle)
@@ -166,7 +166,7 @@ static const char *fetched_path(const struct submit_job *self, const struct hash
     return NULL;
 }
 
-static void unpack(struct submit_job *self)
+static void start_unpack(struct submit_job *self)
 {
     const struct backend_config *config = &self->backend->config;
     const struct submit_effect *effect = &self->effect;
@@ -197,10 +197,10 @@ static void on_surveyed(void *arg, const char *report, const struct err *err)
     self->survey = NULL;
     jobs->is_slot_busy[self->slot] = false;
     unpack_queue_finish(&jobs->queue, &self->entry);
-    step(self, (struct submit_event){.kind = SUBMIT_RETURN, .report = report, .err = err});
+    handle_event(self, (struct submit_event){.kind = SUBMIT_RETURN, .report = report, .err = err});
 }
 
-static void survey(struct submit_job *self)
+static void start_survey(struct submit_job *self)
 {
     const struct backend_config *config = &self->backend->config;
     bool *is_busy = self->backend->submit_jobs->is_slot_busy;
@@ -223,19 +223,19 @@ static void on_turn(void *arg)
 {
     struct submit_job *self = arg;
     if (self->effect.kind == SUBMIT_SURVEY)
-        survey(self);
+        start_survey(self);
     else
-        unpack(self);
+        start_unpack(self);
 }
 
 static void cancel_unpack(struct submit_job *self)
 {
     if (self->intake)
         intake_cancel(steal_ptr(&self->intake));
-    step(self, (struct submit_event){.kind = SUBMIT_RETURN});
+    handle_event(self, (struct submit_event){.kind = SUBMIT_RETURN});
 }
 
-static void pack(struct submit_job *self)
+static void pack_programs(struct submit_job *self)
 {
     struct err err = ERR_INIT;
     __attribute__((cleanup(intake_result_fini))) struct intake_result result = {0};
@@ -243,8 +243,8 @@ static void pack(struct submit_job *self)
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
     int rc = fd < 0 ? submit_job_disk_error(&err)
                     : stress_bundle(self->effect.programs, fd, path, &result, &err);
-    step(self, (struct submit_event){
-                   .kind = SUBMIT_RETURN, .unpacked = &result, .err = rc ? &err : NULL});
+    handle_event(self, (struct submit_event){
+                           .kind = SUBMIT_RETURN, .unpacked = &result, .err = rc ? &err : NULL});
 }
 
 struct merging {
@@ -270,13 +270,13 @@ static void on_merged(struct pool_job *job)
 {
     owned_mem struct merging *self = (struct merging *)job;
     doc_view_free(self->earlier);
-    step(self->owner, (struct submit_event){.kind = SUBMIT_RETURN,
-                                            .merged = &self->merged,
-                                            .err = self->rc ? &self->err : NULL});
+    handle_event(self->owner, (struct submit_event){.kind = SUBMIT_RETURN,
+                                                    .merged = &self->merged,
+                                                    .err = self->rc ? &self->err : NULL});
     delta_fini(&self->merged);
 }
 
-static void merge(struct submit_job *self)
+static void start_merge(struct submit_job *self)
 {
     struct merging *merging = mem_new(sizeof *merging);
     *merging = (struct merging){.job = {.step = merge_in_pool, .done = on_merged},
@@ -297,7 +297,7 @@ static void end_fetch(struct submit_job *self)
     for (size_t i = 0; i < self->effect.bundle_count && !event.missing; i++)
         if (!has_bundle(self, i))
             event.missing = &self->effect.bundles[i].hash;
-    step(self, event);
+    handle_event(self, event);
 }
 
 static void on_fetched(void *arg, struct blob_checked *result)
@@ -311,13 +311,13 @@ static void on_fetched(void *arg, struct blob_checked *result)
         end_fetch(self);
 }
 
-static void fetch(struct submit_job *self)
+static void fetch_bundles(struct submit_job *self)
 {
     self->callbacks = self->effect.bundle_count;
     for (size_t i = 0; i < self->effect.bundle_count; i++) {
         const struct submit_bundle *bundle = &self->effect.bundles[i];
         if (bundle->is_base)
-            pin(self, &bundle->hash);
+            pin_base(self, &bundle->hash);
         host_blob(self->backend->config.host,
                   &(struct host_wanted){.eval = self->effect.id,
                                         .hash = &bundle->hash,
@@ -333,8 +333,8 @@ static void on_log(void *arg, struct blob_checked *result)
 {
     owned_buf text = BUF_INIT;
     bool is_read = result->path && file_read(result->path, LOG_BYTES_MAX, &text, NULL) == 0;
-    step(arg,
-         (struct submit_event){.kind = SUBMIT_RETURN, .report = is_read ? buf_str(&text) : NULL});
+    handle_event(arg, (struct submit_event){.kind = SUBMIT_RETURN,
+                                            .report = is_read ? buf_str(&text) : NULL});
 }
 
 static void read_log(struct submit_job *self)
@@ -354,12 +354,12 @@ static void on_stored(void *arg, const struct err *err, const struct hash *hash)
     if (failure_or_null(err) && !failure_or_null(&self->failure))
         self->failure = *err;
     if (--self->callbacks == 0)
-        step(self, (struct submit_event){.kind = SUBMIT_RETURN,
-                                         .err = failure_or_null(&self->failure),
-                                         .secret = self->secret});
+        handle_event(self, (struct submit_event){.kind = SUBMIT_RETURN,
+                                                 .err = failure_or_null(&self->failure),
+                                                 .secret = self->secret});
 }
 
-static void store(struct submit_job *self)
+static void store_blobs(struct submit_job *self)
 {
     const struct backend_config *config = &self->backend->config;
     const struct submit_effect *effect = &self->effect;
@@ -379,10 +379,10 @@ static void store(struct submit_job *self)
 
 static void on_announced(void *arg, const struct err *err, unsigned replicas, unsigned retry_s)
 {
-    step(arg, (struct submit_event){.kind = SUBMIT_RETURN,
-                                    .err = failure_or_null(err),
-                                    .replicas = replicas,
-                                    .retry_s = retry_s});
+    handle_event(arg, (struct submit_event){.kind = SUBMIT_RETURN,
+                                            .err = failure_or_null(err),
+                                            .replicas = replicas,
+                                            .retry_s = retry_s});
 }
 
 /* ---- the exit -------------------------------------------------------------------------------- */
@@ -406,7 +406,7 @@ static bool needs_secret(const struct submit_job *self)
 }
 
 /* Bundles that no document names are collected later. */
-static void finish(struct submit_job *self)
+static void finish_job(struct submit_job *self)
 {
     const struct submit *submit = &self->submit;
     const struct submit_outcome *outcome = &submit->outcome;
@@ -422,7 +422,7 @@ static void finish(struct submit_job *self)
 
 /* ---- the machine ----------------------------------------------------------------------------- */
 
-static struct submit_effect decide(struct submit_job *self, const struct submit_event *event)
+static struct submit_effect next_effect(struct submit_job *self, const struct submit_event *event)
 {
     const struct backend_config *config = &self->backend->config;
     __attribute__((cleanup(opt_list_fini))) struct opt_list pythons = {0};
@@ -445,17 +445,17 @@ static struct submit_effect decide(struct submit_job *self, const struct submit_
     return submit_step(&self->submit, event, &facts);
 }
 
-static void step(struct submit_job *self, struct submit_event event)
+static void handle_event(struct submit_job *self, struct submit_event event)
 {
     struct host *host = self->backend->config.host;
-    struct submit_effect effect = decide(self, &event);
+    struct submit_effect effect = next_effect(self, &event);
     if (effect.kind != SUBMIT_WAIT)
         self->effect = effect;
     switch (effect.kind) {
     case SUBMIT_WAIT:
         break;
     case SUBMIT_ASK:
-        host_ask(host, effect.id, on_asked, self);
+        host_ask(host, effect.id, on_looked_up, self);
         break;
     case SUBMIT_UNPACK:
     case SUBMIT_SURVEY:
@@ -465,25 +465,25 @@ static void step(struct submit_job *self, struct submit_event event)
         cancel_unpack(self);
         break;
     case SUBMIT_PACK:
-        pack(self);
+        pack_programs(self);
         break;
     case SUBMIT_MERGE:
-        merge(self);
+        start_merge(self);
         break;
     case SUBMIT_FETCH:
-        fetch(self);
+        fetch_bundles(self);
         break;
     case SUBMIT_READ:
         read_log(self);
         break;
     case SUBMIT_STORE:
-        store(self);
+        store_blobs(self);
         break;
     case SUBMIT_ANNOUNCE:
         host_submit(host, effect.delta, on_announced, self);
         break;
     case SUBMIT_EXIT:
-        finish(self);
+        finish_job(self);
         break;
     }
 }
@@ -494,11 +494,11 @@ void submit_job_start(struct submit_job *self, uint64_t bytes, submit_job_done_f
     self->done = done;
     self->arg = arg;
     self->entry = (struct unpack_entry){.begin = on_turn, .arg = self, .bytes = bytes};
-    step(self, (struct submit_event){.kind = SUBMIT_START});
+    handle_event(self, (struct submit_event){.kind = SUBMIT_START});
 }
 
 void submit_job_abandon(struct submit_job *self)
 {
     assert(self->done);
-    step(self, (struct submit_event){.kind = SUBMIT_ABANDON});
+    handle_event(self, (struct submit_event){.kind = SUBMIT_ABANDON});
 }

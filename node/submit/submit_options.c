@@ -12,7 +12,7 @@
 #define TIMEOUT_MAX_S 86400
 #define BY_MAX        100
 
-static int bad(struct err *err, const char *what)
+static int refuse_option(struct err *err, const char *what)
 {
     return err_refuse(err, ERR_UNPROCESSABLE, "bad-option", "options: %s", what);
 }
@@ -70,33 +70,34 @@ static int read_grading(struct submit_options *self, const char *name, const jso
     if (strcmp(name, "layout") == 0)
         return submit_read_layout(word, &self->layout)
                    ? 0
-                   : bad(err, "layout must be \"one\", \"class\", \"whole\" or \"auto\"");
+                   : refuse_option(err, "layout must be \"one\", \"class\", \"whole\" or \"auto\"");
     if (strcmp(name, "exact") == 0) {
         self->is_exact = json_is_true(value);
-        return json_is_boolean(value) ? 0 : bad(err, "exact must be true or false");
+        return json_is_boolean(value) ? 0 : refuse_option(err, "exact must be true or false");
     }
     if (strcmp(name, "own_tests") == 0) {
         self->own_tests = word && strcmp(word, "count") == 0  ? SUBMIT_OWN_COUNT
                           : word && strcmp(word, "skip") == 0 ? SUBMIT_OWN_SKIP
                           : word && strcmp(word, "keep") == 0 ? SUBMIT_OWN_KEEP
-                                                              : SUBMIT_OWN_UNSAID;
-        return self->own_tests != SUBMIT_OWN_UNSAID
+                                                              : SUBMIT_OWN_UNSET;
+        return self->own_tests != SUBMIT_OWN_UNSET
                    ? 0
-                   : bad(err, "own_tests must be \"skip\", \"keep\" or \"count\"");
+                   : refuse_option(err, "own_tests must be \"skip\", \"keep\" or \"count\"");
     }
     if (strcmp(name, "test_timeout_s") == 0) {
         if (read_number(value, 1, TIMEOUT_MAX_S, &number))
-            return bad(err, "test_timeout_s must be a whole number from 1 to 86400");
+            return refuse_option(err, "test_timeout_s must be a whole number from 1 to 86400");
         self->test_timeout_s = (uint32_t)number;
         return 0;
     }
     if (strcmp(name, "trust_tests") == 0) {
         self->trusts_tests = json_is_true(value);
-        return json_is_boolean(value) ? 0 : bad(err, "trust_tests must be true or false");
+        return json_is_boolean(value) ? 0 : refuse_option(err, "trust_tests must be true or false");
     }
     if (strcmp(name, "scale") == 0) {
         if (read_number(value, 1, DOC_SCALE_MAX, &number))
-            return bad(err, "scale must be the maximum mark, a whole number from 1 to 1000");
+            return refuse_option(err,
+                                 "scale must be the maximum mark, a whole number from 1 to 1000");
         self->scale = (uint32_t)number;
         return 0;
     }
@@ -127,14 +128,14 @@ int submit_options_read(struct submit_options *self, const char *text, size_t le
     if (!object)
         return err_wrap(err, "options");
     if (!json_is_object(object))
-        return bad(err, "must be a JSON object");
+        return refuse_option(err, "must be a JSON object");
     for (void *at = json_object_iter(object); at; at = json_object_iter_next(object, at))
         if (read_option(self, json_object_iter_key(at), json_object_iter_value(at), err))
             return err->code;
     return 0;
 }
 
-bool submit_option_is(const char *name)
+bool submit_option_exists(const char *name)
 {
     size_t len = 0;
     owned_mem char *names = list_names();

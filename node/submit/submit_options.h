@@ -8,7 +8,7 @@
 
 #define SUBMIT_OPTIONS_MAX 65536 /* bytes of JSON */
 
-enum submit_own { SUBMIT_OWN_UNSAID, SUBMIT_OWN_SKIP, SUBMIT_OWN_COUNT, SUBMIT_OWN_KEEP };
+enum submit_own { SUBMIT_OWN_UNSET, SUBMIT_OWN_SKIP, SUBMIT_OWN_COUNT, SUBMIT_OWN_KEEP };
 
 struct submit_options {
     struct doc_options doc; /* borrows from `arena` */
@@ -35,7 +35,7 @@ int submit_options_read(struct submit_options *self, const char *text, size_t le
                         struct err *err) ERR_CHECKED;
 
 /* Says whether an option has this name. */
-bool submit_option_is(const char *name);
+bool submit_option_exists(const char *name);
 
 void submit_options_fini(struct submit_options *self);
 

@@ -10,14 +10,14 @@
 
 static_assert(INTAKE_PATHS_MAX <= DOC_PATHS_MAX, "a document holds all paths");
 
-static int bad(struct err *err, const char *path, const char *why)
+static int refuse_path(struct err *err, const char *path, const char *why)
 {
     return err_refuse(err, ERR_UNPROCESSABLE, "bad-option", "options: paths: \"%.200s\" %s", path,
                       why);
 }
 
 /* Returns owned. */
-static char *clean(const char *text)
+static char *normalize_path(const char *text)
 {
     char *path = mem_strdup(text);
     for (char *at = path; *at; at++)
@@ -43,11 +43,12 @@ int submit_paths_read(struct doc_words *out, struct arena *arena, const json_t *
         if (!text)
             return err_refuse(err, ERR_UNPROCESSABLE, "bad-option",
                               "options: paths must be a list of strings");
-        owned_mem char *path = clean(text);
+        owned_mem char *path = normalize_path(text);
         if (strstr(path, "::"))
-            return bad(err, text, "is a single test; name its file here, and the test with -k");
+            return refuse_path(err, text,
+                               "is a single test; name its file here, and the test with -k");
         if (strlen(path) > ARCHIVE_PATH_MAX || !path_is_below(path))
-            return bad(err, text, "is not a file or folder of a project");
+            return refuse_path(err, text, "is not a file or folder of a project");
         items[i] = arena_text(arena, path, ARCHIVE_PATH_MAX);
     }
     *out = (struct doc_words){items, json_array_size(list)};

@@ -20,7 +20,7 @@ struct draft {
 };
 
 /* The controls follow the projects. */
-static struct doc_project *projects_of(const struct submit *self)
+static struct doc_project *make_projects(const struct submit *self)
 {
     const struct intake_result *result = &self->unpacked[SUBMIT_PROJECTS];
     const char *archive = self->input.filename ? self->input.filename : "upload.zip";
@@ -46,8 +46,8 @@ static struct doc_project *projects_of(const struct submit *self)
 }
 
 /* What does not fit in is one more row, which says how much. Returns owned. */
-static struct doc_ignored *rows_of(const struct intake_note *notes, size_t count, size_t more,
-                                   char **rest, size_t *row_count)
+static struct doc_ignored *make_rows(const struct intake_note *notes, size_t count, size_t more,
+                                     char **rest, size_t *row_count)
 {
     size_t kept = count < DOC_IGNORED_MAX ? count : DOC_IGNORED_MAX - 1;
     struct doc_ignored *rows = mem_new_array(kept + 1, sizeof *rows);
@@ -152,7 +152,7 @@ static void draft_init(struct draft *self, const struct submit *submit,
     const struct submit_input *input = &submit->input;
     const struct intake_result *result = &submit->unpacked[SUBMIT_PROJECTS];
     const struct intake_result *tests = &submit->unpacked[SUBMIT_TESTS];
-    *self = (struct draft){.projects = projects_of(submit), .grading = submit->grading.doc};
+    *self = (struct draft){.projects = make_projects(submit), .grading = submit->grading.doc};
     self->req =
         (struct doc_req){.created_ms = facts->now_ms,
                          .kind = input->kind == SUBMIT_REPOSITORIES ? DOC_GIT : DOC_ZIP,
@@ -174,11 +174,11 @@ static void draft_init(struct draft *self, const struct submit *submit,
                          .projects = self->projects,
                          .project_count = result->project_count + submit->controls.project_count};
     self->req.ignored = self->ignored =
-        rows_of(result->ignored, result->ignored_count, result->ignored_more, &self->more_ignored,
-                &self->req.ignored_count);
+        make_rows(result->ignored, result->ignored_count, result->ignored_more, &self->more_ignored,
+                  &self->req.ignored_count);
     self->req.remarks = self->remarks =
-        rows_of(result->remarks, result->remark_count, result->remarks_more, &self->more_remarks,
-                &self->req.remark_count);
+        make_rows(result->remarks, result->remark_count, result->remarks_more, &self->more_remarks,
+                  &self->req.remark_count);
     if (submit->grading.note_count > 0)
         add_notes(self, &submit->grading);
     if (tests->project_count > 0)
@@ -226,11 +226,11 @@ int submit_request_build(const struct submit *self, const struct submit_facts *f
     return check_mirror(out->req, err);
 }
 
-static int build(struct submit *self, const struct submit_facts *facts, struct submit_effect *out,
-                 struct err *err)
+static int build_request(struct submit *self, const struct submit_facts *facts,
+                         struct submit_effect *out, struct err *err)
 {
     (void)out;
     return submit_request_build(self, facts, &self->delta, err);
 }
 
-const struct submit_stage stage_build_request = {.begin = build};
+const struct submit_stage stage_build_request = {.begin = build_request};

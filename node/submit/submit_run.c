@@ -12,7 +12,7 @@
 
 #define EARLIER_ARGS_MAX 32 /* that nodes of earlier releases pass on */
 
-static int bad(struct err *err, const char *name, const char *why)
+static int refuse_option(struct err *err, const char *name, const char *why)
 {
     assert(why);
     return err_refuse(err, ERR_UNPROCESSABLE, "bad-option", "options: %s %s", name, why);
@@ -22,13 +22,14 @@ static int read_text(const char **out, struct arena *arena, const struct doc_opt
                      const json_t *value, struct err *err)
 {
     const char *text = json_string_value(value);
-    size_t most = row->field.type == FIELD_TYPE_TEXT ? row->field.limit : DOC_TEXT_MAX;
+    size_t max_bytes = row->field.type == FIELD_TYPE_TEXT ? row->field.limit : DOC_TEXT_MAX;
     if (!text || (row->fits && !row->fits(text)))
-        return bad(err, row->field.key, row->why);
-    if (strlen(text) > most)
+        return refuse_option(err, row->field.key, row->why);
+    if (strlen(text) > max_bytes)
         return err_refuse(err, ERR_UNPROCESSABLE, "bad-option",
-                          "options: %s has a string of more than %zu bytes", row->field.key, most);
-    *out = arena_text(arena, text, most);
+                          "options: %s has a string of more than %zu bytes", row->field.key,
+                          max_bytes);
+    *out = arena_text(arena, text, max_bytes);
     return 0;
 }
 
@@ -36,7 +37,7 @@ static int read_list(struct doc_words *out, struct arena *arena, const struct do
                      const json_t *list, struct err *err)
 {
     if (!json_is_array(list))
-        return bad(err, row->field.key, row->why);
+        return refuse_option(err, row->field.key, row->why);
     if (json_array_size(list) > row->field.limit)
         return err_refuse(err, ERR_UNPROCESSABLE, "bad-option",
                           "options: %s must be a list of at most %u strings", row->field.key,
@@ -58,7 +59,8 @@ static int read_plain(struct doc_option_value *out, struct arena *arena,
         return read_list(&out->list, arena, row, value, err);
     if (row->field.type == FIELD_TYPE_BOOL) {
         out->number = json_is_true(value);
-        return json_is_boolean(value) ? 0 : bad(err, row->field.key, "must be true or false");
+        return json_is_boolean(value) ? 0
+                                      : refuse_option(err, row->field.key, "must be true or false");
     }
     out->number = json_integer_value(value);
     if (json_is_integer(value) && out->number >= row->min && out->number <= row->max)
@@ -74,15 +76,17 @@ static int read_variables(struct doc_words *out, struct arena *arena, const json
     json_t *object = (json_t *)(uintptr_t)value; /* its iterator changes nothing */
     size_t count = 0;
     if (!json_is_object(object) || json_object_size(object) > DOC_WORDS_MAX)
-        return bad(err, "variables", "must be an object with at most 128 names and their values");
+        return refuse_option(err, "variables",
+                             "must be an object with at most 128 names and their values");
     const char **items = arena_take_array(arena, json_object_size(object), sizeof *items);
     for (void *at = json_object_iter(object); at; at = json_object_iter_next(object, at)) {
         const char *name = json_object_iter_key(at);
         const char *text = json_string_value(json_object_iter_value(at));
-        owned_mem char *both = mem_printf("%s=%s", name, text ? text : "");
-        if (!text || !variables_is_name(name, strlen(name)) || strlen(both) > DOC_TEXT_MAX)
-            return bad(err, "variables", "must have names of variables, and strings of up to 2 KB");
-        items[count++] = arena_text(arena, both, DOC_TEXT_MAX);
+        owned_mem char *definition = mem_printf("%s=%s", name, text ? text : "");
+        if (!text || !variables_is_name(name, strlen(name)) || strlen(definition) > DOC_TEXT_MAX)
+            return refuse_option(err, "variables",
+                                 "must have names of variables, and strings of up to 2 KB");
+        items[count++] = arena_text(arena, definition, DOC_TEXT_MAX);
     }
     *out = (struct doc_words){items, count};
     return 0;
@@ -96,10 +100,10 @@ static int read_services(int64_t *out, const json_t *list, struct err *err)
     for (size_t i = 0; i < json_array_size(list); i++) {
         const char *name = json_string_value(json_array_get(list, i));
         if (!name || !service_find(name))
-            return bad(err, "services", why);
+            return refuse_option(err, "services", why);
         *out |= service_find(name);
     }
-    return json_is_array(list) ? 0 : bad(err, "services", why);
+    return json_is_array(list) ? 0 : refuse_option(err, "services", why);
 }
 
 static int read_choice(int64_t *out, const struct doc_option *row, const json_t *value,
@@ -109,7 +113,7 @@ static int read_choice(int64_t *out, const struct doc_option *row, const json_t 
     for (*out = 0; word && *out < DOC_OPTION_CHOICES_MAX; ++*out)
         if (row->choices[*out] && strcmp(row->choices[*out], word) == 0)
             return 0;
-    return bad(err, row->field.key, row->why);
+    return refuse_option(err, row->field.key, row->why);
 }
 
 static int read_date(const char **out, struct arena *arena, const struct doc_option *row,
@@ -117,7 +121,7 @@ static int read_date(const char **out, struct arena *arena, const struct doc_opt
 {
     char date[DOC_DATE_TEXT];
     if (!json_is_string(value) || !doc_read_date(json_string_value(value), date))
-        return bad(err, row->field.key, row->why);
+        return refuse_option(err, row->field.key, row->why);
     *out = arena_text(arena, date, sizeof date);
     return 0;
 }
@@ -203,15 +207,16 @@ int submit_run_check(const struct doc_req *req, struct err *err)
                               "instructor's tests",
                               options->pytest_args[i]);
     if (options->directory)
-        return bad(err, "directory", "is not allowed with an instructor's tests");
+        return refuse_option(err, "directory", "is not allowed with an instructor's tests");
     if (options->is_mirror)
-        return bad(err, "mirror", "is not allowed with an instructor's tests");
+        return refuse_option(err, "mirror", "is not allowed with an instructor's tests");
     if (options->tox && strcasecmp(options->tox, "none") != 0)
-        return bad(err, "tox", "is not allowed with an instructor's tests");
+        return refuse_option(err, "tox", "is not allowed with an instructor's tests");
     if (options->coverage == DOC_COVERAGE_REPORT &&
         (req->grading->counts_own || req->grading->hidden_count > 0))
-        return bad(err, "coverage",
-                   "needs all tests in one process, so it cannot be combined with hidden tests or "
-                   "with own_tests = count");
+        return refuse_option(
+            err, "coverage",
+            "needs all tests in one process, so it cannot be combined with hidden tests or "
+            "with own_tests = count");
     return 0;
 }

@@ -53,14 +53,14 @@ struct submitter submitter_of(const struct backend *backend, const struct http_e
 
 /* ---- what waits ------------------------------------------------------------------------------ */
 
-struct left {
+struct backlog {
     uint64_t who;  /* of this submitter's evaluations; 0: of all … */
     uint64_t node; /* … that this node leads */
     uint64_t modules;
     uint64_t unprepared;
 };
 
-static void count_project(const struct doc *doc, uint32_t p, struct left *self)
+static void count_project(const struct doc *doc, uint32_t p, struct backlog *self)
 {
     const struct doc_plan *plan = doc_plan(doc, p);
     if (doc_project_is_complete(doc, p))
@@ -71,9 +71,9 @@ static void count_project(const struct doc *doc, uint32_t p, struct left *self)
         self->modules += !doc_result(doc, p, m);
 }
 
-static bool count_left(void *arg, const struct doc *doc)
+static bool count_backlog(void *arg, const struct doc *doc)
 {
-    struct left *self = arg;
+    struct backlog *self = arg;
     bool is_counted = doc->req && !doc->cancel &&
                       (self->who ? doc->req->who == self->who
                                  : doc->fence && doc->fence->ballot.owner == self->node);
@@ -84,14 +84,14 @@ static bool count_left(void *arg, const struct doc *doc)
 
 uint64_t submitter_waiting(const struct backend *backend, uint64_t id)
 {
-    struct left left = {.who = id};
-    store_each_unsealed(backend->config.store, count_left, &left);
-    return left.modules;
+    struct backlog backlog = {.who = id};
+    store_each_unsealed(backend->config.store, count_backlog, &backlog);
+    return backlog.modules;
 }
 
 uint64_t submitter_unprepared(const struct backend *backend)
 {
-    struct left left = {.node = host_self(backend->config.host)};
-    store_each_unsealed(backend->config.store, count_left, &left);
-    return left.unprepared;
+    struct backlog backlog = {.node = host_self(backend->config.host)};
+    store_each_unsealed(backend->config.store, count_backlog, &backlog);
+    return backlog.unprepared;
 }

@@ -32,7 +32,7 @@ void survey_drop(struct survey *self)
     free(self);
 }
 
-static void fail(struct survey *self, bool is_too_large, const char *why)
+static void fail_survey(struct survey *self, bool is_too_large, const char *why)
 {
     struct err err = ERR_INIT;
     if (is_too_large)
@@ -50,7 +50,7 @@ static void on_surveyed(void *arg, struct job *job, struct job_result *result)
     struct survey *self = arg;
     (void)job;
     if (result->verdict.outcome != OUTCOME_PASSED) {
-        fail(self, result->verdict.outcome == OUTCOME_OOM, result->verdict.message);
+        fail_survey(self, result->verdict.outcome == OUTCOME_OOM, result->verdict.message);
         return;
     }
     self->done(self->arg, buf_str(&result->blob), NULL);
@@ -75,7 +75,7 @@ static void on_materialised(void *arg, const struct err *failure)
     spec.limits.file_bytes = spec.limits.tmp_bytes = GROWTH * config->archive_limits.project_bytes;
     self->materialise = NULL;
     if (failure || !engine_start(config->engine, &spec, &callbacks, self, &err))
-        fail(self, false, failure ? failure->text : err.text);
+        fail_survey(self, false, failure ? failure->text : err.text);
 }
 
 /* The job has another user. */

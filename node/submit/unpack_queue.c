@@ -27,7 +27,7 @@ static struct unpack_entry **find_next(struct unpack_queue *self)
     return *at ? at : NULL;
 }
 
-static void go_on(struct unpack_queue *self)
+static void start_waiting(struct unpack_queue *self)
 {
     struct unpack_entry **at;
     while ((at = find_next(self))) {
@@ -41,7 +41,7 @@ static void go_on(struct unpack_queue *self)
 }
 
 /* Out of whatever it is in. */
-static void take_out(struct unpack_queue *self, struct unpack_entry *entry)
+static void remove_entry(struct unpack_queue *self, struct unpack_entry *entry)
 {
     struct unpack_entry **at = &self->first;
     switch (entry->state) {
@@ -65,7 +65,7 @@ static void take_out(struct unpack_queue *self, struct unpack_entry *entry)
 
 void unpack_queue_enter(struct unpack_queue *self, struct unpack_entry *entry)
 {
-    take_out(self, entry);
+    remove_entry(self, entry);
     struct unpack_entry **at = &self->first;
     while (*at)
         at = &(*at)->next;
@@ -73,19 +73,19 @@ void unpack_queue_enter(struct unpack_queue *self, struct unpack_entry *entry)
     entry->next = NULL;
     entry->state = UNPACK_WAITING;
     self->waiting++;
-    go_on(self);
+    start_waiting(self);
 }
 
 void unpack_queue_finish(struct unpack_queue *self, struct unpack_entry *entry)
 {
-    take_out(self, entry);
+    remove_entry(self, entry);
     entry->state = UNPACK_FINISHED;
     self->ahead++;
-    go_on(self);
+    start_waiting(self);
 }
 
 void unpack_queue_leave(struct unpack_queue *self, struct unpack_entry *entry)
 {
-    take_out(self, entry);
-    go_on(self);
+    remove_entry(self, entry);
+    start_waiting(self);
 }

@@ -16,9 +16,9 @@
 struct upload {
     struct pending pending;
     struct submit_job *job;
-    int64_t wait_s;  /* hold the response so long for the result */
-    bool needs_room; /* on the disk, which it did not have at the start */
-    bool cancels;    /* the evaluation if the client leaves */
+    int64_t wait_s;   /* hold the response so long for the result */
+    bool needs_space; /* on the disk, which it did not have at the start */
+    bool cancels;     /* the evaluation if the client leaves */
     struct receiver receiver;
 };
 
@@ -40,8 +40,8 @@ static const struct pending_kind upload_kind = {.fini = fini, .on_gone = on_gone
 static struct upload *upload_new(const struct request *request, enum submit_kind kind,
                                  struct err *err)
 {
-    struct submitter who = submitter_of(request->backend, request->x);
-    if (admit_upload(request->backend, request->x, &who, err))
+    struct submitter submitter = submitter_of(request->backend, request->x);
+    if (admit_upload(request->backend, request->x, &submitter, err))
         return NULL;
     struct submit_job *job = submit_job_new(request->backend, err);
     if (!job)
@@ -49,7 +49,7 @@ static struct upload *upload_new(const struct request *request, enum submit_kind
     struct submit_input *input = submit_job_input(job);
     input->kind = kind;
     input->viewer = request->viewer;
-    input->who = who.id;
+    input->who = submitter.id;
     struct upload *self = pending_new(request, &upload_kind, sizeof *self);
     self->job = job;
     return self;
@@ -97,7 +97,7 @@ static int read_head(struct upload *self, struct err *err)
     return 0;
 }
 
-static void start(struct upload *self)
+static void start_job(struct upload *self)
 {
     struct err err = ERR_INIT;
     if (read_head(self, &err))
@@ -109,13 +109,13 @@ static void start(struct upload *self)
 void upload_handle(struct http_exchange *x, void *arg)
 {
     (void)arg;
-    start(http_state(x));
+    start_job(http_state(x));
 }
 
 /* ---- disk space ------------------------------------------------------------------------------ */
 
 /* If there is no room, this starts the deletion of files that nobody needs. */
-static bool has_room(const struct upload *self)
+static bool has_disk_space(const struct upload *self)
 {
     int64_t length = http_content_length(self->pending.request.x);
     return space_has(self->pending.request.backend->config.space,
@@ -125,7 +125,7 @@ static bool has_room(const struct upload *self)
 void upload_on_room(void *backend)
 {
     for (struct upload *at = NULL; (at = pending_next(backend, &upload_kind, at));)
-        if (at->pending.request.x && at->needs_room)
+        if (at->pending.request.x && at->needs_space)
             http_resume(at->pending.request.x);
 }
 
@@ -145,8 +145,8 @@ static void *open_form(struct http_exchange *x, void *arg, enum submit_kind kind
         return NULL;
     submit_job_input(self->job)->rerun_of = rerun_of;
     receiver_init(&self->receiver, self->job);
-    self->needs_room = !has_room(self);
-    if (self->needs_room)
+    self->needs_space = !has_disk_space(self);
+    if (self->needs_space)
         http_pause(x);
     return self;
 }
@@ -158,7 +158,7 @@ static int part_begin(void *state, const struct http_form_part *part, struct err
     if (receiver_begin(&self->receiver, is_json ? FORM_JSON_FIELD : part->name, part->filename,
                        err))
         return err->code;
-    if (self->receiver.form.field < SUBMIT_ARCHIVES && self->needs_room && !has_room(self))
+    if (self->receiver.form.field < SUBMIT_ARCHIVES && self->needs_space && !has_disk_space(self))
         return err_refuse(err, ERR_UNAVAILABLE, "disk-full",
                           "the disk of this node has no room for this upload, and nothing more "
                           "can be deleted");
@@ -246,7 +246,7 @@ void upload_start_search(const struct request *request, const struct buf *body, 
     input->search.search.account = account;
     input->digest = search.digest;
     self->wait_s = wait_s;
-    start(self);
+    start_job(self);
 }
 
 void upload_search(struct http_exchange *x, void *arg)

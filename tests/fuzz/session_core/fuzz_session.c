@@ -14,7 +14,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     owned_mem char *header = mem_strndup((const char *)data, size);
     if (session_find(header, session) &&
         (strlen(session) >= SESSION_MAX || !strstr(header, session) ||
-         session_is_of(session, &token, 0)))
+         session_is_valid_for(session, &token, 0)))
         abort();
     return 0;
 }

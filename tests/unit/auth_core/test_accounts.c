@@ -55,7 +55,7 @@ static enum accounts_verdict judge(struct accounts *self, uint64_t id, uint32_t 
     char text[TICKET_TEXT];
     const struct accounts_row *row = NULL;
     ticket_write(&(struct ticket){id, epoch, expires_s}, &keys, text);
-    enum accounts_verdict verdict = accounts_judge(self, &keys, text, NOW_S, &row);
+    enum accounts_verdict verdict = accounts_verify_ticket(self, &keys, text, NOW_S, &row);
     assert_int_equal(id_of(row), verdict == ACCOUNTS_GOOD ? id : 0);
     return verdict;
 }
@@ -99,7 +99,7 @@ static void tickets_end(void **unused)
     assert_int_equal(judge(self, 7, 6, 0), ACCOUNTS_GOOD); /* this node has not heard of it yet */
     learn(self, 7, (struct said){"ana", "ana@example.org", 1000, 5, true});
     assert_int_equal(judge(self, 7, 5, 0), ACCOUNTS_DISABLED);
-    assert_int_equal(accounts_judge(self, &keys, "nonsense", NOW_S, &row), ACCOUNTS_FORGED);
+    assert_int_equal(accounts_verify_ticket(self, &keys, "nonsense", NOW_S, &row), ACCOUNTS_FORGED);
     accounts_free(self);
 }
 

@@ -23,7 +23,7 @@ static void it_is_read_back(void **unused)
     char text[TICKET_TEXT];
     struct ticket back;
     for (size_t i = 0; i < countof(tickets); i++) {
-        assert_true(ticket_is_one(ticket_write(&tickets[i], &one, text)));
+        assert_true(ticket_is_well_formed(ticket_write(&tickets[i], &one, text)));
         assert_true(ticket_read(&back, &one, text));
         assert_true(back.account == tickets[i].account && back.epoch == tickets[i].epoch &&
                     back.expires_s == tickets[i].expires_s);

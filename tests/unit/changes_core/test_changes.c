@@ -11,9 +11,9 @@
 
 /* "a12 b3": a project for each word, with a module for each character behind the first; each
  * character stands for a text. */
-static struct changes_picture picture_of(const char *words)
+static struct changes_fingerprint picture_of(const char *words)
 {
-    struct changes_picture self;
+    struct changes_fingerprint self;
     size_t p = 0, m = 0;
     changes_reserve(&self, 8, 32);
     for (const char *at = words; *at; at++) {
@@ -36,7 +36,7 @@ static struct changes_picture picture_of(const char *words)
  * told. */
 static void expect(const char *before, const char *now, const char *expected)
 {
-    struct changes_picture old = picture_of(before), new = picture_of(now);
+    struct changes_fingerprint old = picture_of(before), new = picture_of(now);
     struct changes changes;
     owned_buf said = BUF_INIT;
     size_t p = 0, m = 0;
@@ -48,8 +48,8 @@ static void expect(const char *before, const char *now, const char *expected)
     }
     assert_string_equal(is_list ? buf_str(&said) : "whole", expected);
     changes_fini(&changes);
-    changes_picture_fini(&old);
-    changes_picture_fini(&new);
+    changes_fingerprint_fini(&old);
+    changes_fingerprint_fini(&new);
 }
 
 static void what_is_as_it_was_is_left_out(void **unused)
@@ -81,26 +81,26 @@ static void what_is_gone_needs_the_whole(void **unused)
 static void another_module_in_the_place_of_one_needs_the_whole(void **unused)
 {
     (void)unused;
-    struct changes_picture old = picture_of("a12"), new = picture_of("a12");
+    struct changes_fingerprint old = picture_of("a12"), new = picture_of("a12");
     struct changes changes;
     new.modules[1].name = 77;
     assert_false(changes_find(&old, &new, &changes));
     changes_fini(&changes);
-    changes_picture_fini(&old);
-    changes_picture_fini(&new);
+    changes_fingerprint_fini(&old);
+    changes_fingerprint_fini(&new);
 }
 
 static void the_rest_is_one_piece(void **unused)
 {
     (void)unused;
-    struct changes_picture old = picture_of("a1"), new = picture_of("a1");
+    struct changes_fingerprint old = picture_of("a1"), new = picture_of("a1");
     struct changes changes;
     new.rest = 1;
     assert_true(changes_find(&old, &new, &changes));
     assert_true(changes.rest && !changes.projects[0] && !changes.modules[0]);
     changes_fini(&changes);
-    changes_picture_fini(&old);
-    changes_picture_fini(&new);
+    changes_fingerprint_fini(&old);
+    changes_fingerprint_fini(&new);
 }
 
 int main(void)

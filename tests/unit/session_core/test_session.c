@@ -18,16 +18,16 @@ static void test_only_its_token_and_only_for_a_time(void **state)
     struct hash token = hash_of("one", 3);
     struct hash other = hash_of("two", 3);
     session_write(&token, UNTIL_S, text);
-    assert_true(session_is_of(text, &token, UNTIL_S - 1));
-    assert_false(session_is_of(text, &token, UNTIL_S));
-    assert_false(session_is_of(text, &other, UNTIL_S - 1));
+    assert_true(session_is_valid_for(text, &token, UNTIL_S - 1));
+    assert_false(session_is_valid_for(text, &token, UNTIL_S));
+    assert_false(session_is_valid_for(text, &other, UNTIL_S - 1));
     for (size_t i = 0; i < strlen(text); i++) {
         char changed[SESSION_MAX];
         memcpy(changed, text, sizeof changed);
         changed[i] = changed[i] == 'f' ? '0' : 'f';
-        assert_false(session_is_of(changed, &token, UNTIL_S - 1));
+        assert_false(session_is_valid_for(changed, &token, UNTIL_S - 1));
     }
-    assert_false(session_is_of("", &token, 0));
+    assert_false(session_is_valid_for("", &token, 0));
 }
 
 static void test_our_cookie_is_found_among_others(void **state)
