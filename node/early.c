@@ -14,7 +14,8 @@ static void respond_healthy(struct http_exchange *x, void *arg)
     http_reply_static(x, 200, "text/plain; charset=utf-8", ok, sizeof ok - 1);
 }
 
-/* Asked before any body is read. */
+/* The authorization callback. It refuses every guarded route before the body is read, so the
+ * handler of such a route never runs. */
 static int refuse_request(const struct http_exchange *x, void *arg, struct err *err)
 {
     (void)x;
@@ -50,7 +51,7 @@ static void start_server(struct early *self)
         uint16_t port;
         if (has_fixed_port(self->listen[i]) &&
             http_server_listen(self->server, self->listen[i], &port, &err))
-            log_warn("early_listen", "%s", err.text); /* the node will say more of that */
+            log_warn("early_listen", "%s", err.text); /* the real server will report the details */
     }
 }
 

@@ -1,6 +1,6 @@
-/* early: answers for a node that is still reading its store, which may take a while when the index
- * is lost: /healthz says that the process lives, and everything else is 503. Who watches the node
- * leaves it alone. */
+/* early: a temporary HTTP server for a node that is still loading its store, which can take long if
+ * the index is lost. /healthz succeeds, so that a supervisor does not restart the node. All other
+ * requests get 503. */
 #ifndef NODE_EARLY_H
 #define NODE_EARLY_H
 
@@ -10,18 +10,19 @@ struct early;
 struct event_base;
 struct http_server;
 
-/* Zeroed but for the first three, which are borrowed. */
+/* The caller sets the first three fields, and zeroes `server`. The pointers are borrowed. */
 struct early {
     struct event_base *base;
-    const char *const *listen; /* those that name a port */
+    const char *const *listen; /* the node's addresses; only fixed ports are used */
     size_t listen_count;
-    struct http_server *server; /* NULL: not yet */
+    struct http_server *server; /* NULL until the first early_answer() */
 };
 
-/* Answers who has asked since the last call; from the first one on it listens. Does not block. */
+/* Serves the requests that have arrived since the last call, without blocking. The first call
+ * starts listening. */
 void early_answer(struct early *self);
 
-/* Listens no more, so that the node can. One that never began is fine. */
+/* Closes the server, if it was started, so that the node's real server can take the ports. */
 void early_end(struct early *self);
 
 #endif

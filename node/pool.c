@@ -1,3 +1,6 @@
+/* pool: one mutex guards the queues and the list of finished jobs. A thread moves its waiting jobs
+ * to a private list, and runs them without the lock. After each slice it picks up new jobs and
+ * publishes finished ones. An eventfd then wakes the event loop, which calls their done(). */
 #include "node/pool.h"
 
 #include "proto/base/mem.h"
@@ -126,7 +129,7 @@ static void return_jobs(struct pool *self)
         job->done(job);
     }
     if (left == 0)
-        wake_loop(self); /* there may be more */
+        wake_loop(self); /* more finished jobs may be waiting */
 }
 
 static void on_finished(evutil_socket_t fd, short what, void *arg)
@@ -136,7 +139,8 @@ static void on_finished(evutil_socket_t fd, short what, void *arg)
     return_jobs(arg);
 }
 
-/* Only the loop's thread may get signals. Returns false, with errno, if a thread is missing. */
+/* Starts the threads with all signals blocked, because only the event loop's thread may receive
+ * signals. Returns false and sets errno if a thread cannot be created. */
 static bool start_threads(struct pool *self)
 {
     sigset_t all, before;

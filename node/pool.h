@@ -19,7 +19,7 @@
 struct event_base;
 struct pool;
 
-/* Embedded in the job's data. */
+/* The caller embeds this struct in the job's data, and sets `step` and `done`. */
 struct pool_job {
     struct pool_job *next;               /* in its list */
     bool (*step)(struct pool_job *self); /* in the thread: runs a slice; true if more are needed */
@@ -29,7 +29,7 @@ struct pool_job {
 
 struct pool_jobs {
     struct pool_job *first;
-    struct pool_job **end; /* where the next job goes */
+    struct pool_job **end; /* the link to which the next job is appended */
 };
 
 void pool_jobs_add(struct pool_jobs *self, struct pool_job *job);
@@ -52,7 +52,7 @@ struct pool *pool_start(struct event_base *base, const struct pool_spec *spec, s
 /* Borrows the job until its done(). `queue` is below pool_spec.queues. */
 void pool_submit(struct pool *self, unsigned queue, struct pool_job *job);
 
-/* No further slice of a submitted job begins. Its done() is still called. */
+/* Prevents further slices of a submitted job from starting. Its done() is still called. */
 void pool_cancel(struct pool_job *job);
 
 /* The number of submitted jobs whose done() has not been called. */
@@ -61,7 +61,7 @@ size_t pool_outstanding(const struct pool *self);
 /* Blocks until all jobs are done, including those that a done() submits. */
 void pool_flush(struct pool *self);
 
-/* pool_flush(), then ends the threads. NULL is fine. */
+/* Waits for all jobs with pool_flush(), ends the threads and frees the pool. Accepts NULL. */
 void pool_stop(struct pool *self_owned);
 
 #endif

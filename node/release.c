@@ -2,8 +2,8 @@
 
 #include "proto/wire/member.h"
 
-/* Of the data folder. It grows whenever the previous release could not read what this one writes.
- */
+/* The version of the files in the data folder. Increase it whenever the previous release could not
+ * read the files that this release writes. */
 #define DATA_FORMAT 5
 
 #define QUOTED(word)  #word

@@ -1,3 +1,5 @@
+/* scratch: a worker holds a flock() on a file in its folder. The kernel releases the lock when the
+ * process dies, so a folder whose lock can be taken is abandoned and can be deleted. */
 #include "node/scratch.h"
 
 #include "proto/base/dir.h"
@@ -12,8 +14,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define PREFIX    "testmesh-worker-"
-#define LOCK_FILE "SCRATCH" /* gets this name only when it is locked */
+#define PREFIX "testmesh-worker-"
+/* The file is locked before it gets this name, so a new folder never looks abandoned. */
+#define LOCK_FILE "SCRATCH"
 
 static void remove_folder(const char *path)
 {

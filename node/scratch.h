@@ -9,7 +9,7 @@
 
 struct scratch {
     char *path;          /* owned; NULL: not open */
-    int lock;            /* held until the process ends, however it ends */
+    int lock;            /* a locked file that marks the folder as in use */
     struct disk_ops ops; /* for the store: without syncs, because nothing here outlives a crash */
 };
 

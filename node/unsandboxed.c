@@ -7,7 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Where the mode cannot be changed, the probes find and report the consequence. */
+/* As root, lets other users traverse the data folder (`secrets[0]`), or restores its mode. A
+ * failure is ignored here: the probes of the restrictions detect and report its effect. */
 static void allow_traversal(const struct unsandboxed *self, bool is_allowed)
 {
     if (geteuid() == 0 && self->secrets[0] != NULL)

@@ -1,4 +1,6 @@
-/* cancel: DELETE stops an evaluation or a search. With ?purge=1 it removes it from all nodes. */
+/* cancel: DELETE /evaluation/<id> and DELETE /stress/<id>. The request cancels an evaluation or a
+ * search (a stress test), and gets 202 once the cancellation is stored. With ?purge=1 it deletes
+ * the document from all nodes instead. */
 #include "node/api/edit_request.h"
 #include "node/api/handlers.h"
 #include "node/report/reviews.h"
@@ -67,8 +69,9 @@ static bool count_family(void *arg, const struct store_entry *entry)
     return true;
 }
 
-/* Comments on students are deleted with the last evaluation that shows them. Returns the subject
- * of their review, or 0 if it stays. */
+/* An evaluation and its reruns form a family that shares one review: the document with the
+ * instructor's comments and adjusted marks. The review is erased with the family's last member.
+ * Returns the id that the review is about if `doc` is that member, and otherwise 0. */
 static uint64_t find_last_review(const struct backend *backend, const struct doc *doc)
 {
     struct family family = {.origin = doc_origin(doc)};

@@ -1,4 +1,5 @@
-/* The web pages: static files that ask the same routes as every client. */
+/* page: serves the web interface. All pages share one HTML file, whose scripts get their data from
+ * the same routes as any other client. The files are embedded in the program. */
 #include "node/api/handlers.h"
 
 #include "proto/base/file.h"
@@ -27,10 +28,11 @@ static const struct asset {
 
 struct pages {
     struct buf files[countof(assets)];
-    char version[17]; /* digits of the hash of the files */
+    char version[17]; /* the first hex digits of a hash of all assets */
 };
 
-/* Text of strangers cannot become markup or a script under it. */
+/* The Content-Security-Policy keeps untrusted text, such as a test's output, from becoming markup
+ * or a script. */
 static const char security_policy[] =
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
     "form-action 'self'; base-uri 'none'; frame-ancestors 'none'; require-trusted-types-for "
@@ -44,15 +46,15 @@ static const char *content_type_of(const char *name)
     return strcmp(end, ".css") == 0 ? "text/css; charset=utf-8" : "image/svg+xml";
 }
 
-/* Files of a folder are for who changes them: each is read anew. */
+/* Reads a file from `web_dir`. That folder is for developers of the pages, so nothing is cached. */
 static int read_file(const struct backend *self, const char *name, struct buf *out, struct err *err)
 {
     owned_mem char *path = mem_printf("%s/%s", self->config.web_dir, name);
     return file_read(path, ASSET_MAX, out, err);
 }
 
-/* A file without indentation and comments, which browsers need not load. A comment of web/ has one
- * line. */
+/* Appends a file without its indentation and comment lines, which browsers need not load. This
+ * relies on every comment in web/ having a single line. */
 static void put_minified(const unsigned char *bytes, size_t len, struct buf *out)
 {
     const char *at = (const char *)bytes;
@@ -90,8 +92,8 @@ void page_open(struct backend *self)
     snprintf(self->pages->version, sizeof self->pages->version, "%s", hash_hex(&hash, hex));
 }
 
-/* The address of the page's files has their hash in it: browsers keep them for good, and none mixes
- * those of two versions. */
+/* Appends the HTML with "{assets}" replaced by a path that contains the assets' hash. Browsers can
+ * thus cache assets forever, and never mix the files of two versions. */
 static void put_page(const struct backend *self, const char *text, struct buf *out)
 {
     static const char placeholder[] = "{assets}";

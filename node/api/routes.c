@@ -1,3 +1,5 @@
+/* routes: the HTTP routes of the core, in the notation of route_rows.h. Each row has a method, a
+ * path, the permission that the sender needs, and a handler. The first matching row wins. */
 #include "node/api/routes.h"
 
 #include "node/api/handlers.h"

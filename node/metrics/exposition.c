@@ -1,3 +1,4 @@
+/* exposition: formats metric families and their samples as lines of Prometheus text. */
 #include "node/metrics/exposition.h"
 #include "proto/base/str.h"
 
@@ -50,7 +51,8 @@ void exposition_family(struct exposition *self, enum exposition_kind kind, const
     buf_printf(self->to, "\n# TYPE %s %s\n", name, kinds[kind]);
 }
 
-/* The name with its labels, and `le` as one more, up to the value. */
+/* Writes the part of a sample before its value: the name and the labels. `le` is the upper bound of
+ * a histogram's bucket, or NULL. */
 static void put_head(struct exposition *self, const char *suffix,
                      const struct exposition_labels *labels, const char *le)
 {
@@ -94,7 +96,7 @@ void exposition_real(struct exposition *self, const struct exposition_labels *la
         buf_printf(self->to, "%.15g\n", value);
 }
 
-/* Without trailing zeros: 1500000 is "1.5", 2000000 is "2". */
+/* Writes microseconds as seconds without trailing zeros: 1500000 is "1.5", 2000000 is "2". */
 static void put_us(struct buf *to, uint64_t us)
 {
     uint64_t part = us % US_PER_S;

@@ -1,11 +1,11 @@
-/* exposition: writes metrics as Prometheus reads them, text format 0.0.4
- * (prometheus.io/docs/instrumenting/exposition_formats).
+/* exposition: writes the response of GET /metrics in the Prometheus text format 0.0.4
+ * (prometheus.io/docs/instrumenting/exposition_formats). It does no I/O.
  *
  *     exposition_family(&out, EXPOSITION_COUNTER, "testmesh_modules_total", "Modules that …");
  *     exposition_uint(&out, EXPOSITION_LABEL("outcome", "passed"), 7);
  *
- * A family is begun once; its samples follow at once. Names and labels are ours: a wrong one is a
- * bug of ours, and asserted. Pure. */
+ * Begin each family once, and write all its samples before the next family. The names of metrics
+ * and labels come from our source code, so an invalid name fails an assertion. */
 #ifndef NODE_METRICS_EXPOSITION_H
 #define NODE_METRICS_EXPOSITION_H
 
@@ -23,7 +23,8 @@ struct exposition {
     enum exposition_kind kind;
 };
 
-/* Pairs; ends with the first that has no name. Values may be any text, names are words. */
+/* The labels of a sample, up to the first pair without a name. Names must be identifiers, and
+ * values may be any text. */
 struct exposition_labels {
     struct {
         const char *name;
@@ -36,24 +37,25 @@ struct exposition_labels {
 
 void exposition_init(struct exposition *self, struct buf *to);
 
-/* Begins a family: HELP and TYPE. A counter's name ends in _total. Borrows `name` until the next
- * one. `help` is one sentence. */
+/* Begins a family by writing its HELP and TYPE lines. A counter's name must end in _total. Borrows
+ * `name` until the next family begins. `help` is one sentence. */
 void exposition_family(struct exposition *self, enum exposition_kind kind, const char *name,
                        const char *help);
 
-/* One sample of the family. `labels` may be EXPOSITION_NONE. */
+/* Write one sample of the current counter or gauge. `labels` may be EXPOSITION_NONE. */
 void exposition_uint(struct exposition *self, const struct exposition_labels *labels,
                      uint64_t value);
 void exposition_real(struct exposition *self, const struct exposition_labels *labels, double value);
 
-/* Milliseconds and microseconds as seconds, exactly. */
+/* Writes a duration as a sample in seconds, without rounding errors. */
 void exposition_ms(struct exposition *self, const struct exposition_labels *labels, uint64_t ms);
 
-/* The buckets, added up as the format has it, with +Inf, sum and count. Leaves one label free. */
+/* Writes the cumulative buckets of a histogram, then its sum and count. Each bucket gets the label
+ * `le` in addition to `labels`. */
 void exposition_histogram(struct exposition *self, const struct exposition_labels *labels,
                           const struct histogram *histogram);
 
-/* A family of one sample without labels. */
+/* Write a whole family that has one sample and no labels. */
 void exposition_counter(struct exposition *self, const char *name, const char *help,
                         uint64_t value);
 void exposition_gauge(struct exposition *self, const char *name, const char *help, double value);

@@ -1,8 +1,8 @@
-/* metrics: GET /metrics, what operators watch a node by, in Prometheus's text.
+/* metrics: GET /metrics, through which operators monitor a node with Prometheus.
  *
- * Numbers are kept by whoever does the work (executor_stats(), store_stats(), …) and only read
- * here, when somebody asks. No label holds a name or an id of a user's: each set of values is a
- * table in our sources. docs/operators/monitoring.md says what a bad value means. */
+ * Each component keeps its own statistics (executor_stats(), store_stats(), …), and this folder
+ * reads them on request. Only HTTP responses are counted here. No label contains a user's name or
+ * id: the possible values come from tables in the source code. */
 #ifndef NODE_METRICS_METRICS_H
 #define NODE_METRICS_METRICS_H
 
@@ -11,9 +11,9 @@
 
 struct backend;
 
-/* ---- what is counted of answers -------------------------------------------------------------- */
+/* ---- counting HTTP responses ----------------------------------------------------------------- */
 
-#define METRICS_CLASSES 6 /* of a status, by its first digit */
+#define METRICS_CLASSES 6 /* status codes are grouped by their first digit */
 
 struct metrics_route {
     uint64_t answers[METRICS_CLASSES];
@@ -21,9 +21,9 @@ struct metrics_route {
 };
 
 struct metrics_http {
-    struct metrics_route *routes; /* as the route table; the last is for what fits none */
-    uint64_t *problems;           /* as problem_at() */
-    uint64_t *refused;            /* uploads, likewise */
+    struct metrics_route *routes; /* one for each route, and a last one for unmatched requests */
+    uint64_t *problems;           /* error responses, indexed like problem_at() */
+    uint64_t *refused;            /* refused uploads, indexed like problem_at() */
     uint64_t bytes_in, bytes_out;
 };
 
@@ -31,10 +31,10 @@ struct metrics_http {
 void metrics_open(struct backend *backend);
 void metrics_close(struct backend *backend);
 
-/* An http_answered_fn whose arg is the backend. */
+/* Counts a completed response. The HTTP server calls it as its http_answered_fn. */
 void metrics_answered(const struct http_answered *what, void *backend);
 
-/* ---- what is told, a file each --------------------------------------------------------------- */
+/* ---- groups of metrics, each written by a file of its own ------------------------------------ */
 
 void metrics_put_http(struct exposition *out, const struct backend *backend,
                       const struct http_server *server);
@@ -42,7 +42,7 @@ void metrics_put_work(struct exposition *out, const struct backend *backend);
 void metrics_put_mesh(struct exposition *out, const struct backend *backend);
 void metrics_put_process(struct exposition *out, const struct backend *backend);
 
-/* The route. */
+/* Handles GET /metrics. `arg` is the backend. */
 void metrics_show(struct http_exchange *x, void *arg);
 
 #endif

@@ -1,4 +1,5 @@
-/* metrics_http: requests by route, problems and refused uploads by reason. */
+/* metrics_http: counts HTTP responses as they complete, and writes these counts for GET /metrics:
+ * requests by route, and errors and refused uploads by reason. */
 #include "node/metrics/metrics.h"
 #include "node/request/backend.h"
 #include "node/submit/submit_job.h"
@@ -39,7 +40,8 @@ void metrics_close(struct backend *backend)
 
 /* ---- counting -------------------------------------------------------------------------------- */
 
-/* The row that answered; HEAD is its GET. Behind the last: none. */
+/* Returns the index of a route in the table, or `route_count` if none matches. HEAD counts as
+ * GET. */
 static size_t find_route(const struct backend *backend, const char *method, const char *pattern)
 {
     const char *wanted = strcmp(method, "HEAD") == 0 ? "GET" : method;
@@ -68,7 +70,7 @@ void metrics_answered(const struct http_answered *response, void *arg)
     self->refused[row] += at < backend->route_count && backend->routes[at].handler == upload_handle;
 }
 
-/* ---- telling --------------------------------------------------------------------------------- */
+/* ---- writing the metrics --------------------------------------------------------------------- */
 
 static const char *route_of(const struct backend *backend, size_t at)
 {

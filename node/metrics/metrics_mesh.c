@@ -1,5 +1,5 @@
-/* metrics_mesh: who is there, how well nodes hear each other, and how far their stores are apart.
- */
+/* metrics_mesh: the part of GET /metrics that describes the mesh: its members, the traffic between
+ * nodes, and the progress of replication and scheduling. */
 #include "node/metrics/metrics.h"
 #include "node/request/backend.h"
 
@@ -14,7 +14,7 @@
 struct members {
     uint64_t by_state[WIRE_STATE_COUNT];
     uint64_t draining, incompatible, disagreeing, workers;
-    uint64_t slots; /* of the living */
+    uint64_t slots; /* the sum over members that are alive or suspected */
     uint32_t rtt_ms;
     uint64_t differs_ms;
 };
@@ -81,19 +81,20 @@ static void put_members(struct exposition *out, const struct swim *swim)
                      swim_health(swim));
 }
 
-/* ---- counters of the machines ---------------------------------------------------------------- */
+/* ---- counters of the protocol state machines ------------------------------------------------- */
 
 #define SOURCES_MAX 12
 
-/* One family, and the counters (host_each_counter()) that are its samples. */
+/* Maps internal counters to the samples of one metric family. host_each_counter() identifies a
+ * counter by its component (`part`) and its name. */
 struct family {
     enum exposition_kind kind;
     const char *name;
     const char *help;
-    const char *label; /* NULL: one sample */
+    const char *label; /* the label's name; NULL if the family has a single sample */
     struct {
         const char *part, *counter;
-        const char *value; /* of the label */
+        const char *value; /* the label's value for this counter */
     } sources[SOURCES_MAX];
 };
 
@@ -314,7 +315,8 @@ static const struct counter_value *find_counter(const struct counters *self, con
     return NULL;
 }
 
-/* A counter that a machine no longer has is missing here: test_metrics.py sees that none is. */
+/* A counter that no component reports is silently omitted. test_metrics.py checks that none is
+ * missing. */
 static void put_family(struct exposition *out, const struct family *family,
                        const struct counters *counters)
 {

@@ -1,5 +1,5 @@
-/* metrics_process: the process, its loop and the data folder's disk. The names that begin with
- * process_ are those that every Prometheus client has. */
+/* metrics_process: the part of GET /metrics that describes the process, its event loop and the disk
+ * of the data folder. Names that begin with process_ are standard among Prometheus clients. */
 #include "node/metrics/metrics.h"
 #include "node/request/backend.h"
 
@@ -9,7 +9,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-/* "." and ".." and the folder's own are among them. */
+/* Entries of /proc/self/fd to ignore: ".", "..", and the descriptor that reads the folder. */
 #define NOT_COUNTED 3
 
 static double to_seconds(struct timeval time)

@@ -1,4 +1,5 @@
-/* metrics_work: evaluations, modules, environments, repositories, the store. */
+/* metrics_work: the part of GET /metrics that describes the node's work: evaluations, test modules,
+ * Python environments, cloned repositories and the store. */
 #include "node/metrics/metrics.h"
 #include "node/request/backend.h"
 

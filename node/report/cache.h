@@ -1,4 +1,5 @@
-/* cache: the state that the reports of one node share. */
+/* cache: the caches and event streams that the handlers in node/report/ share between requests.
+ * report.c creates this state as `backend->reports`. */
 #ifndef NODE_REPORT_CACHE_H
 #define NODE_REPORT_CACHE_H
 
@@ -10,11 +11,12 @@
 struct reports {
     LIST_HEAD(, watched) watched; /* events.c: evaluations that have streams */
 
-    /* evaluation.c: the final document that was shown last. Used only in QUEUE_DOCUMENTS. */
+    /* evaluation.c: the ETag text and the JSON of the finished evaluation that was shown last. Only
+     * the thread of QUEUE_DOCUMENTS uses them, so they need no lock. */
     char *final_tag;
     struct buf final_text;
 
-    /* matrix_reader.c: the outcomes of lists of tests that were read */
+    /* matrix_reader.c: the parsed outcomes of modules' tests, guarded by the mutex. */
     struct cells_shelf *cells;
     pthread_mutex_t cells_mutex;
 };

@@ -26,7 +26,8 @@ void changes_reserve(struct changes_fingerprint *self, size_t projects, size_t m
     };
 }
 
-/* The first `known` of `count` modules were there before. */
+/* Sets `out[m]` for each of a project's `count` modules that is new or has changed. `before` has
+ * `known` modules. Returns false if one of those was removed or replaced. */
 static bool find_modules(const struct changes_module *before, size_t known,
                          const struct changes_module *now, size_t count, bool *out)
 {

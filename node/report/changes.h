@@ -1,7 +1,8 @@
-/* changes: which pieces of an evaluation's document are new since it was looked at last. Pure.
+/* changes: finds the parts of an evaluation's JSON that differ between two versions, so that an
+ * event stream can send only these parts. It does no I/O.
  *
- * A picture holds a number for each project and module: equal numbers, equal text. The pieces have
- * the order of the document: project 0 with its modules, project 1 … */
+ * A fingerprint stands for one version. It holds a hash for each project and each module, in the
+ * order of the document. Equal hashes mean that the part need not be sent again. */
 #ifndef NODE_REPORT_CHANGES_H
 #define NODE_REPORT_CHANGES_H
 
@@ -10,8 +11,8 @@
 #include <stdint.h>
 
 struct changes_module {
-    uint64_t name; /* which it is */
-    uint64_t text; /* all else that is said of it */
+    uint64_t name; /* the hash of the module's path */
+    uint64_t text; /* the hash of its state and results */
 };
 
 struct changes_project {
@@ -22,27 +23,28 @@ struct changes_project {
 struct changes_fingerprint {
     struct changes_project *projects;
     size_t project_count;
-    struct changes_module *modules; /* of all projects, one after the other */
+    struct changes_module *modules; /* the modules of all projects, concatenated */
     size_t module_count;
-    uint64_t rest; /* what is said once, and seldom changes */
+    uint64_t rest; /* the hash of the warnings, remarks and ignored files */
 };
 
-/* What is new; as long as the picture's arrays. */
+/* The result of a comparison: a flag for each part of the newer fingerprint, set if it changed. */
 struct changes {
     bool *projects;
     bool *modules;
     bool rest;
 };
 
-/* Both zeroed and without arrays, or of changes_reserve(). */
+/* Free the arrays. Both accept a zeroed struct. */
 void changes_fingerprint_fini(struct changes_fingerprint *self);
 void changes_fini(struct changes *self);
 
-/* Makes the arrays, zeroed. */
+/* Initializes a fingerprint with zeroed arrays of the given lengths. */
 void changes_reserve(struct changes_fingerprint *self, size_t projects, size_t modules);
 
-/* Compares, and fills `out` (changes_fini). Returns false if something that was there is gone or is
- * another now: no list of what is new can tell that, so the whole must be shown. */
+/* Compares two fingerprints into `out`, which always needs changes_fini(). Returns false if a
+ * project or module was removed, or a module replaced. A list of changes cannot express that, so
+ * the caller must send the whole document. */
 bool changes_find(const struct changes_fingerprint *before, const struct changes_fingerprint *now,
                   struct changes *out);
 

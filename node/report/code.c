@@ -1,5 +1,6 @@
-/* code: GET /evaluation/<id>/code/<project>[/<path>]: a project's own files, for people to read.
- * The instructor's tests are in another bundle, so they never appear here. */
+/* code: GET /evaluation/<id>/code/<project>[/<path>] lists a project's files, or shows one as text.
+ * A pool thread scans the project's bundle (the archive of its files) for each request. The
+ * instructor's tests are in another bundle, so they never appear here. */
 #include "node/marks/names.h"
 #include "node/report/project_files.h"
 #include "node/report/report.h"
@@ -10,8 +11,8 @@
 
 #include <string.h>
 
-#define FILES_MAX      5000              /* in a list */
-#define TEXT_MAX_BYTES ((size_t)1 << 20) /* of a file */
+#define FILES_MAX      5000              /* files that a list shows */
+#define TEXT_MAX_BYTES ((size_t)1 << 20) /* longer files are truncated */
 
 struct code {
     struct project_files files;
@@ -73,8 +74,8 @@ struct file {
     const char *path;
     bool is_found;
     uint64_t bytes;
-    char *link;               /* says where it leads; NULL for a file */
-    struct buf start_request; /* at most TEXT_MAX_BYTES */
+    char *link;               /* a note with a symbolic link's target; NULL for a regular file */
+    struct buf start_request; /* the file's content, up to TEXT_MAX_BYTES */
 };
 
 static int begin_file(void *arg, const struct tar_item *item, struct err *err)
@@ -106,7 +107,8 @@ static bool is_binary(const struct buf *bytes)
     return !is_utf16 && memchr(at, '\0', bytes->len) != NULL;
 }
 
-/* A character that the limit has cut would make the rest look like another encoding. */
+/* Returns the length of the content without a UTF-8 character that truncation has split. Such a
+ * fragment would make the whole file look like another encoding. */
 static size_t whole_length(const struct file *self)
 {
     size_t len = self->start.len;

@@ -1,4 +1,8 @@
-/* details: GET /evaluation/<id>/tests, every test of an evaluation, page by page. */
+/* details: GET /evaluation/<id>/tests lists the individual tests of an evaluation, page by page.
+ *
+ * open_page() selects the modules that can match the query. A reader (reader.h) then passes their
+ * tests to take_test() until the page is full. The position at which the reader stopped becomes the
+ * cursor of the next page. */
 #include "node/marks/names.h"
 #include "node/marks/said.h"
 #include "node/report/reader.h"
@@ -13,10 +17,10 @@
 #define LIMIT_DEFAULT 200
 #define LIMIT_MAX     1000
 
-/* A page ends early at any of these. It then has a `next`. */
+/* A page ends early when it reaches one of these limits, and then has a `next` cursor. */
 #define PAGE_BYTES   (8u << 20)
 #define PAGE_WORK_MS 30
-#define PAGE_WALL_MS 5000 /* with the time of fetching */
+#define PAGE_WALL_MS 5000 /* includes the time for fetching from other nodes */
 
 #define FETCH_MAX 64
 
@@ -30,7 +34,7 @@ struct page {
     struct reader reader;
     uint64_t until_ms;
 
-    /* the query; NULL: any */
+    /* The filters of the query. NULL matches everything. */
     const struct summary_project *project;
     const char *module;
     const char *test;
@@ -46,7 +50,7 @@ struct page {
     struct json_list warnings;
 };
 
-/* Opens an object in the list. */
+/* Opens a new object in the list, and returns the writer. The caller closes the object. */
 static struct json_out *list_add(struct json_list *self)
 {
     if (!self->has_items) {
@@ -75,7 +79,7 @@ static const struct summary_project *project_of(const struct reader *reader,
 
 /* ---- the query ------------------------------------------------------------------------------- */
 
-/* The number of tests with an outcome; NULL for a word that is no outcome. */
+/* Returns the counter in `tally` for the name of an outcome, or NULL if the name is unknown. */
 static const uint32_t *count_of(const struct doc_tally *tally, const char *outcome)
 {
     const struct {
@@ -117,7 +121,8 @@ static int read_query(struct page *self, const struct http_exchange *x, uint64_t
     return rc;
 }
 
-/* A module is not unknown while a project may still turn out to have it. */
+/* Resolves ?project= and ?module=. An unknown module is no error while a project's modules have not
+ * been listed yet. */
 static int find_names(struct page *self, const struct http_exchange *x, struct err *err)
 {
     const struct summary *summary = &self->reader.view.summary;
@@ -144,7 +149,8 @@ static bool is_selected_module(const struct page *self, const struct summary_mod
             *count_of(&module->rec->tally, self->outcome) > 0);
 }
 
-/* A function that a project of a class lacks is one item, whichever parameters are asked for. */
+/* Applies ?outcome= and ?test=. If a project did not run one of the instructor's test functions, a
+ * single error without parameters stands for it. That error matches any parameters in the query. */
 static bool is_selected_test(const struct page *self, const struct summary_module *module,
                              const struct view_test *test)
 {
@@ -226,7 +232,8 @@ static void put_span(struct json_out *out, const char *key, struct words span)
     json_out_strn(out, span.at, span.len);
 }
 
-/* A failed `assert A == B`, as the feedback explains it. The text of a format stays whole. */
+/* Writes the expected and actual values of a failed `assert A == B`. A message that comes from
+ * another grader's test format is not split up. */
 static void put_comparison(struct json_out *out, const json_t *record, const char *module)
 {
     const char *message = json_in_str(record, "message", NULL);
@@ -295,7 +302,8 @@ static bool take_test(struct reader *reader, const struct summary_module *module
     return true;
 }
 
-/* A warning belongs to no single outcome or test. */
+/* Collects a pytest warning. Warnings belong to the module, so a query for one outcome or test
+ * omits them. */
 static void take_warning(struct reader *reader, const struct summary_module *module,
                          const json_t *warning)
 {

@@ -1,3 +1,8 @@
+/* document: writes the JSON of an evaluation from a view, which has already computed the marks and
+ * removed hidden details. The last section hashes the same parts for event streams.
+ *
+ * "nota" is the API's name for a mark. Names that end in _e4 or _e5 are fixed-point numbers in
+ * units of 1/10,000 or 1/100,000. */
 #include "node/report/document.h"
 
 #include "node/doc/doc_json.h"
@@ -65,7 +70,6 @@ void document_put_student(struct json_out *out, const char *project,
         json_out_key_bool(out, "late", true);
 }
 
-/* Nobody to blame is null here. */
 static const char *blame_or_null(enum blame blame)
 {
     return blame == BLAME_NONE ? NULL : blame_name(blame);
@@ -90,7 +94,8 @@ static void put_more(struct json_out *out, const char *key, const struct opt_lis
     json_out_close_array(out);
 }
 
-/* Each part of a module may have its own zip and its own node. */
+/* A long module may run in several parts, each on its own node and with its own zip of returned
+ * files. */
 static void put_files_and_nodes(struct json_out *out, const struct summary_module *module)
 {
     size_t count;
@@ -151,7 +156,7 @@ static void put_module(struct json_out *out, const struct summary_module *module
     json_out_close_object(out);
 }
 
-/* How far its clone is; nothing where it is not being cloned. */
+/* Writes the progress of cloning project `p`, or nothing if it is not being cloned. */
 static void put_fetch(struct json_out *out, const struct host_live *live, size_t p)
 {
     static const char *const phases[MESH_CLONE_PHASES] = {
@@ -217,7 +222,8 @@ static void put_new_lines(struct json_out *out, const char *text, struct buf *co
     }
 }
 
-/* The run-time notes of formats and of advice.py. Modules often repeat each other. */
+/* Writes the notes that test formats and advice.py made while the modules ran. Modules often have
+ * the same note, which is written only once. */
 static void put_module_notes(struct json_out *out, const struct summary *summary,
                              const struct summary_project *project)
 {
@@ -354,7 +360,7 @@ static bool has_new_module(const struct summary_project *project, const struct c
     return false;
 }
 
-/* `only` NULL: all. */
+/* Writes the modules that `only` selects, or all modules if it is NULL. */
 static void put_module_results(struct json_out *out, const struct summary *summary,
                                const struct changes *only)
 {
@@ -390,9 +396,9 @@ static void put_row(struct rows *self, const char *path, const char *why)
     json_out_close_object(self->out);
 }
 
-/* Projects are unpacked before the format of the tests is known. The titles are those of the
- * formats that run commands (runner/formats/autograder.py and classroom.py), and so take any
- * language. */
+/* The remark that a project has no Python code is made during unpacking, before the format of the
+ * tests is known. It does not apply to formats that run commands and so accept any language. Their
+ * titles come from runner/formats/autograder.py and classroom.py. */
 bool document_shows_remark(const struct doc_grading *grading, const char *why)
 {
     static const char *const titles[] = {"Gradescope autograder", "GitHub Classroom",
@@ -419,7 +425,8 @@ static void put_rows(struct rows *self, const struct doc_ignored *rows, size_t c
     }
 }
 
-/* Functions that no project finished: then the limit is too short, or the test is at fault. */
+/* Writes a remark for each test function that no project finished in time. Either the time limit is
+ * too short, or the test is faulty. */
 static void put_timeout_remarks(struct rows *self, const struct summary *summary,
                                 const struct doc_grading *grading)
 {
@@ -433,13 +440,14 @@ static void put_timeout_remarks(struct rows *self, const struct summary *summary
     }
 }
 
-/* What was found when the request came, and then in each repository. */
+/* Writes the array "remarks", or else "ignored": first the rows from the upload, then the rows from
+ * each cloned repository. */
 static void put_all_rows(struct json_out *out, const struct view *view, bool remarks)
 {
     const struct doc *doc = view->doc;
     const struct summary *summary = &view->summary;
     struct rows rows = {.out = out, .grading = doc->req ? doc->req->grading : NULL};
-    /* NULL also after damage to a disk. */
+    /* Students see no remarks. `doc->req` itself can be NULL after damage to a disk. */
     const struct doc_req *req = remarks && view->is_student ? NULL : doc->req;
     json_out_key_array(out, remarks ? "remarks" : "ignored");
     if (req && remarks && summary->late_count > 0)
@@ -572,9 +580,10 @@ char *document_tag(const struct doc *doc, const struct doc *review, const struct
                       doc_is_final(doc) ? 0 : live->revision, (int)audience);
 }
 
-/* ---- what it looks like ---------------------------------------------------------------------- */
+/* ---- fingerprints ---------------------------------------------------------------------------- */
 
-/* By numbers alone: there may be tens of thousands. */
+/* Hashes a module's fields without rendering its JSON, since there may be tens of thousands of
+ * modules. */
 static uint64_t hash_module(const struct summary_module *module)
 {
     const uint64_t content[] = {
@@ -598,7 +607,8 @@ static uint64_t hash_module(const struct summary_module *module)
     return hash_u64(content, sizeof content);
 }
 
-/* But for the clocks of what runs. */
+/* Hashes a project's JSON. The elapsed time of an unfinished project is left out, because it
+ * changes constantly. */
 static uint64_t hash_project(struct buf *scratch, const struct view *view,
                              const struct summary_project *project, const struct host_live *live,
                              size_t p)

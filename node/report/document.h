@@ -1,4 +1,5 @@
-/* document: an evaluation as JSON, and the pieces that other responses share with it. Pure. */
+/* document: writes the JSON of GET /evaluation/<id> and of its event stream, and the fields that
+ * other responses share with it. It does no I/O. */
 #ifndef NODE_REPORT_DOCUMENT_H
 #define NODE_REPORT_DOCUMENT_H
 
@@ -6,20 +7,22 @@
 #include "node/report/changes.h"
 #include "node/report/view.h"
 
-/* Appends the document, without a newline. `only` selects projects and modules; NULL: all. */
+/* Appends the JSON, without a newline. `live` is the progress of running work, and `stale_ms` is
+ * how long the evaluation's leader has been silent. `only` selects projects and modules; NULL
+ * selects all. */
 void document_put(struct buf *text, const struct view *view, const struct host_live *live,
                   uint64_t stale_ms, const struct changes *only);
 
-/* The same with only `project`, which is one of the view's or NULL for none. */
+/* Like document_put(), but includes only `project` of the view, or no project if it is NULL. */
 void document_put_project(struct buf *text, const struct view *view, const struct host_live *live,
                           uint64_t stale_ms, const struct summary_project *project);
 
-/* Fills `picture` (changes_fingerprint_fini) with hashes of the document's parts. */
+/* Hashes the document's parts for changes_find(). Free with changes_fingerprint_fini(). */
 void document_fingerprint(struct changes_fingerprint *fingerprint, const struct view *view,
                           const struct host_live *live);
 
-/* Text for an ETag; owned. It changes with all progress, but not with the clocks of running
- * modules. `review` may be NULL. */
+/* Returns owned text from which to make an ETag. It changes with all progress, but not with the
+ * elapsed time of running modules. `review` may be NULL. */
 char *document_tag(const struct doc *doc, const struct doc *review, const struct host_live *live,
                    struct gaps gaps, enum audience audience);
 
@@ -29,20 +32,23 @@ void document_put_time(struct json_out *out, const char *key, uint64_t wall_ms);
 /* Whether an evaluation with this status shows the mean of its marks. */
 bool document_has_mean(enum summary_status status);
 
-/* "display_name", and the known ones of "platform", "platform_id", "group" and "late". */
+/* Writes "display_name" and, where known, "platform", "platform_id", "group" and "late". */
 void document_put_student(struct json_out *out, const char *project,
                           const struct student_facts *student);
 
-/* False for a remark of the intake that does not apply to these tests. `grading` may be NULL. */
+/* Returns false if the remark `why`, made while unpacking, does not apply to the format of the
+ * instructor's tests. `grading` may be NULL. */
 bool document_shows_remark(const struct doc_grading *grading, const char *why);
 
-/* "warnings" and "withheld". */
+/* Writes "warnings" (reasons to doubt the marks) and "withheld" (why no marks are given). */
 void document_put_warnings(struct json_out *out, const struct view *view);
 
-/* "warnings", for a response that is not about one evaluation. */
+/* Writes "warnings" about data that this node lacks, for a response that is not about one
+ * evaluation. */
 void document_put_gaps(struct json_out *out, struct gaps gaps);
 
-/* "by", "owner", "by_staff" and "rerun_of". */
+/* Writes the fields that say where an evaluation came from: "by", "owner", "by_staff" and
+ * "rerun_of". */
 void document_put_origin(struct json_out *out, const char *by, const struct doc_user *user,
                          uint64_t rerun_of);
 

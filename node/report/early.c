@@ -1,3 +1,6 @@
+/* early: each node that runs tests records failures as lines of JSON. A timer polls these nodes for
+ * new bytes, and every complete line becomes an event. Polling pauses while the client is behind,
+ * so a slow client does not make events pile up. */
 #include "node/report/early.h"
 
 #include "node/request/backend.h"
@@ -15,8 +18,8 @@
 struct source {
     struct early *owner;
     uint64_t peer;
-    uint64_t from;           /* the place in its lines */
-    struct buf partial_line; /* the beginning of a line */
+    uint64_t from; /* the byte offset at which the next poll starts */
+    struct buf partial_line;
     bool is_polling;
     struct source *next;
 };
@@ -29,7 +32,8 @@ struct early {
     struct source *sources;
 };
 
-/* A node that prepares the project anew begins new lines, so the first may be only a part. */
+/* Appends the event for a line, unless the line is invalid. A node that prepares the project again
+ * restarts its lines, so a poll may begin in the middle of one. */
 static void put_event(struct buf *text, const char *line, size_t len)
 {
     owned_json *value = memchr(line, '\r', len) ? NULL : json_in_parse(line, len, NULL);
@@ -65,7 +69,7 @@ static void on_piece(void *arg, bool is_running, const struct capture_piece *pie
         http_stream_send(source->owner->x, events);
         http_piece_drop(events);
     }
-    if (piece->len == HOST_EARLY_BYTES) /* there is more: the next turn of the loop asks */
+    if (piece->len == HOST_EARLY_BYTES) /* a full piece: poll again without delay */
         event_active(source->owner->timer, EV_TIMEOUT, 0);
 }
 

@@ -1,5 +1,6 @@
-/* early: the `test` events of a stream: failures as they happen (node/eval/early.h), fetched from
- * the nodes that run the tests. */
+/* early: adds `test` events to an event stream that was opened with ?early=1. They report failed
+ * tests before their module has finished, and come from the nodes that run the tests
+ * (node/eval/early.h). */
 #ifndef NODE_REPORT_EARLY_H
 #define NODE_REPORT_EARLY_H
 
@@ -7,10 +8,11 @@
 
 struct early;
 
-/* Sends events to `request->x`, a stream that has begun, from the loop. Returns owned. */
+/* Starts sending the failures of `eval` to `request->x`, whose stream must have begun. The events
+ * are sent later, from the event loop. The caller owns the result. */
 struct early *early_start(const struct request *request, uint64_t eval);
 
-/* Call it before the stream ends. NULL is fine. */
+/* Stops polling and frees the state. Must be called before the stream ends. Accepts NULL. */
 void early_stop(struct early *self_owned);
 
 #endif

@@ -1,4 +1,6 @@
-/* evaluation: GET /evaluation/<id> and GET /stress/<id>, and responses that wait for the end. */
+/* evaluation: GET /evaluation/<id> and GET /stress/<id>. The event loop checks the ETag and takes a
+ * snapshot of the evaluation, from which a pool thread computes the marks and the JSON. With
+ * ?wait=, the request first sleeps until the result is final or the time is up. */
 #include "node/report/evaluation.h"
 
 #include "node/doc/doc_view.h"
@@ -20,7 +22,7 @@
 
 struct snapshot {
     struct pending pending;
-    const struct doc *doc, *review; /* doc_view.h */
+    const struct doc *doc, *review; /* owned snapshots; the review has the adjusted marks */
     struct host_live live;
     struct gaps gaps;
     char *tag;
@@ -44,7 +46,7 @@ static int put_document(const struct snapshot *self, struct buf *text, struct er
     if (http_query_int(request->x, "must_match", 0, 0, 1, &must_match, err))
         return err->code;
 
-    /* When a class ends, all clients that waited get the same text. */
+    /* When an evaluation finishes, all waiting clients need the same text, so it is cached. */
     bool is_cacheable = doc_is_final(self->doc) && !name;
     if (is_cacheable && cache->final_tag && strcmp(cache->final_tag, self->tag) == 0) {
         buf_append(text, cache->final_text.data, cache->final_text.len);
@@ -114,7 +116,8 @@ void evaluation_show(const struct request *request, const struct doc *doc)
         http_reply_problem(request->x, &err);
     else if (seconds > 0 && doc->req && doc->req->hand_in.assignment == doc->id &&
              !doc_is_final(doc))
-        evaluation_wait(request, doc->id, 1, false); /* a class has no end that could wake it */
+        /* An assignment's class never becomes final, so nothing would end a long wait. */
+        evaluation_wait(request, doc->id, 1, false);
     else if (seconds > 0 && !doc_is_final(doc))
         evaluation_wait(request, doc->id, seconds, false);
     else

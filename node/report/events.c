@@ -1,14 +1,16 @@
-/* events: GET /evaluation/<id>/events and /stress/<id>/events: a run that many watch.
+/* events: GET /evaluation/<id>/events and /stress/<id>/events stream progress as server-sent
+ * events:
  *
- *   state   the whole document, for who knows nothing or is behind
- *   change  what is new since the last look
+ *   state   the whole document, for a client that is new or has fallen behind
+ *   change  the parts that changed since the previous update
  *   test    with ?early=1: a failure that has just happened (early.h)
- *   end     nothing more will come
+ *   end     the result is final, and the stream closes
  *
- * However many watch, the document is asked for once, twice a second, as every read does it. What
- * comes out is compared with the last look, and its text built once, both beside the loop. It is
- * handed out in rounds, to a few clients at a time, so that hundreds of them hold up nobody else.
- * Nothing is queued for a client that is behind: it gets a `state` when it has read. */
+ * All clients with the same view of an evaluation share one `struct watched`, which refreshes the
+ * document from the mesh twice a second. If it has changed, a pool thread compares it with the
+ * previous version and renders the events once. A round then sends them to a few clients at a time,
+ * so that hundreds of clients do not stall the event loop. Nothing is queued for a slow client: it
+ * misses the changes, and gets a new `state` when it has read its backlog. */
 #include "node/report/events.h"
 
 #include "node/doc/doc_view.h"
@@ -27,44 +29,46 @@
 #include <string.h>
 
 #define POLL_US           500000
-#define COMMENT_TICKS     30 /* 15 s */
-#define STREAMS_PER_SLICE 16 /* clients that are served before the loop looks at all else */
+#define COMMENT_TICKS     30 /* a keep-alive comment is due every 15 s */
+#define STREAMS_PER_SLICE 16 /* clients served before other events of the loop may run */
 
-/* What a client has been told. */
+/* Whether a client has received nothing yet, has received every event, or has missed one. */
 enum sync_state { STREAM_NEW, STREAM_CURRENT, STREAM_BEHIND };
 
 struct stream {
     struct pending pending;
     struct watched *watched;
     enum sync_state sync_state;
-    struct early *early; /* or NULL */
+    struct early *early; /* the source of `test` events; NULL if they are not sent */
     LIST_ENTRY(stream) links;
 };
 
 struct watched {
     struct backend *backend;
     uint64_t id;
-    enum audience audience; /* each view has its own texts */
+    enum audience audience; /* staff and students get different events */
     struct event *timer;
     unsigned ticks;
     bool is_refreshing;
-    bool is_rendering; /* beside the loop, which then leaves all but the streams as it is */
+    /* A pool thread is using this struct. Meanwhile the loop must not change the version's
+     * fields. */
+    bool is_rendering;
     LIST_HEAD(, stream) streams;
-    struct changes_fingerprint fingerprint; /* of the last look */
-    char etag[HTTP_ETAG];                   /* "": not looked at yet */
+    struct changes_fingerprint fingerprint; /* the version of the last update */
+    char etag[HTTP_ETAG];                   /* empty before the first update */
     uint64_t stale_ms;
     bool is_over;
-    enum summary_status status;   /* of the last look, as is … */
-    struct http_piece *state;     /* … NULL until somebody needs it */
-    struct http_piece *broadcast; /* what a round hands out; NULL where only some lack a state */
-    bool is_comment;              /* the news are none */
+    enum summary_status status;   /* at the last update */
+    struct http_piece *state;     /* the cached `state` event; NULL until a client needs it */
+    struct http_piece *broadcast; /* the round's event for up-to-date clients; or NULL */
+    bool is_comment;              /* `broadcast` is only a keep-alive comment */
     bool is_comment_due;
-    struct stream *next_stream; /* who is next in the round; NULL: there is none */
-    struct event *resume_event; /* with the round */
+    struct stream *next_stream; /* the next client of the round; NULL between rounds */
+    struct event *resume_event; /* continues the round with its next slice */
     LIST_ENTRY(watched) links;
 };
 
-/* ---- texts ----------------------------------------------------------------------------------- */
+/* ---- rendering events ------------------------------------------------------------------------ */
 
 static void put_event(struct buf *text, const char *name, const char *etag, const struct buf *data)
 {
@@ -90,7 +94,7 @@ static void put_end(struct buf *text, enum summary_status status)
     put_event(text, "end", NULL, &data);
 }
 
-/* What keeps a connection alive, and shows that it is. */
+/* Returns an empty comment line, which keeps an idle connection alive. */
 static struct http_piece *piece_of_comment(void)
 {
     struct buf text = BUF_INIT;
@@ -105,17 +109,17 @@ static struct http_piece *piece_of_end(enum summary_status status)
     return http_piece_new(&text);
 }
 
-/* What there is to tell at a look. */
+/* A pool job that renders the events for one version of the document. */
 struct update {
-    struct pool_job work; /* first */
+    struct pool_job work; /* must be the first field */
     struct watched *watched;
-    const struct doc *doc, *review; /* doc_view.h */
+    const struct doc *doc, *review; /* snapshots (doc_view.h) once the job is submitted */
     struct host_live live;
     struct gaps gaps;
     struct view view;
     bool is_search;
-    bool is_new;       /* it looks otherwise than at the last look */
-    bool is_state_due; /* somebody lacks it */
+    bool is_new;       /* the version differs from that of the last update */
+    bool is_state_due; /* a client needs the whole document */
     struct http_piece *broadcast, *state;
 };
 
@@ -127,7 +131,8 @@ static void put_document(const struct update *self, struct buf *data, const stru
         document_put(data, &self->view, &self->live, self->watched->stale_ms, only);
 }
 
-/* `only` NULL: the whole. */
+/* Renders the event `name` with the parts that `only` selects, or with all parts if it is NULL. An
+ * `end` event follows if the result is final. */
 static struct http_piece *render_event(const struct update *self, const char *name,
                                        const struct changes *only)
 {
@@ -155,7 +160,7 @@ static void watched_free(struct watched *self)
     free(self);
 }
 
-/* The timer finds out when no stream is left. */
+/* Removes a client. on_tick() frees the `struct watched` once it has no clients. */
 static void stream_fini(struct pending *pending)
 {
     struct stream *self = (struct stream *)pending;
@@ -165,7 +170,7 @@ static void stream_fini(struct pending *pending)
     early_stop(self->early);
 }
 
-/* The last word ends the answer. */
+/* Sends an event. If the result is final, this also ends the response and frees `self`. */
 static void send_piece(struct stream *self, struct http_piece *piece)
 {
     http_stream_send(self->pending.request.x, piece);
@@ -174,8 +179,9 @@ static void send_piece(struct stream *self, struct http_piece *piece)
         http_stream_end(pending_end(&self->pending).x);
 }
 
-/* An EventSource sends the header when it connects again; a new one can only write a URL. Quotes
- * are easily lost on the way. */
+/* Returns whether the client says that it has the version `etag`. An EventSource sends
+ * Last-Event-ID when it reconnects, but a new EventSource can only use ?after=. The ETag's quotes
+ * are optional, because they are easily lost. */
 static bool has_version(const struct http_exchange *x, const char *etag)
 {
     const char *last_id = http_query(x, "after");
@@ -190,7 +196,8 @@ static bool has_version(const struct http_exchange *x, const char *etag)
            strspn(last_id + len, "\"") == strlen(last_id + len);
 }
 
-/* What it had before it came still counts: then only a sign of life, or the end, is due. */
+/* Serves a new client that has the current version already. It needs only a keep-alive comment, or
+ * the `end` event. */
 static void send_greeting(struct stream *to)
 {
     const struct watched *watched = to->watched;
@@ -200,7 +207,7 @@ static void send_greeting(struct stream *to)
     http_piece_drop(piece);
 }
 
-/* Whether it is to get the whole document, and can take it. */
+/* Returns whether the client needs the whole document, and is ready to receive it. */
 static bool lacks_state(const struct stream *self)
 {
     if (self->sync_state == STREAM_NEW)
@@ -208,7 +215,7 @@ static bool lacks_state(const struct stream *self)
     return self->sync_state == STREAM_BEHIND && !http_stream_is_behind(self->pending.request.x);
 }
 
-/* Gives it what it lacks, if it has read what it got. */
+/* Sends a client the event that it needs, unless it has not read the earlier events yet. */
 static void serve_stream(struct stream *self)
 {
     const struct watched *watched = self->watched;
@@ -235,8 +242,9 @@ static bool is_state_awaited(const struct watched *self)
 
 static void refresh_doc(struct watched *self);
 
-/* The rest comes after whatever else is due on the loop. Who came too late for the texts of this
- * round does not wait for the next tick. */
+/* Serves the next few clients, and schedules the rest of the round behind the loop's other events.
+ * A client that connected after the rendering may still need a `state`, so the round's end starts
+ * another update for it without waiting for the timer. */
 static void serve_slice(struct watched *self)
 {
     for (unsigned i = 0; i < STREAMS_PER_SLICE && self->next_stream; i++) {
@@ -260,7 +268,7 @@ static void on_resume(evutil_socket_t fd, short what, void *arg)
     serve_slice(arg);
 }
 
-/* ---- looking --------------------------------------------------------------------------------- */
+/* ---- updates --------------------------------------------------------------------------------- */
 
 static struct http_piece *find_change(const struct update *update)
 {
@@ -280,7 +288,8 @@ static struct http_piece *find_change(const struct update *update)
     return change;
 }
 
-/* Whether it looks otherwise than at the last look. How stale it is counts in seconds. */
+/* Records the update's version, and returns whether it differs from the previous one. A change of
+ * `stale_ms` counts only in whole seconds. */
 static bool record_version(struct watched *self, const struct update *update, uint64_t stale_ms)
 {
     char etag[HTTP_ETAG];
@@ -334,8 +343,8 @@ static void on_rendered(struct pool_job *work)
     begin_round(self);
 }
 
-/* Begins a round that tells everybody how the document here stands. During one nothing is looked
- * at: the next tick does it. */
+/* Renders the events for `doc` if necessary, and begins a round that sends them. Does nothing while
+ * another update is in progress; the next tick catches up. */
 static void publish_update(struct watched *self, const struct doc *doc, uint64_t stale_ms)
 {
     if (self->next_stream || self->is_rendering)
@@ -363,7 +372,8 @@ static void publish_update(struct watched *self, const struct doc *doc, uint64_t
     begin_round(self);
 }
 
-/* A document that cannot be read any more has no end to tell: clients come again, and are told. */
+/* Closes all streams without an `end` event. Clients then reconnect, and learn the reason from that
+ * response. */
 static void end_streams(struct watched *self)
 {
     for (struct stream *at = LIST_FIRST(&self->streams), *next; at; at = next) {
@@ -410,7 +420,7 @@ static void refresh_doc(struct watched *self)
     if (self->is_refreshing)
         return;
     self->is_refreshing = true;
-    if (self->is_over) /* only those that were behind are left */
+    if (self->is_over) /* a final document cannot change; only slow clients remain */
         on_refreshed(self, self->id, true, 0);
     else
         host_ask(self->backend->config.host, self->id, on_refreshed, self);
@@ -481,7 +491,7 @@ void events_show(const struct request *request, const struct doc *doc)
         return;
     struct stream *self = pending_new(request, &kind, sizeof *self);
     self->watched = find_or_add_watched(request->backend, doc->id, request_audience(request));
-    /* Early failures do not pass through a view. */
+    /* Early failures are not filtered for hidden tests, so students must not get them. */
     self->early = is_early && !request->viewer.is_student ? early_start(request, doc->id) : NULL;
     LIST_INSERT_HEAD(&self->watched->streams, self, links);
     publish_update(self->watched, doc, request->stale_ms);

@@ -1,4 +1,5 @@
-/* events: what report.c tells the event streams. */
+/* events: the life cycle of the streams of GET /evaluation/<id>/events. report.c calls these
+ * functions when an evaluation finishes, and when the node drains or stops. */
 #ifndef NODE_REPORT_EVENTS_H
 #define NODE_REPORT_EVENTS_H
 
@@ -10,7 +11,7 @@ void events_final(struct backend *backend, uint64_t id);
 /* Ends all streams without an `end` event, so that the clients ask another node. */
 void events_end_all(struct backend *backend);
 
-/* After the server and the pool have stopped. */
+/* Frees the state of all watched evaluations. The HTTP server and the pool must have stopped. */
 void events_free_all(struct backend *backend);
 
 #endif

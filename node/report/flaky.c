@@ -1,4 +1,7 @@
-/* flaky: GET /evaluation/<id>/flaky: tests whose outcome is not that of their files alone. */
+/* flaky: GET /evaluation/<id>/flaky lists tests whose outcome varies although their files are the
+ * same. Such a test passes only alone or only with other modules, or had another outcome in the
+ * evaluation that this one reruns. The reader delivers each module's tests, followed by the tests
+ * of its earlier run, and `struct flaky` compares them. */
 #include "node/marks/flaky.h"
 
 #include "node/doc/doc_view.h"
@@ -11,14 +14,14 @@
 
 struct comparison {
     struct reader reader;
-    const struct doc *earlier_doc; /* of the evaluation that this one ran again; or NULL */
+    const struct doc *earlier_doc; /* the evaluation that this one reruns; or NULL */
     struct summary earlier;
-    bool *is_earlier; /* for each added module: it is the earlier run of the one before it */
-    const struct summary_module *module; /* that `flaky` is about */
+    bool *is_earlier; /* by the reader's index: the module belongs to `earlier` */
+    const struct summary_module *module; /* the module whose tests `flaky` is collecting */
     struct flaky flaky;
     struct buf text;
     struct json_out out;
-    size_t missing; /* lists that no node has */
+    size_t missing; /* the number of modules whose tests no node has */
 };
 
 static int by_name(const void *name, const void *project)
@@ -31,7 +34,8 @@ static int by_path(const void *path, const void *module)
     return strcmp(path, ((const struct summary_module *)module)->path);
 }
 
-/* The earlier run of a module with the same files; or NULL. Projects and modules are sorted. */
+/* Returns the module's run in the earlier evaluation if the project had the same files there, and
+ * otherwise NULL. Projects are sorted by name, and modules by path. */
 static const struct summary_module *find_earlier(const struct comparison *self,
                                                  const struct summary_module *module)
 {

@@ -17,9 +17,9 @@ struct listing {
     size_t left;
     bool has_status;
     enum summary_status status;
-    const char *name; /* whole; NULL: any, as is the next one */
+    const char *name; /* ?name=, matched exactly; NULL matches all, as for `by` */
     const char *by;
-    bool has_all; /* also those that a name may not select */
+    bool has_all; /* ?all=1: include evaluations of other users who are not staff */
     uint64_t last_ms;
     uint64_t last_id;
     bool is_cut;

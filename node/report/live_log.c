@@ -1,3 +1,6 @@
+/* live_log: while a module runs, its output is polled from the node that runs it. Once it has a
+ * result, the output is read from the store. A waiting request refreshes the document between
+ * polls, so it notices the result and switches from the first source to the second. */
 #include "node/report/live_log.h"
 
 #include "node/marks/names.h"
@@ -13,7 +16,9 @@ struct live_log {
     struct viewing viewing;
     struct host_peek peek;
     uint64_t until_ms;
-    bool has_module; /* `peek` names it, by the plan with this hash */
+    /* `peek` holds the module's indexes, which are valid for the plan (the project's list of
+     * modules) with the hash `plan`. */
+    bool has_module;
     uint64_t plan;
     struct pending_blob outputs[SLICES]; /* after the module's end: one for each part */
     size_t output_count;
@@ -45,7 +50,8 @@ const struct summary_module *log_find_module(const struct http_exchange *x, cons
     return NULL;
 }
 
-/* Many readers of JSON refuse a zero byte, or end there. */
+/* Writes the output with each zero byte replaced by U+FFFD, because many JSON parsers reject a zero
+ * byte or stop at it. */
 static void put_text(struct json_out *out, const struct capture_piece *piece)
 {
     owned_buf text = BUF_INIT;
@@ -140,7 +146,8 @@ static void refresh_doc(struct pending *pending)
     host_ask(pending->request.backend->config.host, self->peek.eval, on_refreshed, self);
 }
 
-/* The module has ended only when its result is there, whether or not a node runs it now. */
+/* `is_running` is ignored: for the client, a module runs until its result has arrived, even if no
+ * node is running it at the moment. */
 static void on_output(void *arg, bool is_running, const struct capture_piece *piece)
 {
     struct live_log *self = arg;
@@ -160,7 +167,8 @@ static void fetch_live_output(struct live_log *self)
     host_peek(self->viewing.pending.request.backend->config.host, &self->peek, on_output, self);
 }
 
-/* Needs no summary, which is slow for a large evaluation. */
+/* Returns whether the module that was found earlier still has no result. This avoids building a new
+ * view, which is slow for a large evaluation. */
 static bool is_still_open(const struct live_log *self, const struct doc *doc)
 {
     const struct doc_plan *plan = self->has_module ? doc_plan(doc, self->peek.p) : NULL;
@@ -177,7 +185,8 @@ static void on_view(struct viewing *viewing, const struct view *view)
     const struct summary_module *module =
         project ? log_find_module(request->x, view, project, &err) : NULL;
     if (module && module->phase != SUMMARY_FINISHED && module->parts > 1) {
-        self->has_module = false; /* the outputs of parts have a common position only at the end */
+        /* An offset into the joined output of several parts is defined only when all have ended. */
+        self->has_module = false;
         on_output(self, false, &(struct capture_piece){0});
     } else if (module && module->phase != SUMMARY_FINISHED) {
         const struct doc_plan *plan = doc_plan(view->doc, module->p);

@@ -11,9 +11,9 @@
 /* With ?wait=, the response is held until there is more output. */
 request_doc_fn live_log_show;
 
-/* The project and the module that the request's path names. They return NULL with ERR_NOT_FOUND,
- * and the second also with ERR_FORBIDDEN if the viewer may not read the module's output. The
- * module is the run that view_output() chooses. */
+/* Return the project and the module that the request's path names, borrowed from `view`. The module
+ * is the run that view_output() chooses. On error they return NULL with ERR_NOT_FOUND, or with
+ * ERR_FORBIDDEN if the viewer may not read the module's output. */
 const struct summary_project *log_find_project(const struct http_exchange *x,
                                                const struct view *view, struct err *err);
 const struct summary_module *log_find_module(const struct http_exchange *x, const struct view *view,

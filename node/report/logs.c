@@ -1,4 +1,5 @@
-/* logs: the output and the returned files of a module, and the log and the recipe of a project. */
+/* logs: the downloads below /evaluation/<id>/logs, /files and /recipes: a module's output and
+ * returned files, and a project's preparation log and recipe (how it was set up). */
 #include "node/report/download.h"
 #include "node/report/live_log.h"
 #include "node/report/report.h"
@@ -12,7 +13,7 @@
         .message = "no reachable node has the log"                                                 \
     }
 
-/* Responds with the problem if it returns NULL. */
+/* Returns the module that the path names. On failure, sends the error response and returns NULL. */
 static const struct summary_module *find_module(const struct request *request,
                                                 const struct view *view)
 {
@@ -39,7 +40,8 @@ static void send_output(const struct request *request, const struct view *view)
                                                          : "the module has not finished");
 }
 
-/* The first record with files, or the one whose zip has the hash `wanted`; NULL for none. */
+/* Returns the module's result whose zip of files has the hex hash `wanted`, or the first result
+ * with files if `wanted` is NULL. Returns NULL if there is none. */
 static const struct doc_rec *find_files(const struct summary_module *module, const char *wanted)
 {
     size_t count;
@@ -101,7 +103,8 @@ static void send_recipe(const struct request *request, const struct view *view)
                        "follows the rules of an earlier release");
 }
 
-/* These need a view: which modules are hidden can depend on the results of the whole class. */
+/* Each handler first builds a view of the whole evaluation, because the results of other projects
+ * can decide which modules are hidden. */
 
 void logs_module(const struct request *request, const struct doc *doc)
 {

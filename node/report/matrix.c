@@ -1,4 +1,6 @@
-/* matrix: GET /evaluation/<id>/matrix: each test of each project as a letter. */
+/* matrix: GET /evaluation/<id>/matrix, a table with a row for each project and a column for each
+ * test. A row is a string with one letter for each outcome. With ?failures=1, the response also
+ * groups the projects that fail in the same way. */
 #include "node/marks/faults.h"
 #include "node/report/matrix_reader.h"
 #include "node/report/report.h"
@@ -33,7 +35,7 @@ static void put_faults(struct json_out *out, const struct matrix *matrix)
     json_out_close_array(out);
 }
 
-/* Each column has the title of the first project that has one. */
+/* Writes the tests' titles. Each test takes its title from the first project that reports one. */
 static void put_titles(struct json_out *out, const struct matrix *matrix)
 {
     owned_mem bool *is_put = mem_new_array(matrix->test_count + 1, sizeof *is_put);

@@ -1,3 +1,7 @@
+/* matrix_reader: parses each module's stored list of tests into `struct cells`, a compact form of
+ * its outcomes. The cells are cached by the list's hash, so modules with equal lists share them,
+ * and a later request reads only new lists. A request holds its cells in the cache until it has
+ * responded. */
 #include "node/report/matrix_reader.h"
 
 #include "node/marks/table.h"
@@ -12,8 +16,8 @@ struct matrix_reader {
     void *arg;
     const struct cells **cells; /* held, one for each added module; NULL if its list is missing */
     size_t count;
-    struct table by_hash;      /* from a list to its index in `cells` */
-    struct cells_maker *maker; /* of the current module; or NULL */
+    struct table by_hash;      /* maps a cache key to an index in `cells` */
+    struct cells_maker *maker; /* parses the current module's list; or NULL */
 };
 
 static struct reports *cache_of(const struct reader *reader)
@@ -21,7 +25,8 @@ static struct reports *cache_of(const struct reader *reader)
     return reader->pending.request.backend->reports;
 }
 
-/* The key of a module's cells. Cells with replaced texts depend on the lists of both runs. */
+/* Returns the cache key of a module's cells. If students get the texts of a second run (one without
+ * the hidden tests), the key covers the lists of both runs. */
 static struct hash cache_key_of(const struct reader *reader, const struct summary_module *module)
 {
     struct hash lists[2] = {module->rec->cases};
@@ -117,7 +122,8 @@ static void respond_with_matrix(struct reader *reader, struct http_exchange *x)
         http_reply_problem(x, &err);
     else
         self->respond(x, &reader->view, &matrix, self->arg);
-    release_cells(self); /* it may free much; the loop does so only for a client that has left */
+    /* Releasing may free a lot of memory, so it is done here and not on the event loop. */
+    release_cells(self);
 }
 
 static void fini(struct reader *reader)

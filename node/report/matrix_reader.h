@@ -1,5 +1,5 @@
-/* matrix_reader: the outcome of every test of every project (node/marks/matrix.h), for a request.
- * A node reads each list of tests once, and caches its outcomes. */
+/* matrix_reader: builds the table of every test's outcome in every project (node/marks/matrix.h),
+ * for GET .../matrix and for exports. Parsed outcomes are cached between requests. */
 #ifndef NODE_REPORT_MATRIX_READER_H
 #define NODE_REPORT_MATRIX_READER_H
 
@@ -10,8 +10,9 @@
 typedef void matrix_respond_fn(struct http_exchange *x, struct view *view,
                                const struct matrix *matrix, const void *arg);
 
-/* Calls `respond`, or responds with a problem. The viewer must not be a student; `recipient` is
- * that of reader.h. `arg_owned` may be NULL, and is released with free(). */
+/* Builds the matrix and calls `respond`, or responds with an error. The viewer must not be a
+ * student. `recipient` is the audience for whom the report is made. `arg_owned` is passed to
+ * `respond` and later to free(); it may be NULL. */
 void matrix_read(const struct request *request, const struct doc *doc, enum audience recipient,
                  matrix_respond_fn *respond, void *arg_owned);
 

@@ -1,5 +1,6 @@
-/* project_files: a request that reads the files of a project, from a bundle or from a patch and its
- * base. A handler embeds the struct as the first field of its state. */
+/* project_files: opens the stored files of a project for a request. They are one archive (a
+ * bundle), or a patch together with the base bundle to which it applies. A handler embeds the
+ * struct as the first field of its state. */
 #ifndef NODE_REPORT_PROJECT_FILES_H
 #define NODE_REPORT_PROJECT_FILES_H
 
@@ -20,7 +21,7 @@ struct project_files {
 void project_files_open(struct project_files *self, uint64_t eval,
                         const struct doc_project *project, pending_fn *then);
 
-/* For the `fini` of the request's kind. */
+/* Closes the base. Call it from, or use it as, the `fini` of the request's pending_kind. */
 void project_files_fini(struct pending *pending);
 
 #endif

@@ -1,3 +1,16 @@
+/* reader: a state machine that runs in a pool thread, in slices of SLICE_MS so that other reports
+ * can run in between. A module's list of tests (its "cases") is a blob with one JSON object per
+ * line; lines that begin with '#' are warnings.
+ *
+ *   READER_NEW       build the view, and let the report select its modules
+ *   READER_BETWEEN   offer the next module to the report
+ *   READER_BEGUN     open the module's next list
+ *   READER_INDEXING  read its second run, which ran without hidden tests, into an index
+ *   READER_READING   pass the lines to the report
+ *
+ * If a list is not on this node, the reader returns to the event loop, fetches it together with the
+ * missing lists of later modules, and resumes. If it is still missing then, the module is reported
+ * as incomplete. */
 #include "node/report/reader.h"
 
 #include "node/doc/doc_view.h"
@@ -57,7 +70,8 @@ static bool has_result(const struct reader *self, const struct summary_module *m
            (self->kind->shows_mesh_faults || module->blame != BLAME_CLUSTER);
 }
 
-/* Returns borrowed; NULL behind the last part, and for a module without a result. */
+/* Returns the borrowed result of one part of a module. Returns NULL if there is no such part, or if
+ * the module has no result. */
 static const struct doc_rec *rec_of(const struct reader *self, const struct summary_module *module,
                                     size_t part)
 {
@@ -169,7 +183,8 @@ static void index_line(struct reader *self, const char *line, size_t len)
         take_warning(self, second, line, len);
 }
 
-/* Drops the warnings of the complete run. */
+/* Passes on a test with its texts taken from the second run. The warnings of the run with hidden
+ * tests are dropped. */
 static void join_line(struct reader *self, const char *line, size_t len)
 {
     owned_json *counted = *line == '#' ? NULL : json_in_parse(line, len, NULL);
@@ -225,7 +240,7 @@ static void read_piece(struct reader *self)
     buf_consume(&self->rest, (size_t)(line - self->rest.data));
 }
 
-/* A module that ended badly without a list of tests is one test. */
+/* Ends a module that has no list of tests. If it failed, it is reported as a single test. */
 static void take_module_itself(struct reader *self, const struct summary_module *module)
 {
     if (self->kind->test && self->from_line == 0 && has_result(self, module) &&
@@ -235,7 +250,8 @@ static void take_module_itself(struct reader *self, const struct summary_module 
         end_module(self, true);
 }
 
-/* So is a part, in a line among those of the other parts. */
+/* Ends a part that has no list of tests. If it failed, it is reported as a single test, which
+ * counts as one line among the lines of the other parts. */
 static void take_part_itself(struct reader *self, const struct summary_module *module,
                              const struct doc_rec *rec)
 {

@@ -1,12 +1,13 @@
-/* reader: reads the tests of an evaluation for a request, as its viewer may see them (view.h).
+/* reader: passes the individual tests of an evaluation to the callbacks of a report, filtered for
+ * the viewer (view.h). Lists of tests, the matrix and exports are built on it.
  *
- * The tests of a module are a blob on the node that ran it, or one for each of its parts. The
- * reader fetches the blobs that are not here, and reads in slices in QUEUE_REPORTS. It sees the
- * document as it was at the start. A response that lacks the tests of modules has their number in
- * the header Missing-Details.
+ * The tests of a module are a blob on the node that ran it, or one blob for each of its parts. The
+ * reader fetches the blobs that are not here, and reads them in slices in QUEUE_REPORTS. It works
+ * on a snapshot of the document. The header Missing-Details counts the modules whose tests could
+ * not be read.
  *
- * For students, a module's second run is read first, and supplies the warnings and the texts of the
- * tests (node/marks/second.h). If its list is missing, the module's tests count as missing. */
+ * For students, a module's second run, which ran without the hidden tests, is read first and
+ * supplies the warnings and texts. If its list is missing, the module's tests count as missing. */
 #ifndef NODE_REPORT_READER_H
 #define NODE_REPORT_READER_H
 
@@ -17,8 +18,8 @@ struct reader;
 
 enum reader_choice { READER_READ, READER_SKIP, READER_STOP };
 
-/* A report. All functions but `fini` run in the pool's thread, and all but `respond` may be NULL.
- */
+/* The callbacks of one kind of report. All but `fini` run in the pool's thread, and all but
+ * `respond` may be NULL. */
 struct reader_kind {
     size_t size;            /* of the state, which begins with a `struct reader` */
     size_t fetch_max;       /* blobs in one round of fetching; 0: all that are missing */
@@ -29,35 +30,38 @@ struct reader_kind {
 
     enum reader_choice (*begin)(struct reader *self, const struct summary_module *module);
 
-    /* Returns false to stop before this test. */
+    /* Receives one test. Returning false stops the reader, with `line` still at this test. */
     bool (*test)(struct reader *self, const struct summary_module *module,
                  const struct view_test *test);
 
-    /* A warning of pytest. The student's view has none. */
+    /* Receives a pytest warning. Never called for a student. */
     void (*warning)(struct reader *self, const struct summary_module *module,
                     const json_t *warning);
 
-    /* Replaces `test` and `warning` for a faster parser of stored lines. Not for students. */
+    /* Receives unparsed lines in place of `test` and `warning`, for a report with a faster parser.
+     * Hidden tests are included, so the viewer must not be a student. */
     void (*line)(struct reader *self, const char *line, size_t len);
 
-    /* After READER_READ. `is_whole` is false if no node has the module's tests. */
+    /* Ends a module that was not skipped. `is_whole` is false if its tests could not all be
+     * read. */
     void (*end)(struct reader *self, const struct summary_module *module, bool is_whole);
 
     void (*respond)(struct reader *self, struct http_exchange *x);
 
-    /* On the loop, after any of the steps above or before all of them. */
+    /* Frees the report's fields, on the event loop. It may be called at any point, even before
+     * `open`. */
     void (*fini)(struct reader *self);
 };
 
 struct reader {
     struct pending pending;
-    enum audience recipient; /* of an export from the staff's view; set before reader_start() */
+    enum audience recipient; /* the audience of an export by staff; set before reader_start() */
     struct view view;
     size_t at;          /* the current module, in the order of reader_add() */
     uint64_t line;      /* the current line of that module */
     uint64_t from_line; /* open() may set it: the first module's earlier lines are skipped */
-    bool has_stopped;   /* before `at` and `line` */
-    uint64_t worked_ms; /* in earlier slices, without the time of fetching */
+    bool has_stopped;   /* the report stopped the reader at `at` and `line` */
+    uint64_t worked_ms; /* time spent in earlier slices, without fetching */
 
     /* private */
     const struct reader_kind *kind;
@@ -65,14 +69,14 @@ struct reader {
     struct gaps gaps;
     const struct summary_module **modules;
     size_t count, capacity;
-    size_t part;    /* of the current module: the one that is read */
-    size_t fetched; /* the blobs of the modules before this one have been asked for */
+    size_t part;    /* the part of the current module that is being read */
+    size_t fetched; /* fetching has been tried for the modules below this index */
     struct pending_blob *missing;
     size_t missing_count, missing_capacity;
     enum { READER_NEW, READER_BETWEEN, READER_BEGUN, READER_INDEXING, READER_READING } state;
     json_t *second; /* the index of the current module's second run; or NULL */
     int fd;
-    struct buf rest;     /* the start of a line */
+    struct buf rest;     /* the incomplete last line of the previous read */
     size_t absent_count; /* modules whose tests no node has sent */
 };
 

@@ -1,11 +1,12 @@
-/* report: the routes that read evaluations and searches. Each request_doc_fn below is `with_doc` of
- * a row in the route table, so the request's access has been checked. */
+/* report: the handlers that read evaluations and searches (stress tests), for the table in
+ * node/api/routes.c. Each request_doc_fn is called after the document has been looked up and the
+ * sender's access to it has been checked. */
 #ifndef NODE_REPORT_REPORT_H
 #define NODE_REPORT_REPORT_H
 
 #include "node/request/request.h"
 
-/* report.c: creates and frees `backend->reports`. The pool must have stopped before the second. */
+/* Create and free `backend->reports`. The pool must have stopped before reports_close(). */
 void reports_open(struct backend *backend);
 void reports_close(struct backend *backend);
 
@@ -13,8 +14,8 @@ void reports_close(struct backend *backend);
 void reports_drain(struct backend *backend);
 
 http_handler_fn listing_show;   /* GET /evaluation */
-request_doc_fn evaluation_show; /* also of a search */
-request_doc_fn events_show;     /* also of a search */
+request_doc_fn evaluation_show; /* GET /evaluation/<id> and /stress/<id> */
+request_doc_fn events_show;     /* .../events, below both of these */
 request_doc_fn details_show;    /* .../tests */
 request_doc_fn flaky_show;
 request_doc_fn matrix_show;

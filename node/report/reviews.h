@@ -1,4 +1,7 @@
-/* reviews: the reviews (node/marks/review.h) that this node has. For the loop's thread. */
+/* reviews: finds reviews in this node's store. A review (node/marks/review.h) is a separate
+ * document with an instructor's adjusted marks and comments. Its subject is the id of an
+ * assignment, or of an evaluation whose reruns share it. Call these functions only on the event
+ * loop. */
 #ifndef NODE_REPORT_REVIEWS_H
 #define NODE_REPORT_REVIEWS_H
 
@@ -8,11 +11,13 @@
 /* Returns the review of a subject, borrowed as from store_find(); NULL if there is none. */
 const struct doc *reviews_find(const struct backend *backend, uint64_t subject);
 
-/* Returns the review that applies to an evaluation with these apps_gaps_of(), as reviews_find(). */
+/* Like reviews_find(), for the review that applies to `evaluation`. `gaps` comes from
+ * apps_gaps_of(), and says whether that is the review of an assignment. */
 const struct doc *reviews_of(const struct backend *backend, const struct doc *evaluation,
                              struct gaps gaps);
 
-/* Returns a review as it is now, for any thread: owned (doc_view_free). NULL gives NULL. */
+/* Returns a snapshot that any thread may read, or NULL if `review` is NULL. Free it with
+ * doc_view_free(). */
 const struct doc *reviews_snapshot(const struct doc *review);
 
 /* Returns the delta that erases the review of a subject that is being deleted. It borrows from

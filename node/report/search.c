@@ -1,3 +1,6 @@
+/* search: writes the result of a stress test. The document has the verdict and the seed of a
+ * counterexample. Its input and outputs are in a separate blob, which may have to be fetched
+ * first. */
 #include "node/report/search.h"
 
 #include "node/request/pending.h"
@@ -8,7 +11,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define TEXTS_MAX (1u << 20) /* of a counterexample, as JSON */
+#define TEXTS_MAX (1u << 20) /* bytes of a counterexample's blob */
 
 /* Writes null for a key that `texts` lacks. */
 static void put_text(struct json_out *out, const char *key, const json_t *texts)
@@ -16,7 +19,7 @@ static void put_text(struct json_out *out, const char *key, const json_t *texts)
     json_out_key_str(out, key, json_in_str(texts, key, NULL));
 }
 
-/* As a person would tell it. */
+/* Describes a counterexample in plain text, for the field "output". */
 static void put_description(struct buf *description, const struct doc_found *found,
                             const json_t *texts, uint32_t rounds)
 {
@@ -62,7 +65,8 @@ static void put_example(struct json_out *out, const struct doc_found *found, con
     json_out_close_object(out);
 }
 
-/* Before the end something may still turn up at a lower seed. */
+/* The verdict is null until the search is done, because a counterexample with a lower seed may
+ * still be found. */
 static void put_result(struct json_out *out, const struct doc *doc,
                        const struct doc_search_state *state, const json_t *texts)
 {

@@ -1,4 +1,5 @@
-/* search: a search for a counterexample as JSON. `doc` must be a search's. */
+/* search: the JSON of GET /stress/<id> and its event stream. A search, or stress test, runs two
+ * programs on generated inputs until they disagree. */
 #ifndef NODE_REPORT_SEARCH_H
 #define NODE_REPORT_SEARCH_H
 
@@ -7,11 +8,11 @@
 /* Responds, after fetching the counterexample if another node has it. */
 request_doc_fn search_respond;
 
-/* Appends the JSON. In any thread. */
+/* Appends the JSON of `doc`, which must be a search. May be called from any thread. */
 void search_put(const struct store *store, struct buf *text, const struct doc *doc);
 
-/* The record with the counterexample, if its texts are missing or damaged; else NULL, also for an
- * evaluation of tests. */
+/* Returns the result with the counterexample if its blob is missing or damaged on this node.
+ * Otherwise, or if `doc` is not a search, returns NULL. */
 const struct doc_rec *search_find_missing(const struct store *store, const struct doc *doc);
 
 #endif

@@ -1,5 +1,6 @@
-/* sources: GET /evaluation/<id>/sources/<project>: the files that ran, as one plain bundle, or
- * their listing. */
+/* sources: GET /evaluation/<id>/sources/<project> downloads a project's files as a bundle (a
+ * tar.zst archive). ?part=tests selects the instructor's tests, and ?part=listing the paths and
+ * hashes of the files. A project that is stored as a patch is first merged with its base. */
 #include "node/marks/names.h"
 #include "node/report/project_files.h"
 #include "node/report/report.h"
@@ -51,7 +52,8 @@ static int flatten_patch(struct pending *pending, const struct patched *tree, st
     return fd < 0 ? fd : 0;
 }
 
-/* Runs in the pool. Clients of earlier releases would refuse a bundle with its listing. */
+/* Handles a bundle that ends with a listing of its files, in the pool. The listing is cut off a
+ * download, because clients of earlier releases would refuse the bundle with it. */
 static bool read_listed(struct pending *pending)
 {
     const struct sources *self = (struct sources *)pending;

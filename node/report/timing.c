@@ -1,5 +1,5 @@
-/* timing: GET /evaluation/<id>/timeline and GET /evaluation/<id>/bottleneck. Both name hidden
- * modules, so neither route is part of the student's view. */
+/* timing: GET /evaluation/<id>/timeline shows when and where each module ran, and .../bottleneck
+ * says what limited the speed. Both name hidden modules, so students may use neither. */
 #include "node/doc/doc_view.h"
 #include "node/doc/put.h"
 #include "node/report/report.h"
@@ -15,7 +15,7 @@ typedef void put_fn(struct json_out *out, const struct timeline *timeline);
 
 struct timing {
     struct pending pending;
-    const struct doc *doc; /* doc_view.h */
+    const struct doc *doc; /* an owned snapshot (doc_view.h) */
     put_fn *put;
 };
 

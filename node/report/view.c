@@ -1,3 +1,10 @@
+/* view: view_init() computes the `full` summary, and applies deductions and adjusted marks. The
+ * viewer's `summary` begins as a shallow copy, whose arrays are copied only if something must be
+ * concealed. Both keep the same order, so an index leads from a shown module to the real one.
+ *
+ * The hide_*() functions remove names and texts that could reveal hidden tests. For AUDIENCE_EARLY,
+ * the mask_*() functions also remove their results. A "second run" repeats a visible module without
+ * the hidden tests, so that its texts are safe to show. */
 #include "node/report/view.h"
 
 #include "node/doc/arena.h"
@@ -33,7 +40,8 @@ static void *copy_array(struct view *self, const void *from, size_t count, size_
     return count > 0 ? memcpy(to, from, count * size) : to;
 }
 
-/* Adds a project up again after a change of its modules. A failure of the whole project stays. */
+/* Recomputes a project's totals after its modules have changed. A failure of the whole project,
+ * such as a failed setup, is preserved. */
 static void recount_project(struct summary *summary, struct summary_project *project)
 {
     struct summary_project sum = {0};
@@ -58,7 +66,8 @@ static void recount_whole(struct summary *summary)
     summary->marks = summary_marks_of(&summary->tally, summary->scale);
 }
 
-/* Swaps the modules with their second runs, so that `summary` still owns both. The mark stays. */
+/* Shows each module's second run in its place, without changing the mark. The two are swapped, so
+ * that `summary` still owns both. */
 static void take_second_runs(struct summary *summary, struct summary_project *project)
 {
     bool has_any = false;
@@ -79,7 +88,8 @@ static void take_second_runs(struct summary *summary, struct summary_project *pr
     project->tests_passed = passed < project->tests_total ? passed : project->tests_total;
 }
 
-/* The message stands for the tests of a module that has no list of them. */
+/* Replaces a module's message with that of its second run. For a module without a list of tests,
+ * the message takes the place of their texts, so it needs the same protection. */
 static void replace_message(struct view *self, struct summary_module *module)
 {
     if (!module->rec || !module->rec->message || !view_replaces_texts(self, module))
@@ -91,7 +101,8 @@ static void replace_message(struct view *self, struct summary_module *module)
     module->rec = rec;
 }
 
-/* Changes `full`, so that the points of a test come from the same run as its outcome. */
+/* Selects the runs and messages that the recipient may see. This changes `full` itself, so that a
+ * test's points come from the same run as its outcome. */
 static void choose_runs(struct view *self)
 {
     struct summary *full = &self->full;
@@ -104,7 +115,8 @@ static void choose_runs(struct view *self)
         replace_message(self, &full->modules[m]);
 }
 
-/* `nameless` counts the project's modules without a name: the keys of a document must differ. */
+/* Removes the texts of a module with hidden tests, and its path if that is secret too. `nameless`
+ * numbers the placeholder names within a project, because they become JSON keys. */
 static void hide_module(struct view *self, struct summary_module *module, unsigned *nameless)
 {
     if (!sight_hides_in(self->full.grading, self->audience, module))
@@ -154,7 +166,8 @@ static void hide_project(struct view *self, struct summary_project *project)
         hide_module(self, &self->summary.modules[project->first_module + m], &nameless);
 }
 
-/* The records stay only to say where the visible tests are. */
+/* Clears a module's outcome and counts. Its result records stay only so that the lists with its
+ * visible tests can be found. */
 static void mask_module(struct summary_module *module, uint32_t scale)
 {
     *module = (struct summary_module){.p = module->p,
@@ -196,7 +209,8 @@ static void mask_results(struct view *self)
     shown->has_mean_nota = false;
 }
 
-/* A module that runs may yet be told to hide its tests, and its progress counts them already. */
+/* Returns whether anything may have to be concealed. A running module can still turn out to have
+ * hidden tests, which its progress already counts. */
 static bool may_hide(const struct summary *summary, enum audience audience)
 {
     for (size_t i = 0; audience == AUDIENCE_EARLY && i < summary->module_count; i++)
@@ -205,7 +219,8 @@ static bool may_hide(const struct summary *summary, enum audience audience)
     return sight_hides_any(summary, audience);
 }
 
-/* Gives an attempt the mark that it has in its class. */
+/* Gives a student's attempt at an assignment the mark that it has in the class, for example after a
+ * deduction for lateness. */
 static void apply_attempt_standing(struct summary *summary, struct gaps_attempt attempt)
 {
     struct summary_project *project = &summary->projects[0];
@@ -239,7 +254,8 @@ void view_init(struct view *out, const struct doc *doc, const struct doc *review
     if (!out->is_student)
         return;
     shown->control_count = shown->control_module_count = 0;
-    /* The other warnings may name hidden tests. */
+    /* Students get only the caveats among the warnings, since other warnings may name hidden
+     * tests. */
     shown->warnings = caveats_find(&out->full, &shown->warning_count);
     shown->late_count = 0;
     shown->withheld = shown->withheld ? RESULT_WITHHELD : NULL;

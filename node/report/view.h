@@ -1,15 +1,19 @@
-/* view: an evaluation as a viewer may see it. Pure. Documents, events, logs and lists of tests are
- * all made from a view, which removes hidden tests by the rules of node/marks/sight.h.
+/* view: an evaluation's results, reduced to what one viewer may see. Documents, events, logs and
+ * lists of tests are all made from a view, which removes hidden tests by the rules of
+ * node/marks/sight.h. It does no I/O.
  *
- * The student's view has no warnings, remarks or control runs. If the instructor hides tests, it
- * also lacks whatever could quote them: the messages, output and returned files of their modules,
- * errors outside of the tests, the log of the preparation, and notes that name them.
+ * The student's view lacks most warnings, all remarks, and the control runs (the tests on an empty
+ * project and on the solution). If the instructor hides tests, it also lacks whatever could quote
+ * them: the messages, output and returned files of their modules, errors outside of the tests, the
+ * log of the preparation, and notes that name them.
  *
- * AUDIENCE_EARLY also lacks the hidden tests themselves, all results of modules that may have any,
- * and the mark with the costs of failures: the sum of all points can depend on hidden results.
+ * AUDIENCE_EARLY, the strictest view, also lacks the hidden tests themselves, all results of
+ * modules that may have any, and the mark with the costs of failures: the sum of all points can
+ * depend on hidden results.
  *
- * Students get no text of a complete run with hidden tests. Until the marks are published, the
- * second run of a visible module takes its place; afterwards reader.h joins the two. */
+ * Students get no text from a run that included hidden tests. Its visible modules therefore have a
+ * second run without them. Until the marks are published, the second run replaces the first;
+ * afterwards reader.h joins the outcomes of the first with the texts of the second. */
 #ifndef NODE_REPORT_VIEW_H
 #define NODE_REPORT_VIEW_H
 
@@ -28,26 +32,28 @@ struct view {
     /* private */
     enum audience audience;
     enum audience recipient; /* `audience`, or the readers of an export */
-    struct summary full;     /* has the same projects and modules, in the same order */
+    struct summary full;     /* unfiltered; has the projects and modules in the same order */
     struct arena *arena;     /* for the parts that differ from the document's; or NULL */
     struct review review;
     struct scores scores;
     bool has_scores;
 };
 
-/* Borrows `doc`, its `review` and `live`; the last two may be NULL. `out` must not move afterwards.
- */
+/* Computes the view of `doc` for `audience`. Borrows `doc`, `review` (adjusted marks) and `live`
+ * (running modules); the last two may be NULL. `gaps` comes from apps_gaps_of(). `out` must not
+ * move afterwards. */
 void view_init(struct view *out, const struct doc *doc, const struct doc *review,
                const struct summary_live *live, struct gaps gaps, enum audience audience);
 
-/* The staff's view, with the runs that `recipient` may see. The export hides tests itself. */
+/* Computes the staff's view for an export to `recipient`, choosing the runs that the recipient may
+ * see. Hidden tests are still included, and the export must remove them. */
 void view_init_export(struct view *out, const struct doc *doc, const struct doc *review,
                       struct gaps gaps, enum audience recipient);
 void view_fini(struct view *self); /* a zeroed view is fine */
 #define owned_view __attribute__((cleanup(view_fini))) struct view
 
-/* The points of the tests, computed at the first call. Borrowed. They have the real names, so the
- * view must not be a student's. */
+/* Returns the points of all tests, borrowed and computed at the first call. They include the names
+ * of hidden tests, so the view must not be a student's. */
 const struct scores *view_scores(struct view *self);
 
 /* The functions below take a module of `self->summary`. */
@@ -70,10 +76,10 @@ struct view_test {
                               NULL if the viewer may not know of the test */
     bool is_nameless;      /* its name is SIGHT_HIDDEN_TEST */
     bool counts_as_failed; /* was skipped, and loses its points for that */
-    bool has_score;        /* the evaluation has a format */
+    bool has_score;        /* `score` is to be shown: the tests have another grader's format */
     struct score score;
-    int64_t cost_e5;    /* what the mark has lost by it; negative for extra credit */
-    bool is_hidden;     /* from students, in whole or in part; false in their own view */
+    int64_t cost_e5;    /* the test's cost to the mark, in 1/100,000; negative for extra credit */
+    bool is_hidden;     /* tells staff that students see less of the test; false for students */
     bool lacks_details; /* the viewer may not see its message and output */
 };
 

@@ -5,9 +5,10 @@
 
 #include <assert.h>
 
-/* Apart from the request's state, which `then` may free while it reads the view. */
+/* The view is allocated separately, because `then` may free the request's state while it still
+ * reads the view. */
 struct viewing_work {
-    const struct doc *doc; /* doc_view.h */
+    const struct doc *doc; /* an owned snapshot (doc_view.h) */
     enum audience audience;
     struct view view; /* zeroed until the pool has made it */
     viewing_fn *then;

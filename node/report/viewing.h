@@ -30,7 +30,8 @@ struct viewing {
     struct viewing_work *work; /* private; NULL unless a view is being made */
 };
 
-/* The request must not be waiting for anything else. */
+/* Builds the view of `doc` in the pool, and calls `then` on the event loop. The request must not be
+ * waiting for anything else. */
 void viewing_start(struct viewing *self, const struct doc *doc, enum audience audience,
                    viewing_fn *then);
 pending_fn viewing_fini;

@@ -1,3 +1,5 @@
+/* writer: a reader (reader.h) whose callbacks forward each finished module and its tests to the
+ * formatter of an export. Reading stops with an error once the text exceeds WRITER_TEXT_MAX. */
 #include "node/report/writer.h"
 
 #include "node/marks/mark.h"

@@ -1,4 +1,6 @@
-/* writer: a report that one of node/marks/ (teller.h) writes from all tests with their texts. */
+/* writer: runs exports that need every test with its texts, such as JUnit XML. It reads the tests,
+ * and feeds them to the export's formatter (`struct teller`), which builds the response in
+ * memory. */
 #ifndef NODE_REPORT_WRITER_H
 #define NODE_REPORT_WRITER_H
 
@@ -9,11 +11,11 @@
 
 struct writer;
 
-/* All functions but the last run in the pool's thread. */
+/* One kind of export. All functions but `free_state` run in the pool's thread. */
 struct writer_kind {
     const struct teller *teller;
     bool needs_project;                 /* ?project= is required, unless there is only one */
-    void *(*open)(struct writer *self); /* returns the teller's state, owned */
+    void *(*open)(struct writer *self); /* returns the formatter's state, owned */
     void (*respond)(struct writer *self, struct http_exchange *x);
     void (*free_state)(void *state_owned);
 };
@@ -21,14 +23,14 @@ struct writer_kind {
 struct writer {
     struct reader reader;
     const struct writer_kind *kind;
-    const struct summary_project *project; /* NULL: all */
+    const struct summary_project *project; /* the project to export; NULL for all */
     uint32_t out_of;                       /* the maximum mark, in hundredths */
-    struct buf text;                       /* for the teller */
-    void *state;                           /* NULL before open() */
+    struct buf text;                       /* the formatter's output */
+    void *state;                           /* the formatter's state; NULL before open() */
 };
 
-/* Reads ?out_of= and ?project=, and responds with the report or a problem. The viewer must not be a
- * student; `audience` is the recipient of reader.h. */
+/* Reads ?out_of= and ?project=, and responds with the export or an error. The viewer must not be a
+ * student. `audience` says for whom the export is made. */
 void writer_start(const struct request *request, const struct doc *doc,
                   const struct writer_kind *kind, enum audience audience);
 

@@ -1,3 +1,6 @@
+/* access: most actions are decided by a table of the scopes (permissions of a token or account)
+ * that grant them. The order of the checks matters: a sender who may not see an evaluation gets
+ * "not found" before any error that would reveal its existence. */
 #include "node/request/access.h"
 
 #include <assert.h>
@@ -6,7 +9,7 @@
 
 /* The actions that scopes grant. */
 static const struct rule {
-    const char *description; /* for messages */
+    const char *description; /* the action, as error messages name it */
     unsigned any;            /* scopes that grant it for every subject */
     unsigned own;            /* scopes that grant it for the viewer's own evaluations */
     bool for_students;       /* is possible in the student's view */
@@ -48,7 +51,7 @@ static int decide_operator(const struct viewer *viewer, struct err *err)
                    "Authorization: Bearer …");
 }
 
-/* Clients of an older service know these words. */
+/* Clients of an older service rely on this exact message. */
 static int refuse_credentials(struct err *err)
 {
     return err_refuse(err, ERR_UNAUTHORIZED, "bad-credentials", "Could not validate credentials");
@@ -79,7 +82,8 @@ static bool has_needed_scope(const struct rule *rule, const struct viewer *viewe
     return viewer->scopes & (rule->any | (is_own ? rule->own : 0));
 }
 
-/* An account's search is private, also towards the staff. */
+/* Returns whether the viewer may know that the subject exists. An account's stress test is private
+ * even from the staff; only the operator also sees it. */
 static bool is_visible(const struct rule *rule, const struct viewer *viewer,
                        const struct access_subject *subject)
 {
@@ -90,7 +94,8 @@ static bool is_visible(const struct rule *rule, const struct viewer *viewer,
            has_needed_scope(&rules[ACCESS_READ], viewer, subject);
 }
 
-/* An attempt is a record of what a student handed in, and its mark is the class's to adjust. */
+/* Evaluations in an assignment are changed only through the assignment. An attempt is the record of
+ * what a student handed in, and marks are adjusted for the class. */
 static int check_assignment_rules(enum access_action action, const struct access_subject *subject,
                                   struct err *err)
 {
@@ -115,7 +120,8 @@ int access_decide(const struct viewer *viewer, enum access_action action,
         return 0;
     if (action == ACCESS_OPERATE)
         return decide_operator(viewer, err);
-    /* Also on an open node: the account's user would otherwise go on as somebody else. */
+    /* An invalid login is refused even on a node that needs no token. Otherwise its user would
+     * continue under another identity. */
     if (viewer->kind == VIEWER_BAD_TICKET)
         return refuse_credentials(err);
     if (viewer->kind == VIEWER_BAD_LINK)

@@ -1,5 +1,6 @@
-/* access: who may do what. Pure. Every route names its action, and access_decide() is the only
- * function that grants or refuses one. */
+/* access: authorization. Every route names an action, and access_decide() is the only function that
+ * grants or refuses one. It gets the sender (the viewer) from auth.h, and does no I/O. A "search"
+ * is a stress test, and a "link" is a student's personal token for an assignment. */
 #ifndef NODE_REQUEST_ACCESS_H
 #define NODE_REQUEST_ACCESS_H
 
@@ -14,10 +15,10 @@
 enum viewer_kind {
     VIEWER_ANONYMOUS,
     VIEWER_UNKNOWN_TOKEN,
-    VIEWER_BAD_TICKET, /* of an account: forged, expired or revoked */
-    VIEWER_BAD_LINK,   /* of a student: forged or revoked, or its assignment is deleted */
+    VIEWER_BAD_TICKET, /* an account's login token that is forged, expired or revoked */
+    VIEWER_BAD_LINK,   /* a link that is forged or revoked, or whose assignment is deleted */
     VIEWER_LINK,
-    VIEWER_TOKEN, /* of the token file, or the operator's token as a cookie */
+    VIEWER_TOKEN, /* a token from the token file, or the operator's token as a cookie */
     VIEWER_ACCOUNT,
     VIEWER_OPERATOR,
 };
@@ -25,13 +26,13 @@ enum viewer_kind {
 /* The sender of a request. Owns nothing. */
 struct viewer {
     enum viewer_kind kind;
-    unsigned scopes; /* on an open node, everybody has SCOPE_EVALUATE */
-    uint64_t id;     /* as doc_user.id, and an account's own id; 0 without credentials */
+    unsigned scopes; /* SCOPE_* bits; without a token file, everybody has SCOPE_EVALUATE */
+    uint64_t id;     /* the user's id, as stored in doc_user.id; 0 without credentials */
     char name[VIEWER_NAME_MAX + 1]; /* "account ana", "token ci", "token 2", "operator" or "" */
     bool has_bearer;                /* sent an Authorization header, not only a cookie */
     bool may_sign_up;               /* the node has --register */
     bool is_student; /* gets the student's view (node/report/view.h), and nothing else */
-    uint64_t assignment, student; /* of a link */
+    uint64_t assignment, student; /* the ids that a link stands for */
 };
 
 enum access_action {
@@ -58,16 +59,17 @@ enum access_action {
 
 /* The evaluation or search that a request is about. */
 struct access_subject {
-    uint64_t user;    /* doc_user.id of an evaluation; 0: none */
-    uint64_t account; /* that started a search; 0: none */
+    uint64_t user;    /* the id of the evaluation's owner, or 0 */
+    uint64_t account; /* the account that started the search, or 0 */
     enum { ACCESS_ALONE, ACCESS_IN_ASSIGNMENT, ACCESS_CLASS } part;
 };
 
 struct access_subject access_subject_of(const struct doc *doc);
 
-/* Returns 0 if `viewer` may do `action` with `subject`. With a NULL subject: if there can be one
- * with which the viewer may do it. Errors: ERR_UNAUTHORIZED, ERR_FORBIDDEN; ERR_NOT_FOUND if the
- * viewer may not know that the subject exists; ERR_CONFLICT part-of-assignment. */
+/* Returns 0 if `viewer` may perform `action` on `subject`. With a NULL subject, it checks whether
+ * the viewer may do so on at least their own evaluations. Errors: ERR_UNAUTHORIZED, ERR_FORBIDDEN;
+ * ERR_NOT_FOUND if the viewer may not know that the subject exists; ERR_CONFLICT
+ * part-of-assignment. */
 int access_decide(const struct viewer *viewer, enum access_action action,
                   const struct access_subject *subject, struct err *err) ERR_CHECKED;
 
@@ -78,8 +80,8 @@ bool access_allows(const struct viewer *viewer, enum access_action action,
 /* The viewer as the owner of a new evaluation. Borrows the name. */
 struct doc_user access_user_of(const struct viewer *viewer);
 
-/* Whether a name may select an evaluation of `user` for this viewer: it is the staff's or the
- * viewer's own. Otherwise anybody could take over the name of an exam. */
+/* Returns whether the viewer's lookups by name may find evaluations of `user`, who must be staff or
+ * the viewer. Otherwise anybody could take over the name of an exam. */
 bool access_trusts(const struct viewer *viewer, const struct doc_user *user);
 
 #endif

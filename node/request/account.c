@@ -1,3 +1,5 @@
+/* account: validates an account's fields, and converts them to and from the JSON that its document
+ * stores as a fact (a key with a value and a revision, of which the highest wins). */
 #include "node/request/account.h"
 
 #include "proto/base/mem.h"
@@ -49,7 +51,7 @@ int account_check_passwords(const char *current, const char *wanted, struct err 
 {
     size_t characters = 0;
     for (const char *at = wanted; at && *at; at++)
-        characters += ((unsigned char)*at & 0xc0) != 0x80; /* the first byte of one, in UTF-8 */
+        characters += ((unsigned char)*at & 0xc0) != 0x80; /* skips UTF-8 continuation bytes */
     if (!current || !*current || strlen(current) > ACCOUNT_PASSWORD_MAX)
         return refuse_account(err, "password must be the current password");
     if (!wanted || characters < ACCOUNT_PASSWORD_MIN || strlen(wanted) > ACCOUNT_PASSWORD_MAX)
@@ -59,7 +61,7 @@ int account_check_passwords(const char *current, const char *wanted, struct err 
     return 0;
 }
 
-/* ---- the fact -------------------------------------------------------------------------------- */
+/* ---- the stored form ------------------------------------------------------------------------- */
 
 void account_put_rights(const struct account *self, struct json_out *out)
 {
@@ -107,7 +109,7 @@ int account_read(struct account *self, const char *text, struct err *err)
                : err_set(err, ERR_INVALID, "the hash is too long");
 }
 
-/* To an earlier release, this is a disabled account with a name that nobody has asked for. */
+/* Earlier releases do not know "deleted". They see a disabled account with a placeholder name. */
 struct doc_fact *account_deletion(const struct doc *doc, struct buf *value, size_t *count)
 {
     const uint64_t last_rev = ID_EVAL_MAX / 2; /* later than any time in ms */
@@ -141,7 +143,7 @@ uint32_t account_epoch(const struct doc *doc)
     return fact ? (uint32_t)fact->rev : 0;
 }
 
-/* ---- what an operator changes ---------------------------------------------------------------- */
+/* ---- permissions and quotas ------------------------------------------------------------------ */
 
 static int change_scopes(struct account *self, const json_t *scopes, struct err *err)
 {

@@ -1,3 +1,6 @@
+/* accounts: the rows are sorted by id, and two sorted indexes find them by name and by email. An
+ * account is effective only if it is the earliest one in both indexes. The order depends on stored
+ * data alone, so all nodes resolve duplicate sign-ups in the same way. */
 #include "node/request/accounts.h"
 
 #include "proto/base/array.h"
@@ -9,7 +12,7 @@
 #include <assert.h>
 #include <string.h>
 
-/* Names and emails are found by their hash; of equal ones the earliest account stands first. */
+/* Entries are sorted by the hash of the name or email, then by creation time, then by id. */
 struct index_entry {
     uint64_t hash;
     uint64_t created_ms;
@@ -17,12 +20,12 @@ struct index_entry {
 };
 
 struct text_index {
-    struct index_entry *list; /* in order; owned */
+    struct index_entry *list; /* sorted; owned */
     size_t count, capacity;
 };
 
 struct accounts {
-    struct accounts_row **rows; /* by id */
+    struct accounts_row **rows; /* sorted by id */
     size_t count, capacity;
     size_t known;
     struct text_index names, emails;
@@ -51,7 +54,7 @@ static int compare_entries(const void *key, const void *item)
     return a->row && b->row ? u64_compare(a->row->id, b->row->id) : 0;
 }
 
-/* Returns the index of the first that is not before `what`. */
+/* Returns the position of `entry`, or the position at which it would be inserted. */
 static size_t find_position(const struct text_index *self, const struct index_entry *entry)
 {
     return array_lower_bound(entry, self->list, self->count, sizeof *self->list, compare_entries);
@@ -90,7 +93,7 @@ static struct index_entry email_entry(const struct accounts_row *row)
     return (struct index_entry){hash_of_email(row->is.email), row->is.created_ms, row};
 }
 
-/* ---- learning -------------------------------------------------------------------------------- */
+/* ---- updates --------------------------------------------------------------------------------- */
 
 struct accounts *accounts_new(void) { return mem_new(sizeof(struct accounts)); }
 
@@ -150,7 +153,7 @@ void accounts_learn(struct accounts *self, const struct doc *doc)
     add_entry(&self->emails, &email);
 }
 
-/* ---- asking ---------------------------------------------------------------------------------- */
+/* ---- queries --------------------------------------------------------------------------------- */
 
 static bool is_effective(const struct accounts *self, const struct accounts_row *row)
 {
@@ -185,7 +188,8 @@ void accounts_each(const struct accounts *self, accounts_fn *fn, void *arg)
 
 size_t accounts_count(const struct accounts *self) { return self->known; }
 
-/* Of an account that is not here yet the ticket itself is all that is known. */
+/* If the account's document has not arrived yet, a validly signed ticket is accepted with the
+ * permissions of a new account. */
 enum accounts_verdict accounts_verify_ticket(struct accounts *self, const struct keys *keys,
                                              const char *text, uint64_t now_s,
                                              const struct accounts_row **out)

@@ -1,3 +1,5 @@
+/* app: calls the optional hooks of the node's applications, and holds their states in an array that
+ * is parallel to the list of applications. */
 #include "node/request/app.h"
 
 #include "proto/base/mem.h"

@@ -1,3 +1,5 @@
+/* auth: a request's credential is tried as the operator's token, as a token from the token file, as
+ * a browser's session cookie for either, and finally as an account's signed login ticket. */
 #include "node/request/auth.h"
 
 #include "proto/base/array.h"
@@ -32,8 +34,8 @@ struct auth {
     struct tokens users;
     struct tokens operators;
     struct accounts *accounts;
-    struct keys local_keys;  /* from the operator's token */
-    const struct keys *keys; /* that sign tickets */
+    struct keys local_keys;  /* derived from the operator's token */
+    const struct keys *keys; /* sign tickets: the mesh's keys, or `local_keys` */
 };
 
 static const struct token *find_hash(const struct tokens *self, const struct hash *hash)
@@ -45,8 +47,8 @@ static const struct token *find_hash(const struct tokens *self, const struct has
     return found;
 }
 
-/* A token with a name keeps its evaluations when it is replaced. The id must not reveal the token's
- * hash, from which cookies are made. */
+/* Derives a user id from the token's name, so that a replaced token keeps its evaluations, or else
+ * from its hash. The id must not reveal that hash, from which cookies are made. */
 static uint64_t user_id(const char *name, const struct hash *token)
 {
     char hex[HASH_HEX];
@@ -130,7 +132,7 @@ void auth_free(struct auth *self)
     free(self);
 }
 
-/* Narrowed as those of the file are. */
+/* Hashes a token after trimming it in the same way as the tokens in the file. */
 static struct hash hash_token(const char *token)
 {
     size_t len = strlen(token);
@@ -156,8 +158,8 @@ static const struct token *find_session(const struct auth *self, const char *ses
     return NULL;
 }
 
-/* What a user sends: a header, or the cookie of a browser. An operator's requests need the header.
- */
+/* Returns the bearer token, or else the session cookie, or NULL. The cookie of a cross-origin
+ * request is ignored. */
 static const char *find_credential(const struct http_exchange *x, char cookie[SESSION_MAX])
 {
     const char *token = http_bearer(x);

@@ -27,15 +27,15 @@ void auth_free(struct auth *self);
 /* Identifies the sender by the Authorization header, or else by the cookie. */
 struct viewer auth_viewer(const struct auth *self, const struct http_exchange *x);
 
-/* Logs a browser in: writes what it is to send from now on, as a cookie. That opens what is for
- * users, never what is for operators. Errors: ERR_UNAUTHORIZED. */
+/* Logs a browser in with `token`, and writes the value of its session cookie. The cookie gives no
+ * operator rights. Errors: ERR_UNAUTHORIZED. */
 int auth_log_in(const struct auth *self, const char *token, char out[SESSION_MAX],
                 struct err *err) ERR_CHECKED;
 
 /* Whether the node has no token file, so that everybody is staff. */
 bool auth_is_open(const struct auth *self);
 
-/* The accounts that it judges by, which it owns. */
+/* Returns the index of accounts against which tickets are checked. `self` owns it. */
 struct accounts *auth_accounts(const struct auth *self);
 
 /* Signs tickets with the cluster's keys (borrowed). Without this call, the key is derived from the
@@ -43,17 +43,19 @@ struct accounts *auth_accounts(const struct auth *self);
 void auth_sign_with(struct auth *self, const struct keys *cluster);
 const struct keys *auth_keys(const struct auth *self);
 
-/* Returns the account that asks, borrowed until accounts_learn(); NULL for anybody else. */
+/* Returns the sender's account, borrowed until accounts_learn(), or NULL without a valid ticket. */
 const struct accounts_row *auth_account(const struct auth *self, const struct http_exchange *x);
 
-/* Counts a script of the account that asks, if it is one; auth_end_call() must follow with what
- * `account` got. Errors: ERR_BUSY quota. */
+/* Counts a script against the quota of the sender's account, and sets `*account` to its id, or to 0
+ * for other senders. Pass that value to auth_end_call() when the script ends. Errors: ERR_BUSY
+ * quota. */
 int auth_begin_call(const struct auth *self, const struct http_exchange *x, uint64_t *account,
                     struct err *err) ERR_CHECKED;
 void auth_end_call(const struct auth *self, uint64_t account);
 
-/* Names who asks, by a hash of the token or of the account; "" where nobody sends one. An open node
- * ignores tokens, unless `has_app_token` says that the bearer token belongs to an application. */
+/* Writes a hash that identifies the sender's token or account, or "" for an anonymous sender. An
+ * open node ignores tokens, unless `has_app_token` says that the bearer token belongs to an
+ * application. */
 void auth_user(const struct auth *self, const struct http_exchange *x, bool has_app_token,
                char out[HASH_HEX]);
 

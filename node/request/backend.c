@@ -1,3 +1,5 @@
+/* backend: queries about the node's state that many handlers share, such as whether it can accept
+ * work, and whether its documents may be outdated or incomplete. */
 #include "node/request/backend.h"
 
 #include "node/store/losses.h"

@@ -22,9 +22,9 @@ enum backend_queue {
     BACKEND_QUEUES
 };
 
-#define BACKEND_SLOTS 8 /* of the engine */
+#define BACKEND_SLOTS 8 /* slots of the job engine for inspecting instructors' tests */
 
-/* For GET /nodes. */
+/* Descriptions of this node, for GET /nodes and GET /metrics. */
 struct backend_facts {
     const char *version;
     const char *tier_text; /* the sandbox, in words */
@@ -32,12 +32,12 @@ struct backend_facts {
     const char *installer; /* "uv 0.13.9" */
 };
 
-/* For GET /metrics. */
+/* The sources of data that only GET /metrics reads. */
 struct metrics_sources {
     const struct env_store *envs;
-    const struct histogram *loop_late; /* lag.h */
-    const char *data;                  /* the folder whose disk matters */
-    const char *sandbox;               /* its tier: "A", "none" */
+    const struct histogram *loop_late; /* the delays of the event loop (node/lag.h) */
+    const char *data;                  /* the data folder, whose disk is measured */
+    const char *sandbox;               /* the level of isolation, such as "A" or "none" */
 };
 
 /* The slots of the job engine that are reserved for the jobs of an application. */
@@ -55,20 +55,20 @@ struct backend_config {
     struct pool *pool; /* with BACKEND_QUEUES queues */
     struct store *store;
     struct host *host;
-    struct engine *engine; /* for surveys (node/submit/survey.h), as are the next two */
-    const struct job_environment *bare; /* the interpreter without packages */
-    unsigned slot_first;                /* of BACKEND_SLOTS */
+    struct engine *engine; /* runs surveys, which inspect instructors' tests in a sandbox */
+    const struct job_environment *bare; /* the surveys' Python, without packages */
+    unsigned slot_first;                /* the first of the surveys' BACKEND_SLOTS slots */
     struct space *space;
     const struct auth *auth;
-    void (*leave)(void *arg); /* ends the node in order, from the loop or from within the call */
+    void (*leave)(void *arg); /* shuts the node down cleanly, at once or later from the loop */
     void *leave_arg;
     const char *address; /* host:port, as advertised */
-    const char *program; /* for --helper */
+    const char *program; /* this executable, for starting --helper processes */
     struct archive_limits archive_limits;
     struct git_hosts git_hosts; /* the allowed hosts of repositories */
     uint64_t upload_max_bytes;
-    unsigned cores;              /* that unpacking may keep busy */
-    struct git_networks proxies; /* whose X-Forwarded-For counts */
+    unsigned cores;              /* the number of cores that unpacking may keep busy */
+    struct git_networks proxies; /* proxies whose X-Forwarded-For header is trusted */
     bool registers;              /* anybody may sign up, also with a token file */
     bool allow_single;           /* accept work with one copy although other nodes were known */
     bool is_worker;
@@ -85,7 +85,7 @@ struct backend {
     bool is_draining;
     uint64_t started_ms; /* monotonic */
     uint64_t started_wall_ms;
-    LIST_HEAD(, pending) pending; /* pending.h */
+    LIST_HEAD(, pending) pending; /* all requests that are waiting (pending.h) */
 
     /* The state of other folders. Each type is defined, created and freed there. */
     struct submit_jobs *submit_jobs;
@@ -98,15 +98,18 @@ struct backend {
 /* Returns 0 if the node accepts work. Errors: ERR_UNAVAILABLE, with the reason. */
 int backend_check_ready(const struct backend *self, struct err *err) ERR_CHECKED;
 
-/* Returns 0 if the node may respond from its documents, though perhaps as a stale node. Errors:
- * ERR_UNAVAILABLE catching-up. */
+/* Returns 0 unless the node has just started and is still waiting for the documents of its peers. A
+ * node that has given up waiting passes, although it may be stale. Errors: ERR_UNAVAILABLE
+ * catching-up. */
 int backend_check_caught_up(const struct backend *self, struct err *err) ERR_CHECKED;
 
-/* Returns 0 if /readyz is to pass. A sick node fails it, but still serves requests. Errors: those
- * of the two above; ERR_UNAVAILABLE sick. */
+/* The check of /readyz: both checks above, and that the node is not "sick", that is, unable to run
+ * tests until it has rebuilt its files. A sick node still serves requests. Errors:
+ * ERR_UNAVAILABLE. */
 int backend_check_all(const struct backend *self, struct err *err) ERR_CHECKED;
 
-/* The result borrows from the store, as store_losses() does. */
+/* Returns the reasons why this node's documents may be incomplete: it is stale, or it or a peer has
+ * lost data. The result borrows from the store, as store_losses() does. */
 struct gap_causes backend_gap_causes(const struct backend *self);
 
 /* Returns a random id that no document in the store has. */

@@ -1,3 +1,6 @@
+/* lookup: a lookup has up to three steps. A document that is only on the disk is read by a pool
+ * thread. A document that is unknown or unfinished is then refreshed from the mesh. Finally the
+ * sender's access is checked, and the handler is called. */
 #include "node/request/lookup.h"
 
 #include "node/request/app.h"
@@ -36,7 +39,9 @@ static const char *not_found_reason(const struct request *request)
     return lookup_is_search(request) ? "search-not-found" : "evaluation-not-found";
 }
 
-/* Accounts are documents too. An evaluation may lack its request after damage to a disk. */
+/* Checks that the document is of the route's kind, and that the sender may access it. Documents
+ * with facts, such as accounts, are not evaluations. `doc->req` cannot tell the kinds apart,
+ * because an evaluation may lack it after damage to a disk. */
 static int check_doc(const struct request *request, const struct doc *doc, struct err *err)
 {
     bool is_search = doc->req && doc->req->search;
@@ -54,7 +59,8 @@ static void finish_lookup(const struct request *request, uint64_t id, request_do
     char text[ID_EVAL_TEXT];
     struct err err = ERR_INIT;
     const struct doc *doc = store_find(request->backend->config.store, id, &err);
-    if (store_has_lost(request->backend->config.store, id)) { /* A part may be back already. */
+    /* A loss takes precedence, because `doc` may be only partly recovered. */
+    if (store_has_lost(request->backend->config.store, id)) {
         err_refuse(&err, ERR_UNAVAILABLE, "evaluation-lost",
                    "the file of evaluation %s is damaged or missing on this node",
                    id_eval_format(id, text));
@@ -100,7 +106,7 @@ static void refresh_doc(struct request request, uint64_t id, request_doc_fn *the
 
 /* One read serves all lookups of the document. */
 struct file_read {
-    struct pool_job job; /* first */
+    struct pool_job job; /* must be the first field */
     struct backend *backend;
     uint64_t id;
     char *path;

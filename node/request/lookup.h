@@ -11,10 +11,11 @@
 http_handler_fn lookup_evaluation;
 http_handler_fn lookup_search;
 
-/* The same for an id. `then` may be called from within this call. */
+/* Looks up the document `id` and passes it to `then`, possibly before returning, or responds with
+ * an error. */
 void lookup_id(const struct request *request, uint64_t id, request_doc_fn *then);
 
-/* Whether the request's route is about searches. */
+/* Returns whether the request's route is about searches (stress tests), not evaluations. */
 bool lookup_is_search(const struct request *request);
 
 #endif

@@ -1,3 +1,6 @@
+/* pending: each waiting request has one timer, which ends a sleep or limits a fetch of blobs. While
+ * a pool thread works for a request, the HTTP exchange is held: a disconnect only cancels the job,
+ * and the state is freed when the job has returned to the event loop. */
 #include "node/request/pending.h"
 
 #include "proto/base/mem.h"
@@ -79,7 +82,8 @@ static void resume_request(struct pending *self)
     self->then(self);
 }
 
-/* The time limit is for peers. A large file on this node may take longer to verify. */
+/* Returns whether the blob to open is on this node already. The timeout is then extended: it is
+ * meant for peers, and verifying a large local file may take longer. */
 static bool is_opening_here(const struct pending *self)
 {
     const struct pending_blob *blob = self->fetch.blobs;

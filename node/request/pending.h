@@ -13,7 +13,8 @@ struct pending;
 
 typedef void pending_fn(struct pending *self);
 
-/* Static; its address identifies the kind. */
+/* The callbacks of one kind of request. Instances are static, and their address identifies the
+ * kind. */
 struct pending_kind {
     pending_fn *fini; /* frees the state's fields, on the loop; may be NULL */
     /* Called instead of pending_end() when the client has left, with `request.x` NULL; may be NULL.
@@ -24,8 +25,8 @@ struct pending_kind {
 /* A blob that a response needs. */
 struct pending_blob {
     struct hash hash;
-    const char *ext; /* static */
-    uint64_t node;   /* that made it; 0: unknown */
+    const char *ext; /* the blob's file extension; static */
+    uint64_t node;   /* the node that created the blob, or 0 if unknown */
 };
 
 struct pending {
@@ -52,8 +53,8 @@ struct pending {
  * until pending_end(). */
 void *pending_new(const struct request *request, const struct pending_kind *kind, size_t size);
 
-/* Frees the state. Returns the request, to which the caller responds if `x` is not NULL. Not while
- * pending_work() runs. */
+/* Frees the state, and returns the request, to which the caller responds if `x` is not NULL. Must
+ * not be called while pending_work() is in progress. */
 struct request pending_end(struct pending *self_owned);
 
 /* Returns the request of a kind that follows `after`, or the first one for NULL; NULL at the end.
@@ -81,7 +82,8 @@ void pending_work(struct pending *self, enum backend_queue queue, bool (*step)(s
 void pending_get_blobs(struct pending *self, uint64_t eval, const struct pending_blob *blobs,
                        size_t count, pending_fn *then);
 
-/* The same for one blob, which it also opens as `blob_fd`. That must not be open yet. */
+/* Like pending_get_blobs() for one blob, which is also opened as `blob_fd`. `blob_fd` must not be
+ * open already. */
 void pending_open_blob(struct pending *self, uint64_t eval, const struct pending_blob *blob,
                        pending_fn *then);
 

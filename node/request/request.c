@@ -1,3 +1,5 @@
+/* request: the checks that the HTTP server runs before a handler (has the node caught up, does it
+ * serve the route, may the sender use it), and parsers for common query parameters. */
 #include "node/request/request.h"
 
 #include "node/request/app.h"
@@ -51,7 +53,7 @@ bool request_is_served(const struct backend *backend, const struct route *route)
 {
     static const struct {
         const char *pattern;
-        bool is_private; /* without a token file it would be open to everybody */
+        bool is_private; /* not served by a worker that other machines reach without a token */
     } worker_routes[] = {{"/healthz", false},    {"/readyz", false}, {"/ping", false},
                          {"/drain", false},      {"/kill", false},   {"/problems/:code", false},
                          {"/metrics", true},     {"/load", true},    {"/nodes", true},

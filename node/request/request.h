@@ -1,4 +1,5 @@
-/* request: an HTTP request together with its sender and its action. A plain value. */
+/* request: an HTTP request together with its authenticated sender and the action of its route.
+ * Handlers begin with request_of(). The struct owns nothing, and may be copied. */
 #ifndef NODE_REQUEST_REQUEST_H
 #define NODE_REQUEST_REQUEST_H
 
@@ -12,21 +13,25 @@ struct request {
     struct backend *backend;
     struct http_exchange *x; /* NULL after the client has left */
     struct viewer viewer;
-    enum access_action action; /* of the route */
-    uint64_t stale_ms;      /* after a lookup: how long its leader has been silent; 0: up to date */
-    enum audience students; /* after a lookup: who the students of that document are by now */
+    enum access_action action; /* the permission that the route requires */
+    /* Set by a lookup (lookup.h): how long the document's leader has been silent, or 0 if the
+     * document is up to date. */
+    uint64_t stale_ms;
+    enum audience students; /* set by a lookup: the view that students now get of the document */
 };
 
-/* Whose view of a document the request gets. Before a lookup, a student's is the strictest. */
+/* Returns the audience whose view of a document the sender gets. Before a lookup, a student gets
+ * the strictest view. */
 enum audience request_audience(const struct request *self);
 
 /* Responds to a request about a document, which is borrowed for the call (see store_find()). */
 typedef void request_doc_fn(const struct request *request, const struct doc *doc);
 
-/* The requests of a route that wait until the node has caught up. */
+/* Says which requests of a route must wait until a node that has just started has caught up with
+ * its peers. */
 enum route_gate {
-    GATE_ALL,      /* the response depends on documents */
-    GATE_ACCOUNTS, /* those of accounts, whose scopes and revocations are documents */
+    GATE_ALL,      /* all, because the response depends on documents */
+    GATE_ACCOUNTS, /* requests from accounts, whose scopes and revocations are documents */
     GATE_NONE,
 };
 
@@ -35,17 +40,18 @@ struct route {
     struct http_route http;
     enum access_action action;
     enum route_gate gate;
-    request_doc_fn *with_doc; /* for the handlers of lookup.h */
+    request_doc_fn *with_doc; /* receives the document that a handler of lookup.h has found */
     bool is_dry_run;          /* the handler reports an edit, and stores nothing */
 };
 
-/* `x` must have matched a row of the route table. */
+/* Identifies the sender, and returns the request. `x` must have matched a row of the route
+ * table. */
 struct request request_of(struct backend *backend, struct http_exchange *x);
 
 /* Writes a hash that identifies the sender's account or token, or "" for an anonymous sender. */
 void request_user(const struct backend *backend, const struct http_exchange *x, char out[HASH_HEX]);
 
-/* The request must still have its exchange. */
+/* Returns `is_dry_run` of the request's route. `self->x` must not be NULL. */
 bool request_is_dry_run(const struct request *self);
 
 /* Says whether this node serves a route at all: a worker serves only a few. */
@@ -55,7 +61,8 @@ bool request_is_served(const struct backend *backend, const struct route *route)
  * Errors: those of backend_check_caught_up(). */
 int request_gate(struct http_exchange *x, void *arg, struct err *err) ERR_CHECKED;
 
-/* An http_authorize_fn whose `arg` is the backend: decides before the body is read. */
+/* Checks that the sender may use the route, before the body is read. It is the server's
+ * http_authorize_fn, and `arg` is the backend. Errors: ERR_UNAUTHORIZED, ERR_FORBIDDEN. */
 int request_authorize(const struct http_exchange *x, void *arg, struct err *err) ERR_CHECKED;
 
 /* Reads ?wait=SECONDS; 0 if it is absent. Errors: ERR_INVALID. */

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define DIGITS 12 /* of the time, in hexadecimal */
+#define DIGITS 12 /* hex digits of the expiry time, which precede the MAC */
 
 char *session_write(const struct hash *token, uint64_t until_s, char out[SESSION_MAX])
 {
@@ -26,7 +26,7 @@ bool session_is_valid_for(const char *text, const struct hash *token, uint64_t n
     if (strlen(text) != DIGITS + HASH_HEX - 1)
         return false;
     memcpy(time, text, DIGITS);
-    uint64_t until_s = strtoull(time, NULL, 16); /* anything else has no right MAC */
+    uint64_t until_s = strtoull(time, NULL, 16); /* malformed digits fail the comparison below */
     session_write(token, until_s, expected);
     return sodium_memcmp(text, expected, DIGITS + HASH_HEX - 1) == 0 && until_s > now_s;
 }

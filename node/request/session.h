@@ -1,8 +1,9 @@
-/* session: what a browser sends in place of a token: a cookie that no script can read. Pure.
+/* session: the cookie that a browser sends in place of a token, and that scripts cannot read. It
+ * does no I/O.
  *
- * Its text is the time at which it ends, and a MAC of that under a key that follows from the token.
- * So each node that knows the token can check it, none keeps it, and it ends with the token. For an
- * account it is the ticket itself (node/request/ticket.h). */
+ * The value is an expiry time and a MAC of that time, keyed with the token's hash. Every node that
+ * knows the token can thus verify a session without storing it, and removing the token ends its
+ * sessions. For an account, the cookie holds the login ticket instead (node/request/ticket.h). */
 #ifndef NODE_REQUEST_SESSION_H
 #define NODE_REQUEST_SESSION_H
 
@@ -13,15 +14,17 @@
 
 #define SESSION_COOKIE "testmesh"
 #define SESSION_S      43200 /* 12 hours */
-#define SESSION_MAX    128   /* bytes of a text, with its end */
+#define SESSION_MAX    128   /* bytes of a cookie's value, with the terminating zero */
 
-/* Writes the session of a token, of which `token` is the hash. Returns `out`. */
+/* Writes a session for the token with the hash `token`, valid until the Unix time `until_s`.
+ * Returns `out`. */
 char *session_write(const struct hash *token, uint64_t until_s, char out[SESSION_MAX]);
 
-/* Says whether `text` is a session of that token that has not ended. */
+/* Returns whether `text` is an unexpired session for the token with the hash `token`. */
 bool session_is_valid_for(const char *text, const struct hash *token, uint64_t now_s);
 
-/* Finds our cookie in a Cookie header, which may be NULL. False where there is none. */
+/* Copies the value of SESSION_COOKIE from a Cookie header, which may be NULL. Returns false if the
+ * cookie is absent or too long. */
 bool session_find(const char *header, char out[SESSION_MAX]);
 
 #endif

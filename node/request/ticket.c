@@ -1,3 +1,5 @@
+/* ticket: encodes and verifies login tokens. Each purpose signs with its own subkey of the mesh
+ * key, so a token of one kind cannot pass as another kind. Tags are compared in constant time. */
 #include "node/request/ticket.h"
 
 #include "proto/base/id.h"

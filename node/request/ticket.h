@@ -1,10 +1,11 @@
-/* ticket: the token that a person gets for a log-in: signed, and stored nowhere. Pure.
+/* ticket: the signed token that a user gets by logging in to an account. No node stores it. Its
+ * fields, with their sizes in bytes, are:
  *
  *     account 7 | epoch 4 | expiry 5 | tag 16     as 64 hex digits
  *
- * The tag is BLAKE2b under a key that follows from the cluster's: whichever node has the key can
- * check a ticket by itself, a moment after another node made it. What the account may do, and
- * whether the epoch still counts, is in its document (account.h). */
+ * The tag is a BLAKE2b MAC under a key derived from the mesh key, so any node can verify a ticket
+ * at once, without asking the issuer. The account's permissions and current epoch are in its
+ * document (account.h). */
 #ifndef NODE_REQUEST_TICKET_H
 #define NODE_REQUEST_TICKET_H
 
@@ -18,7 +19,7 @@
 
 struct ticket {
     uint64_t account;
-    uint32_t epoch;     /* of the account when it was made */
+    uint32_t epoch;     /* the account's epoch at the login; a later epoch revokes the ticket */
     uint64_t expires_s; /* wall clock, at most 40 bits; 0: never */
 };
 
@@ -28,7 +29,8 @@ char *ticket_write(const struct ticket *self, const struct keys *keys, char out[
 /* Says whether a token has the form of a ticket, whoever signed it. */
 bool ticket_is_well_formed(const char *text);
 
-/* Reads one that any of the keys has signed; false for all else. */
+/* Decodes a ticket. Returns false unless it is well formed and signed with one of `keys`. The
+ * caller checks the expiry and the epoch. */
 bool ticket_read(struct ticket *self, const struct keys *keys, const char *text);
 
 /* Make and check the tag of any token. A tag for one `purpose` is invalid for every other. */

@@ -1,3 +1,5 @@
+/* admit: collects the state of the node and the mesh for admission_judge(), and turns its verdict
+ * into an HTTP error. Searches (stress tests) have further checks of their own. */
 #include "node/submit/admit.h"
 
 #include "loadbalance/admission.h"
@@ -9,10 +11,10 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define MODULE_MS     1000 /* where nothing is known of what waits */
-#define UPLOADS_SHARE 2    /* of the connections, at most one in so many is an upload */
+#define MODULE_MS     1000 /* the assumed duration of a module if none is queued here */
+#define UPLOADS_SHARE 2    /* uploads may use at most half of the connections */
 
-/* One more node that could keep a copy, and run modules. */
+/* Counts the slots of a living member, and whether it can store a replica. */
 static void add_member(struct admission_state *state, const struct swim_view *view)
 {
     if (view->member.st > WIRE_STATE_SUSPECT || !view->is_compatible)
@@ -60,7 +62,7 @@ static int refuse_upload(enum admission_verdict verdict, const struct admission_
     case ADMISSION_DRAINING:
     case ADMISSION_UNWRITABLE:
     case ADMISSION_REPAIRING:
-        break; /* said by backend_check_ready() */
+        break; /* backend_check_ready() reports these errors */
     case ADMISSION_NO_REPLICAS:
         return err_refuse(
             err, ERR_UNAVAILABLE, "too-few-replicas",
@@ -106,8 +108,8 @@ static int check_compilers(const struct stress_request *request, struct err *err
     return 0;
 }
 
-/* How many searches an account has open: in the mesh as far as is known here, and on their way. One
- * that is asked for again, under its key, is no further one. */
+/* Counts an account's unfinished searches, as far as this node knows them. A search with the
+ * request's own Idempotency-Key is not counted, because a retry starts no further search. */
 struct search_count {
     uint64_t account;
     const char *key;

@@ -1,12 +1,13 @@
-/* admit: gathers the state of the mesh for the decision in loadbalance/admission.h. */
+/* admit: admission control. Handlers call it before they accept an upload or a search (a stress
+ * test). The policy for uploads is in loadbalance/admission.h. */
 #ifndef NODE_SUBMIT_ADMIT_H
 #define NODE_SUBMIT_ADMIT_H
 
 #include "node/submit/stress_request.h"
 #include "node/submit/submitter.h"
 
-/* Says whether one more upload of `who` is taken in now. If not, Retry-After is set.
- * Errors: ERR_BUSY, ERR_UNAVAILABLE, with the reason. */
+/* Returns 0 if the node can accept another upload from `submitter` now. Otherwise it sets the
+ * header Retry-After. Errors: ERR_BUSY, ERR_UNAVAILABLE, with the reason. */
 int admit_upload(const struct backend *backend, struct http_exchange *x,
                  const struct submitter *submitter, struct err *err) ERR_CHECKED;
 

@@ -3,7 +3,8 @@
 #include <arpa/inet.h>
 #include <string.h>
 
-/* Reads "192.0.2.1", "192.0.2.1:4711", "2001:db8::1" or "[2001:db8::1]:4711", between blanks. */
+/* Parses "192.0.2.1", "192.0.2.1:4711", "2001:db8::1" or "[2001:db8::1]:4711", ignoring whitespace
+ * around it. `out` is unchanged on failure. */
 static bool read_address(const char *text, size_t len, uint8_t out[CLIENT_BYTES])
 {
     char address[INET6_ADDRSTRLEN];
@@ -30,8 +31,9 @@ static bool read_address(const char *text, size_t len, uint8_t out[CLIENT_BYTES]
     return true;
 }
 
-/* Goes from the end of one header to its beginning. Returns whether it may go on in the one before.
- */
+/* Walks one X-Forwarded-For header from right to left, replacing `out` with the next entry as long
+ * as `out` is a trusted proxy. Returns true if all entries were used, so that the walk continues in
+ * the previous header. */
 static bool follow_proxies(const struct git_networks *proxies, const char *list,
                            uint8_t out[CLIENT_BYTES])
 {

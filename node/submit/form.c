@@ -1,3 +1,7 @@
+/* form: text fields are buffered as they arrive, and interpreted together at the end, when the kind
+ * of submission is known. The fields are also hashed into a digest, which tells a retry from
+ * another request with the same Idempotency-Key. Buffers for secrets get their full size in
+ * advance, so that growing them leaves no unwiped copy. */
 #include "node/submit/form.h"
 
 #include "proto/base/mem.h"
@@ -6,7 +10,7 @@
 #include <string.h>
 
 #define TEXT_MAX    1024
-#define UNKNOWN_MAX 16 /* fields that a note names */
+#define UNKNOWN_MAX 16 /* unknown fields that are reported to the user */
 
 static const struct {
     const char *name;

@@ -1,5 +1,6 @@
-/* form: reads the fields of a submission's form into its input. Pure: the caller stores the bytes
- * of archives, which are only hashed here. */
+/* form: parses the fields of an upload's form into a `struct submit_input`. The receiver
+ * (receiver.h) calls begin, data and end for each field, and then finish. It does no I/O: archives
+ * are only hashed here, and the caller stores their bytes. */
 #ifndef NODE_SUBMIT_FORM_H
 #define NODE_SUBMIT_FORM_H
 
@@ -7,7 +8,7 @@
 
 #define FORM_JSON_FIELD "projects" /* also stands for a body that is all JSON */
 
-/* The first ones are those of enum submit_archive. */
+/* The text fields. Their numbers continue those of enum submit_archive. */
 enum form_field {
     FORM_NAME = SUBMIT_ARCHIVES,
     FORM_BY,
@@ -20,7 +21,7 @@ enum form_field {
 
 struct submit_form {
     struct submit_input *input; /* borrowed */
-    unsigned field;             /* that is being read: an enum submit_archive or form_field */
+    unsigned field;             /* the current field: an enum submit_archive or form_field */
 
     /* private */
     unsigned seen; /* a bit for each field */
@@ -28,7 +29,8 @@ struct submit_form {
     struct hash_state hashing;
 };
 
-/* `input` has its kind, which is SUBMIT_ARCHIVE also for repositories, and `rerun_of`. */
+/* Borrows `input`, whose `kind` and `rerun_of` must be set. A list of repositories starts as
+ * SUBMIT_ARCHIVE, and submit_form_finish() corrects the kind. */
 void submit_form_init(struct submit_form *out, struct submit_input *input);
 
 /* Wipes the secrets, and frees. A zeroed form is fine. */
@@ -39,7 +41,7 @@ void submit_form_fini(struct submit_form *self);
 int submit_form_begin(struct submit_form *self, const char *name, const char *filename,
                       struct err *err) ERR_CHECKED;
 
-/* Errors: ERR_TOO_LARGE field-too-large. */
+/* Adds bytes to the current field. Errors: ERR_TOO_LARGE field-too-large. */
 int submit_form_data(struct submit_form *self, const void *bytes, size_t len,
                      struct err *err) ERR_CHECKED;
 

@@ -1,3 +1,5 @@
+/* git_request: parses and validates a list of repositories. The body may contain an access token,
+ * so both the text and the parsed string are wiped after the token has been copied. */
 #include "node/submit/git_request.h"
 
 #include "node/submit/submit_options.h"
@@ -17,7 +19,8 @@ static int refuse_body(struct err *err, const char *reason, const char *what)
     return err_refuse(err, ERR_UNPROCESSABLE, reason, "%s", what);
 }
 
-/* The library keeps strings as they were; nobody else holds this one. */
+/* Overwrites a secret string, which the JSON library would leave in memory. No other code refers to
+ * the string. */
 static void wipe_string(const json_t *string)
 {
     if (json_is_string(string))
@@ -42,7 +45,7 @@ static int read_token(struct git_request *self, const json_t *value, struct err 
     return 0;
 }
 
-/* Returns owned: a URL as it was pasted, without what nobody sees around it. */
+/* Returns an owned copy of a pasted URL, without invisible characters around it. */
 static char *copy_url(const char *text)
 {
     owned_buf plain = BUF_INIT;
@@ -123,7 +126,8 @@ static int read_field(struct git_request *self, const char *key, const json_t *v
     return 0;
 }
 
-/* The URLs in their one form, in the order sent: that decides which of two gets the plain name. */
+/* Hashes the request without its token. URLs are hashed in canonical form but in the order sent,
+ * because the order decides which of two projects with one name gets a number. */
 static void compute_digest(struct git_request *self)
 {
     struct hash_state state;
@@ -131,7 +135,7 @@ static void compute_digest(struct git_request *self)
     for (size_t i = 0; i < self->url_count; i++) {
         struct git_url url;
         owned_buf text = BUF_INIT;
-        /* Whether its host is allowed is another question. */
+        /* The allowed hosts are checked later, and do not affect the digest. */
         if (git_url_read(&url, self->urls[i], NULL) == 0)
             git_url_put(&url, &text);
         else
@@ -141,7 +145,7 @@ static void compute_digest(struct git_request *self)
     const char *const rest[] = {self->statuses ? "statuses" : "", self->name, self->options};
     for (size_t i = 0; i < countof(rest); i++)
         hash_update(&state, rest[i] ? rest[i] : "", rest[i] ? strlen(rest[i]) + 1 : 1);
-    if (self->by) /* a request without it has the digest that it always had */
+    if (self->by) /* without `by`, the digest must equal that of earlier releases */
         hash_update(&state, self->by, strlen(self->by));
     hash_final(&state, &self->digest);
 }

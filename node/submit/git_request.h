@@ -1,9 +1,10 @@
-/* git_request: the body of a POST /evaluation that names repositories. Pure.
+/* git_request: parses the JSON body of a POST /evaluation that names git repositories. It does no
+ * I/O.
  *
  *     {"auth_token": "…", "projects": ["https://github.com/owner/name", …],
  *      "statuses": true, "name": "…", "by": "…", "options": {…}}
  *
- * All but projects is optional. */
+ * Only "projects" is required. */
 #ifndef NODE_SUBMIT_GIT_REQUEST_H
 #define NODE_SUBMIT_GIT_REQUEST_H
 
@@ -17,20 +18,20 @@
 #define GIT_PROJECTS_MAX 1000
 
 struct git_request {
-    char *token; /* NULL: none. For the host of the first URL. wipe_keep()'s */
-    char **urls; /* as they were sent */
+    char *token; /* for the host of the first URL, or NULL; allocated by wipe_keep() */
+    char **urls; /* trimmed, but not validated */
     size_t url_count;
-    bool statuses; /* of the commits, are to be told to their host */
-    char *name;    /* of the evaluation; NULL: none */
-    char *by;      /* who asks for it; NULL: none */
+    bool statuses; /* report the results to the git host as commit statuses */
+    char *name;    /* the evaluation's name, or NULL */
+    char *by;      /* the name that the sender gives for themselves, or NULL */
     char *options; /* JSON for submit_options_read(); NULL: none */
     struct hash digest;
 };
 
-/* Reads the body and wipes it: `text` is overwritten. `digest` is of what was asked for in its one
- * form, without the token: the same request with a new token is the same request.
- * git_request_fini() in any case. Errors: ERR_INVALID bad-request or bad-json, ERR_UNPROCESSABLE
- * bad-projects, bad-token or statuses-token. */
+/* Parses the body, and overwrites `text` with zeros. `digest` excludes the token, so a retry with a
+ * new token counts as the same request. Call git_request_fini() even after an error. Errors:
+ * ERR_INVALID bad-request or bad-json; ERR_UNPROCESSABLE unprocessable, bad-projects, bad-token or
+ * statuses-token. */
 int git_request_read(struct git_request *self, char *text, size_t len, struct err *err) ERR_CHECKED;
 
 void git_request_fini(struct git_request *self);

@@ -1,5 +1,6 @@
-/* input: the request of a submission, before anything is unpacked. Pure. form.h fills it from an
- * HTTP body; other code may fill it directly. */
+/* input: everything that a client has requested in a submission, before any archive is unpacked. It
+ * is the input of the state machine in submit.h. form.h fills it from an HTTP body; other code may
+ * fill it directly. */
 #ifndef NODE_SUBMIT_INPUT_H
 #define NODE_SUBMIT_INPUT_H
 
@@ -16,7 +17,7 @@ enum submit_kind {
     SUBMIT_REPOSITORIES,
     SUBMIT_RERUN,
     SUBMIT_SEARCH,
-    SUBMIT_CHECK,   /* only the control runs of an instructor's tests */
+    SUBMIT_CHECK,   /* runs an instructor's tests only on an empty project and the solution */
     SUBMIT_PREVIEW, /* an archive of which nothing is stored or run */
     SUBMIT_CUSTOM,  /* projects for tests that are stored already; the caller supplies `stages` */
     SUBMIT_KINDS
@@ -34,30 +35,32 @@ struct submit_input {
     const struct submit_stage *const *stages; /* static; NULL for the usual stages of `kind` */
     bool is_dry_run; /* ends as SUBMIT_PREVIEWED, with nothing stored or announced */
     struct viewer viewer;
-    uint64_t who;       /* submitter.h */
-    struct hash digest; /* of the whole request: tells a repeated request from a different one */
-    char *key;          /* Idempotency-Key */
+    uint64_t who;            /* the submitter's id, for fair scheduling (submitter.h) */
+    struct hash digest;      /* a hash of the request, which tells a retry from another request */
+    char *key;               /* Idempotency-Key */
     char key_user[HASH_HEX]; /* request_user(): each user has their own keys */
 
     bool has_archive[SUBMIT_ARCHIVES];
-    char *filename; /* of the archive of projects */
+    char *filename; /* the client's name for the archive of projects */
     char *name;
     char *by;
     struct submit_options options;
-    struct variables env; /* secret */
+    struct variables env; /* secret environment variables for the tests */
     struct opt_list unknown_fields;
 
     struct git_request git;       /* SUBMIT_REPOSITORIES */
     struct stress_request search; /* SUBMIT_SEARCH */
-    struct rerun_request rerun;   /* SUBMIT_RERUN, as is the next field */
-    uint64_t rerun_of;            /* for other kinds: an evaluation that has the needed files */
+    struct rerun_request rerun;   /* SUBMIT_RERUN */
+    uint64_t rerun_of; /* the evaluation to rerun or, for other kinds, to take files from */
 
-    uint64_t assignment;    /* SUBMIT_CHECK: whose tests these are to be; or 0 */
-    uint64_t seed;          /* of these tests; 0: a new one */
-    enum doc_marking rules; /* with `seed`: of the tests that these replace */
+    uint64_t assignment;    /* SUBMIT_CHECK: the assignment that gets these tests; or 0 */
+    uint64_t seed;          /* the random seed for the tests; 0 draws a new one */
+    enum doc_marking rules; /* with `seed`: the marking rules of the tests being replaced */
     struct delta draft;     /* SUBMIT_CUSTOM: a request that the stages complete */
-    char *draft_bundle;     /* likewise: the path of the draft's bundle if it is not stored yet */
-    struct err refusal; /* likewise: ends it unless it repeats an accepted request; or ERR_NONE */
+    char *draft_bundle;     /* SUBMIT_CUSTOM: the path of the draft's files, if not stored yet */
+    /* SUBMIT_CUSTOM: an error that refuses the submission, unless it is a retry of an accepted
+     * request. ERR_NONE if there is none. */
+    struct err refusal;
 };
 
 /* Wipes the secrets, and frees. */

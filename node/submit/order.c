@@ -11,7 +11,8 @@ struct order_search {
     uint64_t created_ms, order_ms;
 };
 
-/* Entries come latest first, so with correct clocks the first one ends the walk. */
+/* Looks for the latest evaluation of the same name that is not older than the new one. Entries come
+ * newest first, so with correct clocks the first entry ends the walk. */
 static bool visit_entry(void *arg, const struct store_entry *entry)
 {
     struct order_search *self = arg;

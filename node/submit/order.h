@@ -1,5 +1,6 @@
-/* order: places a new evaluation after the known evaluations of its name, whatever the clocks of
- * their nodes said. Attempts have the same rule in node/apps/assignments/ledger.h. */
+/* order: makes a new evaluation sort after all known evaluations of the same name, even if the
+ * clocks of the nodes disagree. Attempts at an assignment have the same rule in
+ * node/apps/assignments/ledger.h. */
 #ifndef NODE_SUBMIT_ORDER_H
 #define NODE_SUBMIT_ORDER_H
 

@@ -1,3 +1,7 @@
+/* receiver: the first part of an archive's field is written to the disk as it comes, since it is
+ * usually an archive. If a second part follows, or the only part turns out to be a plain file, it
+ * is rewritten as the first member of a tar. Later parts stream directly into that tar. Their size
+ * is unknown at first, so each header is written again when its part ends. */
 #include "node/submit/receiver.h"
 
 #include "proto/base/file.h"
@@ -13,7 +17,7 @@
 #include <strings.h>
 #include <unistd.h>
 
-/* Of a plain file. The first one is copied on the loop, when it turns out to be one. */
+/* The size limit of a plain file. The first file is copied into the tar on the event loop. */
 #define PLAIN_MAX_BYTES ((size_t)16 << 20)
 
 void receiver_init(struct receiver *out, struct submit_job *job)
@@ -63,8 +67,9 @@ static int check_plain(const struct receiver_field *field, struct err *err)
     return 0;
 }
 
-/* Writes the header of the latest part with its size so far; its length depends on the path alone.
- * Sets `content_at`, which is also the position in the file afterwards. */
+/* Writes the tar header of the latest part with its size so far. The header's length depends only
+ * on the path, so it can be overwritten later. Sets `content_at` to the offset after the header,
+ * which is also the file position afterwards. */
 static int write_head(const struct receiver *self, const struct receiver_field *field,
                       uint64_t *content_at, struct err *err)
 {
@@ -122,7 +127,8 @@ static int read_head(void *arg, uint64_t offset, void *out, size_t len, struct e
     return 0;
 }
 
-/* An archive may have any name. Only its first bytes count: source can contain tar's "ustar". */
+/* Recognises an archive by its content, since it may have any name. Only the first bytes are
+ * examined, because source code can contain tar's magic word "ustar" further on. */
 static bool is_archive(const struct receiver *self, enum submit_archive archive)
 {
     char head[8] = {0};
@@ -135,7 +141,8 @@ static bool is_archive(const struct receiver *self, enum submit_archive archive)
     return is_read && foreign_guess(&source, &guess, NULL) == 0 && guess != FOREIGN_UNKNOWN;
 }
 
-/* Of a field with one part. Many office files are zip archives, so their names decide. */
+/* Returns whether the only part of a field is a plain file. Many office files are zip archives, so
+ * documents are recognised by their names. */
 static bool is_plain(const struct receiver *self, enum submit_archive archive)
 {
     const char *path = self->fields[archive].path;

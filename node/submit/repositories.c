@@ -1,3 +1,5 @@
+/* repositories: each project is named after its repository. Names must stay distinct when letter
+ * case is folded, so a repeated name gets a number. */
 #include "node/submit/repositories.h"
 
 #include "proto/base/array.h"
@@ -10,14 +12,14 @@
 
 #define FOLDED_MAX (2 * LAYOUT_NAME_MAX)
 
-/* A name that was given, as names are compared, and the number for the next one like it: a class
- * sends hundreds that are called the same. */
+/* A project name in use, and the number to try for its next duplicate. Remembering the number
+ * matters because a class may send hundreds of repositories with the same name. */
 struct used_name {
     char folded[FOLDED_MAX];
     unsigned next;
 };
 
-/* In the order of their folded names. */
+/* The names in use, sorted by their folded form. */
 struct names {
     struct used_name **items;
     size_t count;
@@ -28,7 +30,8 @@ static int by_folded_name(const void *folded, const void *item)
     return strcmp(folded, (*(struct used_name *const *)item)->folded);
 }
 
-/* Where it is, or belongs. */
+/* Returns whether a name is in use. Sets `*at` to its index, or to the index at which to insert
+ * it. */
 static bool find_folded(const struct names *self, const char *folded, size_t *at)
 {
     *at = array_lower_bound(folded, self->items, self->count, sizeof *self->items, by_folded_name);
@@ -58,8 +61,8 @@ static void names_fini(struct names *self)
     free(self->items);
 }
 
-/* Returns owned: the project's own name, or with a number behind it where that is taken. Names are
- * given in the order of the request, so that the first of two has the plain one. */
+/* Returns an owned project name for `raw`, with a number appended if the name is taken. Names are
+ * assigned in the order of the request, so the first project keeps the plain name. */
 static char *make_unique_name(struct names *self, const char *raw)
 {
     char clean[LAYOUT_NAME_MAX + 1];
@@ -84,7 +87,7 @@ static int by_name(const void *a, const void *b)
                   ((const struct intake_project *)b)->name);
 }
 
-/* What may be told again of text that is no URL which we take: it may hold a password. */
+/* Returns a rejected URL for display, or a placeholder if the URL might contain a password. */
 static const char *redact_url(const char *url)
 {
     return strpbrk(url, "@?#") || strlen(url) > GIT_URL_MAX ? "(a URL that may contain a secret)"

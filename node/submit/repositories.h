@@ -1,8 +1,8 @@
-/* repositories: what a request that names repositories becomes: projects with names, still to be
- * cloned. Pure.
+/* repositories: turns the URLs of a submission into named projects that have yet to be cloned. It
+ * does no I/O.
  *
- * The evaluation's owner clones them after the 202 (node/eval/clones.h). Here it is only judged
- * what can be judged at once, the URLs: one that is wrong is a failed project beside the others. */
+ * The evaluation's leader clones them after the 202 response (node/eval/clones.h). Only the URLs
+ * are checked here. An invalid URL becomes a failed project, and the other projects still run. */
 #ifndef NODE_SUBMIT_REPOSITORIES_H
 #define NODE_SUBMIT_REPOSITORIES_H
 
@@ -10,10 +10,12 @@
 #include "runner/git/url.h"
 #include "runner/intake/intake.h"
 
-/* Fills `out` (intake_result_fini in any case) with a project a URL, by name; those that are to be
- * cloned have a source, and neither bundle nor failure. `token_for`: the first of them, whose host
- * is the one that sees the token. Errors: the first URL's, if there is none, or if that URL is
- * invalid and the token would go to another host in its place. */
+/* Fills `out` with one project for each URL, sorted by name. Call intake_result_fini() even after
+ * an error. A project to be cloned has a source, but neither a bundle nor a failure. `token_for`
+ * gets the first valid URL, whose host alone receives the token.
+ *
+ * Fails with the error of the first URL if no URL is valid, or if the first is invalid and the
+ * token would go to another host in its place. */
 int repositories_name(const struct git_request *request, const struct git_hosts *hosts,
                       struct intake_result *out, struct git_url *token_for,
                       struct err *err) ERR_CHECKED;

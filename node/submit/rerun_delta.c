@@ -1,4 +1,10 @@
-/* The submission that runs an evaluation again: which projects it has, and what is kept. */
+/* rerun_delta: builds the initial document of a rerun from the earlier evaluation and an optional
+ * new upload. It does no I/O.
+ *
+ * Each uploaded project replaces the earlier project of the same student, or is added. For
+ * unchanged projects, the plan (the list of modules) and the results that need not run again are
+ * copied into the new document. The mesh then runs only the modules without a result. The control
+ * projects, which are the empty project and the solution, stay at the end of the list. */
 #include "node/doc/doc_copy.h"
 #include "node/doc/doc_runs.h"
 #include "node/marks/names.h"
@@ -14,38 +20,40 @@
 
 #include <string.h>
 
-#define NO_LEADER_BALLOT ((struct ballot){.epoch = 1}) /* what was kept is no leader's work */
+/* The ballot (a leader's term) of copied plans and results, which no leader of the rerun
+ * produced. */
+#define NO_LEADER_BALLOT ((struct ballot){.epoch = 1})
 #define VERSIONS_LOST    "the earlier versions of its packages could not be kept, and are chosen again"
 #define NO_EFFECT        " has no effect: a rerun keeps the earlier value; upload again to change it"
 
 /* One project of the new evaluation. */
 struct entry {
     struct doc_project project;
-    const struct doc_project *sent; /* what came for it now; NULL: nothing */
-    int64_t earlier;                /* its place in the earlier evaluation; -1: it is new */
+    const struct doc_project *sent; /* the newly uploaded version, or NULL */
+    int64_t earlier;                /* the index in the earlier evaluation; -1 for a new project */
     bool is_changed;
-    bool is_named;  /* by the request */
-    char *own_name; /* of a new project, which may have a namesake; else NULL */
-    char *remark;   /* the remark on what was sent; or NULL */
+    bool is_named;  /* the request lists it in "projects" */
+    char *own_name; /* owned: the unique name of a new project; else NULL */
+    char *remark;   /* owned: tells the user how the upload was used; or NULL */
 };
 
 struct rerun {
     const struct doc *earlier;
     const struct rerun_request *request;
     const struct doc_req *sent;
-    struct entry *entries; /* by name */
-    size_t count;          /* without the controls, which follow */
+    struct entry *entries; /* sorted by name */
+    size_t count;          /* excludes the control projects, which follow in `entries` */
 };
 
-/* ---- which projects -------------------------------------------------------------------------- */
+/* ---- the list of projects -------------------------------------------------------------------- */
 
 static bool is_same_tree(const struct doc_project *a, const struct doc_project *b)
 {
     return doc_hash_is_set(&a->tree) && memcmp(&a->tree, &b->tree, sizeof a->tree) == 0;
 }
 
-/* Says whether a project is to run again although nothing of it was sent: in whole, or (is_failed)
- * what did not pass. */
+/* Returns whether the request selects a project to run again even if its files are unchanged. With
+ * `is_failed`, that applies only to its modules that did not pass. */
 static bool is_wanted(const struct rerun *self, const struct entry *entry)
 {
     if (self->request->project_count > 0)
@@ -53,7 +61,8 @@ static bool is_wanted(const struct rerun *self, const struct entry *entry)
     return self->request->is_failed || self->sent->project_count == 0;
 }
 
-/* A repository that could not be cloned may be there now. But a rerun has no token. */
+/* Lets a repository be cloned again if its clone failed, since it may be available now. A clone
+ * that lacked access is not retried, because a rerun has no token. */
 static void retry_clone(const struct rerun *self, struct entry *entry)
 {
     uint32_t p = (uint32_t)entry->earlier;
@@ -67,7 +76,8 @@ static void retry_clone(const struct rerun *self, struct entry *entry)
         source->is_clusters && req->is_lasting && doc_hash_is_set(&req->secret);
 }
 
-/* The project keeps its name, and all that a platform has said of its student. */
+/* Applies an upload to an existing project. The project keeps its name, and the student's data from
+ * a learning platform. */
 static void take_sent(const struct rerun *self, struct entry *entry, const struct doc_project *sent)
 {
     const struct doc_project before = entry->project;
@@ -90,7 +100,8 @@ static void take_sent(const struct rerun *self, struct entry *entry, const struc
         entry->project.student = sent->student;
 }
 
-/* A namesake gets the id behind the name, as in one download with both. */
+/* Adds an uploaded project that matches no earlier one. If its name is taken, the student's id is
+ * appended, as it would be if both projects were in one upload. */
 static void add_new(struct rerun *self, const struct doc_project *sent, json_t *taken)
 {
     struct entry *entry = &self->entries[self->count++];
@@ -157,7 +168,8 @@ static int find_named(struct rerun *self, struct err *err)
     return 0;
 }
 
-/* No node has the values any more. */
+/* Checks that the request supplies all secret variables of the earlier evaluation again, because
+ * their values are not stored. */
 static int check_env(const struct rerun *self, struct err *err)
 {
     const struct doc_words before = self->earlier->req->env, now = self->sent->env;
@@ -174,7 +186,7 @@ static int check_env(const struct rerun *self, struct err *err)
     return 0;
 }
 
-/* ---- what is kept ---------------------------------------------------------------------------- */
+/* ---- reused plans and results ---------------------------------------------------------------- */
 
 static bool has_passed(const struct doc_rec *rec)
 {
@@ -188,7 +200,8 @@ static bool is_kept(const struct doc_rec *rec, bool is_wanted)
     return rec && rec->blame != BLAME_CLUSTER && (!is_wanted || has_passed(rec));
 }
 
-/* A complete run is kept, or runs again, as a whole, and its second run with it. */
+/* Returns whether all modules of `run` can keep their results. Such a group runs together, so it is
+ * kept or repeated as a whole, along with its second run (without hidden tests). */
 static bool is_run_kept(const struct doc *doc, const struct doc_plan *plan, uint32_t run,
                         bool is_wanted)
 {
@@ -203,7 +216,7 @@ static void keep_results(const struct rerun *self, uint32_t p, const struct doc_
                          bool is_wanted, struct doc_rec *recs, struct delta *out)
 {
     for (uint32_t m = 0, parts; m < plan->module_count; m += parts) {
-        parts = (uint32_t)parts_count(plan, m); /* a file is kept, or runs again, as a whole */
+        parts = (uint32_t)parts_count(plan, m); /* all parts are kept, or none */
         owned_mem struct parts_result *joined =
             parts > 1 ? parts_join(self->earlier, plan->p, m, parts) : NULL;
         const struct doc_rec *rec = joined      ? &joined->whole
@@ -224,14 +237,15 @@ static void keep_results(const struct rerun *self, uint32_t p, const struct doc_
     }
 }
 
-/* A plan stays where something of it does: what runs anew as a whole is prepared anew. */
+/* Copies the reusable results of project `p` to `out`, with its plan. If all modules run again, the
+ * plan is dropped, so that the project is prepared again. */
 static void keep_plan_and_results(const struct rerun *self, uint32_t p, struct doc_plan *plans,
                                   struct doc_rec *recs, struct delta *out)
 {
     const struct entry *entry = &self->entries[p];
     const struct doc_plan *plan =
         entry->earlier >= 0 ? doc_plan(self->earlier, (uint32_t)entry->earlier) : NULL;
-    /* A control runs once for these tests, unless it could not be set up. */
+    /* A control project runs again only if its setup failed. */
     bool wanted =
         p < self->count ? is_wanted(self, entry) : plan && plan->setup.outcome != OUTCOME_NONE;
     if (!plan || self->request->options || entry->is_changed ||
@@ -250,10 +264,10 @@ static void keep_plan_and_results(const struct rerun *self, uint32_t p, struct d
     to->ballot = NO_LEADER_BALLOT;
 }
 
-/* ---- what people are told -------------------------------------------------------------------- */
+/* ---- remarks for the user -------------------------------------------------------------------- */
 
 struct rows {
-    struct doc_ignored *list; /* of DOC_IGNORED_MAX */
+    struct doc_ignored *list; /* has a capacity of DOC_IGNORED_MAX */
     size_t count;
 };
 
@@ -273,7 +287,8 @@ static bool is_replaced(const struct rerun *self, const char *folder)
     return entry && entry->is_changed;
 }
 
-/* Rows without a path are about an upload as a whole, which is gone. */
+/* Returns whether a remark of the earlier evaluation no longer applies. A remark without a path
+ * describes the earlier upload as a whole, so any new upload outdates it. */
 static bool is_outdated(const struct rerun *self, const struct doc_ignored *row)
 {
     if (strcmp(row->why, VERSIONS_LOST) == 0 || strstr(row->why, NO_EFFECT))
@@ -298,7 +313,8 @@ static void add_rows(const struct rerun *self, struct rows *to, const struct doc
             add_row(to, earlier[i].path, earlier[i].why);
 }
 
-/* Returns owned. It names the folder or file where the project's name does not tell it. */
+/* Returns an owned remark on how an uploaded project was used. It names the uploaded folder or file
+ * if that differs from the project's name. */
 static char *describe_sent(const struct rerun *self, const struct entry *entry)
 {
     const char *folder = self->request->folder;
@@ -345,9 +361,11 @@ static void remark_on_ignored_options(const struct rerun *self, struct rows *to)
         add_row(to, "", "the option test_timeout_s" NO_EFFECT);
 }
 
-/* ---- all of it ------------------------------------------------------------------------------- */
+/* ---- the new document ------------------------------------------------------------------------ */
 
-/* Returns `doc_project.kept` of a project of which `kept_results` stay. */
+/* Lets an unchanged project run again with its earlier recipe (its setup) and package versions.
+ * `kept_results` counts its reused results. Returns the value for `doc_project.kept`, which is 0 if
+ * no recipe is kept. */
 static uint32_t keep_recipe(const struct rerun *self, const struct entry *entry,
                             size_t kept_results, struct rerun_kept *kept, struct rows *new_remarks)
 {
@@ -362,8 +380,9 @@ static uint32_t keep_recipe(const struct rerun *self, const struct entry *entry,
     return row;
 }
 
-/* Projects are detected as they were before. The exceptions are options that need recipes, and
- * changed files with options of their own, which only save the upload of a new evaluation. */
+/* A rerun normally detects the setup of projects by the earlier evaluation's rules. It takes the
+ * current rules if its options need recipes, or if it sends changed files with new options: that is
+ * really a new evaluation with a smaller upload. */
 static void choose_rules(const struct rerun *self, struct doc_req *req)
 {
     const struct doc_req *sent = self->sent;
@@ -399,7 +418,7 @@ static struct doc_req renew_request(const struct rerun *self)
     return req;
 }
 
-/* Copies the whole: what it consists of is borrowed. */
+/* Assembles the document from borrowed pieces, and makes a deep copy of it in `out`. */
 static void build_delta(const struct rerun *self, struct delta *out)
 {
     const struct doc_req *before = self->earlier->req;

@@ -1,3 +1,7 @@
+/* rerun_match: matching takes one pass for each kind of key, from the most to the least reliable. A
+ * pass indexes the unpaired projects of both sides in hash tables (JSON objects), and pairs two
+ * projects only if their key is unique on each side. A "platform" is the learning platform from
+ * which the projects were downloaded. */
 #include "node/submit/rerun_match.h"
 
 #include "node/marks/student.h"
@@ -7,14 +11,14 @@
 
 #include <string.h>
 
-#define AMBIGUOUS (-1) /* in a table, in the place of a project's number */
+#define AMBIGUOUS (-1) /* replaces a project's index in a table if several have the key */
 
-/* In the order in which they are tried. */
+/* The keys by which projects are paired, in the order in which they are tried. */
 enum key { KEY_ID, KEY_DISPLAY_NAME, KEY_DISPLAY_NAME_FOLDED, KEY_NAME_FOLDED, KEYS };
 
 struct person {
     enum platform platform;
-    char *keys[KEYS]; /* that of the id can be NULL */
+    char *keys[KEYS]; /* owned; only keys[KEY_ID] can be NULL */
     bool is_paired;
 };
 
@@ -31,7 +35,7 @@ struct match {
 
 /* ---- keys ------------------------------------------------------------------------------------ */
 
-/* Returns owned. */
+/* Returns an owned, case-folded copy of the name. */
 static char *fold_name(const char *name)
 {
     char out[2 * STUDENT_TEXT];
@@ -39,8 +43,9 @@ static char *fold_name(const char *name)
     return mem_strdup(out);
 }
 
-/* Returns owned, or NULL. Where Blackboard's title of the assignment ends and the user name begins
- * depends on who else is in a download, so both together are the id. */
+/* Returns the student's platform and id as an owned key, or NULL. In Blackboard's file names, the
+ * boundary between the assignment's title and the user name depends on the other files of a
+ * download, so both together serve as the id. */
 static char *id_key(const struct doc_project *project, const struct student *student)
 {
     const char *platform = platform_key(student->platform);
@@ -50,7 +55,7 @@ static char *id_key(const struct doc_project *project, const struct student *stu
     return student->id[0] ? mem_printf("%s %s", platform, student->id) : NULL;
 }
 
-/* Returns owned: the numbers of the people who are not yet paired, by one of their keys. */
+/* Returns an owned table that maps `key` of each unpaired person to the person's index. */
 static json_t *index_unpaired(const struct side *side, enum key key)
 {
     json_t *table = json_object();
@@ -71,7 +76,8 @@ static size_t find_only(const json_t *table, const char *text)
                                                            : RERUN_UNMATCHED;
 }
 
-/* Projects share an id if the name of their upload happens to look like a platform's. */
+/* Discards ids that several projects share. That happens if the name of their upload merely looks
+ * like a platform's file name. */
 static void drop_shared_ids(struct side *self)
 {
     owned_json *ids = index_unpaired(self, KEY_ID);
@@ -133,7 +139,8 @@ static void pair_by(struct match *self, enum key key)
     }
 }
 
-/* In "corrections/ana" and in "ana/code" intake cannot tell which folder is the student's. */
+/* Tries each component of the only project's path as a name. In "corrections/ana" and "ana/code",
+ * unpacking cannot tell which folder names the student. */
 static void pair_by_folder(struct match *self, const char *folder)
 {
     owned_json *display_names = index_unpaired(&self->earlier, KEY_DISPLAY_NAME_FOLDED);

@@ -1,9 +1,10 @@
-/* rerun_match: which projects of an upload are those of an earlier evaluation. Pure; linear time.
+/* rerun_match: finds the earlier project that each uploaded project of a rerun replaces. It does no
+ * I/O, and takes linear time.
  *
- * Projects are paired by the platform's id, then by display name, then by project name; letter case
- * does not count. Two different ids of one platform are never paired. An upload with one project
- * has two more ways: a folder on the way to its code has the name of an earlier project, or the
- * earlier evaluation has one project too, and they do not both come from a platform. */
+ * Projects are paired by the learning platform's id, then by display name, then by project name,
+ * ignoring letter case. Two different ids of one platform are never paired. An upload with a single
+ * project also matches if a folder in its path has the name of an earlier project, or if the
+ * earlier evaluation has a single project too and they do not both come from a platform. */
 #ifndef NODE_SUBMIT_RERUN_MATCH_H
 #define NODE_SUBMIT_RERUN_MATCH_H
 
@@ -11,10 +12,10 @@
 
 #define RERUN_UNMATCHED SIZE_MAX
 
-/* Writes for each project of `sent` the number of its project in `earlier`, or RERUN_UNMATCHED. No
- * number is written twice, and none of a control. `folder` is the root of the only project of
- * `sent` in its upload, or NULL.
- * Errors: ERR_UNPROCESSABLE unprocessable, if a project without an id fits several namesakes. */
+/* Sets `earlier_of[i]` to the index in `earlier` of project i of `sent`, or to RERUN_UNMATCHED.
+ * Each earlier project is matched at most once, and control projects never. If `sent` has one
+ * project, `folder` is its path in the upload, or NULL. Errors: ERR_UNPROCESSABLE if a project
+ * without an id matches several students of the same name. */
 int rerun_match(const struct doc_req *earlier, const struct doc_req *sent, const char *folder,
                 size_t *earlier_of, struct err *err) ERR_CHECKED;
 

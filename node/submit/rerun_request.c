@@ -1,3 +1,5 @@
+/* rerun_request: parses and validates the JSON of a rerun. rerun_delta.c applies it to the earlier
+ * evaluation. */
 #include "node/submit/rerun_request.h"
 
 #include "node/submit/submit_options.h"
@@ -27,7 +29,7 @@ static int read_projects(struct rerun_request *self, const json_t *list, struct 
     return count > 0 ? 0 : refuse_body(err, "projects is empty; leave it out to run all of them");
 }
 
-/* As text, since options are read from that everywhere. */
+/* Keeps the options as JSON text, which submit_options_read() parses later. */
 static int read_options(struct rerun_request *self, const json_t *value, struct err *err)
 {
     if (!json_is_object(value))
@@ -99,7 +101,7 @@ int rerun_request_read(struct rerun_request *self, const char *text, size_t len,
 int rerun_request_take_changes(struct rerun_request *self, struct buf *options,
                                uint64_t *earlier_id, struct err *err)
 {
-    struct err later = ERR_INIT; /* the reader of the options reports it */
+    struct err later = ERR_INIT; /* ignored: submit_options_read() reports invalid JSON */
     owned_json *root = json_in_saved(buf_str(options), options->len, &later);
     json_t *changes = json_object_get(root, "changes");
     if (!changes)

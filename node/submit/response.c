@@ -1,3 +1,5 @@
+/* response: writes the outcome of a submission as JSON: a preview of the projects and tests that
+ * were found, an error, or the 202 with the new evaluation's id. */
 #include "node/submit/response.h"
 
 #include "node/report/document.h"
@@ -41,11 +43,11 @@ static void put_ignored(struct json_out *out, const struct doc_req *req)
     json_out_close_array(out);
 }
 
-/* Projects that cannot run come first. */
+/* Writes the remarks on the upload, beginning with the projects that cannot run. */
 static void put_remarks(struct json_out *out, const struct doc_req *req)
 {
     json_out_key_array(out, "remarks");
-    for (size_t i = 0; i < req->project_count; i++) /* the solution too */
+    for (size_t i = 0; i < req->project_count; i++) /* includes the model solution */
         if (req->projects[i].failure)
             put_row(out, req->projects[i].name, req->projects[i].failure);
     for (size_t i = 0; i < req->remark_count; i++)
@@ -89,7 +91,8 @@ static void send_problem(struct http_exchange *x, const struct submit_outcome *o
     http_reply_problem_fields(x, &outcome->err, &field, outcome->field != NULL);
 }
 
-/* A request that repeats an idempotency key has not been unpacked, and gets no digest. */
+/* With the option `exact`, writes the hash of the project's file tree. A retry that was recognised
+ * by its Idempotency-Key has not been unpacked, and gets no hash. */
 static void put_tree(struct json_out *out, const struct submit *submit)
 {
     char hex[HASH_HEX];

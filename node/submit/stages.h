@@ -7,41 +7,45 @@
 
 #define STAGE_AGAIN 1 /* from finish(): begin the same stage again */
 
-/* Both functions return 0, or an error that refuses the submission. A stage ends the submission in
- * another way by setting `outcome.kind`. */
+/* One stage of a submission. Both functions return 0, or an error that refuses the submission. A
+ * stage can also end the submission by setting `outcome.kind`. */
 struct submit_stage {
-    /* May set an effect in `out`; if it does not, the next stage begins. */
+    /* Starts the stage. It may request I/O by setting an effect in `out`; otherwise the next stage
+     * begins at once. */
     int (*begin)(struct submit *self, const struct submit_facts *facts, struct submit_effect *out,
                  struct err *err);
-    /* When the effect has returned. */
+    /* Receives the effect's result. May be NULL if `begin` never sets an effect. */
     int (*finish)(struct submit *self, const struct submit_event *event,
                   const struct submit_facts *facts, struct err *err);
 };
 
-/* stages_accept.c */
+/* stages_accept.c: check that the request is allowed and is not a retry; store its files, and give
+ * the evaluation to the mesh. */
 extern const struct submit_stage stage_admit;
 extern const struct submit_stage stage_look_up_key;
 extern const struct submit_stage stage_store;
 extern const struct submit_stage stage_announce;
 extern const struct submit_stage stage_preview;
 
-/* stages_unpack.c */
+/* stages_unpack.c: turn archives, URLs or the programs of a stress test into projects. */
 extern const struct submit_stage stage_unpack_projects;
 extern const struct submit_stage stage_unpack_tests;
 extern const struct submit_stage stage_unpack_solution;
 extern const struct submit_stage stage_name_repositories;
 extern const struct submit_stage stage_pack_programs;
 
-/* stages_survey.c */
+/* stages_survey.c: detect the format of the instructor's tests, extract a solution from them, and
+ * conceal the answers in them. */
 extern const struct submit_stage stage_survey;
 extern const struct submit_stage stage_derive_solution;
 extern const struct submit_stage stage_conceal;
 
-/* stages_check.c */
+/* stages_check.c: validate the settings, and add the empty project and the solution as control
+ * runs. */
 extern const struct submit_stage stage_check;
 extern const struct submit_stage stage_add_controls;
 
-/* stages_rerun.c */
+/* stages_rerun.c: take files and results from an earlier evaluation. */
 extern const struct submit_stage stage_read_changed, stage_read_earlier;
 extern const struct submit_stage stage_read_logs;
 extern const struct submit_stage stage_fetch_base;
@@ -49,8 +53,9 @@ extern const struct submit_stage stage_find_earlier;
 extern const struct submit_stage stage_merge_earlier;
 extern const struct submit_stage stage_fetch_kept;
 
-/* submit_request.c: fills `out` (delta_fini) with the request of the new document, also after an
- * error. Errors: ERR_UNAVAILABLE "mesh-upgrading". */
+/* submit_request.c: builds the request with which the new document begins. `out` needs delta_fini()
+ * even after an error. Errors: ERR_UNAVAILABLE "mesh-upgrading", ERR_UNPROCESSABLE
+ * "python-missing". */
 extern const struct submit_stage stage_build_request;
 int submit_request_build(const struct submit *self, const struct submit_facts *facts,
                          struct delta *out, struct err *err) ERR_CHECKED;

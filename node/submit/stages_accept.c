@@ -1,5 +1,7 @@
-/* The first and the last stages of a submission: may it be made, was it made before, and how it
- * becomes durable. */
+/* stages_accept: the first and last stages of a submission. The first stages check that it is
+ * allowed, and recognise a retry by its Idempotency-Key. The last stages store the bundles (the
+ * projects' files) and secrets on this node, and announce the evaluation to the mesh, which
+ * replicates it. */
 #include "node/submit/stages.h"
 
 #include "proto/base/mem.h"
@@ -35,8 +37,9 @@ const struct submit_stage stage_admit = {.begin = admit_submission};
 
 /* ---- the Idempotency-Key --------------------------------------------------------------------- */
 
-/* One key of one user gives the same id on every node. An evaluation that was refused, or cancelled
- * before anything ran, has used up its id; the key then stands for the next one. */
+/* Derives the evaluation's id from the user and the key, so that a retry gets the same id on every
+ * node. An evaluation that was refused, or cancelled before anything ran, has used up its id;
+ * `draws` then selects the key's next id. */
 static uint64_t id_of_key(const struct submit *self)
 {
     owned_mem char *name =
@@ -67,7 +70,8 @@ static int on_key(struct submit *self, const struct submit_event *event,
     if (doc && doc->req && memcmp(&doc->req->body, &self->input.digest, sizeof(struct hash)) != 0)
         return err_refuse(err, ERR_UNPROCESSABLE, "idempotency-key-reused",
                           "this Idempotency-Key belongs to another request");
-    /* The first request may have met the deadline, or used the last attempt itself. */
+    /* Do not refuse a retried hand-in yet: its first request may have met the deadline, or may
+     * itself have used the last attempt. */
     if (event->standing == MESH_UNSURE && self->input.refusal.code)
         return err_refuse(err, ERR_UNAVAILABLE, "unavailable",
                           "this hand-in has arrived before, and is not confirmed yet");
@@ -128,7 +132,7 @@ static int store_blobs(struct submit *self, const struct submit_facts *facts,
     return 0;
 }
 
-/* From here on, only the sealed blob has the secrets. */
+/* Wipes the plaintext secrets. From here on, they exist only in the encrypted blob. */
 static int on_stored(struct submit *self, const struct submit_event *event,
                      const struct submit_facts *facts, struct err *err)
 {
@@ -148,14 +152,16 @@ const struct submit_stage stage_store = {store_blobs, on_stored};
 
 #define OLD_ORDER " runs a release before 0.3.0, so a network partition may change this result"
 
-/* Selects the order of final results, and names a node that prevents the lasting one. A rerun
- * inherits neither the order nor that remark. */
+/* Sets `is_lasting` if all nodes support it. That selects the order among competing final results
+ * under which a network partition cannot change the result. Otherwise a remark names the outdated
+ * node. A rerun inherits neither the flag nor the remark. */
 static void choose_order(struct submit *self, const struct submit_facts *facts)
 {
     struct doc_req *req = &self->announced_req;
     size_t count = 0;
     req->is_lasting = facts->version >= DOC_VERSION_LASTING;
-    /* Earlier releases would give marks to these projects of a rerun, so they must not get it. */
+    /* Earlier releases would give marks to projects that could not be fully cloned. Setting the
+     * flag keeps such a rerun from those releases. */
     for (size_t p = 0; p < req->project_count; p++)
         req->is_lasting |= req->projects[p].lacks.access || req->projects[p].lacks.submodule;
     self->remarks = mem_resize(self->remarks, req->remark_count + 1, sizeof *self->remarks);
@@ -172,7 +178,8 @@ static void choose_order(struct submit *self, const struct submit_facts *facts)
     req->remark_count = count;
 }
 
-/* The evaluations of an assignment are in no list, and have their order in `hand_in`. */
+/* Returns the request's `order_ms`, its sort key in lists (order.h). The evaluations of an
+ * assignment appear in no list, and have their order in `hand_in`. */
 static uint64_t place_in_lists(const struct doc_req *req, const struct submit_facts *facts)
 {
     bool is_ordered = req->is_lasting && !req->hand_in.assignment && facts->find_order;

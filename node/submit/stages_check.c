@@ -26,7 +26,8 @@ static int check_controls(const struct submit *self, const struct given *given, 
                       "tests, so there is nothing to check");
 }
 
-/* The paths of repositories are known only after they are cloned. */
+/* Checks that each path of the option `paths` exists in the upload. Repositories are not checked,
+ * because their files are known only after cloning. */
 static int check_paths(struct submit *self, struct err *err)
 {
     const struct doc_options *options = &self->input.options.doc;
@@ -97,7 +98,8 @@ static struct intake_project take_project(struct intake_result *from)
     return project;
 }
 
-/* The form's field wins over the key of testmesh.ini. Returns false if there is neither. */
+/* Finds the model solution: the form's field "solution", or else the one that testmesh.ini names.
+ * Returns false if there is neither. */
 static bool find_solution(struct submit *self, struct intake_project *out)
 {
     const struct intake_project *tests = tests_of(self);
@@ -122,7 +124,7 @@ static bool find_solution(struct submit *self, struct intake_project *out)
 static int add_controls(struct submit *self, const struct submit_event *event,
                         const struct submit_facts *facts, struct err *err)
 {
-    /* No project has a bracket in its name (layout_name_clean()). */
+    /* These names cannot clash, because layout_name_clean() allows no brackets in project names. */
     static const char *const names[DOC_CONTROLS] = {"[empty]", "[solution]"};
     struct intake_result *controls = &self->controls;
     (void)facts;

@@ -1,5 +1,9 @@
-/* The stages of a rerun that need the earlier evaluation. It is asked for before and after the
- * unpacking, because it may change or be deleted meanwhile. */
+/* stages_rerun: the stages of a submission that use an earlier evaluation.
+ *
+ * Before unpacking, they read its setup logs for the package versions, and fetch the files to which
+ * an upload of changes applies. After unpacking, they merge the upload with it, and fetch the
+ * bundles (projects' files) that the rerun reuses. The evaluation is looked up both times, because
+ * it may change or be deleted meanwhile. */
 #include "node/submit/stages.h"
 
 #include "node/store/ext.h"
@@ -47,7 +51,7 @@ static int look_up_earlier(struct submit *self, const struct submit_facts *facts
     (void)facts;
     (void)err;
     self->input.rerun.asked = &self->input.options;
-    /* Only the unpacking and the reading of logs need the first answer. */
+    /* The first lookup is skipped if there is neither an archive to unpack nor a log to read. */
     if (*self->stage == &stage_find_earlier || self->input.has_archive[SUBMIT_PROJECTS] ||
         !self->input.rerun.options)
         *out = (struct submit_effect){.kind = SUBMIT_ASK, .id = self->input.rerun_of};
@@ -93,7 +97,8 @@ static int read_changed(struct submit *self, const struct submit_event *event,
     return check_earlier(self, event, err) ? err->code : find_changed(self, event->doc, err);
 }
 
-/* A new evaluation takes only files from the earlier one. */
+/* For a new evaluation that uploads only changed files. It takes the other files from the earlier
+ * evaluation, but no results. */
 const struct submit_stage stage_read_changed = {look_up_changed, read_changed};
 
 static int read_earlier(struct submit *self, const struct submit_event *event,
@@ -103,7 +108,8 @@ static int read_earlier(struct submit *self, const struct submit_event *event,
     (void)facts;
     if (check_earlier(self, event, err))
         return err->code;
-    /* A class stays a class when one late submission comes: its folder of tests is not theirs. */
+    /* Treat a single late project as part of its class, so that a folder of tests beside it is not
+     * taken for the student's own. */
     size_t count = doc_student_count(event->doc->req);
     if (input->options.layout == INTAKE_LAYOUT_AUTO && count > 1)
         input->options.layout = INTAKE_LAYOUT_CLASS;
@@ -189,7 +195,8 @@ static int on_earlier(struct submit *self, const struct submit_event *event,
 
 const struct submit_stage stage_find_earlier = {look_up_earlier, on_earlier};
 
-/* The merge is pure, but it marks the earlier class. As an effect it can leave the event loop. */
+/* The merge does no I/O, but it computes the marks of the whole earlier class. It is an effect so
+ * that it can run outside the event loop. */
 static int merge_earlier(struct submit *self, const struct submit_facts *facts,
                          struct submit_effect *out, struct err *err)
 {

@@ -1,5 +1,7 @@
-/* The stages that ask for the formats of an instructor's tests (survey.h), and take the archives
- * that the survey has written. */
+/* stages_survey: the stages around the survey, a sandboxed job that detects the format of an
+ * instructor's tests (survey.h). The first stage writes the job's input (the "question") and reads
+ * its report. The other two unpack the archives that the job may have written: a model solution,
+ * and the tests with their answers concealed. */
 #include "node/submit/stages.h"
 
 #include "proto/base/ini.h"
@@ -19,7 +21,7 @@ static bool has_own_solution(const struct submit *self, const struct given *give
     return self->input.has_archive[SUBMIT_SOLUTION] || doc_hash_is_set(&given->solution.bundle);
 }
 
-/* ---- the question ---------------------------------------------------------------------------- */
+/* ---- running the survey ---------------------------------------------------------------------- */
 
 struct question {
     struct json_out json;
@@ -42,7 +44,7 @@ static void put_question(const struct submit *self, const struct given *given, s
     uint32_t asked_timeout_s = self->input.options.test_timeout_s;
     struct question question = {0};
     struct json_out *json = &question.json;
-    struct err ignored = ERR_INIT; /* stage_check refuses such settings */
+    struct err ignored = ERR_INIT; /* stage_check reports invalid settings later */
     json_out_init(json, out);
     json_out_open_object(json);
     json_out_key_bool(json, "has_real_runners", self->rules >= DOC_MARKING_REAL_RUNNERS);
@@ -99,7 +101,7 @@ static int on_report(struct submit *self, const struct submit_event *event,
 
 const struct submit_stage stage_survey = {start_survey, on_report};
 
-/* ---- its archives ---------------------------------------------------------------------------- */
+/* ---- the survey's archives ------------------------------------------------------------------- */
 
 static struct submit_effect make_unpack_effect(enum submit_archive archive)
 {
@@ -109,7 +111,7 @@ static struct submit_effect make_unpack_effect(enum submit_archive archive)
                                   .intake = {.layout = INTAKE_LAYOUT_WHOLE}};
 }
 
-/* A solution that the instructor sends or names wins. */
+/* Unpacks the solution that the survey has extracted, unless the instructor has supplied one. */
 static int unpack_solution(struct submit *self, const struct submit_facts *facts,
                            struct submit_effect *out, struct err *err)
 {

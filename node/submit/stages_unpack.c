@@ -1,4 +1,6 @@
-/* The stages that turn archives, URLs and programs into projects. */
+/* stages_unpack: the stages of a submission that turn its archives, repository URLs or stress test
+ * programs into projects. The results go to `submit.unpacked`. An "overlay" is the instructor's
+ * tests, which are laid over each project. */
 #include "node/submit/stages.h"
 
 #include "node/submit/repositories.h"
@@ -24,8 +26,9 @@ static enum submit_archive archive_of(const struct submit *self)
     return *self->stage == &stage_unpack_tests ? SUBMIT_TESTS : SUBMIT_SOLUTION;
 }
 
-/* Listed bundles are for `pytest --mesh`. They have other tree hashes, so a rerun begins to list
- * only where it keeps no results, and takes the new rules (rerun_delta.c). */
+/* Returns whether the project's bundle gets a listing of its files, against which `pytest --mesh`
+ * can later send only changes. A listing changes the tree's hash, so a rerun adds one only if it
+ * reuses no results and takes the current rules (rerun_delta.c). */
 static bool needs_listing(const struct submit *self, const struct submit_facts *facts)
 {
     const struct submit_input *input = &self->input;
@@ -37,7 +40,8 @@ static bool needs_listing(const struct submit *self, const struct submit_facts *
                                        input->rerun.options && !self->changed.has_overlay);
 }
 
-/* An exact tree may have byte code, which could stand in for an instructor's tests. */
+/* Returns whether the option `exact` is allowed. An exact tree may contain bytecode, which could
+ * run in place of an instructor's tests. */
 static bool may_be_exact(const struct submit *self)
 {
     const struct submit_input *input = &self->input;
@@ -110,7 +114,7 @@ const struct submit_stage stage_unpack_projects = {unpack_archive, on_unpacked};
 const struct submit_stage stage_unpack_tests = {unpack_archive, on_unpacked};
 const struct submit_stage stage_unpack_solution = {unpack_archive, on_unpacked};
 
-/* The leader clones them after the acceptance. */
+/* Only names the projects. The evaluation's leader clones them after it has been accepted. */
 static int name_repositories(struct submit *self, const struct submit_facts *facts,
                              struct submit_effect *out, struct err *err)
 {

@@ -6,7 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* In the order of a tree: by the bytes of their names. */
+/* Indexes into `search_programs`, sorted by name, because a bundle's files must be in that
+ * order. */
 static const size_t order[SEARCH_PROGRAMS] = {3, 0, 1, 2};
 
 static int add_program(struct bundle_writer *writer, const char *name,
@@ -33,8 +34,9 @@ static int write_programs(struct bundle_writer *writer, const struct stress_requ
     return code;
 }
 
-/* A search that comes again with another tested program finds the others compiled: its home is
- * chosen by its name. */
+/* Returns an owned project name that depends on all programs but the tested one. The name selects
+ * the preferred node, so a search with a corrected program finds the others already compiled
+ * there. */
 static char *name_of(const struct stress_request *request)
 {
     struct hash_state state;

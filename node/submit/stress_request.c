@@ -1,3 +1,5 @@
+/* stress_request: validates the programs and limits of a stress test, fills in the defaults, and
+ * hashes the result so that a retry can be recognised. */
 #include "node/submit/stress_request.h"
 
 #include "proto/base/json.h"
@@ -6,7 +8,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define REQUIRED_PROGRAMS 3 /* of the programs */
+#define REQUIRED_PROGRAMS 3 /* generator, reference and tested; the checker is optional */
 
 static int refuse_body(struct err *err, const char *what)
 {
@@ -74,7 +76,7 @@ static int read_number(int64_t *out, size_t number, const json_t *value, struct 
                       numbers[number].name, min, max);
 }
 
-/* ---- all of it ------------------------------------------------------------------------------- */
+/* ---- the whole body -------------------------------------------------------------------------- */
 
 static int read_field(struct stress_request *self, int64_t *values, const char *key,
                       const json_t *value, struct err *err)

@@ -1,3 +1,6 @@
+/* submit: runs the stages of a submission in order. A step finishes the stage whose effect (a
+ * request for I/O) has returned, and then begins further stages until one needs an effect or
+ * decides the outcome. */
 #include "node/submit/submit.h"
 
 #include "node/submit/stages.h"
@@ -33,7 +36,8 @@ static void advance_stage(struct submit *self, int rc)
         self->stage++;
 }
 
-/* An abandoned submission still has to learn whether the mesh has accepted it. */
+/* Passes an effect's result to its stage. An abandoned submission ignores results, except that it
+ * must still learn whether the mesh has accepted it. */
 static void finish_stage(struct submit *self, const struct submit_event *event,
                          const struct submit_facts *facts)
 {

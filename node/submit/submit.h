@@ -1,10 +1,11 @@
-/* submit: a submission from its input to its acceptance, as a pure step machine.
+/* submit: the state machine that takes a submission from its input to an accepted evaluation.
  *
- *     look up its key -> unpack -> survey -> check -> store the bundles -> announce it to the mesh
+ *     recognise a retry -> unpack -> detect the tests' format -> check -> store -> announce
  *
- * Each kind of submission is a row of stages in submit.c, unless the caller supplies a row. At most
- * one effect is outstanding at a time, and every effect returns, so SUBMIT_EXIT comes when nothing
- * refers to the machine any more. submit_job.h performs the effects. */
+ * The machine does no I/O. submit_step() takes an event and returns an effect, which submit_job.h
+ * performs and answers with the next event. Each kind of submission is a list of stages in
+ * submit.c, unless the caller supplies a list. At most one effect is outstanding at a time, and
+ * every effect returns, so SUBMIT_EXIT comes when nothing refers to the machine any more. */
 #ifndef NODE_SUBMIT_SUBMIT_H
 #define NODE_SUBMIT_SUBMIT_H
 
@@ -18,11 +19,11 @@
 struct submit_facts {
     uint64_t now_ms; /* wall clock */
     uint64_t random;
-    uint64_t free_id;   /* a random id that no document has */
-    unsigned version;   /* of documents: the newest that all members know */
-    const char *oldest; /* the address of a member that knows no newer one; NULL for DOC_VERSION */
-    struct doc_words pythons; /* as in doc_req */
-    uint32_t services;        /* likewise */
+    uint64_t free_id;         /* a random id that no document has */
+    unsigned version;         /* the newest document version that all members support */
+    const char *oldest;       /* the address of a member that limits `version`; or NULL */
+    struct doc_words pythons; /* the Python versions that the mesh offers */
+    uint32_t services;        /* the set of services for tests that the mesh offers */
     uint64_t module_timeout_ms;
     struct git_hosts git_hosts;
     /* Returns `order_ms` for a new request (order.h), and changes nothing. May be NULL. */
@@ -47,26 +48,27 @@ enum submit_effect_kind {
 
 struct submit_bundle {
     struct hash hash;
-    const char *path; /* for SUBMIT_STORE */
+    const char *path; /* for SUBMIT_STORE: the archive of a project's files */
     bool is_base; /* for SUBMIT_FETCH: keep it from repacking until the exit; one bundle at most */
 };
 
-/* Borrows from the machine until the effect has returned. */
+/* A request for I/O. Its kind says which fields are set. It borrows from the machine until the
+ * effect has returned. */
 struct submit_effect {
     enum submit_effect_kind kind;
     uint64_t id;
     enum submit_archive archive;
-    bool is_of_survey;         /* the survey has written that archive */
-    struct intake_spec intake; /* without paths and limits */
+    bool is_of_survey;         /* `archive` was written by the survey, not uploaded */
+    struct intake_spec intake; /* how to unpack; the caller adds file paths and limits */
     const struct hash *base;   /* the bundle for `intake.base_path`; or NULL */
-    const struct hash *patch;  /* likewise for `intake.patch_path` */
-    const struct hash *log;    /* of a set-up */
+    const struct hash *patch;  /* the bundle for `intake.patch_path`; or NULL */
+    const struct hash *log;    /* the blob with a project's setup log */
     const struct intake_project *tests;
     const char *question;
     const struct stress_request *programs;
     const struct submit_bundle *bundles; /* all different within an archive */
     size_t bundle_count;
-    const struct secret *secret; /* to be sealed with the input's digest; or NULL */
+    const struct secret *secret; /* to be encrypted, bound to the input's digest; or NULL */
     const struct delta *delta;
     const struct rerun_request *rerun;
     const struct doc *earlier; /* `doc` of the event, and valid only as long as that */
@@ -74,11 +76,12 @@ struct submit_effect {
 
 enum submit_event_kind {
     SUBMIT_START,
-    SUBMIT_RETURN,  /* of the outstanding effect */
+    SUBMIT_RETURN,  /* the outstanding effect has completed */
     SUBMIT_ABANDON, /* nobody waits for the outcome; once, after SUBMIT_START */
 };
 
-/* Borrowed for the step. */
+/* The input of a step, borrowed for the call. enum submit_effect_kind lists the fields that each
+ * effect returns. */
 struct submit_event {
     enum submit_event_kind kind;
     const struct err *err; /* why the effect failed; or NULL */
@@ -88,9 +91,9 @@ struct submit_event {
     unsigned retry_s;
     const char *report;
     struct intake_result *unpacked; /* the machine may take its content, and zero it */
-    struct delta *merged;           /* likewise */
+    struct delta *merged;           /* the machine may take this content too */
     const struct hash *missing;     /* the first bundle that no node has; or NULL */
-    struct hash secret;             /* the sealed blob; or none */
+    struct hash secret;             /* the blob with the encrypted secrets; or zeros */
 };
 
 struct submit_outcome {
@@ -106,7 +109,7 @@ struct submit_outcome {
     unsigned replicas;
     struct err err;
     const char *field; /* static: the field that `err` is about; or NULL */
-    unsigned retry_s;  /* 0: not known */
+    unsigned retry_s;  /* the value for Retry-After; 0 if unknown */
 };
 
 /* Starts as zeros, with `input` filled in before SUBMIT_START. */
@@ -121,27 +124,27 @@ struct submit {
     const struct submit_stage *const *stage;
     enum submit_effect_kind outstanding;
     bool is_abandoned;
-    unsigned draws;                /* of ids that were taken */
-    struct intake_result controls; /* in the order of enum doc_control */
+    unsigned draws;                /* how many ids have turned out to be in use */
+    struct intake_result controls; /* the empty project and the solution (enum doc_control) */
     struct opt_list env_names;
-    struct buf question;      /* of the survey */
-    enum doc_marking rules;   /* chosen for the survey; the mesh may change afterwards */
-    char *top_name;           /* for a project at the top of the archive */
+    struct buf question;      /* the survey's input, as JSON */
+    enum doc_marking rules;   /* the marking rules, fixed at the survey even if the mesh changes */
+    char *top_name;           /* the name for a project at the top of the archive */
     struct git_url token_url; /* the first repository: only its host gets the token */
     struct hash base;         /* the bundle that tests inherit from */
     uint64_t base_id;         /* the evaluation with the tests to inherit from; or 0 */
     struct {
-        struct doc_base base; /* its own bundle if it is no patch */
+        struct doc_base base; /* the base of its patch, or else the project's own bundle */
         struct hash patch;
         bool is_listed;
         bool has_overlay;
     } changed;                 /* the only project of the earlier evaluation; or zero */
-    const struct doc *earlier; /* of a rerun; set only within one step */
+    const struct doc *earlier; /* the evaluation to rerun; set only within one step */
     struct submit_bundle *bundles;
     struct secret secret; /* borrows from the input */
     struct hash sealed;
     struct doc_ignored *remarks; /* of `announced_req`; owns only the list */
-    char *old_order;             /* the text of one of them; or NULL */
+    char *old_order;             /* owned: the remark about an outdated node; or NULL */
     struct doc_req announced_req;
     struct delta announced;
 };
@@ -149,7 +152,7 @@ struct submit {
 struct submit_effect submit_step(struct submit *self, const struct submit_event *event,
                                  const struct submit_facts *facts);
 
-/* Frees, in any state. */
+/* Frees everything that the machine owns. Allowed in any state. */
 void submit_fini(struct submit *self);
 
 #endif

@@ -1,3 +1,7 @@
+/* submit_grading: the settings are applied in layers, of which the later ones win: the defaults,
+ * the report of the survey (the job that detects the tests' format), testmesh.ini, and the
+ * request's options. An invalid value refuses the submission, whereas an unknown key only adds a
+ * note. */
 #include "node/submit/submit_grading.h"
 
 #include "node/prepare/variables.h"
@@ -13,7 +17,8 @@
 
 #define FIELDS         "file tests solution name by options layout projects env"
 #define TIMEOUT_MAX_MS 86400000u
-#define SURVEY_PATH    "tests" /* of its notes: a rerun drops those without a path */
+/* The path for notes about the tests. They need one, since a rerun drops notes without a path. */
+#define SURVEY_PATH "tests"
 
 static_assert(PLACEMENT_MAX <= DOC_PLACEMENT_MAX, "a document holds the rules");
 
@@ -56,7 +61,7 @@ bool submit_read_points(const char *text, uint32_t *milli)
         if (*text < '0' || *text > '9' || ++digits > 12)
             return false;
         if (is_fraction && ++decimals > 3)
-            continue; /* finer than is counted */
+            continue; /* digits beyond thousandths are ignored */
         value = value * 10 + (uint64_t)(*text - '0');
     }
     for (; decimals < 3; decimals++)
@@ -65,7 +70,7 @@ bool submit_read_points(const char *text, uint32_t *milli)
     return digits > 0 && value <= DOC_POINTS_MAX;
 }
 
-/* A row that begins with the name of a file needs a test module of that name. */
+/* If the row's key begins with a .py file, checks that there is such a test module. */
 static int check_file(const struct submit_grading *self, const struct ini_row *row, struct err *err)
 {
     const char *parts = strstr(row->key, "::");
@@ -88,7 +93,7 @@ static int check_file(const struct submit_grading *self, const struct ini_row *r
     return refuse_row(self, row, why, err);
 }
 
-/* "+2" and "2 extra" are extra credit. */
+/* Parses a value of [points]. "+2" and "2 extra" both mean extra credit. */
 static bool read_points_value(const char *value, struct doc_points *out)
 {
     const char *number = value + (value[0] == '+');
@@ -101,7 +106,8 @@ static bool read_points_value(const char *value, struct doc_points *out)
            (*word == '\0' || strcasecmp(word, "extra") == 0);
 }
 
-/* These copy `what`, and return false if the list is full. */
+/* This function and the next add a rule for the tests that `what` names. They copy `what`, and
+ * return false if the list is full. */
 static bool add_points(struct submit_grading *self, const char *what, struct doc_points row)
 {
     if (self->doc.point_count == DOC_GRADING_ROWS)
@@ -225,7 +231,8 @@ static void note_unknown(struct submit_grading *self, const struct ini_row *row)
         add_note(self, self->path, mem_printf("line %u: %s", row->line, why));
 }
 
-/* The survey has checked the values that Python reads. */
+/* Applies one row of testmesh.ini. Values that only Python code reads have been checked by the
+ * survey. */
 static int take_row(void *arg, const struct ini_row *row, struct err *err)
 {
     struct submit_grading *self = arg;
@@ -325,13 +332,13 @@ static int add_placement(struct submit_grading *self, const char *key, const cha
                : 0;
 }
 
-/* The text at a place of one of its lists; NULL behind the last. */
+/* Returns the string at index `at` of the survey's array `key`, or NULL past its end. */
 static const char *text_at(const json_t *survey, const char *key, size_t at)
 {
     return json_string_value(json_array_get(json_object_get(survey, key), at));
 }
 
-/* Before testmesh.ini, which wins. */
+/* Applies the survey's report. This comes before testmesh.ini, which overrides it. */
 static int take_survey(struct submit_grading *self, const json_t *survey, struct err *err)
 {
     const char *text = NULL;
@@ -361,7 +368,7 @@ static int take_survey(struct submit_grading *self, const json_t *survey, struct
     return rc ? rc : take_survey_rows(self, survey, err);
 }
 
-/* ---- all of it ------------------------------------------------------------------------------- */
+/* ---- combining the sources ------------------------------------------------------------------- */
 
 static int take_given(struct submit_grading *self, const struct given *given, struct err *err)
 {
@@ -395,7 +402,7 @@ static int take_given(struct submit_grading *self, const struct given *given, st
                                   "[hidden] hides nothing");
     struct err why = ERR_INIT;
     int rc = ini_read(given->settings, take_row, self, &why);
-    if (rc == ERR_INVALID) /* the reader's own: it knows no file */
+    if (rc == ERR_INVALID) /* a syntax error, whose message lacks the file's name */
         return err_refuse(err, ERR_UNPROCESSABLE, "bad-settings", "%.200s, %s", self->path,
                           why.text);
     *err = rc ? why : *err;

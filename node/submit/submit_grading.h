@@ -1,5 +1,6 @@
-/* submit_grading: how a submission's tests count, from its options, from the testmesh.ini that
- * came with the tests, and from their survey. Pure. */
+/* submit_grading: determines how a submission is marked: points, hidden tests, time limits and the
+ * scale. It combines the request's options, the instructor's testmesh.ini, and the survey that
+ * detected the tests' format (survey.h). It does no I/O. */
 #ifndef NODE_SUBMIT_SUBMIT_GRADING_H
 #define NODE_SUBMIT_SUBMIT_GRADING_H
 
@@ -7,7 +8,8 @@
 #include "proto/base/opt.h"
 #include "runner/intake/given.h"
 
-#define SUBMIT_TEST_TIMEOUT_MS 30000 /* of a test of the instructor's, where nothing is said */
+/* The default time limit for one of the instructor's tests. */
+#define SUBMIT_TEST_TIMEOUT_MS 30000
 
 struct submit_note {
     char *path;
@@ -16,32 +18,32 @@ struct submit_note {
 
 struct submit_grading {
     struct opt_list variables; /* NAME=VALUE, of the section [env] */
-    char *python;              /* the value of that key; or NULL */
-    char *setup;               /* likewise */
-    char as_of[DOC_DATE_TEXT]; /* likewise; or "" */
-    uint32_t services;         /* the set that this key names */
-    struct doc_grading doc;    /* borrows from the rest, and from what it was made of */
-    bool is_said;              /* false: `doc` says nothing, and a document needs none */
+    char *python;              /* the key `python` of testmesh.ini, or NULL */
+    char *setup;               /* the key `setup`, or NULL */
+    char as_of[DOC_DATE_TEXT]; /* the key `as_of`, or "" */
+    uint32_t services;         /* the key `services`, as a bit set */
+    struct doc_grading doc;    /* the result; borrows from the other fields and from `given` */
+    bool is_said;              /* `doc` has settings, so the document must store it */
     struct opt_list formats;
-    struct opt_list listed; /* as in struct doc_grading, even if no test is hidden */
+    struct opt_list listed; /* the test functions that the survey found */
     struct buf placement;
-    struct buf keys; /* that formats read, each with a space in front */
+    struct buf keys; /* further ini keys that the formats read, each after a space */
     struct doc_points *points;
     struct doc_hidden *hidden;
     uint32_t *runs;
     size_t point_capacity;
     size_t hidden_capacity;
-    struct submit_note *notes; /* for the user: what was not understood */
+    struct submit_note *notes; /* remarks for the user, such as unknown keys */
     size_t note_count;
     size_t note_capacity;
-    const char *path;             /* of the file at hand */
-    const char *solution_problem; /* with its key `solution`; or NULL */
-    unsigned inherited_line;      /* as in struct given */
+    const char *path;             /* the path of testmesh.ini, for messages */
+    const char *solution_problem; /* why its key `solution` is invalid; or NULL */
+    unsigned inherited_line;      /* its first line that comes from the previous tests; or 0 */
 };
 
-/* `given`: what came with the tests, borrowed for as long as `self` lives; NULL for no tests.
- * Options win over the file. To be ended by submit_grading_fini() in any case. Errors:
- * ERR_UNPROCESSABLE "bad-settings" with file and line, or "tests-refused". */
+/* Initializes `self`. `given` describes the instructor's tests, or is NULL without any; it must
+ * outlive `self`. Options override testmesh.ini. Call submit_grading_fini() even after an error.
+ * Errors: ERR_UNPROCESSABLE "bad-settings" with file and line, or "tests-refused". */
 int submit_grading_read(struct submit_grading *self, const struct given *given,
                         const struct submit_options *options, struct err *err) ERR_CHECKED;
 
@@ -51,7 +53,7 @@ bool submit_grading_inherits(const struct submit_grading *self, unsigned line);
 /* Adds a note about the tests as a whole. Copies `text`. */
 void submit_grading_note(struct submit_grading *self, const char *text);
 
-/* Notes the names of form fields that nobody reads: one may be a known name with a slip. */
+/* Adds a note for each unknown form field, with a suggestion if the name looks like a typo. */
 void submit_grading_note_fields(struct submit_grading *self, const struct opt_list *names);
 
 /* Notes the time limits of the request that exceed `limit_ms`, the node's limit of a module. */
@@ -61,7 +63,7 @@ void submit_grading_note_limit(struct submit_grading *self, uint32_t timeout_s, 
  * cause is an older node, unless the rules are inherited from the tests that these replace. */
 void submit_grading_note_rules(struct submit_grading *self, bool is_inherited);
 
-/* Adds the warning that secret variables are no secret to the projects. */
+/* Adds the warning that the projects' code can read the secret variables. */
 void submit_grading_note_env(struct submit_grading *self);
 
 void submit_grading_fini(struct submit_grading *self);

@@ -1,3 +1,7 @@
+/* submit_job: performs the I/O of a submission. handle_event() gives an event to the state machine,
+ * together with the current state of the mesh, and starts the effect that the machine returns. The
+ * effect's completion is the next event. Unpacking and surveys (jobs that detect the format of
+ * tests) first wait in a queue that all submissions share. */
 #include "node/submit/submit_job.h"
 
 #include "node/doc/doc_view.h"
@@ -36,15 +40,15 @@ struct submit_job {
     submit_job_done_fn *done;
     void *arg;
 
-    struct submit_effect effect; /* the outstanding one */
+    struct submit_effect effect; /* the effect in progress */
     struct unpack_entry entry;
     struct intake *intake;
     struct survey *survey;
-    unsigned slot;           /* of the survey, from 0 */
-    size_t callbacks;        /* that SUBMIT_FETCH or SUBMIT_STORE waits for */
-    struct err failure;      /* of SUBMIT_FETCH or SUBMIT_STORE */
+    unsigned slot;           /* the survey's index in `is_slot_busy` */
+    size_t callbacks;        /* completions that SUBMIT_FETCH or SUBMIT_STORE still waits for */
+    struct err failure;      /* the error of SUBMIT_FETCH or SUBMIT_STORE */
     struct opt_list fetched; /* the paths of the bundles that SUBMIT_FETCH verified */
-    struct hash pinned;      /* a base; or none */
+    struct hash pinned;      /* the bundle that pin_base() protects; or zeros */
     struct hash secret;      /* the blob that SUBMIT_STORE wrote; or none */
 };
 
@@ -86,7 +90,8 @@ struct submit_job *submit_job_new(struct backend *backend, struct err *err)
     return self;
 }
 
-/* Replaces the pin. `base` may be none. */
+/* Keeps the store from repacking `base`, the bundle to which a patch applies, and releases the
+ * previous pin. A zero hash only releases. */
 static void pin_base(struct submit_job *self, const struct hash *base)
 {
     struct store *store = self->backend->config.store;
@@ -124,8 +129,8 @@ char *submit_job_archive_path(const struct submit_job *self, enum submit_archive
 
 /* ---- effects --------------------------------------------------------------------------------- */
 
-/* Each function that performs an effect ends in one call of step(), now or later. That call may
- * free the submission. */
+/* Each function that performs an effect ends in one call of handle_event(), now or later. That call
+ * may free the submission. */
 static void handle_event(struct submit_job *self, struct submit_event event);
 
 static const struct err *failure_or_null(const struct err *err)
@@ -249,8 +254,8 @@ static void pack_programs(struct submit_job *self)
 
 struct merging {
     struct pool_job job;
-    struct submit_job *owner;  /* its effect does not change meanwhile */
-    const struct doc *earlier; /* owned: doc_view.h */
+    struct submit_job *owner;  /* its `effect` stays unchanged while the thread reads it */
+    const struct doc *earlier; /* an owned snapshot (doc_view.h) */
     struct delta merged;
     struct err err;
     int rc;
@@ -405,7 +410,8 @@ static bool needs_secret(const struct submit_job *self)
            (!doc->fence || is_replica(doc->fence, host_self(config->host)));
 }
 
-/* Bundles that no document names are collected later. */
+/* Deletes an unneeded secret, and reports the outcome. Unused bundles are left to the store's
+ * garbage collection. */
 static void finish_job(struct submit_job *self)
 {
     const struct submit *submit = &self->submit;

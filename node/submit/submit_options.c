@@ -1,3 +1,5 @@
+/* submit_options: each option is first offered to submit_run_read(), which knows the options for
+ * running tests. The remaining options, on unpacking and marking, are parsed here. */
 #include "node/submit/submit_options.h"
 
 #include "node/doc/arena.h"
@@ -39,7 +41,7 @@ int submit_check_by(const char *text, struct err *err)
 {
     size_t count = 0;
     for (const char *at = text; *at; at++)
-        count += ((unsigned char)*at & 0xc0) != 0x80; /* of UTF-8, where a character begins */
+        count += ((unsigned char)*at & 0xc0) != 0x80; /* skips UTF-8 continuation bytes */
     return count <= BY_MAX
                ? 0
                : err_refuse(err, ERR_UNPROCESSABLE, "unprocessable",
@@ -61,7 +63,7 @@ bool submit_read_layout(const char *word, enum intake_layout *out)
     return false;
 }
 
-/* How the upload is understood, and how the instructor's tests count. */
+/* Parses an option on unpacking or marking. Any other name is refused, with a suggestion. */
 static int read_grading(struct submit_options *self, const char *name, const json_t *value,
                         struct err *err)
 {

@@ -1,4 +1,5 @@
-/* submit_options: the `options` field of a submission, read and checked. */
+/* submit_options: parses and validates the JSON in the field `options` of a submission, before
+ * anything is unpacked. It does no I/O. */
 #ifndef NODE_SUBMIT_SUBMIT_OPTIONS_H
 #define NODE_SUBMIT_SUBMIT_OPTIONS_H
 
@@ -11,21 +12,23 @@
 enum submit_own { SUBMIT_OWN_UNSET, SUBMIT_OWN_SKIP, SUBMIT_OWN_COUNT, SUBMIT_OWN_KEEP };
 
 struct submit_options {
-    struct doc_options doc; /* borrows from `arena` */
+    struct doc_options doc; /* the options for running tests; borrows from `arena` */
     enum submit_own own_tests;
-    uint32_t test_timeout_s; /* 0: unsaid, as are the next ones */
+    uint32_t test_timeout_s; /* this field and the next three are 0 if not given */
     uint32_t scale;
     bool trusts_tests;
     enum intake_layout layout;
-    bool is_exact;       /* as in intake_spec; not stored */
-    bool has_solution;   /* the form has that field */
+    bool is_exact;       /* the option `exact`, for unpacking (intake_spec); not stored */
+    bool has_solution;   /* the form has the field "solution" */
     struct arena *arena; /* owned; or NULL */
 };
 
-/* Says whether `text` can tell who asked: at most 100 characters. Errors: ERR_UNPROCESSABLE. */
+/* Checks that the field "by", the sender's name, has at most 100 characters. Errors:
+ * ERR_UNPROCESSABLE. */
 int submit_check_by(const char *text, struct err *err) ERR_CHECKED;
 
-/* Reads the word of a form's field or an option. False for anything but a layout's name. */
+/* Parses the name of an archive's layout: auto, one, class or whole. Returns false for other text
+ * and for NULL. */
 bool submit_read_layout(const char *word, enum intake_layout *out);
 
 /* Reads a JSON object: the options above, and the options of submit_run.h.

@@ -16,7 +16,7 @@ static int refuse_path(struct err *err, const char *path, const char *why)
                       why);
 }
 
-/* Returns owned. */
+/* Returns an owned copy with forward slashes, and without a leading "./" or trailing slashes. */
 static char *normalize_path(const char *text)
 {
     char *path = mem_strdup(text);

@@ -1,4 +1,5 @@
-/* submit_paths: the option `paths` of a submission: which test modules run. Pure. */
+/* submit_paths: parses the option `paths` of a submission, which selects the test modules to
+ * run. */
 #ifndef NODE_SUBMIT_SUBMIT_PATHS_H
 #define NODE_SUBMIT_SUBMIT_PATHS_H
 
@@ -6,8 +7,9 @@
 #include "proto/base/err.h"
 #include "proto/base/json.h"
 
-/* Reads a list of files and folders, each as people write it: "./tests/", "tests\test_a.py". `out`
- * gets them as they are in a project, in `arena`. Errors: ERR_UNPROCESSABLE "bad-option". */
+/* Parses a JSON list of files and folders, accepting forms such as "./tests/" and
+ * "tests\test_a.py". `out` gets normalized paths relative to the project, allocated in `arena`.
+ * Errors: ERR_UNPROCESSABLE "bad-option". */
 int submit_paths_read(struct doc_words *out, struct arena *arena, const json_t *list,
                       struct err *err) ERR_CHECKED;
 

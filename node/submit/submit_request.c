@@ -1,4 +1,6 @@
-/* What a submission becomes: the request that its document begins with. */
+/* submit_request: builds the `struct doc_req` with which a new evaluation's document begins: its
+ * projects, options, marking and remarks. It also chooses the version of the rules by which every
+ * node will run the evaluation, which depends on the oldest release in the mesh. */
 #include "node/submit/stages.h"
 
 #include "node/doc/doc_copy.h"
@@ -7,7 +9,8 @@
 
 #include <string.h>
 
-/* Borrows from the submission, and owns its lists. */
+/* The request under construction. It owns its arrays, and borrows their texts from the
+ * submission. */
 struct draft {
     struct doc_req req;
     struct doc_grading grading;
@@ -19,7 +22,8 @@ struct draft {
     char *older; /* the remark about a node of an earlier release; or NULL */
 };
 
-/* The controls follow the projects. */
+/* Returns an owned array of the projects, followed by the controls (the empty project and the
+ * solution). */
 static struct doc_project *make_projects(const struct submit *self)
 {
     const struct intake_result *result = &self->unpacked[SUBMIT_PROJECTS];
@@ -45,7 +49,8 @@ static struct doc_project *make_projects(const struct submit *self)
     return projects;
 }
 
-/* What does not fit in is one more row, which says how much. Returns owned. */
+/* Returns the notes as an owned array of rows. A last row counts the notes that do not fit, plus
+ * `more` that were dropped earlier. `*rest` gets that row's owned text, or NULL. */
 static struct doc_ignored *make_rows(const struct intake_note *notes, size_t count, size_t more,
                                      char **rest, size_t *row_count)
 {
@@ -62,7 +67,8 @@ static struct doc_ignored *make_rows(const struct intake_note *notes, size_t cou
     return rows;
 }
 
-/* What the settings of the tests leave unclear comes first: somebody meant something by it. */
+/* Puts the notes on the tests' settings before the other remarks. They matter most, because they
+ * may show that a setting does not have its intended effect. */
 static void add_notes(struct draft *self, const struct submit_grading *grading)
 {
     size_t count = grading->note_count < DOC_IGNORED_MAX ? grading->note_count : DOC_IGNORED_MAX;
@@ -78,7 +84,8 @@ static void add_notes(struct draft *self, const struct submit_grading *grading)
     self->req.remark_count = count + kept;
 }
 
-/* Says whether the first rules of marking would ignore something that was asked for. */
+/* Returns whether the marking uses a feature that the oldest rules, which have no seed, would
+ * ignore. */
 static bool needs_seed(const struct doc_grading *grading)
 {
     for (size_t i = 0; i < grading->point_count; i++)
@@ -88,13 +95,15 @@ static bool needs_seed(const struct doc_grading *grading)
            doc_has_format(grading) || grading->placement || doc_has_real_runners(grading);
 }
 
-/* While a mesh is upgraded, nodes of both releases run what both of them understand. A node of an
- * earlier release would show a limited user's evaluation as the staff's. */
+/* Chooses the newest rules that all nodes understand, so that both releases can work during an
+ * upgrade. A request that older nodes would misread gets newer rules anyway. For example, they
+ * would show a limited user's evaluation as the staff's. */
 static void choose_rules(struct draft *self, const struct submit *submit,
                          const struct submit_facts *facts)
 {
     struct doc_user user = access_user_of(&submit->input.viewer);
-    /* An older node may have joined since the unpacking; it must not get a listed bundle. */
+    /* An older node may have joined since the unpacking. It must not get a bundle with a file
+     * listing. */
     bool keeps_rules = submit->input.kind == SUBMIT_RERUN && submit->changed.is_listed;
     bool has_recipes =
         facts->version >= DOC_VERSION_RECIPES || (self->projects[0].is_listed && !keeps_rules);
@@ -199,7 +208,8 @@ static void draft_fini(struct draft *self)
     free(self->older);
 }
 
-/* A refusal lets the caller choose another mode at once, and leaves no failed evaluation. */
+/* The option `mirror` needs the caller's minor version of Python. Refusing it here lets the caller
+ * choose another mode at once, and leaves no failed evaluation. */
 static int check_mirror(const struct doc_req *req, struct err *err)
 {
     const char *python = req->options.python;

@@ -1,3 +1,5 @@
+/* submit_run: parses the options for running tests. An option's row in `doc_options_rows` gives its
+ * type, limits and error message, and the row's `form` selects the parser. */
 #include "node/submit/submit_run.h"
 
 #include "node/doc/arena.h"
@@ -10,7 +12,7 @@
 #include <assert.h>
 #include <string.h>
 
-#define EARLIER_ARGS_MAX 32 /* that nodes of earlier releases pass on */
+#define EARLIER_ARGS_MAX 32 /* the most pytest arguments that earlier releases pass on */
 
 static int refuse_option(struct err *err, const char *name, const char *why)
 {
@@ -73,7 +75,7 @@ static int read_plain(struct doc_option_value *out, struct arena *arena,
 static int read_variables(struct doc_words *out, struct arena *arena, const json_t *value,
                           struct err *err)
 {
-    json_t *object = (json_t *)(uintptr_t)value; /* its iterator changes nothing */
+    json_t *object = (json_t *)(uintptr_t)value; /* iterating does not modify the object */
     size_t count = 0;
     if (!json_is_object(object) || json_object_size(object) > DOC_WORDS_MAX)
         return refuse_option(err, "variables",

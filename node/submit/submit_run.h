@@ -1,5 +1,6 @@
-/* submit_run: the options of a submission that its document stores, read and checked by the
- * table of node/doc/doc_options.h. Pure. */
+/* submit_run: parses and validates the options that say how a submission's tests run, such as
+ * pytest's arguments. The document stores them, and node/doc/doc_options.h describes them in a
+ * table. It does no I/O. */
 #ifndef NODE_SUBMIT_SUBMIT_RUN_H
 #define NODE_SUBMIT_SUBMIT_RUN_H
 
@@ -17,7 +18,8 @@ void submit_run_put_names(struct buf *out);
 /* Says whether a node of an earlier release would misread the request. */
 bool submit_run_needs_rules(const struct doc_req *req);
 
-/* Returns the name of an option, or of an instructor's key, that needs recipes; or NULL. */
+/* Returns the name of an option or testmesh.ini key in `req` that nodes before DOC_VERSION_RECIPES
+ * do not support, or NULL. */
 const char *submit_run_find_recipe_key(const struct doc_req *req);
 
 /* Checks the options against the instructor's tests, if the request has any. Errors:

@@ -1,3 +1,5 @@
+/* submitter: derives a submitter's id with a keyed hash, and counts remaining work by walking the
+ * unfinished evaluations in this node's store. */
 #include "node/submit/submitter.h"
 
 #include "node/request/request.h"
@@ -7,10 +9,10 @@
 #include <sodium.h>
 #include <string.h>
 
-#define FORWARDED_MAX 16 /* headers that are looked at */
-#define NETWORK_BYTES 8  /* of an IPv6 address: the rest is the client's to choose */
+#define FORWARDED_MAX 16 /* further X-Forwarded-For headers are ignored */
+#define NETWORK_BYTES 8  /* the IPv6 prefix that counts; a client can choose the rest */
 
-/* ---- who it is ------------------------------------------------------------------------------- */
+/* ---- identity -------------------------------------------------------------------------------- */
 
 static void find_client(const struct backend *backend, const struct http_exchange *x,
                         uint8_t out[CLIENT_BYTES])
@@ -51,11 +53,11 @@ struct submitter submitter_of(const struct backend *backend, const struct http_e
     return (struct submitter){.id = id ? id : 1, .is_address = !user[0]};
 }
 
-/* ---- what waits ------------------------------------------------------------------------------ */
+/* ---- remaining work -------------------------------------------------------------------------- */
 
 struct backlog {
-    uint64_t who;  /* of this submitter's evaluations; 0: of all … */
-    uint64_t node; /* … that this node leads */
+    uint64_t who;  /* selects the evaluations of this submitter */
+    uint64_t node; /* if `who` is 0, selects the evaluations that this node leads */
     uint64_t modules;
     uint64_t unprepared;
 };
@@ -66,7 +68,7 @@ static void count_project(const struct doc *doc, uint32_t p, struct backlog *sel
     if (doc_project_is_complete(doc, p))
         return;
     self->unprepared += !plan;
-    self->modules += !plan; /* at least */
+    self->modules += !plan; /* a project whose modules are unknown counts as one */
     for (uint32_t m = 0; plan && m < plan->module_count; m++)
         self->modules += !doc_result(doc, p, m);
 }

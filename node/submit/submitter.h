@@ -1,25 +1,26 @@
-/* submitter: who sends an evaluation, and how much of theirs waits already.
+/* submitter: identifies the sender of an evaluation for fair scheduling and admission control.
  *
- * Turns are shared between submitters, and only one who has very much waiting is refused more. A
- * submitter is an account, a token, or else an address (client.h), behind which there may be a
- * whole classroom. It travels with the evaluation as a number that follows from these and from the
- * cluster's key, which reveals neither. */
+ * Submitters take turns, and only a submitter with a very large backlog is refused more work. A
+ * submitter is an account, a token, or else an IP address (client.h), which a whole classroom may
+ * share. The evaluation stores a hash of this identity under the mesh key, which reveals
+ * neither. */
 #ifndef NODE_SUBMIT_SUBMITTER_H
 #define NODE_SUBMIT_SUBMITTER_H
 
 #include "node/request/backend.h"
 
 struct submitter {
-    uint64_t id; /* as doc_req.who: never 0 */
+    uint64_t id; /* stored as doc_req.who; never 0 */
     bool is_address;
 };
 
 struct submitter submitter_of(const struct backend *backend, const struct http_exchange *x);
 
-/* What is left of the evaluations of one submitter, in the whole mesh. */
+/* Returns the number of unfinished modules of the submitter `id` in the whole mesh. */
 uint64_t submitter_waiting(const struct backend *backend, uint64_t id);
 
-/* The projects whose modules are not known yet, of the evaluations that this node leads. */
+/* Returns the number of projects whose modules are not known yet, in the evaluations that this node
+ * leads. */
 uint64_t submitter_unprepared(const struct backend *backend);
 
 #endif

@@ -1,3 +1,6 @@
+/* survey: two child processes run in turn. The first extracts ("materialises") the instructor's
+ * tests into a folder. The second is a sandboxed job that inspects this folder, with its arguments
+ * in question.json, and returns the report. */
 #include "node/submit/survey.h"
 
 #include "proto/base/file.h"
@@ -9,7 +12,9 @@
 #include <sys/stat.h>
 
 #define WALL_MS 120000
-#define GROWTH  4 /* of the tests in the archive: an answer may be there twice, and encoded */
+/* The factor by which the output may exceed a project's size limit: an answer in the tests may be
+ * written twice, and encoded. */
+#define GROWTH 4
 
 struct survey {
     const struct backend_config *config;
@@ -78,7 +83,8 @@ static void on_materialised(void *arg, const struct err *failure)
         fail_survey(self, false, failure ? failure->text : err.text);
 }
 
-/* The job has another user. */
+/* Writes the job's arguments. The file must be readable by all, because the job runs as another
+ * user. */
 static int write_question(const struct survey_spec *spec, struct err *err)
 {
     owned_mem char *path = mem_printf("%s/question.json", spec->folder);

@@ -1,8 +1,9 @@
-/* survey: finds out which formats of course tests an instructor has sent.
+/* survey: detects the format of an instructor's tests, such as a Gradescope autograder, while they
+ * are being submitted.
  *
- * The tests become a tree, which runner/formats/_survey.py reads in a sandbox without running any
- * of it. If it finds a format, it also writes the tests as the projects get them, with the answers
- * concealed, and perhaps a model solution. */
+ * The tests are extracted into a folder, which runner/formats/_survey.py reads in a sandbox without
+ * running any of it. If it finds a format, it also writes the tests as the projects get them, with
+ * the answers concealed, and perhaps a model solution. */
 #ifndef NODE_SUBMIT_SURVEY_H
 #define NODE_SUBMIT_SURVEY_H
 
@@ -13,8 +14,8 @@ struct survey;
 struct survey_spec {
     const struct intake_project *tests;
     const char *question; /* JSON: the arguments of Tree in runner/formats/__init__.py */
-    const char *folder;   /* is made, and left to the caller; gets NAME.tar for each archive */
-    unsigned slot;        /* of the engine */
+    const char *folder;   /* is created for the output, NAME.tar; the caller removes it */
+    unsigned slot;        /* a free slot of the job engine */
 };
 
 /* Called once, from the loop; the survey is gone afterwards. `report` is JSON, and NULL with `err`.
@@ -26,7 +27,8 @@ typedef void survey_done_fn(void *arg, const char *report, const struct err *err
 struct survey *survey_start(const struct backend_config *config, const struct survey_spec *spec,
                             survey_done_fn *done, void *arg, struct err *err);
 
-/* Only when the node ends, after its engine: frees without calling `done`. NULL is fine. */
+/* Frees a survey without calling `done`. Allowed only at shutdown, after the job engine has
+ * stopped. Accepts NULL. */
 void survey_drop(struct survey *self_owned);
 
 #endif

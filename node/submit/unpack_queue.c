@@ -16,7 +16,8 @@ static void unlink_at(struct unpack_queue *self, struct unpack_entry **at)
     self->waiting--;
 }
 
-/* Returns where the first that may begin is linked, or NULL. */
+/* Returns the link to the first waiting entry that may start now, or NULL. Large entries leave one
+ * place free for small ones. */
 static struct unpack_entry **find_next(struct unpack_queue *self)
 {
     if (self->unpacking >= self->limit || self->unpacking + self->ahead >= UNPACK_AHEAD)
@@ -40,7 +41,7 @@ static void start_waiting(struct unpack_queue *self)
     }
 }
 
-/* Out of whatever it is in. */
+/* Removes an entry from the waiting list or from the counters, according to its state. */
 static void remove_entry(struct unpack_queue *self, struct unpack_entry *entry)
 {
     struct unpack_entry **at = &self->first;

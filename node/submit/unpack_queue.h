@@ -14,21 +14,21 @@
 #include <stdint.h>
 
 #define UNPACK_LARGE_BYTES (8u << 20)
-#define UNPACK_AHEAD       8 /* more would all be late at the replicas */
+#define UNPACK_AHEAD       8 /* more concurrent uploads would all reach their replicas late */
 
 struct unpack_entry {
     void (*begin)(void *arg); /* may call unpack_queue_finish() and unpack_queue_leave() */
     void *arg;
-    uint64_t bytes;            /* of the body */
-    struct unpack_entry *next; /* that waits */
+    uint64_t bytes;            /* the size of the upload */
+    struct unpack_entry *next; /* the next waiting entry */
     enum { UNPACK_NONE, UNPACK_WAITING, UNPACK_RUNNING, UNPACK_FINISHED } state;
 };
 
 struct unpack_queue {
-    unsigned limit; /* at least 2; with 0, nothing begins */
+    unsigned limit; /* the most entries that unpack at once: at least 2; 0 starts none */
     unsigned unpacking;
-    unsigned large; /* of those that are being unpacked */
-    unsigned ahead; /* finished, and not left */
+    unsigned large; /* how many of the `unpacking` entries are large */
+    unsigned ahead; /* entries that have finished unpacking, but have not left */
     unsigned waiting;
     struct unpack_entry *first;
 };
@@ -37,10 +37,11 @@ struct unpack_queue {
  * enters once for each of its archives. Borrows `entry` until unpack_queue_leave(). */
 void unpack_queue_enter(struct unpack_queue *self, struct unpack_entry *entry);
 
-/* The entry's archive has been unpacked. */
+/* Reports that the entry's archive is unpacked, which may start waiting entries. */
 void unpack_queue_finish(struct unpack_queue *self, struct unpack_entry *entry);
 
-/* In any state, also if the entry has never entered. */
+/* Removes the entry, which may start waiting entries. Allowed in any state, even if it never
+ * entered. */
 void unpack_queue_leave(struct unpack_queue *self, struct unpack_entry *entry);
 
 #endif

@@ -1,3 +1,7 @@
+/* upload: the HTTP side of a submission. open_form() admits the request and creates a job before
+ * the body is read, and pauses the connection if disk space must be freed first. The body then
+ * streams into the job's staging folder. upload_handle() starts the job, and on_done() responds. A
+ * search (a stress test) has a buffered JSON body instead of a form. */
 #include "node/submit/upload.h"
 
 #include "node/request/pending.h"
@@ -16,9 +20,9 @@
 struct upload {
     struct pending pending;
     struct submit_job *job;
-    int64_t wait_s;   /* hold the response so long for the result */
-    bool needs_space; /* on the disk, which it did not have at the start */
-    bool cancels;     /* the evaluation if the client leaves */
+    int64_t wait_s;   /* how long the response may wait for the final result */
+    bool needs_space; /* the disk was too full when the upload began */
+    bool cancels;     /* cancel the evaluation if the client disconnects */
     struct receiver receiver;
 };
 
@@ -29,7 +33,8 @@ static void fini(struct pending *pending)
     submit_job_free(self->job);
 }
 
-/* While the body is received, the server calls the form's abort() instead. */
+/* Called if the client disconnects after the job has started. While the body is being received, the
+ * server calls abort_form() instead. */
 static void on_gone(struct pending *pending)
 {
     submit_job_abandon(((struct upload *)pending)->job);
@@ -114,7 +119,7 @@ void upload_handle(struct http_exchange *x, void *arg)
 
 /* ---- disk space ------------------------------------------------------------------------------ */
 
-/* If there is no room, this starts the deletion of files that nobody needs. */
+/* Returns whether the upload fits on the disk. If not, this also starts evicting unneeded files. */
 static bool has_disk_space(const struct upload *self)
 {
     int64_t length = http_content_length(self->pending.request.x);
@@ -192,7 +197,8 @@ static const char *const raw_types[] = {"application/zip",
                                         JSON_TYPE,
                                         NULL};
 
-/* A body that is no form stands for the field `raw_field`. */
+/* Defines the http_form of one route. A body that is not a multipart form is treated as the field
+ * `raw_field`. */
 #define DEFINE_FORM(name, kind, raw_field)                                                         \
     static void *open_##name(struct http_exchange *x, void *arg, struct err *err)                  \
     {                                                                                              \

@@ -1,5 +1,6 @@
-/* upload: the routes that submit. They read the body into a submission (submit_job.h), and turn its
- * outcome into the response. A 202 is sent only when the submission is durable on its replicas. */
+/* upload: the handlers that create evaluations and searches (stress tests). They read the body into
+ * a submission (submit_job.h), and turn its outcome into the response. A 202 is sent only when the
+ * submission is durable on its replicas. */
 #ifndef NODE_SUBMIT_UPLOAD_H
 #define NODE_SUBMIT_UPLOAD_H
 
