@@ -74,8 +74,8 @@ struct file {
     const char *path;
     bool is_found;
     uint64_t bytes;
-    char *link;               /* a note with a symbolic link's target; NULL for a regular file */
-    struct buf start_request; /* the file's content, up to TEXT_MAX_BYTES */
+    char *link;         /* a note with a symbolic link's target; NULL for a regular file */
+    struct buf content; /* the file's content, up to TEXT_MAX_BYTES */
 };
 
 static int begin_file(void *arg, const struct tar_item *item, struct err *err)
@@ -93,10 +93,10 @@ static int begin_file(void *arg, const struct tar_item *item, struct err *err)
 static int take_content(void *arg, const char *bytes, size_t len, struct err *err)
 {
     struct file *self = arg;
-    size_t free_bytes = TEXT_MAX_BYTES - self->start.len;
+    size_t free_bytes = TEXT_MAX_BYTES - self->content.len;
     (void)err;
     if (self->is_found)
-        buf_append(&self->start, bytes, len < free_bytes ? len : free_bytes);
+        buf_append(&self->content, bytes, len < free_bytes ? len : free_bytes);
     return 0;
 }
 
@@ -111,9 +111,9 @@ static bool is_binary(const struct buf *bytes)
  * fragment would make the whole file look like another encoding. */
 static size_t whole_length(const struct file *self)
 {
-    size_t len = self->start.len;
+    size_t len = self->content.len;
     for (size_t cut = 0; cut < 4 && self->bytes > len; cut++)
-        if (utf8_is_valid(self->start.data, len - cut))
+        if (utf8_is_valid(self->content.data, len - cut))
             return len - cut;
     return len;
 }
@@ -122,9 +122,9 @@ static void put_text(const struct file *self, struct buf *to)
 {
     struct json_out out;
     owned_buf text = BUF_INIT;
-    bool is_text = !self->link && !is_binary(&self->start);
+    bool is_text = !self->link && !is_binary(&self->content);
     const char *note = self->link;
-    if (is_text && !saved_decode(buf_str(&self->start), whole_length(self), &text))
+    if (is_text && !saved_decode(buf_str(&self->content), whole_length(self), &text))
         note =
             "This file is not UTF-8. It is shown as Windows-1252, so some characters may be wrong.";
     json_out_init(&out, to);
@@ -133,7 +133,7 @@ static void put_text(const struct file *self, struct buf *to)
     json_out_key_uint(&out, "bytes", self->bytes);
     json_out_key_str(&out, "text", is_text ? buf_str(&text) : NULL);
     json_out_key_str(&out, "note", note);
-    json_out_key_bool(&out, "truncated", self->bytes > self->start.len);
+    json_out_key_bool(&out, "truncated", self->bytes > self->content.len);
     json_out_close_object(&out);
 }
 
@@ -149,7 +149,7 @@ static int put_file(const struct project_files *files, const char *path, struct 
                         path);
     if (!rc)
         put_text(&file, to);
-    buf_fini(&file.start);
+    buf_fini(&file.content);
     free(file.link);
     return rc;
 }
