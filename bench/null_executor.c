@@ -2,7 +2,7 @@
  * modules as were asked for, and each passes at once. What is left is what the mesh costs. */
 #include "bench/null_executor.h"
 
-#include "node/eval/early.h"
+#include "node/eval/early_failures.h"
 #include "node/eval/executor.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
@@ -217,7 +217,7 @@ const struct capture *executor_printed(const struct executor *self, uint64_t eva
     return NULL;
 }
 
-const struct buf *early_lines(const struct executor *executor, uint64_t eval)
+const struct buf *early_failures_lines(const struct executor *executor, uint64_t eval)
 {
     (void)executor;
     (void)eval;

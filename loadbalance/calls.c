@@ -307,7 +307,7 @@ void calls_step(struct calls *self, const struct calls_event *event, struct call
     case CALLS_NEW:
         handle_client_call(self, event, out);
         return;
-    case CALLS_ASKED:
+    case CALLS_FROM_PEER:
         handle_peer_call(self, event, out);
         return;
     case CALLS_ENDED:
@@ -316,7 +316,7 @@ void calls_step(struct calls *self, const struct calls_event *event, struct call
     case CALLS_RETURNED:
         handle_end(self, event, REMOTE, out);
         break;
-    case CALLS_GONE:
+    case CALLS_ABANDONED:
         handle_abandoned(self, event, out);
         break;
     case CALLS_LOST:

@@ -23,16 +23,16 @@
 #define CALLS_SLACK_MS 10000 /* Added to a call's time limit before a peer counts as late. */
 
 enum calls_event_kind {
-    CALLS_NEW,      /* id, limit_ms: a local client submits a call. */
-    CALLS_ASKED,    /* id, peer: a peer asks this node to run a call. */
-    CALLS_ENDED,    /* id, how: a call has ended on this node. */
-    CALLS_RETURNED, /* id, how: the peer has responded to a call. */
-    CALLS_GONE,     /* id: the requester no longer waits. */
-    CALLS_LOST,     /* peer: messages to or from this peer may have been lost. */
-    CALLS_TICK,     /* The deadline has come, or the list of peers has changed. */
+    CALLS_NEW,       /* id, limit_ms: a local client submits a call. */
+    CALLS_FROM_PEER, /* id, peer: a peer asks this node to run a call. */
+    CALLS_ENDED,     /* id, how: a call has ended on this node. */
+    CALLS_RETURNED,  /* id, how: the peer has responded to a call. */
+    CALLS_ABANDONED, /* id: the requester no longer waits. */
+    CALLS_LOST,      /* peer: messages to or from this peer may have been lost. */
+    CALLS_TICK,      /* The deadline has come, or the list of peers has changed. */
 };
 
-enum calls_how {
+enum calls_outcome {
     CALLS_DONE,
     CALLS_BUSY,   /* The peer had no free slot. */
     CALLS_FAILED, /* The node failed, not the script. */
@@ -50,7 +50,7 @@ struct calls_event {
     uint64_t id;
     uint64_t peer;
     uint32_t limit_ms;
-    enum calls_how how;
+    enum calls_outcome how;
     const struct calls_peer *peers; /* All current peers; borrowed. */
     size_t peer_count;
 };

@@ -341,7 +341,7 @@ static int open_space(struct node *self, struct err *err)
                                                    .keep_bytes = self->options.keep_bytes,
                                                    .keep_ms = self->options.keep_ms,
                                                    .is_worker = self->options.worker});
-    space_on_room(self->space, on_room, self);
+    space_add_listener(self->space, on_room, self);
     self->sweep = sweep_new(&(struct sweep_config){.base = self->base,
                                                    .store = self->store,
                                                    .host = self->host,

@@ -12,7 +12,7 @@
 #include "node/options.h"
 #include "node/repair.h"
 #include "node/scratch.h"
-#include "node/parcels/parcels.h"
+#include "node/env_transfer/parcels.h"
 #include "node/slots/slots.h"
 #include "node/unsandboxed.h"
 #include "node/way_out.h"

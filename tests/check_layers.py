@@ -27,7 +27,7 @@ NODE_ORDER = ["pool.h",
               "doc", "score", "store", "marks",  # data
               "swim", "own", "sync", "mesh", "net",  # cluster
               "prepare", "eval",  # execution
-              "host", "space", "slots", "parcels",  # daemon
+              "host", "space", "slots", "env_transfer",  # daemon
               "http", "request", "report", "submit", "metrics", "api",  # API
               "apps"]
 # Each application, and the other applications that it may use.

@@ -68,7 +68,7 @@ struct backend *api_new(const struct backend_config *config)
     follow_accounts(config);
     apps_open(self);
     page_open(self);
-    space_on_room(config->space, upload_on_room, self);
+    space_add_listener(config->space, upload_on_room, self);
     return self;
 }
 

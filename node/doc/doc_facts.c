@@ -40,7 +40,7 @@ const struct doc_fact *doc_fact_after(const struct doc *doc, const char *key)
     return at < doc->fact_count ? doc->facts[at].fact : NULL;
 }
 
-uint64_t doc_fact_next(const struct doc *doc, const char *key)
+uint64_t doc_fact_next_revision(const struct doc *doc, const char *key)
 {
     const struct doc_fact *fact = doc_fact(doc, key);
     return fact ? fact->rev + 1 : 1;

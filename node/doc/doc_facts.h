@@ -33,7 +33,7 @@ const struct doc_fact *doc_fact(const struct doc *doc, const char *key);
 const struct doc_fact *doc_fact_after(const struct doc *doc, const char *key);
 
 /* Returns the revision that the next change of a fact must have, which is 1 for a new key. */
-uint64_t doc_fact_next(const struct doc *doc, const char *key);
+uint64_t doc_fact_next_revision(const struct doc *doc, const char *key);
 
 /* Previews a change: returns a new document with the facts of `doc`, which may be NULL, merged with
  * `facts`. Free it with doc_free(). It borrows from `doc`, and is valid until `doc` changes. */

@@ -39,7 +39,7 @@ bool doc_keeps_ids(const struct doc_grading *self)
     return doc_has_real_runners(self) && (self->has_evidence || !stores_weights);
 }
 
-const char *doc_name_in(const char *module, const char *test)
+const char *doc_test_name(const char *module, const char *test)
 {
     size_t len = strlen(module);
     return strncmp(test, module, len) == 0 && strncmp(test + len, "::", 2) == 0 ? test + len + 2
@@ -52,22 +52,22 @@ static size_t measure_first_component(const char *selector)
     return separator ? (size_t)(separator - selector) : strlen(selector);
 }
 
-size_t doc_file_part(const char *selector)
+size_t doc_selector_file_len(const char *selector)
 {
     size_t len = measure_first_component(selector);
     return len >= 3 && strncmp(selector + len - 3, ".py", 3) == 0 ? len : 0;
 }
 
-size_t doc_module_part(const struct doc_grading *self, const char *selector)
+size_t doc_selector_module_len(const struct doc_grading *self, const char *selector)
 {
     size_t len = measure_first_component(selector);
     for (size_t i = 0; doc_has_format(self) && i < self->module_count; i++)
-        if (doc_names_module(selector, len, self->modules[i]))
+        if (doc_selects_module(selector, len, self->modules[i]))
             return len;
-    return doc_file_part(selector);
+    return doc_selector_file_len(selector);
 }
 
-bool doc_names_module(const char *selector, size_t len, const char *path)
+bool doc_selects_module(const char *selector, size_t len, const char *path)
 {
     size_t path_len = strlen(path);
     return len > 0 && len <= path_len && memcmp(path + path_len - len, selector, len) == 0 &&
@@ -89,32 +89,32 @@ static bool is_name_selected(const char *selector, const char *function)
     return false;
 }
 
-bool doc_names_test(const char *selector, const char *module, const char *function)
+bool doc_selects_test(const char *selector, const char *module, const char *function)
 {
     size_t file_len = measure_first_component(selector);
-    if (doc_names_module(selector, file_len, module))
+    if (doc_selects_module(selector, file_len, module))
         return selector[file_len] == '\0' || is_name_selected(selector + file_len + 2, function);
-    return doc_file_part(selector) == 0 && is_name_selected(selector, function);
+    return doc_selector_file_len(selector) == 0 && is_name_selected(selector, function);
 }
 
-bool doc_names_function(const struct doc_grading *self, const char *selector, const char *module,
-                        const char *function)
+bool doc_selects_function(const struct doc_grading *self, const char *selector, const char *module,
+                          const char *function)
 {
     if (!strchr(selector, '['))
-        return doc_names_test(selector, module, function);
-    size_t file_len = doc_module_part(self, selector);
+        return doc_selects_test(selector, module, function);
+    size_t file_len = doc_selector_module_len(self, selector);
     owned_mem char *without_case =
         mem_strndup(selector, file_len + strcspn(selector + file_len, "["));
-    return doc_names_test(without_case, module, function);
+    return doc_selects_test(without_case, module, function);
 }
 
-const struct doc_hidden *doc_hidden_by(const struct doc_grading *self, const char *module,
-                                       const char *test)
+const struct doc_hidden *doc_find_hiding_rule(const struct doc_grading *self, const char *module,
+                                              const char *test)
 {
     const struct doc_hidden *found = NULL;
-    const char *name = doc_name_in(module, test), *function = name ? name : "";
+    const char *name = doc_test_name(module, test), *function = name ? name : "";
     for (size_t i = 0; self && i < self->hidden_count; i++)
-        if (doc_names_test(self->hidden[i].what, module, function) && (!found || found->is_named))
+        if (doc_selects_test(self->hidden[i].what, module, function) && (!found || found->is_named))
             found = &self->hidden[i];
     return found;
 }

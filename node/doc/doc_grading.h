@@ -28,7 +28,7 @@ struct arena;
 
 /* The module ".hidden/PATH" is the hidden part of the module PATH. A rule that selects PATH applies
  * to both. */
-#define DOC_TWIN ".hidden/"
+#define DOC_HIDDEN_PREFIX ".hidden/"
 
 /* A rule that assigns points. `what` is its selector: a module ("tests/test_calc.py"), a function
  * ("tests/test_calc.py::test_add", or without the module), or a marker ("@slow"). */
@@ -129,7 +129,7 @@ bool doc_has_real_runners(const struct doc_grading *self);
 bool doc_keeps_ids(const struct doc_grading *self);
 
 /* Returns the part of the id `test` after "MODULE::", borrowed; NULL if it begins otherwise. */
-const char *doc_name_in(const char *module, const char *test);
+const char *doc_test_name(const char *module, const char *test);
 
 /* Says whether `path` is a given module. Returns false if `self` is NULL. */
 bool doc_is_given(const struct doc_grading *self, const char *path);
@@ -139,26 +139,27 @@ uint32_t doc_given_index(const struct doc_grading *self, const char *path);
 
 /* Returns the length of the path of a ".py" file that a selector begins with, or 0 if it has
  * none. */
-size_t doc_file_part(const char *selector);
+size_t doc_selector_file_len(const char *selector);
 
-/* Like doc_file_part(), but also recognizes a format's modules, which need not end in ".py". */
-size_t doc_module_part(const struct doc_grading *self, const char *selector);
+/* Like doc_selector_file_len(), but also recognizes a format's modules, which need not end in
+ * ".py". */
+size_t doc_selector_module_len(const struct doc_grading *self, const char *selector);
 
 /* Says whether a selector covers a test of `module`. `function` is its id without "MODULE::". */
-bool doc_names_test(const char *selector, const char *module, const char *function);
+bool doc_selects_test(const char *selector, const char *module, const char *function);
 
 /* Says whether a selector covers a function, or one of its cases. `function` has no parameters. */
-bool doc_names_function(const struct doc_grading *self, const char *selector, const char *module,
-                        const char *function);
+bool doc_selects_function(const struct doc_grading *self, const char *selector, const char *module,
+                          const char *function);
 
 /* Says whether the first `len` bytes of a selector name the module at `path`. Leading folders may
  * be left out: "test_calc.py" also names "tests/test_calc.py". */
-bool doc_names_module(const char *selector, size_t len, const char *path);
+bool doc_selects_module(const char *selector, size_t len, const char *path);
 
 /* Returns the rule that hides a test from students, borrowed from `self`, or NULL. `test` is the
  * whole id. If several rules apply, one that also hides the name wins. `self` may be NULL. */
-const struct doc_hidden *doc_hidden_by(const struct doc_grading *self, const char *module,
-                                       const char *test);
+const struct doc_hidden *doc_find_hiding_rule(const struct doc_grading *self, const char *module,
+                                              const char *test);
 
 /* Returns the highest possible mark, which is DOC_SCALE_DEFAULT if `self` is NULL or sets none. */
 uint32_t doc_scale(const struct doc_grading *self);

@@ -25,7 +25,7 @@ void doc_purge(uint64_t id, struct delta *out)
     *out = (struct delta){.id = id, .past = &purged};
 }
 
-void doc_let_go(struct doc *self)
+void doc_drop_content(struct doc *self)
 {
     assert(self->past);
     struct doc *old_content = mem_dup(self, sizeof *self);
@@ -62,6 +62,6 @@ void doc_join_past(struct doc *doc, const struct doc_past *past, unsigned *chang
         doc->digest = doc_part_dig(&text, 'x', &(struct delta){.id = doc->id});
     }
     if (!is_final || doc_is_purged(doc))
-        doc_let_go(doc);
+        doc_drop_content(doc);
     *changed |= DOC_CHANGED_PAST;
 }

@@ -42,7 +42,7 @@ bool doc_is_gone(const struct doc *doc);
 bool doc_would_expire(const struct doc *doc, const struct delta *delta);
 
 /* Frees all content of a document except its tombstone, which must exist. The digest stays. */
-void doc_let_go(struct doc *self);
+void doc_drop_content(struct doc *self);
 
 /* Fills `out` with the delta that deletes the evaluation `id`. It need not be freed. */
 void doc_purge(uint64_t id, struct delta *out);

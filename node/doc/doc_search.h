@@ -14,12 +14,12 @@
 struct doc;
 struct doc_rec;
 
-#define DOC_ROUNDS_MAX   100000
-#define DOC_SEED_MAX     (UINT64_C(1) << 52) /* keeps the seeds of all rounds exact in JSON */
-#define DOC_BATCH_MAX    32                  /* rounds in one batch */
-#define DOC_BATCH_PATH   16                  /* bytes of a batch's name, including the NUL */
-#define DOC_VERDICT_MAX  32                  /* bytes of a verdict, or of a program's name */
-#define DOC_VERDICT_SAME "same"              /* the verdict if no round failed */
+#define DOC_ROUNDS_MAX       100000
+#define DOC_SEED_MAX         (UINT64_C(1) << 52) /* keeps the seeds of all rounds exact in JSON */
+#define DOC_BATCH_ROUNDS_MAX 32                  /* rounds in one batch */
+#define DOC_BATCH_PATH       16                  /* bytes of a batch's name, including the NUL */
+#define DOC_VERDICT_MAX      32                  /* bytes of a verdict, or of a program's name */
+#define DOC_VERDICT_SAME     "same"              /* the verdict if no round failed */
 
 struct doc_search {
     uint32_t rounds; /* 1 … DOC_ROUNDS_MAX */

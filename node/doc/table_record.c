@@ -32,12 +32,12 @@ static void read_points(void *self, struct take *in, const json_t *from)
 static bool has_credit(const void *self)
 {
     const struct credit *credit = self;
-    return credit->is_told || credit->visibility || credit->is_withheld;
+    return credit->is_reported || credit->visibility || credit->is_withheld;
 }
 
 #define FIELD_STRUCT struct credit
 static const struct field credit_rows[] = {
-    {"told", FIELD_BOOL(is_told)},
+    {"told", FIELD_BOOL(is_reported)},
     {"has_points", FIELD_BOOL(has_points)},
     {FIELD_CUSTOM(.write = write_points, .read = read_points)},
     {"visibility", FIELD_UINT(visibility, VISIBILITIES - 1)},

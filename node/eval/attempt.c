@@ -96,8 +96,8 @@ static bool has_hidden_line(const struct doc_grading *grading, const char *modul
 {
     for (size_t i = 0; i < grading->hidden_count; i++) {
         const struct doc_hidden *row = &grading->hidden[i];
-        if (!row->is_of_format && !doc_names_test(row->what, module, "") &&
-            doc_names_function(grading, row->what, module, name))
+        if (!row->is_of_format && !doc_selects_test(row->what, module, "") &&
+            doc_selects_function(grading, row->what, module, name))
             return true;
     }
     return false;
@@ -394,5 +394,5 @@ void attempt_start(struct project *project, const struct work *work, unsigned sl
                                 .is_repeat = work->turn == WORK_SECOND,
                                 .n = work->n + (before ? before->n : 0)};
     project->attempts++;
-    shift_add(attempt);
+    slot_run_add(attempt);
 }

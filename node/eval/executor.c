@@ -144,7 +144,7 @@ static void project_free(struct project *project)
 void executor_settle(struct project *project)
 {
     if (project->is_dropped && !project->is_preparing && !project->is_telling &&
-        project->attempts == 0 && project->shifts == 0)
+        project->attempts == 0 && project->slot_runs == 0)
         project_free(project);
 }
 
@@ -249,7 +249,7 @@ void executor_stop(struct executor *self, const struct work *work)
 {
     struct project *project = executor_project(self, work->eval, work->p);
     if (work->m != WORK_CHORE)
-        shift_stop(self, work);
+        slot_run_stop(self, work);
     else if (project && project->is_preparing && work_is_same(&project->chore, work))
         project_cancel(project);
 }
@@ -362,7 +362,7 @@ static void on_health(void *arg, bool is_sound)
     for (struct project *project = self->projects; project; project = project->next)
         if (project->is_preparing)
             project_cancel(project);
-    shift_stop_all(self);
+    slot_run_stop_all(self);
 }
 
 bool executor_is_sick(const struct executor *self) { return self_check_is_sick(self->check); }
@@ -390,7 +390,7 @@ void executor_free(struct executor *self)
         self->held = attempt->next_held;
         delta_fini(&attempt->delta);
     }
-    shift_free_all(self);
+    slot_run_free_all(self);
     while (self->projects)
         project_free(self->projects);
     while (self->news) {

@@ -9,7 +9,7 @@
 #include "node/store/blob_check.h"
 
 struct event;
-struct shift;
+struct slot_run;
 
 /* One project of one evaluation on this node. */
 struct project {
@@ -18,7 +18,7 @@ struct project {
     uint32_t p;
     struct hash tree;          /* that it is ready of, or will be (doc_project()) */
     struct variables secrets;  /* owned */
-    struct buf early;          /* early_lines(); owned */
+    struct buf early;          /* early_failures_lines(); owned */
     struct event *postponed;   /* see project_postpone(); or NULL */
     struct blob_check *check;  /* of its bundle, then of the overlay or the base; or NULL */
     bool had_bundles;          /* when their checks began */
@@ -41,7 +41,7 @@ struct project {
     bool is_dropped;     /* freed with its last job */
     bool is_telling;     /* that its chore is over: what is asked for meanwhile must not free it */
     size_t attempts;     /* that are not over */
-    size_t shifts;       /* likewise */
+    size_t slot_runs;       /* likewise */
     struct project *next;
 };
 
@@ -85,7 +85,7 @@ struct kept_env {
 struct executor {
     struct executor_config config;
     struct project *projects;
-    struct shift *shifts;
+    struct slot_run *slot_runs;
     struct self_check *check;
     struct attempt *held; /* that wait for it */
     struct news *news;
@@ -169,12 +169,12 @@ void attempt_drop(struct attempt *attempt);
 /* ---- slot_run.c ------------------------------------------------------------------------------ */
 
 /* Begins with the next turn of the loop, together with others of the same slot. */
-void shift_add(struct attempt *attempt);
-void shift_stop(struct executor *executor, const struct work *work);
-void shift_stop_all(struct executor *executor);
+void slot_run_add(struct attempt *attempt);
+void slot_run_stop(struct executor *executor, const struct work *work);
+void slot_run_stop_all(struct executor *executor);
 
-/* Continues the shift of `work` in `slot`. Does nothing unless that shift has yielded. */
-void shift_resume(struct executor *executor, const struct work *work, unsigned slot);
-void shift_free_all(struct executor *executor);
+/* Continues the run of `work` in `slot`. Does nothing unless that run has yielded. */
+void slot_run_resume(struct executor *executor, const struct work *work, unsigned slot);
+void slot_run_free_all(struct executor *executor);
 
 #endif

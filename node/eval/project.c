@@ -1,5 +1,5 @@
 /* project: from a bundle to a tree, an environment and a plan. */
-#include "node/prepare/asked.h"
+#include "node/prepare/job_options.h"
 #include "node/doc/doc_runs.h"
 #include "node/eval/divide.h"
 #include "node/eval/internal.h"
@@ -98,7 +98,7 @@ static size_t choose_modules(const struct doc_options *options, struct doc_modul
     for (size_t i = 0; i < count; i++) {
         bool is_chosen = options->path_count == 0;
         const char *path = all[i].path; /* a module's hidden part is chosen with it */
-        path += strncmp(path, DOC_TWIN, strlen(DOC_TWIN)) == 0 ? strlen(DOC_TWIN) : 0;
+        path += strncmp(path, DOC_HIDDEN_PREFIX, strlen(DOC_HIDDEN_PREFIX)) == 0 ? strlen(DOC_HIDDEN_PREFIX) : 0;
         for (size_t k = 0; k < options->path_count && !is_chosen; k++)
             is_chosen = path_is_in(path, options->paths[k]);
         if (is_chosen)
@@ -120,7 +120,7 @@ static struct doc_module *list_modules(const struct project *project, const stru
         memcpy(all, from->modules, *count * sizeof *all);
     for (size_t i = 0; i < own_count; i++)
         if (!doc_is_given(grading_of(project),
-                          doc_without_second(grading_of(project), own->modules[i].path)))
+                          doc_strip_second_run(grading_of(project), own->modules[i].path)))
             all[(*count)++] = own->modules[i];
     if (own_count > 0)
         qsort(all, *count, sizeof *all, by_path);
@@ -137,9 +137,9 @@ static void add_second_runs(const struct doc_grading *grading, struct doc_module
     size_t first_count = *count, capacity = *count;
     for (size_t i = 0; i < first_count; i++) {
         const struct doc_module first = (*modules)[i];
-        if (!doc_has_second(grading, first.path))
+        if (!doc_has_second_run(grading, first.path))
             continue;
-        owned_mem char *path = mem_printf(DOC_SECOND "%s", first.path);
+        owned_mem char *path = mem_printf(DOC_SECOND_RUN_PREFIX "%s", first.path);
         opt_list_add(paths, path);
         *modules = mem_grow(*modules, &capacity, *count + 1, sizeof **modules);
         (*modules)[(*count)++] = (struct doc_module){paths->items[paths->count - 1], first.bytes};
@@ -186,7 +186,7 @@ static void add_rules(const struct project *project, const struct prepared *prep
     const struct doc_options *options = &doc->req->options;
     const struct prepared *own = project->own ? project->own : prepared;
     bool is_asked = options->is_undivided || options->coverage == DOC_COVERAGE_REPORT;
-    bool fits = asked_fits_one_process(plan->modules, plan->module_count);
+    bool fits = job_options_fits_one_process(plan->modules, plan->module_count);
     plan->fault = own->fault;
     plan->is_undivided = fits && (is_asked || own->is_undivided);
     if (!fits && is_asked)
@@ -382,7 +382,7 @@ static void take_environment(void *arg, struct prepared *prepared)
 void executor_give_slot(struct executor *self, const struct work *work, unsigned slot)
 {
     if (work->m != WORK_CHORE) {
-        shift_resume(self, work, slot);
+        slot_run_resume(self, work, slot);
         return;
     }
     struct project *project = executor_project(self, work->eval, work->p);

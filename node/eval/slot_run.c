@@ -1,19 +1,20 @@
 /* slot_run: runs the test modules that the executor has started in one slot. The modules of one
- * project that arrive in the same turn of the event loop form a shift. Each is represented by an
+ * project that arrive in the same turn of the event loop form a slot run. Each is represented by an
  * attempt: one run of that module.
  *
  * on_advance() takes the next waiting module and all others of its suite (the modules that may
  * share a process), and runs them in one session. The batches of a stress test (search) run as one
- * job each. The shift ends when no module is left.
+ * job each. The slot run ends when no module is left.
  *
- * A module whose run was disturbed by load moves to the end of the shift, and is repeated once in a
- * quiet session, which gets a core. After a test has timed out, the shift yields its slot before it
- * starts another process. A timer extends the deadlines that the evaluation's leader keeps. */
+ * A module whose run was disturbed by load moves to the end of the slot run, and is repeated once
+ * in a quiet session, which gets a core. After a test has timed out, the slot run yields its slot
+ * before it starts another process. A timer extends the deadlines that the evaluation's leader
+ * keeps. */
 #include "node/eval/internal.h"
 
 #include "node/doc/doc_runs.h"
 #include "node/eval/divide.h"
-#include "node/eval/early.h"
+#include "node/eval/early_failures.h"
 #include "node/eval/suite.h"
 #include "proto/base/array.h"
 #include "proto/base/clock.h"
@@ -28,8 +29,8 @@
 
 #define EXTEND_MS 1000
 
-struct shift {
-    struct shift *next_run; /* in the executor's list */
+struct slot_run {
+    struct slot_run *next_run; /* in the executor's list */
     struct project *project;
     unsigned slot;
     uint64_t plan; /* the hash of the plan (list of modules) that the attempts refer to */
@@ -40,7 +41,7 @@ struct shift {
     size_t next;  /* the index of the first module that has not been started */
     bool has_begun;
     bool must_yield;         /* give up the slot before starting another process */
-    bool has_yielded;        /* `slot` has been given up; waiting for shift_resume() */
+    bool has_yielded;        /* `slot` has been given up; waiting for slot_run_resume() */
     struct session *session; /* runs the modules from `first` to before `next`; or NULL */
     struct job *job;         /* runs the batch before `next`; or NULL */
     struct event *advance;
@@ -53,14 +54,14 @@ struct shift {
     uint32_t start_ms;    /* the start-up time of a session, as last reported to the leader */
 };
 
-static struct attempt *detach_attempt(struct shift *self, size_t module)
+static struct attempt *detach_attempt(struct slot_run *self, size_t module)
 {
     struct attempt *attempt = self->modules[module];
     self->modules[module] = NULL;
     return attempt;
 }
 
-static void append_attempt(struct shift *self, struct attempt *attempt)
+static void append_attempt(struct slot_run *self, struct attempt *attempt)
 {
     array_append(self->modules, self->count, self->capacity, attempt);
 }
@@ -69,7 +70,7 @@ static void append_attempt(struct shift *self, struct attempt *attempt)
  * its start or for a CPU, or while the node was paused. During a repeat, all elapsed time is added,
  * also for the modules that wait behind it. The same holds with `is_whole`, where modules wait for
  * each other. */
-static void extend_deadlines(struct shift *self)
+static void extend_deadlines(struct slot_run *self)
 {
     uint64_t now_ms = clock_mono_ms();
     uint64_t forgiven_ms = self->session ? session_forgiven_ms(self->session) : self->forgiven_ms;
@@ -89,14 +90,14 @@ static void extend_deadlines(struct shift *self)
 
 /* Tells the session whether its slot is wanted, and reports its start-up time while it is still
  * starting. The leader would otherwise mistake a slow start for a long module. */
-static void poll_session(struct shift *self)
+static void poll_session(struct slot_run *self)
 {
     const struct executor_config *config = &self->project->owner->config;
     const struct executor_events *events = config->events;
     bool is_wanted = events->is_wanted && events->is_wanted(config->arg, self->slot);
     if (self->project->owner->is_hurried)
         session_hurry(self->session);
-    uint32_t start_ms = session_look(self->session, is_wanted);
+    uint32_t start_ms = session_poll(self->session, is_wanted);
     const struct attempt *attempt = self->modules[self->current];
     if (start_ms <= self->start_ms || !attempt || !events->starts)
         return;
@@ -108,7 +109,7 @@ static void on_timer(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
-    struct shift *self = arg;
+    struct slot_run *self = arg;
     extend_deadlines(self);
     if (self->session && !self->has_yielded)
         poll_session(self);
@@ -116,7 +117,8 @@ static void on_timer(evutil_socket_t fd, short what, void *arg)
 
 /* Returns the job settings that the project's modules share. `is_given` selects the files for the
  * instructor's tests. */
-static struct job_spec make_job_spec(const struct shift *self, const struct doc *doc, bool is_given)
+static struct job_spec make_job_spec(const struct slot_run *self, const struct doc *doc,
+                                     bool is_given)
 {
     const struct executor *executor = self->project->owner;
     const struct doc_options *options = &doc->req->options;
@@ -151,14 +153,14 @@ static void report_begun(struct attempt *attempt)
 static void on_job_progress(void *arg, struct job *job, const struct job_counts *counts)
 {
     (void)job;
-    const struct shift *self = arg;
+    const struct slot_run *self = arg;
     attempt_progress(self->modules[self->next - 1], counts);
 }
 
 static void on_job_done(void *arg, struct job *job, struct job_result *result)
 {
     (void)job;
-    struct shift *self = arg;
+    struct slot_run *self = arg;
     self->job = NULL;
     attempt_over(detach_attempt(self, self->next - 1), result);
     event_active(self->advance, 0, 0);
@@ -167,7 +169,7 @@ static void on_job_done(void *arg, struct job *job, struct job_result *result)
 static const struct job_callbacks batch_callbacks = {.progress = on_job_progress,
                                                      .done = on_job_done};
 
-static void run_batch(struct shift *self, const struct doc *doc)
+static void run_batch(struct slot_run *self, const struct doc *doc)
 {
     struct err err = ERR_INIT;
     struct attempt *attempt = self->modules[self->next++];
@@ -185,14 +187,14 @@ static void run_batch(struct shift *self, const struct doc *doc)
 
 static void on_turn(void *arg, size_t module)
 {
-    struct shift *self = arg;
+    struct slot_run *self = arg;
     self->current = self->first + module;
     report_begun(self->modules[self->current]);
 }
 
 static void on_waits(void *arg, size_t module)
 {
-    const struct shift *self = arg;
+    const struct slot_run *self = arg;
     const struct executor *executor = self->project->owner;
     if (executor->config.events->waits)
         executor->config.events->waits(executor->config.arg,
@@ -201,12 +203,12 @@ static void on_waits(void *arg, size_t module)
 
 static void on_progress(void *arg, size_t module, const struct job_counts *counts)
 {
-    const struct shift *self = arg;
+    const struct slot_run *self = arg;
     if (self->modules[self->first + module])
         attempt_progress(self->modules[self->first + module], counts);
 }
 
-static void queue_repeat(struct shift *self, size_t module, const char *why)
+static void queue_repeat(struct slot_run *self, size_t module, const char *why)
 {
     struct attempt *attempt = self->modules[self->first + module];
     const struct work *work = &attempt->work;
@@ -221,7 +223,7 @@ static void queue_repeat(struct shift *self, size_t module, const char *why)
 /* Reports a module's result, or queues a repeat if its first run was disturbed. */
 static void on_over(void *arg, size_t module, struct job_result *result)
 {
-    struct shift *self = arg;
+    struct slot_run *self = arg;
     struct attempt *attempt = self->modules[self->first + module];
     uint32_t failures = result->verdict.counts.failed + result->verdict.counts.errors;
     if (attempt->project->owner->config.counts_disturbed)
@@ -242,10 +244,10 @@ static void on_over(void *arg, size_t module, struct job_result *result)
 }
 
 /* The session has returned a module without a result, so it goes back to the leader. A repeat stays
- * in this shift, because the mesh would hand it out as a first run. */
+ * in this slot run, because the mesh would hand it out as a first run. */
 static void on_left(void *arg, size_t module, bool is_deferred)
 {
-    struct shift *self = arg;
+    struct slot_run *self = arg;
     struct attempt *attempt = detach_attempt(self, self->first + module);
     if (attempt->is_repeat)
         append_attempt(self, attempt);
@@ -255,7 +257,7 @@ static void on_left(void *arg, size_t module, bool is_deferred)
 
 static void on_timed_out(void *arg)
 {
-    struct shift *self = arg;
+    struct slot_run *self = arg;
     self->must_yield = true;
 }
 
@@ -263,7 +265,7 @@ static void on_timed_out(void *arg)
  * new one. */
 static bool has_slot(void *arg, size_t module)
 {
-    struct shift *self = arg;
+    struct slot_run *self = arg;
     const struct executor_config *config = &self->project->owner->config;
     if (!self->must_yield)
         return !self->has_yielded;
@@ -279,10 +281,10 @@ static bool has_slot(void *arg, size_t module)
 
 static void on_session_done(void *arg)
 {
-    struct shift *self = arg;
+    struct slot_run *self = arg;
     const struct project *project = self->project;
     const struct doc *doc = executor_doc(project->owner, project->eval);
-    uint32_t start_ms = session_look(self->session, false);
+    uint32_t start_ms = session_poll(self->session, false);
     if (start_ms > 0 && doc && doc->req)
         executor_remember(project->owner, doc, project->p, EXECUTOR_START, start_ms);
     extend_deadlines(self);
@@ -300,7 +302,7 @@ static int compare_plan_order(const void *a, const void *b)
 
 /* Collects the next module and all others of its suite in the range from `first` to `next`, in the
  * order of the plan, and returns the suite. Repeats and first runs do not mix. */
-static enum suite gather_suite(struct shift *self, const struct doc *doc)
+static enum suite gather_suite(struct slot_run *self, const struct doc *doc)
 {
     const struct doc_grading *grading = doc->req->grading;
     enum suite suite_id = suite_classify(grading, get_module_path(doc, self->modules[self->next]));
@@ -320,7 +322,7 @@ static enum suite gather_suite(struct shift *self, const struct doc *doc)
     return suite_id;
 }
 
-static void run_suite(struct shift *self, const struct doc *doc)
+static void run_suite(struct slot_run *self, const struct doc *doc)
 {
     static const struct session_callbacks callbacks = {
         on_turn, on_waits, on_progress, on_over, on_left, on_session_done, on_timed_out, has_slot};
@@ -356,17 +358,17 @@ static void run_suite(struct shift *self, const struct doc *doc)
             modules[spec.module_count++] = spec.suite_count;
         known_ms[spec.suite_count] = divide_known_ms(executor, doc, plan, m);
         slices[spec.suite_count] = doc_slices(plan, m);
-        suite[spec.suite_count++] = doc_without_second(doc->req->grading, path);
+        suite[spec.suite_count++] = doc_strip_second_run(doc->req->grading, path);
     }
     self->session =
         session_start(executor->config.base, executor->config.engine, &spec, &callbacks, self);
     suite_rules_fini(&rules);
 }
 
-/* ---- the life of a shift --------------------------------------------------------------------- */
+/* ---- the life of a slot run ------------------------------------------------------------------ */
 
 /* Called when the evaluation is over or has another plan, so that the attempts are obsolete. */
-static void cancel_all_modules(struct shift *self)
+static void cancel_all_modules(struct slot_run *self)
 {
     for (size_t i = 0; i < self->count; i++)
         if (self->modules[i])
@@ -374,7 +376,7 @@ static void cancel_all_modules(struct shift *self)
     self->next = self->count;
 }
 
-static void shift_free(struct shift *self)
+static void slot_run_free(struct slot_run *self)
 {
     event_free(self->advance);
     event_free(self->timer);
@@ -382,15 +384,15 @@ static void shift_free(struct shift *self)
     free(self);
 }
 
-static void finish_run(struct shift *self)
+static void finish_run(struct slot_run *self)
 {
     struct project *project = self->project;
-    struct shift **at = &project->owner->shifts;
+    struct slot_run **at = &project->owner->slot_runs;
     while (*at != self)
         at = &(*at)->next_run;
     *at = self->next_run;
-    shift_free(self);
-    project->shifts--;
+    slot_run_free(self);
+    project->slot_runs--;
     executor_settle(project);
 }
 
@@ -398,7 +400,7 @@ static void on_advance(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
-    struct shift *self = arg;
+    struct slot_run *self = arg;
     const struct project *project = self->project;
     const struct doc *doc = executor_doc(project->owner, project->eval);
     const struct doc_plan *plan = doc ? doc_plan(doc, project->p) : NULL;
@@ -415,36 +417,36 @@ static void on_advance(evutil_socket_t fd, short what, void *arg)
         run_suite(self, doc);
 }
 
-static struct shift *shift_new(struct project *project, const struct attempt *attempt)
+static struct slot_run *slot_run_new(struct project *project, const struct attempt *attempt)
 {
     struct executor *executor = project->owner;
-    struct shift *self = mem_new(sizeof *self);
-    *self = (struct shift){.next_run = executor->shifts,
-                           .project = project,
-                           .slot = attempt->slot,
-                           .plan = attempt->plan,
-                           .extended_ms = clock_mono_ms()};
+    struct slot_run *self = mem_new(sizeof *self);
+    *self = (struct slot_run){.next_run = executor->slot_runs,
+                              .project = project,
+                              .slot = attempt->slot,
+                              .plan = attempt->plan,
+                              .extended_ms = clock_mono_ms()};
     self->timer = event_new(executor->config.base, -1, EV_PERSIST, on_timer, self);
     event_add(self->timer, &(struct timeval){.tv_sec = EXTEND_MS / 1000});
     self->advance = event_new(executor->config.base, -1, 0, on_advance, self);
     event_active(self->advance, 0, 0);
-    executor->shifts = self;
-    project->shifts++;
+    executor->slot_runs = self;
+    project->slot_runs++;
     return self;
 }
 
-void shift_add(struct attempt *attempt)
+void slot_run_add(struct attempt *attempt)
 {
-    struct shift *self = attempt->project->owner->shifts;
+    struct slot_run *self = attempt->project->owner->slot_runs;
     while (self &&
            (self->slot != attempt->slot || self->project != attempt->project || self->has_begun))
         self = self->next_run;
     if (!self)
-        self = shift_new(attempt->project, attempt);
+        self = slot_run_new(attempt->project, attempt);
     append_attempt(self, attempt);
 }
 
-static bool stop_module(struct shift *self, const struct work *work)
+static bool stop_module(struct slot_run *self, const struct work *work)
 {
     for (size_t i = 0; i < self->count; i++) {
         struct attempt *attempt = self->modules[i];
@@ -461,24 +463,24 @@ static bool stop_module(struct shift *self, const struct work *work)
     return false;
 }
 
-void shift_stop(struct executor *executor, const struct work *work)
+void slot_run_stop(struct executor *executor, const struct work *work)
 {
-    struct shift *self = executor->shifts;
+    struct slot_run *self = executor->slot_runs;
     while (self && !stop_module(self, work))
         self = self->next_run;
 }
 
-void shift_stop_all(struct executor *executor)
+void slot_run_stop_all(struct executor *executor)
 {
-    for (struct shift *self = executor->shifts; self; self = self->next_run)
+    for (struct slot_run *self = executor->slot_runs; self; self = self->next_run)
         for (size_t i = 0; i < self->count; i++)
             if (self->modules[i])
                 (void)stop_module(self, &self->modules[i]->work);
 }
 
-void shift_resume(struct executor *executor, const struct work *work, unsigned slot)
+void slot_run_resume(struct executor *executor, const struct work *work, unsigned slot)
 {
-    for (struct shift *self = executor->shifts; self; self = self->next_run)
+    for (struct slot_run *self = executor->slot_runs; self; self = self->next_run)
         for (size_t i = 0; self->has_yielded && i < self->count; i++) {
             if (!self->modules[i] || !work_is_same(&self->modules[i]->work, work))
                 continue;
@@ -489,7 +491,7 @@ void shift_resume(struct executor *executor, const struct work *work, unsigned s
         }
 }
 
-static const struct capture *find_live_output(const struct shift *self, uint32_t m)
+static const struct capture *find_live_output(const struct slot_run *self, uint32_t m)
 {
     for (size_t i = 0; i < self->count; i++) {
         if (!self->modules[i] || self->modules[i]->work.m != m)
@@ -506,22 +508,22 @@ const struct capture *executor_printed(const struct executor *self, uint64_t eva
                                        uint32_t m)
 {
     const struct capture *found = NULL;
-    for (const struct shift *at = self->shifts; at && !found; at = at->next_run)
+    for (const struct slot_run *at = self->slot_runs; at && !found; at = at->next_run)
         if (at->project->eval == eval && at->project->p == p && at->has_begun &&
             at->project->secrets.len == 0)
             found = find_live_output(at, m);
     return found;
 }
 
-void shift_free_all(struct executor *executor)
+void slot_run_free_all(struct executor *executor)
 {
-    while (executor->shifts) {
-        struct shift *self = executor->shifts;
-        executor->shifts = self->next_run;
+    while (executor->slot_runs) {
+        struct slot_run *self = executor->slot_runs;
+        executor->slot_runs = self->next_run;
         for (size_t i = 0; i < self->count; i++)
             free(self->modules[i]);
         if (self->session)
             session_free(self->session);
-        shift_free(self);
+        slot_run_free(self);
     }
 }

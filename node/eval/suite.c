@@ -2,8 +2,8 @@
  * rules into those of a job. "Given" modules are the instructor's.
  *
  * A suite's number is group * SUITE_KINDS + kind. Group 0 has the ordinary modules, and group 1
- * those that are not Python files. Then comes a group for the hidden part (DOC_TWIN) of each
- * module, and from FIRST_RUN_GROUP on, one for each set of modules that must run together. */
+ * those that are not Python files. Then comes a group for the hidden part (DOC_HIDDEN_PREFIX) of
+ * each module, and from FIRST_RUN_GROUP on, one for each set of modules that must run together. */
 #include "node/eval/suite.h"
 
 #include "node/doc/doc_runs.h"
@@ -23,20 +23,20 @@
 
 enum suite suite_classify(const struct doc_grading *grading, const char *path)
 {
-    uint32_t run = doc_run_of(grading, doc_without_second(grading, path));
+    uint32_t run = doc_run_number(grading, doc_strip_second_run(grading, path));
     if (run > 0) {
-        bool has_hidden = !doc_is_second(grading, path) && doc_run_has_hidden(grading, run);
+        bool has_hidden = !doc_is_second_run(grading, path) && doc_run_has_hidden(grading, run);
         return (FIRST_RUN_GROUP + run) * SUITE_KINDS + (has_hidden ? SUITE_HIDDEN : SUITE_VISIBLE);
     }
     if (!doc_is_given(grading, path))
         return SUITE_OWN;
     uint32_t group = 0;
-    if (doc_has_format(grading) && str_starts_with(path, DOC_TWIN))
+    if (doc_has_format(grading) && str_starts_with(path, DOC_HIDDEN_PREFIX))
         group = 2 + doc_given_index(grading, path);
-    else if (doc_has_format(grading) && doc_file_part(path) == 0)
+    else if (doc_has_format(grading) && doc_selector_file_len(path) == 0)
         group = 1;
     return group * SUITE_KINDS +
-           (doc_hidden_by(grading, path, path) ? SUITE_HIDDEN : SUITE_VISIBLE);
+           (doc_find_hiding_rule(grading, path, path) ? SUITE_HIDDEN : SUITE_VISIBLE);
 }
 
 /* Lists the points for single tests and markers, which the job must match. Points for whole modules
@@ -50,7 +50,8 @@ static struct job_points *list_points(const struct doc_grading *grading, size_t 
         const char *selector = grading->points[i].what;
         size_t len = strlen(selector);
         bool is_marker = selector[0] == '@';
-        if (!is_marker && !strstr(selector, "::") && doc_module_part(grading, selector) == len)
+        if (!is_marker && !strstr(selector, "::") &&
+            doc_selector_module_len(grading, selector) == len)
             continue;
         points[(*count)++] = (struct job_points){.test = is_marker ? NULL : selector,
                                                  .marker = is_marker ? selector + 1 : NULL,
@@ -84,7 +85,7 @@ static const char **list_hidden(const struct doc_grading *grading, size_t *count
     const char **hidden = mem_new_array(grading->module_count + 1, sizeof *hidden);
     *count = 0;
     for (size_t i = 0; i < grading->module_count; i++)
-        if (doc_hidden_by(grading, grading->modules[i], grading->modules[i]))
+        if (doc_find_hiding_rule(grading, grading->modules[i], grading->modules[i]))
             hidden[(*count)++] = grading->modules[i];
     return hidden;
 }

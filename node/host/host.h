@@ -172,7 +172,7 @@ struct host_peek {
 typedef void host_printed_fn(void *arg, bool is_running, const struct capture_piece *piece);
 void host_peek(struct host *self, const struct host_peek *what, host_printed_fn *done, void *arg);
 
-/* As host_peek(), for at most HOST_EARLY_BYTES of the early_lines() of one node. A node of an earlier
+/* As host_peek(), for at most HOST_EARLY_BYTES of the early_failures_lines() of one node. A node of an earlier
  * release has none. */
 #define HOST_EARLY_BYTES 32768
 void host_peek_early(struct host *self, uint64_t eval, uint64_t peer, uint64_t from,
@@ -185,7 +185,7 @@ size_t host_runners(const struct host *self, uint64_t eval, uint64_t **out_owned
 
 enum host_topic {
     HOST_CALLS,   /* CALL and RETURN: node/apps/scripts/ */
-    HOST_PARCELS, /* SEEK and PARCEL: node/parcels/ */
+    HOST_PARCELS, /* SEEK and PARCEL: node/env_transfer/ */
     HOST_TOPICS
 };
 

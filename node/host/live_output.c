@@ -4,7 +4,7 @@
  * that fails or times out gives an empty piece, and the caller polls again. */
 #include "node/host/host_inner.h"
 
-#include "node/eval/early.h"
+#include "node/eval/early_failures.h"
 #include "proto/base/mem.h"
 
 #include <event2/event.h>
@@ -53,7 +53,7 @@ static void on_timeout(evutil_socket_t fd, short what, void *arg)
 static bool read_early_failures(const struct host *self, const struct host_peek *query,
                                 struct capture_piece *piece)
 {
-    const struct buf *lines = early_lines(self->executor, query->eval);
+    const struct buf *lines = early_failures_lines(self->executor, query->eval);
     *piece = (struct capture_piece){0};
     if (!lines)
         return false;

@@ -15,7 +15,7 @@ struct pending_result {
 
 static bool has_all_evidence(const struct store *store, const struct delta *delta)
 {
-    struct evidence evidence = evidence_of(delta);
+    struct evidence evidence = evidence_list(delta);
     for (size_t i = 0; i < evidence.count; i++)
         if (!store_has_blob(store, &evidence.blobs[i], evidence.exts[i]))
             return false;
@@ -44,7 +44,7 @@ void host_ended(void *host, const struct work_ending *ending, const struct delta
 {
     struct host *self = host;
     struct mesh_event event = {.kind = MESH_ENDED, .ending = *ending, .delta = delta};
-    if (!delta || evidence_of(delta).count == 0) {
+    if (!delta || evidence_list(delta).count == 0) {
         host_feed(self, event);
         return;
     }

@@ -12,11 +12,11 @@ testmesh_room(marks_core
         plain.c
         result.c
         review.c
-        said.c
+        case_text.c
         scores.c
-        second.c
-        sight.c
+        second_run.c
+        visibility.c
         student.c
         table.c
-        told.c
+        case_credit.c
     USES store_core intake_core)

@@ -6,9 +6,9 @@
  * use. */
 #include "node/marks/cells.h"
 
+#include "node/marks/case_credit.h"
+#include "node/marks/case_text.h"
 #include "node/marks/plain.h"
-#include "node/marks/said.h"
-#include "node/marks/told.h"
 #include "proto/base/array.h"
 #include "proto/base/buf.h"
 #include "proto/base/byid.h"
@@ -62,19 +62,19 @@ const char *cells_message(const struct cells *self, uint32_t test)
 
 /* ---- a list ---------------------------------------------------------------------------------- */
 
-struct cells_maker {
+struct cells_builder {
     struct buf names; /* each ends with a zero byte */
     struct buf letters;
     struct cells_message *messages;
     size_t message_count;
     size_t message_capacity;
-    struct cells_told *told;
-    size_t told_count;
-    size_t told_capacity;
+    struct cells_format_info *format_info;
+    size_t format_info_count;
+    size_t format_info_capacity;
     size_t message_bytes; /* the memory of the messages and of the formats' data */
 };
 
-struct cells_maker *cells_maker_new(void) { return mem_new(sizeof(struct cells_maker)); }
+struct cells_builder *cells_builder_new(void) { return mem_new(sizeof(struct cells_builder)); }
 
 static void free_messages(struct cells_message *messages, size_t count)
 {
@@ -83,16 +83,16 @@ static void free_messages(struct cells_message *messages, size_t count)
     free(messages);
 }
 
-static void free_format_info(struct cells_told *told, size_t count)
+static void free_format_info(struct cells_format_info *format_info, size_t count)
 {
     for (size_t i = 0; i < count; i++)
-        free(told[i].title);
-    free(told);
+        free(format_info[i].title);
+    free(format_info);
 }
 
-void cells_maker_free(struct cells_maker *self)
+void cells_builder_free(struct cells_builder *self)
 {
-    free_format_info(self->told, self->told_count);
+    free_format_info(self->format_info, self->format_info_count);
     buf_fini(&self->names);
     buf_fini(&self->letters);
     free_messages(self->messages, self->message_count);
@@ -121,25 +121,29 @@ static char *strip_addresses(const char *text)
     return mem_strndup(buf_str(&out), to);
 }
 
-static void add_format_info(struct cells_maker *self, const json_t *test, const char *name)
+static void add_format_info(struct cells_builder *self, const json_t *test, const char *name)
 {
     const char *parts = strstr(name, "::");
-    const struct cells_told told = {(uint32_t)self->letters.len, told_credit(test),
-                                    told_title(test, parts ? parts + 2 : name)};
-    if (!told.credit.is_told && told.credit.visibility == VISIBILITY_ALL && !told.title)
+    const struct cells_format_info format_info = {
+        (uint32_t)self->letters.len, case_credit_read(test),
+        case_credit_title(test, parts ? parts + 2 : name)};
+    if (!format_info.credit.is_reported && format_info.credit.visibility == VISIBILITY_ALL &&
+        !format_info.title)
         return;
-    array_append(self->told, self->told_count, self->told_capacity, told);
-    self->message_bytes += sizeof told + (told.title ? strlen(told.title) : 0);
+    array_append(self->format_info, self->format_info_count, self->format_info_capacity,
+                 format_info);
+    self->message_bytes += sizeof format_info + (format_info.title ? strlen(format_info.title) : 0);
 }
 
-void cells_maker_line(struct cells_maker *self, const char *line, size_t len)
+void cells_builder_line(struct cells_builder *self, const char *line, size_t len)
 {
     owned_json *test = json_in_parse(line, len, NULL);
     const char *name = json_in_str(test, "test", NULL);
     if (!name)
         return;
     char letter = cell_letter(json_in_str(test, "outcome", ""));
-    const char *message = json_in_str(test, said_is_in_output(test) ? "stdout" : "message", NULL);
+    const char *message =
+        json_in_str(test, case_text_is_in_output(test) ? "stdout" : "message", NULL);
     if ((cell_is_bad(letter) || cell_is_skip(letter)) && message && *message) {
         self->messages = mem_grow(self->messages, &self->message_capacity, self->message_count + 1,
                                   sizeof *self->messages);
@@ -162,7 +166,7 @@ struct generation {
     size_t bytes;
 };
 
-struct cells_shelf {
+struct cells_cache {
     struct generation new, old;
     size_t generation_bytes;
     struct cells_names **names;
@@ -170,14 +174,14 @@ struct cells_shelf {
     size_t name_capacity;
 };
 
-struct cells_shelf *cells_shelf_new(size_t bytes_max)
+struct cells_cache *cells_cache_new(size_t bytes_max)
 {
-    struct cells_shelf *self = mem_new(sizeof *self);
+    struct cells_cache *self = mem_new(sizeof *self);
     self->generation_bytes = bytes_max / 2;
     return self;
 }
 
-static void release_names(struct cells_shelf *self, struct cells_names *names)
+static void release_names(struct cells_cache *self, struct cells_names *names)
 {
     if (--names->ref_count > 0)
         return;
@@ -187,7 +191,7 @@ static void release_names(struct cells_shelf *self, struct cells_names *names)
     free(names);
 }
 
-void cells_release(struct cells_shelf *self, const struct cells *held)
+void cells_release(struct cells_cache *self, const struct cells *held)
 {
     struct cells *cells = (struct cells *)(uintptr_t)held;
     if (--cells->ref_count > 0)
@@ -195,11 +199,11 @@ void cells_release(struct cells_shelf *self, const struct cells *held)
     release_names(self, cells->names);
     free(cells->letters);
     free_messages(cells->messages, cells->message_count);
-    free_format_info(cells->told, cells->told_count);
+    free_format_info(cells->format_info, cells->format_info_count);
     free(cells);
 }
 
-static void drop_generation(struct cells_shelf *self, struct generation *generation)
+static void drop_generation(struct cells_cache *self, struct generation *generation)
 {
     for (size_t i = 0; i < generation->count; i++)
         cells_release(self, generation->items[i]);
@@ -207,7 +211,7 @@ static void drop_generation(struct cells_shelf *self, struct generation *generat
     *generation = (struct generation){0};
 }
 
-void cells_shelf_free(struct cells_shelf *self)
+void cells_cache_free(struct cells_cache *self)
 {
     if (!self)
         return;
@@ -217,7 +221,7 @@ void cells_shelf_free(struct cells_shelf *self)
     free(self);
 }
 
-static void put_in_cache(struct cells_shelf *self, struct cells *cells)
+static void put_in_cache(struct cells_cache *self, struct cells *cells)
 {
     if (self->new.bytes + cells->bytes > self->generation_bytes) {
         drop_generation(self, &self->old);
@@ -235,7 +239,7 @@ static uint64_t hash_to_id(const struct hash *list)
     return id;
 }
 
-const struct cells *cells_hold(struct cells_shelf *self, const struct hash *list)
+const struct cells *cells_hold(struct cells_cache *self, const struct hash *list)
 {
     uint64_t id = hash_to_id(list);
     struct cells *cells = byid_find(self->new.items, self->new.count, id);
@@ -252,7 +256,7 @@ const struct cells *cells_hold(struct cells_shelf *self, const struct hash *list
 }
 
 /* Returns a reference to the shared copy of `count` names. If they are new, takes over `text`. */
-static struct cells_names *intern_names(struct cells_shelf *self, struct buf *text, size_t count)
+static struct cells_names *intern_names(struct cells_cache *self, struct buf *text, size_t count)
 {
     uint64_t id = hash_u64(text->data, text->len);
     struct cells_names *names = byid_find(self->names, self->name_count, id);
@@ -269,12 +273,12 @@ static struct cells_names *intern_names(struct cells_shelf *self, struct buf *te
     return names;
 }
 
-const struct cells *cells_maker_end(struct cells_maker *self, struct cells_shelf *cache,
-                                    const struct hash *list)
+const struct cells *cells_builder_end(struct cells_builder *self, struct cells_cache *cache,
+                                      const struct hash *list)
 {
     const struct cells *known = cells_hold(cache, list); /* another request was faster */
     if (known) {
-        cells_maker_free(self);
+        cells_builder_free(self);
         return known;
     }
     struct cells *cells = mem_new(sizeof *cells);
@@ -286,13 +290,13 @@ const struct cells *cells_maker_end(struct cells_maker *self, struct cells_shelf
                             .letters = buf_steal(&self->letters),
                             .messages = self->messages,
                             .message_count = self->message_count,
-                            .told = steal_ptr(&self->told),
-                            .told_count = self->told_count};
+                            .format_info = steal_ptr(&self->format_info),
+                            .format_info_count = self->format_info_count};
     bool is_first = cells->names->ref_count == 1;
     cells->bytes = sizeof *cells + count + self->message_bytes + (is_first ? name_bytes : 0);
     self->messages = NULL;
-    self->message_count = self->told_count = 0;
-    cells_maker_free(self);
+    self->message_count = self->format_info_count = 0;
+    cells_builder_free(self);
     put_in_cache(cache, cells);
     return cells;
 }

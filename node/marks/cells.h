@@ -39,7 +39,7 @@ struct cells_message {
 
 /* The points, visibility and title that a test format (the conventions of another autograder) has
  * reported for the test with the index `test`. */
-struct cells_told {
+struct cells_format_info {
     uint32_t test;
     struct credit credit;
     char *title; /* such as "1.2 Adds numbers"; or NULL */
@@ -52,33 +52,33 @@ struct cells {
     char *letters;                  /* one for each name */
     struct cells_message *messages; /* of bad and skipped tests, in order */
     size_t message_count;
-    struct cells_told *told; /* sorted by test */
-    size_t told_count;
+    struct cells_format_info *format_info; /* sorted by test */
+    size_t format_info_count;
     size_t bytes;
 };
 
 /* Returns the message of a failed or skipped test, borrowed; NULL if it has none. */
 const char *cells_message(const struct cells *self, uint32_t test);
 
-struct cells_shelf;
+struct cells_cache;
 
 /* Creates a cache that keeps about `bytes_max` bytes, not counting cells that only callers hold. */
-struct cells_shelf *cells_shelf_new(size_t bytes_max);
-void cells_shelf_free(struct cells_shelf *self_owned); /* all cells must have been released */
+struct cells_cache *cells_cache_new(size_t bytes_max);
+void cells_cache_free(struct cells_cache *self_owned); /* all cells must have been released */
 
 /* Returns the cells of the list with this hash, valid until cells_release(); NULL if not cached. */
-const struct cells *cells_hold(struct cells_shelf *self, const struct hash *list);
-void cells_release(struct cells_shelf *self, const struct cells *held);
+const struct cells *cells_hold(struct cells_cache *self, const struct hash *list);
+void cells_release(struct cells_cache *self, const struct cells *held);
 
 /* Builds the cells of a list from its lines, each a JSON object. Invalid lines are ignored. */
-struct cells_maker;
-struct cells_maker *cells_maker_new(void);
-void cells_maker_free(struct cells_maker *self_owned);
-void cells_maker_line(struct cells_maker *self, const char *line, size_t len);
+struct cells_builder;
+struct cells_builder *cells_builder_new(void);
+void cells_builder_free(struct cells_builder *self_owned);
+void cells_builder_line(struct cells_builder *self, const char *line, size_t len);
 
 /* Frees the builder, and caches its cells under the hash `list`. Returns the cells, which the
  * caller must pass to cells_release(). */
-const struct cells *cells_maker_end(struct cells_maker *self_owned, struct cells_shelf *cache,
-                                    const struct hash *list);
+const struct cells *cells_builder_end(struct cells_builder *self_owned, struct cells_cache *cache,
+                                      const struct hash *list);
 
 #endif

@@ -9,16 +9,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-static struct words trim_span(const char *at, const char *end)
+static struct text_span trim_span(const char *at, const char *end)
 {
     while (at < end && (*at == ' ' || *at == '\t'))
         at++;
     while (end > at && (end[-1] == ' ' || end[-1] == '\t' || end[-1] == '\r'))
         end--;
-    return (struct words){at, (size_t)(end - at)};
+    return (struct text_span){at, (size_t)(end - at)};
 }
 
-static bool is_equal(struct words a, struct words b)
+static bool is_equal(struct text_span a, struct text_span b)
 {
     return a.len == b.len && memcmp(a.at, b.at, a.len) == 0;
 }
@@ -59,9 +59,9 @@ static size_t measure_location(const char *line, const char *end, size_t *path)
 /* pytest's long traceback style prints the code above its location, marked with ">". The short
  * style prints it below. */
 static void find_locations(const char *text, const char *module, const struct doc_grading *grading,
-                           struct explained *out)
+                           struct explanation *out)
 {
-    struct words marked = {0};
+    struct text_span marked = {0};
     for (const char *line = text, *end; *line; line = end + (*end != '\0')) {
         size_t path;
         end = line + strcspn(line, "\n");
@@ -71,17 +71,17 @@ static void find_locations(const char *text, const char *module, const struct do
         if (len == 0)
             continue;
         const char *next = *end ? end + 1 : end;
-        struct words below = strncmp(line + len, ": in ", 5) == 0
-                                 ? trim_span(next, next + strcspn(next, "\n"))
-                                 : (struct words){0};
-        struct words code = below.len > 0 ? below : marked;
+        struct text_span below = strncmp(line + len, ": in ", 5) == 0
+                                     ? trim_span(next, next + strcspn(next, "\n"))
+                                     : (struct text_span){0};
+        struct text_span code = below.len > 0 ? below : marked;
         if (is_student_file(line, path, module, grading)) {
-            out->place = (struct words){line, len};
+            out->place = (struct text_span){line, len};
             out->line = code;
         } else if (strlen(module) == path && memcmp(line, module, path) == 0) {
             out->check = code;
         }
-        marked = (struct words){0};
+        marked = (struct text_span){0};
     }
 }
 
@@ -112,7 +112,7 @@ bool explain_place(const char *longrepr, const char *module, const struct doc_gr
                    struct explain_place *out)
 {
     static const char in_cell[] = ", cell ";
-    struct explained found = {0};
+    struct explanation found = {0};
     if (find_syntax_error(longrepr, module, grading, out))
         return true;
     find_locations(longrepr, module, grading, &found);
@@ -131,7 +131,7 @@ bool explain_place(const char *longrepr, const char *module, const struct doc_gr
 /* ---- comparisons ----------------------------------------------------------------------------- */
 
 /* Splits "a == b". Fails unless exactly one "==" is outside of brackets and quotes. */
-static bool split_comparison(struct words text, struct words *left, struct words *right)
+static bool split_comparison(struct text_span text, struct text_span *left, struct text_span *right)
 {
     int depth = 0;
     char quote = '\0';
@@ -159,16 +159,16 @@ static bool split_comparison(struct words text, struct words *left, struct words
     return left->len > 0 && right->len > 0;
 }
 
-static struct words strip_assert(struct words line)
+static struct text_span strip_assert(struct text_span line)
 {
     static const char word[] = "assert ";
     size_t len = strlen(word);
     if (line.len <= len || memcmp(line.at, word, len) != 0)
-        return (struct words){0};
+        return (struct text_span){0};
     return trim_span(line.at + len, line.at + line.len);
 }
 
-static struct words strip_brackets(struct words text)
+static struct text_span strip_brackets(struct text_span text)
 {
     int depth = 0;
     if (text.len < 3 || text.at[0] != '(' || memchr(text.at, ',', text.len))
@@ -184,9 +184,9 @@ static struct words strip_brackets(struct words text)
 /* Says whether the left value is the expected one. The expected side appears literally in the
  * test's line `check`, or else has no call. A tie goes to the right side, because people write
  * `assert got == expected`. */
-static bool expects_left(struct words check, struct words left, struct words right)
+static bool expects_left(struct text_span check, struct text_span left, struct text_span right)
 {
-    struct words a, b;
+    struct text_span a, b;
     if (!check.at || !split_comparison(check, &a, &b))
         return false;
     bool is_left = is_equal(a, left), is_right = is_equal(b, right);
@@ -195,10 +195,10 @@ static bool expects_left(struct words check, struct words left, struct words rig
     return !memchr(a.at, '(', a.len) && memchr(b.at, '(', b.len);
 }
 
-static void parse_comparison(const char *message, struct explained *out)
+static void parse_comparison(const char *message, struct explanation *out)
 {
-    struct words first = trim_span(message, message + strcspn(message, "\n"));
-    struct words shown = strip_assert(first), left, right;
+    struct text_span first = trim_span(message, message + strcspn(message, "\n"));
+    struct text_span shown = strip_assert(first), left, right;
     static const char error[] = "AssertionError: ";
     if (!shown.at && first.len > strlen(error) && memcmp(first.at, error, strlen(error)) == 0)
         shown = strip_assert(trim_span(first.at + strlen(error), first.at + first.len));
@@ -210,9 +210,9 @@ static void parse_comparison(const char *message, struct explained *out)
 }
 
 void explain(const char *message, const char *longrepr, const char *module,
-             const struct doc_grading *grading, struct explained *out)
+             const struct doc_grading *grading, struct explanation *out)
 {
-    *out = (struct explained){0};
+    *out = (struct explanation){0};
     if (longrepr)
         find_locations(longrepr, module, grading, out);
     if (message)

@@ -12,29 +12,29 @@
 #include <stddef.h>
 
 /* A part of the message or traceback, without a terminating zero. `at` is NULL if it is unset. */
-struct words {
+struct text_span {
     const char *at;
     size_t len;
 };
 
-struct explained {
-    struct words place;    /* "calc.py:11", the last place in the student's own code */
-    struct words line;     /* the code there */
-    struct words check;    /* the test's line that failed */
-    struct words expected; /* `expected` and `got` are set together */
-    struct words got;
+struct explanation {
+    struct text_span place;    /* "calc.py:11", the last place in the student's own code */
+    struct text_span line;     /* the code there */
+    struct text_span check;    /* the test's line that failed */
+    struct text_span expected; /* `expected` and `got` are set together */
+    struct text_span got;
 };
 
 /* Parses the `message` and the traceback `longrepr` of a test in the file `module`. Either text may
  * be NULL, and `out` points into both. The module and the instructor's files, which `grading`
  * lists, do not count as the student's code. */
 void explain(const char *message, const char *longrepr, const char *module,
-             const struct doc_grading *grading, struct explained *out);
+             const struct doc_grading *grading, struct explanation *out);
 
 struct explain_place {
-    struct words path; /* in the project */
-    uint32_t line;     /* from 1; in a notebook, of the cell */
-    uint32_t cell;     /* of a notebook, from 1; else 0 */
+    struct text_span path; /* in the project */
+    uint32_t line;         /* from 1; in a notebook, of the cell */
+    uint32_t cell;         /* of a notebook, from 1; else 0 */
 };
 
 /* Finds the last place in the student's own files that `longrepr` names, also that of a syntax

@@ -45,7 +45,7 @@ struct builder {
     uint32_t **maps; /* for each distinct list of test names, the column of each name */
     size_t map_count;
     size_t map_capacity;
-    size_t told_capacity;
+    size_t format_info_capacity;
 };
 
 bool matrix_has_list(const struct summary_module *module)
@@ -205,34 +205,37 @@ static void put_cell(struct builder *self, uint32_t p, const struct column *colu
 static void put_format_info(struct builder *self, const struct module_run *module_run)
 {
     struct matrix *out = self->out;
-    for (size_t i = 0; module_run->columns && i < module_run->cells->told_count; i++) {
-        const struct cells_told *told = &module_run->cells->told[i];
-        uint32_t index = self->columns[module_run->columns[told->test]].index;
+    for (size_t i = 0; module_run->columns && i < module_run->cells->format_info_count; i++) {
+        const struct cells_format_info *format_info = &module_run->cells->format_info[i];
+        uint32_t index = self->columns[module_run->columns[format_info->test]].index;
         if (index == NO_COLUMN)
             continue;
-        array_append(out->told, out->told_count, self->told_capacity,
-                     (struct matrix_told){module_run->module->p * out->test_count + index, index,
-                                          module_run->module, told});
+        array_append(out->format_info, out->format_info_count, self->format_info_capacity,
+                     (struct matrix_format_info){module_run->module->p * out->test_count + index,
+                                                 index, module_run->module, format_info});
     }
 }
 
 static int by_cell(const void *a, const void *b)
 {
-    size_t left = ((const struct matrix_told *)a)->cell,
-           right = ((const struct matrix_told *)b)->cell;
+    size_t left = ((const struct matrix_format_info *)a)->cell,
+           right = ((const struct matrix_format_info *)b)->cell;
     return u64_compare(left, right);
 }
 
-const struct matrix_told *matrix_told(const struct matrix *self, size_t project, size_t test)
+const struct matrix_format_info *matrix_format_info(const struct matrix *self, size_t project,
+                                                    size_t test)
 {
-    const struct matrix_told key = {.cell = project * self->test_count + test};
-    return self->told ? bsearch(&key, self->told, self->told_count, sizeof key, by_cell) : NULL;
+    const struct matrix_format_info key = {.cell = project * self->test_count + test};
+    return self->format_info
+               ? bsearch(&key, self->format_info, self->format_info_count, sizeof key, by_cell)
+               : NULL;
 }
 
 struct score matrix_score(const struct matrix *self, const struct scores *scores,
-                          const struct matrix_told *cell)
+                          const struct matrix_format_info *cell)
 {
-    return scores_of(scores, cell->module, self->tests[cell->test], &cell->told->credit,
+    return scores_of(scores, cell->module, self->tests[cell->test], &cell->format_info->credit,
                      self->letters[cell->cell]);
 }
 
@@ -269,8 +272,8 @@ static int fill_cells(struct builder *self, struct err *err)
         put_run(self, &self->runs[i]);
         put_format_info(self, &self->runs[i]);
     }
-    if (out->told)
-        qsort(out->told, out->told_count, sizeof *out->told, by_cell);
+    if (out->format_info)
+        qsort(out->format_info, out->format_info_count, sizeof *out->format_info, by_cell);
     return 0;
 }
 
@@ -305,6 +308,6 @@ void matrix_fini(struct matrix *self)
     free(self->letters);
     free(self->lacks_details);
     free(self->messages);
-    free(self->told);
+    free(self->format_info);
     *self = (struct matrix){0};
 }

@@ -18,11 +18,11 @@ typedef const struct cells *matrix_find_fn(void *arg, const struct summary_modul
 
 /* A cell for which a test format (the conventions of another autograder) has reported points, a
  * visibility or a title. */
-struct matrix_told {
+struct matrix_format_info {
     size_t cell; /* its index in `letters` */
     size_t test; /* its column */
     const struct summary_module *module;
-    const struct cells_told *told;
+    const struct cells_format_info *format_info;
 };
 
 struct matrix {
@@ -30,10 +30,10 @@ struct matrix {
     const char **tests;
     const char **modules; /* for each test, the path of its module */
     size_t test_count;
-    char *letters;            /* row by row, `test_count` for each project */
-    const char **messages;    /* indexed like `letters`; NULL for no message */
-    struct matrix_told *told; /* in order of cells */
-    size_t told_count;
+    char *letters;                          /* row by row, `test_count` for each project */
+    const char **messages;                  /* indexed like `letters`; NULL for no message */
+    struct matrix_format_info *format_info; /* in order of cells */
+    size_t format_info_count;
     size_t waiting;      /* finished modules whose test results are unavailable */
     bool *lacks_details; /* for each project: it has such a module */
 };
@@ -51,11 +51,12 @@ static inline char matrix_letter(const struct matrix *self, size_t project, size
 }
 
 /* Returns the format's data for a cell, borrowed; NULL if there is none. */
-const struct matrix_told *matrix_told(const struct matrix *self, size_t project, size_t test);
+const struct matrix_format_info *matrix_format_info(const struct matrix *self, size_t project,
+                                                    size_t test);
 
 /* Returns the possible and the earned points of `cell`. */
 struct score matrix_score(const struct matrix *self, const struct scores *scores,
-                          const struct matrix_told *cell);
+                          const struct matrix_format_info *cell);
 
 /* The length of a test's name without its parameters. */
 size_t matrix_function_length(const char *test, const char *module);

@@ -195,7 +195,7 @@ void review_change_fini(struct review_change *self)
 static void add_fact(const struct doc *review, const char *key, const char *value, uint64_t now_ms,
                      struct review_change *out)
 {
-    uint64_t next = review ? doc_fact_next(review, key) : 1;
+    uint64_t next = review ? doc_fact_next_revision(review, key) : 1;
     array_append(out->facts, out->count, out->capacity,
                  (struct doc_fact){.key = mem_strdup(key),
                                    .rev = u64_max(next, now_ms),

@@ -2,8 +2,8 @@
  * the cases report their own points. Any other test is worth one point. */
 #include "node/marks/scores.h"
 
+#include "node/marks/case_credit.h"
 #include "node/marks/cells.h"
-#include "node/marks/told.h"
 #include "proto/base/hash.h"
 #include "proto/base/id.h"
 #include "proto/base/mem.h"
@@ -52,9 +52,9 @@ static struct score score_instructor_test(const struct weights *weights,
     const struct weights_row *row = function ? weights_row_of(function, module->p) : NULL;
     if (!row || (function->excused && is_excused(function, name + len)))
         return (struct score){0};
-    if (row->of->credit.is_told && weights_has_credit(function, row)) {
+    if (row->result->credit.is_reported && weights_has_credit(function, row)) {
         struct score raw = score_all_or_nothing(CREDIT_POINT, letter);
-        raw = reported->is_told
+        raw = reported->is_reported
                   ? (struct score){.points = reported->points, .earned = reported->earned}
                   : raw;
         struct score score = {.points = weights_convert(weights, function, row, raw.points),
@@ -85,7 +85,7 @@ struct score scores_of(const struct scores *self, const struct summary_module *m
 struct score scores_of_record(const struct scores *self, const struct summary_module *module,
                               const json_t *record)
 {
-    const struct credit reported = told_credit(record);
+    const struct credit reported = case_credit_read(record);
     return scores_of(self, module, json_in_str(record, "test", module->path), &reported,
                      cell_letter(json_in_str(record, "outcome", "error")));
 }

@@ -10,7 +10,7 @@ static void add_blob(struct evidence *self, const struct hash *blob, const char 
     self->exts[self->count++] = ext;
 }
 
-struct evidence evidence_of(const struct delta *delta)
+struct evidence evidence_list(const struct delta *delta)
 {
     struct evidence evidence = {.count = 0};
     if (delta->res_count > 0) {

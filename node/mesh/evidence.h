@@ -13,6 +13,6 @@ struct evidence {
 };
 
 /* Returns the blobs of the single module result or plan in `delta`. */
-struct evidence evidence_of(const struct delta *delta);
+struct evidence evidence_list(const struct delta *delta);
 
 #endif

@@ -241,7 +241,7 @@ void execution_ended(struct mesh *self, const struct work_ending *ending, const 
         reject_large_plan(self, delta, work);
         return;
     }
-    if (delta && (!is_preparation || evidence_of(delta).count > 0)) {
+    if (delta && (!is_preparation || evidence_list(delta).count > 0)) {
         share_begin(self, delta, ending);
     } else if (delta && !is_failure) {
         append_end(self, delta, ending);

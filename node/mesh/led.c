@@ -4,7 +4,7 @@
  * document, and a new leader can rebuild it. */
 #include "node/mesh/led.h"
 
-#include "node/doc/first.h"
+#include "node/doc/start_first.h"
 #include "node/mesh/needs.h"
 #include "node/mesh/progress.h"
 #include "node/mesh/search.h"
@@ -31,7 +31,7 @@ static void feed_modules(struct mesh *self, const struct doc *doc, const struct 
             continue;
         struct queue_module *module = &modules[count++];
         module->m = m;
-        module->is_wanted = first_has(doc->req, plan->modules[m].path);
+        module->is_wanted = start_first_has_module(doc->req, plan->modules[m].path);
         module->deck = doc_slices(plan, m).dealt ? parts_first(plan, m) + 1 : 0;
         module->kin = lineage_kin(doc, plan->p, plan->modules[m].path);
         module->estimate_ms =

@@ -75,7 +75,7 @@ static void accept_result(struct mesh *self, const struct results_incoming *inco
     const struct delta *delta = &incoming->delta;
     struct work_ending ending = incoming->ending;
     bool must_confirm = incoming->is_from_leader || own_is_active(self->own, delta->id, NULL);
-    bool needs_copy = may_be_from_worker(self, incoming) && evidence_of(delta).count > 0;
+    bool needs_copy = may_be_from_worker(self, incoming) && evidence_list(delta).count > 0;
     if (ending.end != WORK_UNPREPARED || ending.blame != BLAME_CLUSTER) {
         cancel_if_other_commit(self, delta, &ending);
         if (needs_copy) {
@@ -144,7 +144,7 @@ static bool fetch_evidence(struct mesh *self, const struct results_incoming *fro
 {
     const struct delta *delta = &from->delta;
     const struct doc *doc = mesh_doc(self, delta->id);
-    struct evidence evidence = evidence_of(delta);
+    struct evidence evidence = evidence_list(delta);
     struct evidence missing = {.count = 0};
     if (evidence.count == 0 || (doc && is_written(self, doc, delta)))
         return false;

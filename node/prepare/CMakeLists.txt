@@ -1,17 +1,17 @@
 # From a bundle to a project that can run.
 file(GLOB stages CONFIGURE_DEPENDS stage_*.c)
 testmesh_room(prepare
-    SOURCES prepare.c prepare_host.c stage.c operation.c codes.c units.c self_check.c ${stages}
+    SOURCES prepare.c prepare_host.c stage.c operation.c bytecode_cache.c units.c self_check.c ${stages}
     USES loadbalance store wire_core pool cache env job intake languages services search_core prepare_core)
 
 # Pure: the order of the stages, the steps of a self-check, the recipe, and the names of trees.
 testmesh_room(prepare_core
-    SOURCES aged.c choices.c answers.c health.c order.c recipe.c recipe_text.c unit_name.c
+    SOURCES package_date.c choices.c answers.c health.c order.c recipe.c recipe_text.c unit_name.c
     USES asked_core)
 
 # Pure: what a request asks of its jobs.
 testmesh_room(asked_core
-    SOURCES asked.c variables.c
+    SOURCES job_options.c variables.c
     USES score_core job_core services_core)
 
 # Pure: what a batch of a search reports.

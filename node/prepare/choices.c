@@ -11,7 +11,7 @@
 void choices_bind(struct choices *self, const struct doc_choices *made)
 {
     *self = (struct choices){.is_bound = true, .is_without_tox = made->tox_failure != NULL};
-    aged_bind(&self->aged, made);
+    package_date_bind(&self->aged, made);
     if (made->tox_failure)
         (void)snprintf(self->tox_note, sizeof self->tox_note, "%s", made->tox_failure);
 }
@@ -39,8 +39,8 @@ static void give_up_tox(struct choices *self, const struct choices_failure *fail
 bool choices_fall_back(struct choices *self, const struct choices_failure *failure)
 {
     assert(failure->blame != BLAME_NONE && failure->message);
-    if (failure->blame != BLAME_CLUSTER && self->aged.state == AGED_TRYING) {
-        aged_give_up(&self->aged, failure->message);
+    if (failure->blame != BLAME_CLUSTER && self->aged.state == PACKAGE_DATE_TRYING) {
+        package_date_give_up(&self->aged, failure->message);
         return true;
     }
     if (self->is_bound)

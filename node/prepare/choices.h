@@ -7,14 +7,14 @@
 #ifndef NODE_PREPARE_CHOICES_H
 #define NODE_PREPARE_CHOICES_H
 
-#include "node/prepare/aged.h"
 #include "node/prepare/order.h"
+#include "node/prepare/package_date.h"
 #include "node/prepare/recipe.h"
 
 /* A zeroed struct selects the recipe that is tried first. */
 struct choices {
     bool is_bound; /* the choices come from an earlier preparation and must not change */
-    struct aged aged;
+    struct package_date aged;
     /* The minor version of a Python that the project prefers, but that was replaced by the default
      * because packages were missing for it; or 0. */
     unsigned unfit_python;

@@ -334,7 +334,7 @@ static void keep_request(struct prepare_work *work, const struct prepare_spec *s
     work->arena = arena_new(1024);
     work->req = doc_copy_req(work->arena, &req);
     if (spec->req)
-        aged_init(&work->choices.aged, spec->req, spec->committed_s);
+        package_date_init(&work->choices.aged, spec->req, spec->committed_s);
     if (spec->kept)
         keep_earlier(work, spec);
     if (spec->plan && spec->plan->python) {
@@ -450,7 +450,7 @@ struct doc_choices prepare_choices(const struct prepared *self)
                                 .tox_failure = choices->is_without_tox ? choices->tox_note : NULL,
                                 .as_of = self->recipe.packages.as_of,
                                 .todays_error =
-                                    aged_date(&choices->aged) ? choices->aged.todays_error : NULL,
+                                    package_date_current(&choices->aged) ? choices->aged.todays_error : NULL,
                                 .unanswered = self->work->answers.unanswered.data};
 }
 

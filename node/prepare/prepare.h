@@ -11,7 +11,7 @@
  *
  *   DIR/<unit>/src/             the tree; <unit> = H(tree, overlay, how that is laid over it)
  *   DIR/<unit>/describe-….json  what the project says of itself
- *   DIR/<unit>/pyc-…/           byte code for one environment, a layer over src (codes.h)
+ *   DIR/<unit>/pyc-…/           byte code for one environment, a layer over src (bytecode_cache.h)
  *   DIR/<unit>/installed-…/     the project's build (stage_install.c)
  *   DIR/<unit>/set-up-…/        the tree after the set-up commands (stage_setup.c)
  *   DIR/<unit>/collected-…      what pytest collected from, by environment and arguments

@@ -4,7 +4,7 @@
 
 #include "node/prepare/answers.h"
 #include "node/prepare/choices.h"
-#include "node/prepare/codes.h"
+#include "node/prepare/bytecode_cache.h"
 #include "node/prepare/operation.h"
 #include "node/prepare/order.h"
 #include "node/prepare/prepare.h"
@@ -30,7 +30,7 @@ struct prepare_host {
     struct job_environment bare;
     struct job_bind bare_binds[PYTHON_BINDS_MAX];
     char *bare_key;
-    struct codes codes;
+    struct bytecode_cache codes;
     struct pool *pool;   /* for manifests; NULL while the host is being freed */
     struct unit **units; /* the folders that were used since the start, for byid.h */
     size_t unit_count, unit_capacity;

@@ -5,8 +5,8 @@
  * alike. */
 #include "node/prepare/recipe.h"
 
-#include "node/doc/first.h"
-#include "node/prepare/asked.h"
+#include "node/doc/start_first.h"
+#include "node/prepare/job_options.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
@@ -140,7 +140,7 @@ static struct recipe_pytest choose_pytest(const struct doc_options *options)
     return (struct recipe_pytest){.source = is_requested ? RECIPE_REQUEST : RECIPE_DEFAULT,
                                   .args = {options->pytest_args, options->pytest_arg_count},
                                   .directory = options->directory,
-                                  .is_command = asked_is_command(options)};
+                                  .is_command = job_options_is_command(options)};
 }
 
 static void add_variable(struct recipe_variables *self, enum recipe_source source, const char *item)
@@ -168,7 +168,7 @@ void recipe_init(struct recipe *self, const struct recipe_inputs *inputs)
     for (size_t i = 0; i < req->given_variables.count; i++)
         add_variable(&self->variables, RECIPE_INSTRUCTOR, req->given_variables.items[i]);
     for (size_t i = 0; i < req->options.variables.count; i++)
-        if (!first_is_variable(req->options.variables.items[i]))
+        if (!start_first_is_variable(req->options.variables.items[i]))
             add_variable(&self->variables, RECIPE_REQUEST, req->options.variables.items[i]);
 }
 

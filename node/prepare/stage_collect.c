@@ -1,7 +1,7 @@
 /* stage_collect: lets pytest list the modules, unless the list is known without it. */
 #include "node/prepare/stage.h"
 
-#include "node/prepare/asked.h"
+#include "node/prepare/job_options.h"
 #include "proto/base/file.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
@@ -173,7 +173,7 @@ static void keep_with_filter(struct prepare_work *work)
     for (size_t i = 0; path && i + 1 < self->module_count; i++)
         has_followers |= strcmp(self->modules[i].path, path) == 0;
     if (!has_followers || work->req->options.dist != DOC_DIST_AS_SET || self->describe.divides ||
-        !asked_fits_one_process(self->modules, self->module_count))
+        !job_options_fits_one_process(self->modules, self->module_count))
         return;
     self->is_undivided = true;
     stage_note(work, mem_printf("the suite runs in one process, because importing %s turns "

@@ -60,7 +60,7 @@ static enum stage_result skip_bytecode(const struct err *err)
 
 static bool load(struct prepare_work *work)
 {
-    codes_note(&work->host->codes, work->output.path);
+    bytecode_cache_touch(&work->host->codes, work->output.path);
     return true;
 }
 
@@ -68,10 +68,10 @@ static bool load(struct prepare_work *work)
 static enum stage_result start_job(struct prepare_work *work, const char *sources)
 {
     struct err err = ERR_INIT;
-    codes_note(&work->host->codes, work->output.path);
+    bytecode_cache_touch(&work->host->codes, work->output.path);
     if (stage_open_output(work, &err))
         return skip_bytecode(&err);
-    codes_offer(&work->host->codes, work->output.path, work->output.fresh);
+    bytecode_cache_seed(&work->host->codes, work->output.path, work->output.fresh);
     struct job_spec spec = stage_job(work, JOB_COMPILE, work->self.env);
     spec.layers[0] = sources;
     return stage_start_job(work, &spec);
@@ -92,7 +92,8 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
 {
     const struct verdict_result *verdict = &end->job->verdict;
     struct err err = ERR_INIT;
-    if (verdict->outcome != OUTCOME_PASSED || !codes_keep(work->output.path, work->output.fresh))
+    if (verdict->outcome != OUTCOME_PASSED ||
+        !bytecode_cache_save(work->output.path, work->output.fresh))
         log_warn("compile_failed", "project=%s %s", work->project, verdict->message);
     else if (stage_keep_output(work, &err))
         return skip_bytecode(&err);

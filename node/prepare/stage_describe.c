@@ -56,7 +56,7 @@ static void put_date(const struct prepare_work *work, struct buf *out)
 {
     const struct doc_req *req = work->req;
     const char *named = req->options.as_of ? req->options.as_of : req->given_as_of;
-    const char *date = named ? named : aged_date(&work->choices.aged);
+    const char *date = named ? named : package_date_current(&work->choices.aged);
     if (date)
         buf_printf(out, "--as-of=%s\n", date);
     if (!date || named)

@@ -26,9 +26,9 @@ static uint64_t find_newer_pythons(const struct prepare_work *work)
 /* The stage runs during a retry, and before one if there is a date or a Python to try. */
 static size_t count_probes(const struct prepare_work *work)
 {
-    const struct aged *aged = &work->choices.aged;
-    if (aged->state != AGED_OPEN)
-        return aged->state == AGED_TRYING;
+    const struct package_date *aged = &work->choices.aged;
+    if (aged->state != PACKAGE_DATE_OPEN)
+        return aged->state == PACKAGE_DATE_TRYING;
     return work->self.describe.is_date_open && (*aged->date || find_newer_pythons(work) != 0);
 }
 
@@ -50,14 +50,15 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
     owned_json *report = stage_read_report(result);
     owned_mem char *error = mem_strdup(json_in_str(report, "error", result->verdict.message));
     variables_mask_text(&work->secrets, error);
-    const struct aged_imports imports = {.modules = (size_t)json_in_int(report, "modules", 0),
-                                         .imported = (size_t)json_in_int(report, "imported", 0),
-                                         .failed = (size_t)json_in_int(report, "failed", 0),
-                                         .error = error,
-                                         .is_locked = work->self.describe.is_locked,
-                                         .newer_pythons = find_newer_pythons(work)};
-    struct aged *aged = &work->choices.aged;
-    if (aged_take_imports(aged, &imports))
+    const struct package_date_imports imports = {
+        .modules = (size_t)json_in_int(report, "modules", 0),
+        .imported = (size_t)json_in_int(report, "imported", 0),
+        .failed = (size_t)json_in_int(report, "failed", 0),
+        .error = error,
+        .is_locked = work->self.describe.is_locked,
+        .newer_pythons = find_newer_pythons(work)};
+    struct package_date *aged = &work->choices.aged;
+    if (package_date_take_imports(aged, &imports))
         return STAGE_REVISED;
     if (*aged->note)
         stage_note(work, mem_strdup(aged->note));

@@ -192,7 +192,8 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
     }
     if (env)
         return use_env(work, env);
-    if (work->choices.aged.state == AGED_TRYING && strcmp(failure->reason, ENV_NO_DATES) == 0)
+    if (work->choices.aged.state == PACKAGE_DATE_TRYING &&
+        strcmp(failure->reason, ENV_NO_DATES) == 0)
         return stage_fail(work, BLAME_PROJECT, "%s",
                           failure->message); /* This only ends the retry with older packages. */
     if (failure->compared && failure->blame == BLAME_PROJECT)

@@ -24,8 +24,8 @@ static enum stage_result start(struct prepare_work *work)
     struct recipe_plan plan = work->plan;
     /* A retry with a newer Python fixes the version in the way that the plan will for other
      * nodes. */
-    if (aged_python(&work->choices.aged)) {
-        plan.python = aged_python(&work->choices.aged);
+    if (package_date_python(&work->choices.aged)) {
+        plan.python = package_date_python(&work->choices.aged);
         plan.services = work->req->services;
     }
     recipe_init(&work->self.recipe,

@@ -176,7 +176,7 @@ static uint32_t choose_batch_size(const struct prepare_work *work)
 {
     uint64_t time_ms = work->search.time_limit_ms ? work->search.time_limit_ms : 1;
     uint64_t count = work->host->module_ms / BATCH_SHARE / time_ms;
-    return count < 1 ? 1 : count > DOC_BATCH_MAX ? DOC_BATCH_MAX : (uint32_t)count;
+    return count < 1 ? 1 : count > DOC_BATCH_ROUNDS_MAX ? DOC_BATCH_ROUNDS_MAX : (uint32_t)count;
 }
 
 static size_t once_for_search(const struct prepare_work *work) { return work->is_search; }

@@ -17,7 +17,7 @@ struct reports {
     struct buf final_text;
 
     /* matrix_reader.c: the parsed outcomes of modules' tests, guarded by the mutex. */
-    struct cells_shelf *cells;
+    struct cells_cache *cells;
     pthread_mutex_t cells_mutex;
 };
 

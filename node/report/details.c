@@ -3,8 +3,8 @@
  * open_page() selects the modules that can match the query. A reader (reader.h) then passes their
  * tests to take_test() until the page is full. The position at which the reader stopped becomes the
  * cursor of the next page. */
+#include "node/marks/case_text.h"
 #include "node/marks/names.h"
-#include "node/marks/said.h"
 #include "node/report/reader.h"
 #include "node/report/report.h"
 #include "proto/base/clock.h"
@@ -110,7 +110,7 @@ static int read_query(struct page *self, const struct http_exchange *x, uint64_t
     self->has_detail = detail != 0;
     self->has_reports = reports != 0;
     self->test = http_query(x, "test");
-    self->test = self->test ? sight_plain_id(self->test) : NULL;
+    self->test = self->test ? visibility_plain_id(self->test) : NULL;
     self->outcome = http_query(x, "outcome");
     if (self->outcome && !count_of(&(struct doc_tally){0}, self->outcome))
         return err_refuse(err, ERR_INVALID, "bad-query",
@@ -141,7 +141,7 @@ static int find_names(struct page *self, const struct http_exchange *x, struct e
 
 static bool is_selected_module(const struct page *self, const struct summary_module *module)
 {
-    const char *path = sight_plain_id(module->path);
+    const char *path = visibility_plain_id(module->path);
     return module->phase == SUMMARY_FINISHED && (!self->project || self->project->p == module->p) &&
            (!self->module || strcmp(self->module, module->path) == 0) &&
            (!self->test || str_starts_with(self->test, path)) &&
@@ -154,7 +154,7 @@ static bool is_selected_module(const struct page *self, const struct summary_mod
 static bool is_selected_test(const struct page *self, const struct summary_module *module,
                              const struct view_test *test)
 {
-    const char *name = sight_plain_id(json_in_str(test->record, "test", module->path));
+    const char *name = visibility_plain_id(json_in_str(test->record, "test", module->path));
     const char *outcome = json_in_str(test->record, "outcome", "error");
     size_t len = strlen(name);
     if (self->outcome && strcmp(self->outcome, outcome) != 0)
@@ -224,7 +224,7 @@ static void put_place(struct json_out *out, const struct explain_place *place)
     json_out_close_object(out);
 }
 
-static void put_span(struct json_out *out, const char *key, struct words span)
+static void put_span(struct json_out *out, const char *key, struct text_span span)
 {
     if (!span.at)
         return;
@@ -237,8 +237,8 @@ static void put_span(struct json_out *out, const char *key, struct words span)
 static void put_comparison(struct json_out *out, const json_t *record, const char *module)
 {
     const char *message = json_in_str(record, "message", NULL);
-    struct explained found;
-    if (said_message(record, module) != message)
+    struct explanation found;
+    if (case_text_message(record, module) != message)
         return;
     explain(message, json_in_str(record, "longrepr", NULL), module, NULL, &found);
     if (!found.expected.at)
@@ -284,7 +284,7 @@ static void put_item(struct page *self, const struct summary_module *module,
         put_place(out, &place);
     if (self->has_detail) {
         put_details(out, test->record);
-        put_comparison(out, test->record, sight_plain_id(module->path));
+        put_comparison(out, test->record, visibility_plain_id(module->path));
     }
     json_out_close_object(out);
 }

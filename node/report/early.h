@@ -1,6 +1,6 @@
 /* early: adds `test` events to an event stream that was opened with ?early=1. They report failed
  * tests before their module has finished, and come from the nodes that run the tests
- * (node/eval/early.h). */
+ * (node/eval/early_failures.h). */
 #ifndef NODE_REPORT_EARLY_H
 #define NODE_REPORT_EARLY_H
 

@@ -48,7 +48,7 @@ static bool is_listed(const struct listing *self, const struct store_entry *entr
 {
     const struct viewer *viewer = &self->request.viewer;
     const struct access_subject subject = {.user = entry->user.id};
-    return !entry->is_search && !entry->marking.of.assignment &&
+    return !entry->is_search && !entry->marking.hand_in.assignment &&
            access_allows(viewer, ACCESS_READ, &subject) &&
            (self->has_all || access_trusts(viewer, &entry->user)) &&
            (!self->has_status || entry->status == self->status) &&

@@ -40,9 +40,9 @@ static void put_titles(struct json_out *out, const struct matrix *matrix)
 {
     owned_mem bool *is_put = mem_new_array(matrix->test_count + 1, sizeof *is_put);
     json_out_key_object(out, "titles");
-    for (size_t i = 0; i < matrix->told_count; i++) {
-        size_t t = matrix->told[i].test;
-        const char *title = matrix->told[i].told->title;
+    for (size_t i = 0; i < matrix->format_info_count; i++) {
+        size_t t = matrix->format_info[i].test;
+        const char *title = matrix->format_info[i].format_info->title;
         if (title && !is_put[t])
             json_out_key_str(out, matrix->tests[t], title);
         is_put[t] = is_put[t] || title;
@@ -55,8 +55,8 @@ static void put_partial(struct json_out *out, const struct matrix *matrix,
 {
     const struct summary_project *open = NULL;
     json_out_key_object(out, "partial");
-    for (size_t i = 0; i < matrix->told_count; i++) {
-        const struct matrix_told *cell = &matrix->told[i];
+    for (size_t i = 0; i < matrix->format_info_count; i++) {
+        const struct matrix_format_info *cell = &matrix->format_info[i];
         const struct summary_project *project = &matrix->summary->projects[cell->module->p];
         struct score score = matrix_score(matrix, scores, cell);
         if (!score.is_partial || (i > 0 && cell[-1].cell == cell->cell)) /* ids may repeat */
@@ -93,7 +93,7 @@ static void put_matrix(struct buf *text, struct view *view, const struct matrix 
         json_out_strn(&out, &matrix->letters[p * matrix->test_count], matrix->test_count);
     }
     json_out_close_object(&out);
-    if (matrix->told_count > 0) {
+    if (matrix->format_info_count > 0) {
         put_titles(&out, matrix);
         put_partial(&out, matrix, view_scores(view));
     }

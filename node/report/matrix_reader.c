@@ -16,8 +16,8 @@ struct matrix_reader {
     void *arg;
     const struct cells **cells; /* held, one for each added module; NULL if its list is missing */
     size_t count;
-    struct table by_hash;      /* maps a cache key to an index in `cells` */
-    struct cells_maker *maker; /* parses the current module's list; or NULL */
+    struct table by_hash;        /* maps a cache key to an index in `cells` */
+    struct cells_builder *maker; /* parses the current module's list; or NULL */
 };
 
 static struct reports *cache_of(const struct reader *reader)
@@ -70,13 +70,13 @@ static enum reader_choice begin(struct reader *reader, const struct summary_modu
     pthread_mutex_unlock(&cache->cells_mutex);
     if (self->cells[reader->at])
         return READER_SKIP;
-    self->maker = cells_maker_new();
+    self->maker = cells_builder_new();
     return READER_READ;
 }
 
 static void take_line(struct reader *reader, const char *line, size_t len)
 {
-    cells_maker_line(((struct matrix_reader *)reader)->maker, line, len);
+    cells_builder_line(((struct matrix_reader *)reader)->maker, line, len);
 }
 
 static void end(struct reader *reader, const struct summary_module *module, bool is_whole)
@@ -84,13 +84,13 @@ static void end(struct reader *reader, const struct summary_module *module, bool
     struct matrix_reader *self = (struct matrix_reader *)reader;
     struct reports *cache = cache_of(reader);
     const struct hash list = cache_key_of(reader, module);
-    struct cells_maker *maker = steal_ptr(&self->maker);
+    struct cells_builder *maker = steal_ptr(&self->maker);
     if (!is_whole) {
-        cells_maker_free(maker);
+        cells_builder_free(maker);
         return;
     }
     pthread_mutex_lock(&cache->cells_mutex);
-    self->cells[reader->at] = cells_maker_end(maker, cache->cells, &list);
+    self->cells[reader->at] = cells_builder_end(maker, cache->cells, &list);
     pthread_mutex_unlock(&cache->cells_mutex);
 }
 
@@ -131,7 +131,7 @@ static void fini(struct reader *reader)
     struct matrix_reader *self = (struct matrix_reader *)reader;
     release_cells(self);
     if (self->maker)
-        cells_maker_free(self->maker);
+        cells_builder_free(self->maker);
     table_fini(&self->by_hash);
     free(self->cells);
     free(self->arg);

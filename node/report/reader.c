@@ -14,7 +14,7 @@
 #include "node/report/reader.h"
 
 #include "node/doc/doc_view.h"
-#include "node/marks/second.h"
+#include "node/marks/second_run.h"
 #include "node/report/reviews.h"
 #include "node/request/app.h"
 #include "proto/base/array.h"
@@ -178,7 +178,7 @@ static void index_line(struct reader *self, const char *line, size_t len)
     const struct summary_module *second = self->modules[self->at]->second;
     owned_json *record = *line == '#' ? NULL : json_in_parse(line, len, NULL);
     if (record)
-        second_add(self->second, second, record);
+        second_run_add(self->second, second, record);
     else if (*line == '#')
         take_warning(self, second, line, len);
 }
@@ -190,7 +190,7 @@ static void join_line(struct reader *self, const char *line, size_t len)
     owned_json *counted = *line == '#' ? NULL : json_in_parse(line, len, NULL);
     if (!counted)
         return;
-    owned_json *joined = second_join(self->second, self->modules[self->at], counted);
+    owned_json *joined = second_run_join(self->second, self->modules[self->at], counted);
     if (!self->kind->line) {
         take_test(self, steal_ptr(&joined));
         return;

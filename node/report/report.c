@@ -17,7 +17,7 @@ static void on_final(void *backend, uint64_t id)
 void reports_open(struct backend *backend)
 {
     struct reports *self = backend->reports = mem_new(sizeof *self);
-    self->cells = cells_shelf_new(CELLS_BYTES_MAX);
+    self->cells = cells_cache_new(CELLS_BYTES_MAX);
     pthread_mutex_init(&self->cells_mutex, NULL);
     host_on_final(backend->config.host, on_final, backend);
 }
@@ -26,7 +26,7 @@ void reports_close(struct backend *backend)
 {
     struct reports *self = backend->reports;
     events_free_all(backend);
-    cells_shelf_free(self->cells);
+    cells_cache_free(self->cells);
     pthread_mutex_destroy(&self->cells_mutex);
     free(self->final_tag);
     buf_fini(&self->final_text);

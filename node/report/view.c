@@ -8,11 +8,11 @@
 #include "node/report/view.h"
 
 #include "node/doc/arena.h"
+#include "node/marks/case_credit.h"
 #include "node/marks/cells.h"
 #include "node/marks/mark.h"
 #include "node/marks/result.h"
-#include "node/marks/second.h"
-#include "node/marks/told.h"
+#include "node/marks/second_run.h"
 #include "node/score/caveats.h"
 #include "node/score/doubts.h"
 #include "proto/base/mem.h"
@@ -96,8 +96,9 @@ static void replace_message(struct view *self, struct summary_module *module)
         return;
     const struct doc_rec *second = module->second ? module->second->rec : NULL;
     struct doc_rec *rec = copy_array(self, module->rec, 1, sizeof *rec);
-    rec->message = second && second->message && second->outcome == rec->outcome ? second->message
-                                                                                : SECOND_NO_MESSAGE;
+    rec->message = second && second->message && second->outcome == rec->outcome
+                       ? second->message
+                       : SECOND_RUN_NO_MESSAGE;
     module->rec = rec;
 }
 
@@ -119,10 +120,10 @@ static void choose_runs(struct view *self)
  * numbers the placeholder names within a project, because they become JSON keys. */
 static void hide_module(struct view *self, struct summary_module *module, unsigned *nameless)
 {
-    if (!sight_hides_in(self->full.grading, self->audience, module))
+    if (!visibility_hides_in(self->full.grading, self->audience, module))
         return;
-    if (sight_of(self->full.grading, self->audience, module->path, module->path, VISIBILITY_ALL) ==
-        VISIBILITY_COUNT) {
+    if (visibility_of(self->full.grading, self->audience, module->path, module->path,
+                      VISIBILITY_ALL) == VISIBILITY_COUNT) {
         char *name = arena_take(self->arena, NAME_BYTES);
         snprintf(name, NAME_BYTES, "hidden tests %u", ++*nameless);
         module->path = name;
@@ -152,11 +153,11 @@ static void hide_project(struct view *self, struct summary_project *project)
     const char **notes = arena_take(self->arena, (project->note_count + 1) * sizeof *notes);
     size_t kept = 0;
     for (size_t i = 0; i < project->note_count; i++)
-        if (!sight_names_hidden(self->full.grading, self->audience, project->notes[i]))
+        if (!visibility_names_hidden(self->full.grading, self->audience, project->notes[i]))
             notes[kept++] = project->notes[i];
     project->notes = notes;
     project->note_count = kept;
-    project->message = sight_message(self->full.grading, self->audience, project);
+    project->message = visibility_message(self->full.grading, self->audience, project);
     project->repeated = NULL;
     project->log = NULL;
     project->ini = NULL;
@@ -189,7 +190,7 @@ static void mask_project(struct view *self, struct summary_project *project)
 {
     struct summary *shown = &self->summary;
     for (size_t m = project->first_module; m < project->first_module + project->module_count; m++)
-        if (sight_hides_in(self->full.grading, self->audience, &self->full.modules[m]))
+        if (visibility_hides_in(self->full.grading, self->audience, &self->full.modules[m]))
             mask_module(&shown->modules[m], shown->scale);
     recount_project(shown, project);
     project->marks = summary_marks_of(&project->tally, shown->scale);
@@ -214,9 +215,9 @@ static void mask_results(struct view *self)
 static bool may_hide(const struct summary *summary, enum audience audience)
 {
     for (size_t i = 0; audience == AUDIENCE_EARLY && i < summary->module_count; i++)
-        if (sight_hides_in(summary->grading, audience, &summary->modules[i]))
+        if (visibility_hides_in(summary->grading, audience, &summary->modules[i]))
             return true;
-    return sight_hides_any(summary, audience);
+    return visibility_hides_any(summary, audience);
 }
 
 /* Gives a student's attempt at an assignment the mark that it has in the class, for example after a
@@ -312,12 +313,12 @@ const struct summary_module *view_output(const struct view *self,
 {
     const struct summary_module *full = full_module(self, module);
     const struct summary_module *run = self->is_student && full->second ? full->second : full;
-    return sight_hides_in(self->full.grading, self->audience, run) ? NULL : run;
+    return visibility_hides_in(self->full.grading, self->audience, run) ? NULL : run;
 }
 
 bool view_replaces_texts(const struct view *self, const struct summary_module *module)
 {
-    return sight_replaces_texts(self->full.grading, self->recipient, module);
+    return visibility_replaces_texts(self->full.grading, self->recipient, module);
 }
 
 const char *view_module_name(const struct view *self, const struct summary_module *module)
@@ -345,13 +346,13 @@ struct view_test view_test(struct view *self, const struct summary_module *modul
     const struct summary_module *full = full_module(self, module);
     owned_json *record = record_owned ? record_owned : record_of_module(self, module);
     const char *name = json_in_str(record, "test", full->path);
-    const struct credit credit = told_credit(record);
+    const struct credit credit = case_credit_read(record);
     enum visibility visibility =
-        sight_of(self->full.grading, self->audience, full->path, name, credit.visibility);
+        visibility_of(self->full.grading, self->audience, full->path, name, credit.visibility);
     if (module->is_masked && (visibility != VISIBILITY_ALL || strcmp(name, full->path) == 0))
         return (struct view_test){0};
     char letter = cell_letter(json_in_str(record, "outcome", ""));
-    struct view_test test = {.record = sight_record(record, visibility),
+    struct view_test test = {.record = visibility_record(record, visibility),
                              .is_nameless = visibility == VISIBILITY_COUNT,
                              .lacks_details = visibility != VISIBILITY_ALL,
                              .counts_as_failed =
@@ -366,8 +367,9 @@ struct view_test view_test(struct view *self, const struct summary_module *modul
         struct score score = scores_of(get_scores(self), full, name, &credit, letter);
         test.cost_e5 = scores_to_mark(get_scores(self), full, score.points - score.earned);
     }
-    test.is_hidden = !self->is_student && sight_of(self->full.grading, AUDIENCE_STUDENT, full->path,
-                                                   name, credit.visibility) != VISIBILITY_ALL;
+    test.is_hidden =
+        !self->is_student && visibility_of(self->full.grading, AUDIENCE_STUDENT, full->path, name,
+                                           credit.visibility) != VISIBILITY_ALL;
     return test;
 }
 
@@ -376,5 +378,6 @@ bool view_place(const struct view *self, const struct summary_module *module,
 {
     const struct summary_module *full = full_module(self, module);
     return explain_place(json_in_str(test->record, "longrepr", ""),
-                         full->is_given ? sight_plain_id(full->path) : "", self->full.grading, out);
+                         full->is_given ? visibility_plain_id(full->path) : "", self->full.grading,
+                         out);
 }

@@ -1,6 +1,6 @@
 /* view: an evaluation's results, reduced to what one viewer may see. Documents, events, logs and
  * lists of tests are all made from a view, which removes hidden tests by the rules of
- * node/marks/sight.h. It does no I/O.
+ * node/marks/visibility.h. It does no I/O.
  *
  * The student's view lacks most warnings, all remarks, and the control runs (the tests on an empty
  * project and on the solution). If the instructor hides tests, it also lacks whatever could quote
@@ -21,7 +21,7 @@
 #include "node/marks/gaps.h"
 #include "node/marks/review.h"
 #include "node/marks/scores.h"
-#include "node/marks/sight.h"
+#include "node/marks/visibility.h"
 
 struct view {
     const struct doc *doc;  /* borrowed */
@@ -62,7 +62,7 @@ const struct scores *view_scores(struct view *self);
 const struct summary_module *view_output(const struct view *self,
                                          const struct summary_module *module);
 
-/* Whether the module's stored records must pass through second_join() before any other use. */
+/* Whether the module's stored records must pass through second_run_join() before any other use. */
 bool view_replaces_texts(const struct view *self, const struct summary_module *module);
 
 /* The module's path for a list of tests; "" if the viewer may not know it. */
@@ -74,7 +74,7 @@ const struct hash *view_tests_blob(const struct summary_module *module);
 struct view_test {
     json_t *record;        /* owned: as in GET /evaluation/ID/tests, without project and module;
                               NULL if the viewer may not know of the test */
-    bool is_nameless;      /* its name is SIGHT_HIDDEN_TEST */
+    bool is_nameless;      /* its name is VISIBILITY_HIDDEN_TEST */
     bool counts_as_failed; /* was skipped, and loses its points for that */
     bool has_score;        /* `score` is to be shown: the tests have another grader's format */
     struct score score;

@@ -55,7 +55,7 @@ static enum reader_choice begin(struct reader *reader, const struct summary_modu
     struct writer *self = (struct writer *)reader;
     if (self->text.len > WRITER_TEXT_MAX)
         return READER_STOP;
-    self->kind->teller->begin(self->state, module);
+    self->kind->callbacks->begin(self->state, module);
     return READER_READ;
 }
 
@@ -63,7 +63,7 @@ static bool take_test(struct reader *reader, const struct summary_module *module
                       const struct view_test *test)
 {
     struct writer *self = (struct writer *)reader;
-    self->kind->teller->test(self->state, module, test->record);
+    self->kind->callbacks->test(self->state, module, test->record);
     return true;
 }
 
@@ -71,14 +71,14 @@ static void take_warning(struct reader *reader, const struct summary_module *mod
                          const json_t *warning)
 {
     struct writer *self = (struct writer *)reader;
-    if (self->kind->teller->note && strcmp(json_in_str(warning, "category", ""), "Note") == 0)
-        self->kind->teller->note(self->state, module, json_in_str(warning, "message", ""));
+    if (self->kind->callbacks->note && strcmp(json_in_str(warning, "category", ""), "Note") == 0)
+        self->kind->callbacks->note(self->state, module, json_in_str(warning, "message", ""));
 }
 
 static void end(struct reader *reader, const struct summary_module *module, bool is_whole)
 {
     struct writer *self = (struct writer *)reader;
-    self->kind->teller->end(self->state, module, is_whole);
+    self->kind->callbacks->end(self->state, module, is_whole);
 }
 
 static void respond(struct reader *reader, struct http_exchange *x)

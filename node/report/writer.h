@@ -1,10 +1,10 @@
 /* writer: runs exports that need every test with its texts, such as JUnit XML. It reads the tests,
- * and feeds them to the export's formatter (`struct teller`), which builds the response in
+ * and feeds them to the export's formatter (`struct report_writer`), which builds the response in
  * memory. */
 #ifndef NODE_REPORT_WRITER_H
 #define NODE_REPORT_WRITER_H
 
-#include "node/marks/teller.h"
+#include "node/marks/report_writer.h"
 #include "node/report/reader.h"
 
 #define WRITER_TEXT_MAX ((size_t)48 << 20) /* bytes of a response */
@@ -13,7 +13,7 @@ struct writer;
 
 /* One kind of export. All functions but `free_state` run in the pool's thread. */
 struct writer_kind {
-    const struct teller *teller;
+    const struct report_writer *callbacks;
     bool needs_project;                 /* ?project= is required, unless there is only one */
     void *(*open)(struct writer *self); /* returns the formatter's state, owned */
     void (*respond)(struct writer *self, struct http_exchange *x);

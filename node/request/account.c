@@ -132,7 +132,7 @@ struct doc_fact *account_deletion(const struct doc *doc, struct buf *value, size
 
 uint64_t account_rev(const struct doc *doc, const char *key, uint64_t now, uint64_t *last)
 {
-    uint64_t rev = doc ? doc_fact_next(doc, key) : 1;
+    uint64_t rev = doc ? doc_fact_next_revision(doc, key) : 1;
     rev = rev > now ? rev : now;
     return *last = rev > *last ? rev : *last + 1;
 }

@@ -85,12 +85,12 @@ static const struct accounts_row *find_earliest(const struct text_index *self, u
 
 static struct index_entry name_entry(const struct accounts_row *row)
 {
-    return (struct index_entry){hash_of_name(row->is.name), row->is.created_ms, row};
+    return (struct index_entry){hash_of_name(row->account.name), row->account.created_ms, row};
 }
 
 static struct index_entry email_entry(const struct accounts_row *row)
 {
-    return (struct index_entry){hash_of_email(row->is.email), row->is.created_ms, row};
+    return (struct index_entry){hash_of_email(row->account.email), row->account.created_ms, row};
 }
 
 /* ---- updates --------------------------------------------------------------------------------- */
@@ -102,7 +102,7 @@ void accounts_free(struct accounts *self)
     if (!self)
         return;
     for (size_t i = 0; i < self->count; i++) {
-        account_fini(&self->rows[i]->is);
+        account_fini(&self->rows[i]->account);
         free(self->rows[i]);
     }
     free(self->rows);
@@ -118,7 +118,7 @@ static struct accounts_row *find_or_add_row(struct accounts *self, uint64_t id)
         return row;
     row = mem_new(sizeof *row);
     row->id = id;
-    row->is =
+    row->account =
         (struct account){.calls = ACCOUNT_CALLS, .searches = ACCOUNT_SEARCHES, .scopes = SCOPE_RUN};
     self->rows = byid_add(self->rows, &self->count, &self->capacity, row);
     return row;
@@ -143,8 +143,8 @@ void accounts_learn(struct accounts *self, const struct doc *doc)
         remove_entry(&self->emails, &email);
     }
     self->known += !row->is_known;
-    account_fini(&row->is);
-    row->is = account;
+    account_fini(&row->account);
+    row->account = account;
     row->is_known = true;
     row->epoch = account_epoch(doc);
     name = name_entry(row);
@@ -157,8 +157,9 @@ void accounts_learn(struct accounts *self, const struct doc *doc)
 
 static bool is_effective(const struct accounts *self, const struct accounts_row *row)
 {
-    return !row->is.is_deleted && find_earliest(&self->names, hash_of_name(row->is.name)) == row &&
-           find_earliest(&self->emails, hash_of_email(row->is.email)) == row;
+    return !row->account.is_deleted &&
+           find_earliest(&self->names, hash_of_name(row->account.name)) == row &&
+           find_earliest(&self->emails, hash_of_email(row->account.email)) == row;
 }
 
 const struct accounts_row *accounts_by_name(const struct accounts *self, const char *name)
@@ -204,7 +205,7 @@ enum accounts_verdict accounts_verify_ticket(struct accounts *self, const struct
         return ACCOUNTS_GONE;
     if (ticket.epoch < row->epoch)
         return ACCOUNTS_REVOKED;
-    if (row->is.is_disabled)
+    if (row->account.is_disabled)
         return ACCOUNTS_DISABLED;
     *out = row;
     return ACCOUNTS_GOOD;
@@ -213,7 +214,7 @@ enum accounts_verdict accounts_verify_ticket(struct accounts *self, const struct
 bool accounts_begin_call(struct accounts *self, uint64_t id)
 {
     struct accounts_row *row = find_or_add_row(self, id);
-    if (row->calls >= row->is.calls)
+    if (row->calls >= row->account.calls)
         return false;
     row->calls++;
     return true;

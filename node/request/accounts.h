@@ -18,7 +18,7 @@ struct accounts_row {
     /* False if only a ticket has been seen, but not the document. `is`, the account's data, then
      * has the defaults of a new account. */
     bool is_known;
-    struct account is;
+    struct account account;
     uint32_t epoch;
     unsigned calls; /* the account's scripts that are running or waiting on this node */
 };

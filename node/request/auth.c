@@ -190,8 +190,9 @@ static struct viewer account_viewer(const struct auth *self, const char *ticket)
     const struct accounts_row *row;
     if (verify_ticket(self, ticket, &row) != ACCOUNTS_GOOD)
         return (struct viewer){.kind = VIEWER_BAD_TICKET};
-    struct viewer viewer = {.kind = VIEWER_ACCOUNT, .scopes = row->is.scopes, .id = row->id};
-    snprintf(viewer.name, sizeof viewer.name, "account %s", row->is.name ? row->is.name : "?");
+    struct viewer viewer = {.kind = VIEWER_ACCOUNT, .scopes = row->account.scopes, .id = row->id};
+    snprintf(viewer.name, sizeof viewer.name, "account %s",
+             row->account.name ? row->account.name : "?");
     if (self->users.count == 0)
         viewer.scopes |= SCOPE_EVALUATE;
     return viewer;
@@ -241,7 +242,7 @@ int auth_begin_call(const struct auth *self, const struct http_exchange *x, uint
         return 0;
     if (!accounts_begin_call(self->accounts, row->id))
         return err_refuse(err, ERR_BUSY, "quota", "this account may run %u scripts at a time",
-                          row->is.calls);
+                          row->account.calls);
     *account = row->id;
     return 0;
 }

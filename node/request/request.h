@@ -3,7 +3,7 @@
 #ifndef NODE_REQUEST_REQUEST_H
 #define NODE_REQUEST_REQUEST_H
 
-#include "node/marks/sight.h"
+#include "node/marks/visibility.h"
 #include "node/request/access.h"
 #include "node/request/backend.h"
 

@@ -210,7 +210,7 @@ static bool exceeds_points(const struct weights *weights, const struct weights_f
 {
     (void)weights;
     for (size_t i = 0; i < function->row_count; i++) {
-        const struct credit *credit = &function->rows[i].of->credit;
+        const struct credit *credit = &function->rows[i].result->credit;
         if (credit->points > 0 && credit->earned > credit->points)
             return true;
     }
@@ -221,7 +221,7 @@ static bool fails_solution(const struct weights *weights, const struct weights_f
 {
     (void)weights;
     const struct weights_row *row = function->controls[DOC_CONTROL_SOLUTION];
-    return row && row->of->bad > 0;
+    return row && row->result->bad > 0;
 }
 
 /* Returns whether some of the function's tests count for nobody, because the solution (or else
@@ -230,9 +230,9 @@ static bool is_excused(const struct weights *weights, const struct weights_funct
 {
     const struct weights_row *row = function->controls[DOC_CONTROL_SOLUTION];
     for (size_t i = 0; !has_solution(weights) && i < function->row_count; i++)
-        row = function->rows[i].of->is_missed ? row : &function->rows[i];
+        row = function->rows[i].result->is_missed ? row : &function->rows[i];
     return function->excused ||
-           (row && function->tests == 0 && (row->of->cases || row->rec->tally.deselected == 0));
+           (row && function->tests == 0 && (row->result->cases || row->rec->tally.deselected == 0));
 }
 
 static bool is_unknown_to_solution(const struct weights *weights,
@@ -330,7 +330,7 @@ static bool has_reported_credit(const struct weights *weights, const struct weig
 {
     for (size_t i = module->first; i < module->first + module->count; i++)
         for (size_t k = 0; k < weights->functions[i].row_count; k++)
-            if (weights->functions[i].rows[k].of->credit.is_told)
+            if (weights->functions[i].rows[k].result->credit.is_reported)
                 return true;
     return false;
 }

@@ -23,7 +23,7 @@ static void warn_of_unused_line(struct doubts *self, uint32_t line, const char *
 
 static bool is_whole_file(const struct doc_grading *grading, const char *pattern)
 {
-    return pattern[doc_module_part(grading, pattern)] == '\0';
+    return pattern[doc_selector_module_len(grading, pattern)] == '\0';
 }
 
 static void check_points(struct doubts *self)
@@ -52,14 +52,14 @@ static bool names_a_function_in(const struct weights *weights, const char *patte
     for (size_t i = 0; i < weights->modules[m].count; i++) {
         const struct weights_function *function =
             &weights->functions[weights->modules[m].first + i];
-        if (function->name && doc_names_function(grading, pattern, path, function->name))
+        if (function->name && doc_selects_function(grading, pattern, path, function->name))
             return true;
         for (size_t k = 0; !is_collected && k < weights_rows_with_controls(function); k++)
-            is_collected = !function->rows[k].of->is_missed;
+            is_collected = !function->rows[k].result->is_missed;
     }
     for (size_t i = 0; !is_collected && i < grading->listed_count; i++) {
-        const char *name = doc_name_in(path, grading->listed[i]);
-        if (name && doc_names_function(grading, pattern, path, name))
+        const char *name = doc_test_name(path, grading->listed[i]);
+        if (name && doc_selects_function(grading, pattern, path, name))
             return true;
     }
     return false;
@@ -105,10 +105,10 @@ static void check_hidden(struct doubts *self)
         if (row->is_of_format || is_whole_file(grading, row->what) ||
             names_a_function(self->weights, row->what))
             continue;
-        size_t file_len = doc_module_part(grading, row->what);
+        size_t file_len = doc_selector_module_len(grading, row->what);
         enum hiding hiding = row->is_named ? HIDE_MESSAGES : HIDE_NAMES;
         for (size_t m = 0; m < grading->module_count; m++)
-            if ((file_len == 0 || doc_names_module(row->what, file_len, grading->modules[m])) &&
+            if ((file_len == 0 || doc_selects_module(row->what, file_len, grading->modules[m])) &&
                 hidings[m] < hiding)
                 hidings[m] = hiding;
         if (self->weights->function_count > 0 || grading->listed_count > 0)

@@ -180,7 +180,7 @@ static bool has_partial_run(const struct doubts *self, const struct summary_proj
     size_t planned = 0, needed = 0;
     for (size_t i = 0; i < project->module_count; i++) {
         const struct summary_module *module = &self->summary->modules[project->first_module + i];
-        uint32_t run = doc_run_of(grading, module->path);
+        uint32_t run = doc_run_number(grading, module->path);
         if (run == 0)
             continue;
         if (module->tally.deselected > 0 && may_select(self->doc->req))

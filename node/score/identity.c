@@ -102,7 +102,7 @@ char *lineage_of(const struct doc *doc, uint32_t p)
 uint64_t lineage_kin(const struct doc *doc, uint32_t p, const char *path)
 {
     const struct doc_req *req = doc->req;
-    if (!doc_is_given(req->grading, doc_without_second(req->grading, path)) ||
+    if (!doc_is_given(req->grading, doc_strip_second_run(req->grading, path)) ||
         p == doc_student_count(req))
         return 0;
     return (hash_u64(&req->overlay, sizeof req->overlay) ^ hash_u64(path, strlen(path))) | 1;

@@ -40,7 +40,7 @@ void lacking_mark(const struct buf *tests, const char *module, struct doc_functi
             continue;
         owned_json *test = json_in_parse(at, len, NULL);
         owned_mem char *found = find_in_test(test);
-        const char *id = doc_name_in(module, json_in_str(test, "test", ""));
+        const char *id = doc_test_name(module, json_in_str(test, "test", ""));
         if (!found || !id)
             continue;
         owned_mem char *name = mem_strndup(id, strcspn(id, "["));

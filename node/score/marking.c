@@ -1,7 +1,7 @@
 /* Derives the state of a student's hand-in from its evaluation, and converts it to and from an
- * entry of the store's index. `of` names the assignment and the student, and `nota_e5` is the mark
- * times 100,000. The take_*() functions read JSON fields and record any error in a struct take,
- * which is checked once at the end. */
+ * entry of the store's index. `hand_in` names the assignment and the student, and `nota_e5` is the
+ * mark times 100,000. The take_*() functions read JSON fields and record any error in a struct
+ * take, which is checked once at the end. */
 #include "node/score/marking.h"
 
 #include "node/doc/put.h"
@@ -40,10 +40,10 @@ struct marking marking_of(const struct doc *doc, const struct summary *summary)
         return (struct marking){0};
     struct marking self = {.id = doc->id,
                            .created_ms = doc->req->created_ms,
-                           .of = doc->req->hand_in,
+                           .hand_in = doc->req->hand_in,
                            .has_hidden = has_hidden(summary)};
-    if (!self.of.student || summary->project_count != 1) {
-        self.of.student = 0;
+    if (!self.hand_in.student || summary->project_count != 1) {
+        self.hand_in.student = 0;
         return self;
     }
     doc_project(doc, 0, &project);
@@ -83,8 +83,8 @@ static struct symptoms take_symptoms(struct take *in, const json_t *from)
 
 void marking_encode(const struct marking *self, struct json_out *json)
 {
-    put_hand_in(json, &self->of);
-    if (!self->of.assignment)
+    put_hand_in(json, &self->hand_in);
+    if (!self->hand_in.assignment)
         return;
     json_out_key_object(json, "marking");
     put_count(json, "state", self->state);
@@ -104,7 +104,7 @@ struct marking marking_decode(const json_t *entry)
     struct marking self = {
         .id = take_uint(&in, entry, "id", ID_EVAL_MAX),
         .created_ms = take_uint(&in, entry, "created_ms", ID_EVAL_MAX),
-        .of = take_hand_in(&in, entry),
+        .hand_in = take_hand_in(&in, entry),
         .state = (enum marking_state)take_uint(&in, from, "state", MARKING_STATES - 1),
         .nota_e5 = (uint32_t)take_uint(&in, from, "nota_e5", UINT32_MAX),
         .scale = (uint32_t)take_uint(&in, from, "scale", DOC_SCALE_MAX),
@@ -112,5 +112,5 @@ struct marking marking_decode(const json_t *entry)
         .has_hidden = take_flag(&in, from, "hidden"),
         .symptoms = take_symptoms(&in, from),
         .tree = take_hash(&in, from, "tree")};
-    return in.err.code == ERR_NONE && self.of.assignment ? self : (struct marking){0};
+    return in.err.code == ERR_NONE && self.hand_in.assignment ? self : (struct marking){0};
 }

@@ -24,10 +24,11 @@ enum marking_state {
 struct marking {
     uint64_t id; /* the evaluation's id */
     uint64_t created_ms;
-    struct doc_hand_in of;
-    bool has_hidden;          /* there are hidden tests, whose results a mark would reveal */
-    enum marking_state state; /* this and the following fields are set only if `of.student` is */
-    uint32_t nota_e5;         /* the mark times 100,000, before any deduction; 0 unless marked */
+    struct doc_hand_in hand_in;
+    bool has_hidden; /* there are hidden tests, whose results a mark would reveal */
+    enum marking_state
+        state;        /* this and the following fields are set only if `hand_in.student` is */
+    uint32_t nota_e5; /* the mark times 100,000, before any deduction; 0 unless marked */
     uint32_t scale;
     unsigned caveats; /* warnings on the result (CAVEAT_BIT), without CAVEAT_NO_SANDBOX */
     struct hash tree; /* the hash of the student's files; zero until they are cloned */

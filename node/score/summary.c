@@ -170,9 +170,9 @@ static void fill_module(struct summary_module *self, const struct doc *doc,
     self->p = plan->p;
     self->m = m;
     const struct doc_grading *grading = doc->req ? doc->req->grading : NULL;
-    self->path = doc_without_second(grading, plan->modules[m].path);
+    self->path = doc_strip_second_run(grading, plan->modules[m].path);
     self->is_given = doc_is_given(grading, self->path);
-    self->saw_hidden = doc_run_has_hidden(grading, doc_run_of(grading, plan->modules[m].path));
+    self->saw_hidden = doc_run_has_hidden(grading, doc_run_number(grading, plan->modules[m].path));
     self->parts = plan->slices ? (uint32_t)parts_count(plan, m) : 0;
     const struct doc_rec *rec =
         self->parts > 1 ? join_parts(self, doc) : doc_counted(doc, plan->p, m);
@@ -215,7 +215,7 @@ static void fill_modules(struct summary *self, const struct doc *doc)
         const struct doc_plan *plan = doc_plan(doc, (uint32_t)p);
         project->first_module = count;
         for (uint32_t m = 0; plan && m < plan->module_count; m += (uint32_t)parts_count(plan, m))
-            if (doc_is_second(self->grading, plan->modules[m].path))
+            if (doc_is_second_run(self->grading, plan->modules[m].path))
                 seconds++;
             else
                 project->module_count++;
@@ -229,7 +229,7 @@ static void fill_modules(struct summary *self, const struct doc *doc)
     for (size_t p = 0; p < count_with_controls(self); p++) {
         const struct doc_plan *plan = doc_plan(doc, (uint32_t)p);
         for (uint32_t m = 0; plan && m < plan->module_count; m += (uint32_t)parts_count(plan, m))
-            if (doc_is_second(self->grading, plan->modules[m].path))
+            if (doc_is_second_run(self->grading, plan->modules[m].path))
                 fill_second(self, doc, plan, m);
             else
                 fill_module(next++, doc, plan, m);

@@ -225,7 +225,7 @@ struct summary {
     size_t warning_count;
     const char *withheld; /* why nobody has a mark: the text of one of the warnings; or NULL */
     bool is_undecided;    /* nobody has a mark yet: that depends on results still to come */
-    const struct doc_grading *grading; /* the rules in force, for node/marks/sight.h; or NULL */
+    const struct doc_grading *grading; /* the rules in force, for node/marks/visibility.h; or NULL */
     struct summary_rules *widened;     /* private: owns `grading` if it is not the request's */
 };
 

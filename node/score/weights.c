@@ -31,12 +31,12 @@ static bool is_skip(char letter)
 
 static uint64_t count_ran(const struct weights_row *row)
 {
-    return (uint64_t)row->of->good + row->of->bad;
+    return (uint64_t)row->result->good + row->result->bad;
 }
 
 static uint64_t count_cases(const struct weights_row *row)
 {
-    size_t letters = row->of->cases ? strlen(row->of->cases) : 0;
+    size_t letters = row->result->cases ? strlen(row->result->cases) : 0;
     return u64_max(letters, count_ran(row));
 }
 
@@ -47,8 +47,8 @@ static int compare_rows(const void *a, const void *b)
     const struct weights_row *left = a, *right = b;
     if (left->module != right->module)
         return left->module < right->module ? -1 : 1;
-    if (left->of->id != right->of->id)
-        return left->of->id < right->of->id ? -1 : 1;
+    if (left->result->id != right->result->id)
+        return left->result->id < right->result->id ? -1 : 1;
     return u64_compare(left->p, right->p);
 }
 
@@ -79,21 +79,21 @@ static void collect_functions(struct weights *self)
     struct weights_function *function = NULL;
     for (size_t i = 0; i < count; i++) {
         const struct weights_row *row = &self->rows[i];
-        if (!function || function->module != row->module || function->id != row->of->id) {
+        if (!function || function->module != row->module || function->id != row->result->id) {
             struct weights_module *module = &self->modules[row->module];
             if (module->count++ == 0)
                 module->first = self->function_count;
             self->functions = mem_grow(self->functions, &capacity, self->function_count + 1,
                                        sizeof *self->functions);
             function = &self->functions[self->function_count++];
-            *function =
-                (struct weights_function){.module = row->module, .id = row->of->id, .rows = row};
+            *function = (struct weights_function){
+                .module = row->module, .id = row->result->id, .rows = row};
         }
         if (row->p < students)
             function->row_count++;
         else
             function->controls[row->p - students] = row;
-        function->name = function->name ? function->name : row->of->name;
+        function->name = function->name ? function->name : row->result->name;
     }
 }
 
@@ -106,7 +106,7 @@ static uint32_t median_size(const struct weights_row *rows, size_t row_count)
     owned_mem uint64_t *sizes = mem_new_array(row_count + 1, sizeof *sizes);
     size_t count = 0;
     for (size_t i = 0; i < row_count; i++)
-        if (count_ran(&rows[i]) > 0 && !rows[i].of->is_missed)
+        if (count_ran(&rows[i]) > 0 && !rows[i].result->is_missed)
             sizes[count++] = count_cases(&rows[i]);
     if (count == 0)
         return 0;
@@ -142,7 +142,7 @@ static void excuse_common_skips(struct weights_function *self, const struct weig
     const struct weights_row *sample = NULL;
     for (size_t i = 0; i < count; i++) {
         const struct weights_row *row = &rows[i];
-        if (row->of->is_missed || count_ran(row) == 0)
+        if (row->result->is_missed || count_ran(row) == 0)
             continue;
         if (count_ran(row) == count_cases(row))
             return;
@@ -153,7 +153,7 @@ static void excuse_common_skips(struct weights_function *self, const struct weig
     owned_mem bool *excused = mem_new_array(self->collected, sizeof *excused);
     memset(excused, true, self->collected);
     for (size_t i = 0; i < count; i++) {
-        const char *cases = rows[i].of->cases;
+        const char *cases = rows[i].result->cases;
         if (cases && strlen(cases) == self->collected)
             for (size_t k = 0; k < self->collected; k++)
                 excused[k] = excused[k] && is_skip(cases[k]);
@@ -173,7 +173,7 @@ static void count_tests(const struct weights *self, struct weights_function *fun
     uint32_t kept = kept_size(self->grading, function);
     bool is_collected = false;
     for (size_t i = 0; i < count; i++)
-        is_collected = is_collected || !rows[i].of->is_missed;
+        is_collected = is_collected || !rows[i].result->is_missed;
     function->tests = function->collected = kept ? kept : median_size(rows, count);
     if (function->collected > 0)
         excuse_common_skips(function, rows, count);
@@ -194,9 +194,9 @@ static bool lacks_reference(const struct weights *self)
 static bool has_weight_in_run(const struct weights *self, const struct weights_function *function)
 {
     const struct doc_grading *grading = self->grading;
-    uint32_t rule = function->rows->of->rule;
+    uint32_t rule = function->rows->result->rule;
     return rule > 0 && rule <= grading->point_count && grading->points[rule - 1].is_of_format &&
-           doc_run_of(grading, grading->modules[function->module]) != 0;
+           doc_run_number(grading, grading->modules[function->module]) != 0;
 }
 
 /* Counts a function's tests without excusing skips. Only a function that the request deselects gets
@@ -237,11 +237,11 @@ static bool has_reported_points(const struct weights_function *function)
 {
     const struct weights_row *solution = function->controls[DOC_CONTROL_SOLUTION];
     size_t reported = 0, collected = 0;
-    if (solution && !solution->of->is_missed)
-        return solution->of->credit.has_points;
+    if (solution && !solution->result->is_missed)
+        return solution->result->credit.has_points;
     for (size_t i = 0; i < weights_rows_with_controls(function); i++) {
-        reported += function->rows[i].of->credit.has_points;
-        collected += !function->rows[i].of->is_missed;
+        reported += function->rows[i].result->credit.has_points;
+        collected += !function->rows[i].result->is_missed;
     }
     return reported > 0 && 2 * reported >= collected;
 }
@@ -252,11 +252,11 @@ static void assign_own_points(const struct weights *self, struct weights_functio
     const struct doc_grading *grading = self->grading;
     const struct weights_row *solution = function->controls[DOC_CONTROL_SOLUTION];
     const struct weights_row *empty = function->controls[DOC_CONTROL_EMPTY];
-    uint32_t rule = (solution ? solution : empty ? empty : function->rows)->of->rule;
+    uint32_t rule = (solution ? solution : empty ? empty : function->rows)->result->rule;
     if (!grading->seed) {
         for (size_t i = 0; i < function->row_count; i++)
-            if (function->rows[i].of->milli * MILLI > function->worth)
-                function->worth = function->rows[i].of->milli * MILLI;
+            if (function->rows[i].result->milli * MILLI > function->worth)
+                function->worth = function->rows[i].result->milli * MILLI;
         function->source = function->worth > 0 ? WEIGHTS_BY_SETTINGS : WEIGHTS_BY_TESTS;
     } else if (rule > 0 && rule <= grading->point_count) {
         const struct doc_points *points = &grading->points[rule - 1];
@@ -288,7 +288,7 @@ static void sum_pool(struct weights *self, struct weights_module *module, struct
         module->has_pool = true;
         for (size_t k = 0; k < weights_rows_with_controls(function); k++) {
             const struct weights_row *row = &function->rows[k];
-            const struct credit *reported = &row->of->credit;
+            const struct credit *reported = &row->result->credit;
             if (!reported->has_points)
                 continue;
             sums[row->p].points = credit_clamp(sums[row->p].points + reported->points);
@@ -335,7 +335,7 @@ static const struct doc_points *module_points(const struct doc_grading *grading,
         const char *path = grading->modules[module];
         if (points->is_of_format == is_of_format &&
             (is_of_format ? strcmp(points->what, path) == 0
-                          : doc_names_module(points->what, strlen(points->what), path)) &&
+                          : doc_selects_module(points->what, strlen(points->what), path)) &&
             (!found || strlen(points->what) > strlen(found->what)))
             found = points;
     }
@@ -451,9 +451,9 @@ static void apply_settings(struct weights *self, uint32_t index)
     struct group group = {{&self->modules[index]}, 1, module_points(grading, index, false)};
     if (!group.points)
         return;
-    bool is_hidden_part = str_starts_with(path, DOC_TWIN);
-    owned_mem char *other =
-        is_hidden_part ? mem_strdup(path + strlen(DOC_TWIN)) : mem_printf(DOC_TWIN "%s", path);
+    bool is_hidden_part = str_starts_with(path, DOC_HIDDEN_PREFIX);
+    owned_mem char *other = is_hidden_part ? mem_strdup(path + strlen(DOC_HIDDEN_PREFIX))
+                                           : mem_printf(DOC_HIDDEN_PREFIX "%s", path);
     if (doc_has_format(grading) && doc_is_given(grading, other) &&
         module_points(grading, doc_given_index(grading, other), false) == group.points)
         group.modules[group.count++] = &self->modules[doc_given_index(grading, other)];
@@ -557,20 +557,20 @@ struct weights_share weights_share(const struct weights *self,
                                    const struct weights_function *function,
                                    const struct weights_row *row)
 {
-    struct weights_share share = {row->of->good, count_cases(row),
+    struct weights_share share = {row->result->good, count_cases(row),
                                   count_cases(row) - count_ran(row)};
     if (!self->grading->seed)
         return share;
     if (function->source == WEIGHTS_BY_POOL)
         return share;
-    if (row->of->is_missed)
+    if (row->result->is_missed)
         return (struct weights_share){.tests = function->tests};
     if (count_ran(row) == 0)
         return (struct weights_share){.tests = function->tests, .skipped = function->tests};
     if (!function->excused)
         return share;
     if (share.tests == function->collected)
-        return share_without_excused(function, row->of);
+        return share_without_excused(function, row->result);
     /* The function's parameters differ in this project, so only the number of skips can be
      * compared. */
     uint64_t excused = function->collected - function->tests;
@@ -580,14 +580,14 @@ struct weights_share weights_share(const struct weights *self,
 
 bool weights_has_credit(const struct weights_function *function, const struct weights_row *row)
 {
-    return function->source == WEIGHTS_BY_POOL || row->of->credit.points > 0;
+    return function->source == WEIGHTS_BY_POOL || row->result->credit.points > 0;
 }
 
 int64_t weights_convert(const struct weights *self, const struct weights_function *function,
                         const struct weights_row *row, int64_t points)
 {
     const struct weights_module *module = &self->modules[function->module];
-    const struct credit *reported = &row->of->credit;
+    const struct credit *reported = &row->result->credit;
     assert(weights_has_credit(function, row));
     if (function->source == WEIGHTS_BY_POOL)
         return module->pool_points == 0
@@ -603,7 +603,7 @@ int64_t weights_convert(const struct weights *self, const struct weights_functio
 int64_t weights_earned(const struct weights *self, const struct weights_function *function,
                        const struct weights_row *row)
 {
-    const struct credit *reported = &row->of->credit;
+    const struct credit *reported = &row->result->credit;
     struct weights_share share = weights_share(self, function, row);
     if (!weights_has_credit(function, row))
         return share.tests > 0 ? (int64_t)((summary_wide)function->worth * share.good / share.tests)
@@ -612,7 +612,7 @@ int64_t weights_earned(const struct weights *self, const struct weights_function
         return weights_convert(self, function, row, reported->earned);
     if (function->source == WEIGHTS_BY_POOL)
         return 0;
-    int64_t excused_passes = (int64_t)row->of->good - (int64_t)share.good;
+    int64_t excused_passes = (int64_t)row->result->good - (int64_t)share.good;
     return weights_convert(self, function, row, reported->earned - excused_passes * CREDIT_POINT);
 }
 
@@ -643,7 +643,7 @@ const struct weights_row *weights_row_of(const struct weights_function *function
 
 void weights_put_excused(const struct weights_function *function, struct buf *out)
 {
-    const struct doc_function *sample = function->sample ? function->sample->of : NULL;
+    const struct doc_function *sample = function->sample ? function->sample->result : NULL;
     if (!sample || !sample->skips)
         return;
     const char *line = sample->skips;
@@ -669,7 +669,7 @@ bool weights_lack_maximum(const struct weights *self)
         const struct weights_function *function = &self->functions[i];
         /* A test that no project could import has not reported its points yet. */
         bool may_report =
-            has_weights && doc_run_of(grading, grading->modules[function->module]) != 0;
+            has_weights && doc_run_number(grading, grading->modules[function->module]) != 0;
         if (function->rule == 0 && (function->source == WEIGHTS_BY_POOL || may_report) &&
             !module_points(grading, function->module, true))
             return true;

@@ -37,12 +37,12 @@
  * them. */
 #define WEIGHTS_ALL "the assignment"
 
-/* The result `of` one function in the project or control with index `p`. `rec` is the result of its
+/* The result of one function in the project or control with index `p`. `rec` is the result of its
  * module. */
 struct weights_row {
     uint32_t module; /* index in grading->modules */
     uint32_t p;
-    const struct doc_function *of;
+    const struct doc_function *result;
     const struct doc_rec *rec;
 };
 

@@ -25,7 +25,7 @@
 #define DAY_S                86400
 
 struct listener {
-    space_room_fn *fn;
+    space_listener_fn *fn;
     void *arg;
 };
 
@@ -282,7 +282,7 @@ void space_free(struct space *self)
 
 bool space_is_short(const struct space *self) { return self->watermark.is_short; }
 
-bool space_has(struct space *self, uint64_t bytes)
+bool space_request(struct space *self, uint64_t bytes)
 {
     struct disk_space disk = measure_disk(self);
     if (watermark_request(&self->watermark, &disk, bytes))
@@ -291,7 +291,7 @@ bool space_has(struct space *self, uint64_t bytes)
     return false;
 }
 
-void space_on_room(struct space *self, space_room_fn *fn, void *arg)
+void space_add_listener(struct space *self, space_listener_fn *fn, void *arg)
 {
     assert(self->listener_count < LISTENERS_MAX);
     self->listeners[self->listener_count++] = (struct listener){.fn = fn, .arg = arg};

@@ -36,11 +36,11 @@ bool space_is_short(const struct space *self);
 
 /* Says whether `bytes` fit on the disk now, beside the node's own reserve. If not, starts an
  * eviction, at whose end the listeners are called. */
-bool space_has(struct space *self, uint64_t bytes);
+bool space_request(struct space *self, uint64_t bytes);
 
 /* Adds a listener; there can be two. It is called on the event loop after each eviction, and when
  * the node becomes short of space or recovers. */
-typedef void space_room_fn(void *arg);
-void space_on_room(struct space *self, space_room_fn *fn, void *arg);
+typedef void space_listener_fn(void *arg);
+void space_add_listener(struct space *self, space_listener_fn *fn, void *arg);
 
 #endif

@@ -50,7 +50,7 @@ static inline bool entry_is_shown(const struct entry *self)
  * Its `sources` then name all of its blobs. */
 static inline bool entry_is_kept(const struct entry *self)
 {
-    return self->shown.marking.of.assignment != 0;
+    return self->shown.marking.hand_in.assignment != 0;
 }
 
 /* Returns `store_entry.order_ms` for a request; 0 for NULL. */

@@ -27,7 +27,7 @@ static void on_tombstone_logged(void *arg, const struct err *err, unsigned chang
         return;
     store_uncache(store, entry);
     store_uncount(store, entry);
-    doc_let_go(entry->doc);
+    doc_drop_content(entry->doc);
     entry->final = false;
     entry_derive(entry);
     log_info("eval_let_go", "id=%" PRIu64, expiry->id);

@@ -194,7 +194,7 @@ static struct store_loss *add_loss(struct store *self, struct store_loss loss, c
     struct entry *entry = entries_find(&self->entries, loss.eval);
     if (entry)
         entry_derive(entry);
-    loss.assignment = entry ? entry->shown.marking.of.assignment : LOSS_ANY_ASSIGNMENT;
+    loss.assignment = entry ? entry->shown.marking.hand_in.assignment : LOSS_ANY_ASSIGNMENT;
     loss.found_ms = clock_wall_ms();
     (void)snprintf(loss.file, sizeof loss.file, "%s", file);
     log_error("loss_found", "id=%" PRIu64 " kind=%s file=%s", loss.id, loss_kind_name(loss.kind),

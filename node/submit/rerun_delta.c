@@ -206,7 +206,7 @@ static bool is_run_kept(const struct doc *doc, const struct doc_plan *plan, uint
                         bool is_wanted)
 {
     for (uint32_t m = 0; m < plan->module_count; m++)
-        if (doc_run_of(doc->req->grading, plan->modules[m].path) == run &&
+        if (doc_run_number(doc->req->grading, plan->modules[m].path) == run &&
             !is_kept(doc_counted(doc, plan->p, m), is_wanted))
             return false;
     return true;
@@ -223,7 +223,8 @@ static void keep_results(const struct rerun *self, uint32_t p, const struct doc_
                                     : parts > 1 ? NULL
                                                 : doc_counted(self->earlier, plan->p, m);
         const struct doc_grading *grading = self->earlier->req->grading;
-        uint32_t run = doc_run_of(grading, doc_without_second(grading, plan->modules[m].path));
+        uint32_t run =
+            doc_run_number(grading, doc_strip_second_run(grading, plan->modules[m].path));
         if (!is_kept(rec, is_wanted && run == 0) ||
             (run > 0 && !is_run_kept(self->earlier, plan, run, is_wanted)))
             continue;

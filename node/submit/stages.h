@@ -5,7 +5,7 @@
 
 #include "node/submit/submit.h"
 
-#define STAGE_AGAIN 1 /* from finish(): begin the same stage again */
+#define SUBMIT_STAGE_AGAIN 1 /* from finish(): begin the same stage again */
 
 /* One stage of a submission. Both functions return 0, or an error that refuses the submission. A
  * stage can also end the submission by setting `outcome.kind`. */
@@ -21,42 +21,42 @@ struct submit_stage {
 
 /* stages_accept.c: check that the request is allowed and is not a retry; store its files, and give
  * the evaluation to the mesh. */
-extern const struct submit_stage stage_admit;
-extern const struct submit_stage stage_look_up_key;
-extern const struct submit_stage stage_store;
-extern const struct submit_stage stage_announce;
-extern const struct submit_stage stage_preview;
+extern const struct submit_stage submit_stage_admit;
+extern const struct submit_stage submit_stage_look_up_key;
+extern const struct submit_stage submit_stage_store;
+extern const struct submit_stage submit_stage_announce;
+extern const struct submit_stage submit_stage_preview;
 
 /* stages_unpack.c: turn archives, URLs or the programs of a stress test into projects. */
-extern const struct submit_stage stage_unpack_projects;
-extern const struct submit_stage stage_unpack_tests;
-extern const struct submit_stage stage_unpack_solution;
-extern const struct submit_stage stage_name_repositories;
-extern const struct submit_stage stage_pack_programs;
+extern const struct submit_stage submit_stage_unpack_projects;
+extern const struct submit_stage submit_stage_unpack_tests;
+extern const struct submit_stage submit_stage_unpack_solution;
+extern const struct submit_stage submit_stage_name_repositories;
+extern const struct submit_stage submit_stage_pack_programs;
 
 /* stages_survey.c: detect the format of the instructor's tests, extract a solution from them, and
  * conceal the answers in them. */
-extern const struct submit_stage stage_survey;
-extern const struct submit_stage stage_derive_solution;
-extern const struct submit_stage stage_conceal;
+extern const struct submit_stage submit_stage_survey;
+extern const struct submit_stage submit_stage_derive_solution;
+extern const struct submit_stage submit_stage_conceal;
 
 /* stages_check.c: validate the settings, and add the empty project and the solution as control
  * runs. */
-extern const struct submit_stage stage_check;
-extern const struct submit_stage stage_add_controls;
+extern const struct submit_stage submit_stage_check;
+extern const struct submit_stage submit_stage_add_controls;
 
 /* stages_rerun.c: take files and results from an earlier evaluation. */
-extern const struct submit_stage stage_read_changed, stage_read_earlier;
-extern const struct submit_stage stage_read_logs;
-extern const struct submit_stage stage_fetch_base;
-extern const struct submit_stage stage_find_earlier;
-extern const struct submit_stage stage_merge_earlier;
-extern const struct submit_stage stage_fetch_kept;
+extern const struct submit_stage submit_stage_read_changed, submit_stage_read_earlier;
+extern const struct submit_stage submit_stage_read_logs;
+extern const struct submit_stage submit_stage_fetch_base;
+extern const struct submit_stage submit_stage_find_earlier;
+extern const struct submit_stage submit_stage_merge_earlier;
+extern const struct submit_stage submit_stage_fetch_kept;
 
 /* submit_request.c: builds the request with which the new document begins. `out` needs delta_fini()
  * even after an error. Errors: ERR_UNAVAILABLE "mesh-upgrading", ERR_UNPROCESSABLE
  * "python-missing". */
-extern const struct submit_stage stage_build_request;
+extern const struct submit_stage submit_stage_build_request;
 int submit_request_build(const struct submit *self, const struct submit_facts *facts,
                          struct delta *out, struct err *err) ERR_CHECKED;
 

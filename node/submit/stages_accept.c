@@ -33,7 +33,7 @@ static int admit_submission(struct submit *self, const struct submit_facts *fact
     return 0;
 }
 
-const struct submit_stage stage_admit = {.begin = admit_submission};
+const struct submit_stage submit_stage_admit = {.begin = admit_submission};
 
 /* ---- the Idempotency-Key --------------------------------------------------------------------- */
 
@@ -66,7 +66,7 @@ static int on_key(struct submit *self, const struct submit_event *event,
     const struct doc *doc = event->doc;
     (void)facts;
     if (event->standing == MESH_WITHDRAWN && ++self->draws < ID_DRAWS)
-        return STAGE_AGAIN;
+        return SUBMIT_STAGE_AGAIN;
     if (doc && doc->req && memcmp(&doc->req->body, &self->input.digest, sizeof(struct hash)) != 0)
         return err_refuse(err, ERR_UNPROCESSABLE, "idempotency-key-reused",
                           "this Idempotency-Key belongs to another request");
@@ -81,7 +81,7 @@ static int on_key(struct submit *self, const struct submit_event *event,
     return 0;
 }
 
-const struct submit_stage stage_look_up_key = {look_up_key, on_key};
+const struct submit_stage submit_stage_look_up_key = {look_up_key, on_key};
 
 /* ---- bundles and secrets --------------------------------------------------------------------- */
 
@@ -146,7 +146,7 @@ static int on_stored(struct submit *self, const struct submit_event *event,
     return event->err ? (*err = *event->err).code : 0;
 }
 
-const struct submit_stage stage_store = {store_blobs, on_stored};
+const struct submit_stage submit_stage_store = {store_blobs, on_stored};
 
 /* ---- the mesh -------------------------------------------------------------------------------- */
 
@@ -211,7 +211,7 @@ static int on_announced(struct submit *self, const struct submit_event *event,
 {
     (void)facts;
     if (event->err && event->err->code == ERR_CONFLICT && ++self->draws < ID_DRAWS)
-        return STAGE_AGAIN;
+        return SUBMIT_STAGE_AGAIN;
     self->outcome.replicas = event->replicas;
     self->outcome.retry_s = event->retry_s;
     if (event->err)
@@ -220,7 +220,7 @@ static int on_announced(struct submit *self, const struct submit_event *event,
     return 0;
 }
 
-const struct submit_stage stage_announce = {announce_evaluation, on_announced};
+const struct submit_stage submit_stage_announce = {announce_evaluation, on_announced};
 
 static int end_as_preview(struct submit *self, const struct submit_facts *facts,
                           struct submit_effect *out, struct err *err)
@@ -232,4 +232,4 @@ static int end_as_preview(struct submit *self, const struct submit_facts *facts,
     return 0;
 }
 
-const struct submit_stage stage_preview = {.begin = end_as_preview};
+const struct submit_stage submit_stage_preview = {.begin = end_as_preview};

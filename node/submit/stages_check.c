@@ -77,7 +77,7 @@ static int check_settings(struct submit *self, const struct submit_facts *facts,
     return check_paths(self, err);
 }
 
-const struct submit_stage stage_check = {.begin = check_settings};
+const struct submit_stage submit_stage_check = {.begin = check_settings};
 
 /* ---- controls -------------------------------------------------------------------------------- */
 
@@ -141,4 +141,4 @@ static int add_controls(struct submit *self, const struct submit_event *event,
     return 0;
 }
 
-const struct submit_stage stage_add_controls = {pack_empty, add_controls};
+const struct submit_stage submit_stage_add_controls = {pack_empty, add_controls};

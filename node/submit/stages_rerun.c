@@ -52,7 +52,7 @@ static int look_up_earlier(struct submit *self, const struct submit_facts *facts
     (void)err;
     self->input.rerun.asked = &self->input.options;
     /* The first lookup is skipped if there is neither an archive to unpack nor a log to read. */
-    if (*self->stage == &stage_find_earlier || self->input.has_archive[SUBMIT_PROJECTS] ||
+    if (*self->stage == &submit_stage_find_earlier || self->input.has_archive[SUBMIT_PROJECTS] ||
         !self->input.rerun.options)
         *out = (struct submit_effect){.kind = SUBMIT_ASK, .id = self->input.rerun_of};
     return 0;
@@ -99,7 +99,7 @@ static int read_changed(struct submit *self, const struct submit_event *event,
 
 /* For a new evaluation that uploads only changed files. It takes the other files from the earlier
  * evaluation, but no results. */
-const struct submit_stage stage_read_changed = {look_up_changed, read_changed};
+const struct submit_stage submit_stage_read_changed = {look_up_changed, read_changed};
 
 static int read_earlier(struct submit *self, const struct submit_event *event,
                         const struct submit_facts *facts, struct err *err)
@@ -118,7 +118,7 @@ static int read_earlier(struct submit *self, const struct submit_event *event,
     return find_changed(self, event->doc, err);
 }
 
-const struct submit_stage stage_read_earlier = {look_up_earlier, read_earlier};
+const struct submit_stage submit_stage_read_earlier = {look_up_earlier, read_earlier};
 
 static int read_log(struct submit *self, const struct submit_facts *facts,
                     struct submit_effect *out, struct err *err)
@@ -139,10 +139,10 @@ static int on_log(struct submit *self, const struct submit_event *event,
     (void)facts;
     (void)err;
     rerun_logs_take(&self->input.rerun.logs, event->report);
-    return STAGE_AGAIN;
+    return SUBMIT_STAGE_AGAIN;
 }
 
-const struct submit_stage stage_read_logs = {read_log, on_log};
+const struct submit_stage submit_stage_read_logs = {read_log, on_log};
 
 static struct submit_effect make_fetch_effect(struct submit *self, const struct hash *hashes,
                                               size_t count, const struct hash *base)
@@ -179,7 +179,7 @@ static int on_base(struct submit *self, const struct submit_event *event,
     return event->missing ? refuse_missing(err, "files that were changed", event->missing) : 0;
 }
 
-const struct submit_stage stage_fetch_base = {fetch_base, on_base};
+const struct submit_stage submit_stage_fetch_base = {fetch_base, on_base};
 
 /* ---- after the unpacking --------------------------------------------------------------------- */
 
@@ -193,7 +193,7 @@ static int on_earlier(struct submit *self, const struct submit_event *event,
     return 0;
 }
 
-const struct submit_stage stage_find_earlier = {look_up_earlier, on_earlier};
+const struct submit_stage submit_stage_find_earlier = {look_up_earlier, on_earlier};
 
 /* The merge does no I/O, but it computes the marks of the whole earlier class. It is an effect so
  * that it can run outside the event loop. */
@@ -225,7 +225,7 @@ static int on_merged(struct submit *self, const struct submit_event *event,
     return submit_run_check(self->delta.req, err);
 }
 
-const struct submit_stage stage_merge_earlier = {merge_earlier, on_merged};
+const struct submit_stage submit_stage_merge_earlier = {merge_earlier, on_merged};
 
 static bool was_sent(const struct submit *self, const struct hash *bundle)
 {
@@ -275,4 +275,4 @@ static int on_kept(struct submit *self, const struct submit_event *event,
     return refuse_missing(err, what, event->missing);
 }
 
-const struct submit_stage stage_fetch_kept = {fetch_kept, on_kept};
+const struct submit_stage submit_stage_fetch_kept = {fetch_kept, on_kept};

@@ -44,7 +44,7 @@ static void put_question(const struct submit *self, const struct given *given, s
     uint32_t asked_timeout_s = self->input.options.test_timeout_s;
     struct question question = {0};
     struct json_out *json = &question.json;
-    struct err ignored = ERR_INIT; /* stage_check reports invalid settings later */
+    struct err ignored = ERR_INIT; /* submit_stage_check reports invalid settings later */
     json_out_init(json, out);
     json_out_open_object(json);
     json_out_key_bool(json, "has_real_runners", self->rules >= DOC_MARKING_REAL_RUNNERS);
@@ -95,11 +95,11 @@ static int on_report(struct submit *self, const struct submit_event *event,
     if (event->err)
         return (*err = *event->err).code;
     struct given *given = tests_of(self)->given;
-    int rc = given_take_survey(given, event->report, err);
+    int rc = given_apply_survey(given, event->report, err);
     return rc && given->inherited_line == 1 ? err_wrap(err, "with the previous testmesh.ini") : rc;
 }
 
-const struct submit_stage stage_survey = {start_survey, on_report};
+const struct submit_stage submit_stage_survey = {start_survey, on_report};
 
 /* ---- the survey's archives ------------------------------------------------------------------- */
 
@@ -137,7 +137,7 @@ static int on_solution(struct submit *self, const struct submit_event *event,
     return 0;
 }
 
-const struct submit_stage stage_derive_solution = {unpack_solution, on_solution};
+const struct submit_stage submit_stage_derive_solution = {unpack_solution, on_solution};
 
 static int unpack_tests(struct submit *self, const struct submit_facts *facts,
                         struct submit_effect *out, struct err *err)
@@ -166,4 +166,4 @@ static int on_tests(struct submit *self, const struct submit_event *event,
     return 0;
 }
 
-const struct submit_stage stage_conceal = {unpack_tests, on_tests};
+const struct submit_stage submit_stage_conceal = {unpack_tests, on_tests};

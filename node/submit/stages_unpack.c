@@ -21,9 +21,9 @@ static char *top_name(const char *filename)
 
 static enum submit_archive archive_of(const struct submit *self)
 {
-    if (*self->stage == &stage_unpack_projects)
+    if (*self->stage == &submit_stage_unpack_projects)
         return SUBMIT_PROJECTS;
-    return *self->stage == &stage_unpack_tests ? SUBMIT_TESTS : SUBMIT_SOLUTION;
+    return *self->stage == &submit_stage_unpack_tests ? SUBMIT_TESTS : SUBMIT_SOLUTION;
 }
 
 /* Returns whether the project's bundle gets a listing of its files, against which `pytest --mesh`
@@ -110,9 +110,9 @@ static int on_unpacked(struct submit *self, const struct submit_event *event,
     return take_result(self, archive_of(self), event, err);
 }
 
-const struct submit_stage stage_unpack_projects = {unpack_archive, on_unpacked};
-const struct submit_stage stage_unpack_tests = {unpack_archive, on_unpacked};
-const struct submit_stage stage_unpack_solution = {unpack_archive, on_unpacked};
+const struct submit_stage submit_stage_unpack_projects = {unpack_archive, on_unpacked};
+const struct submit_stage submit_stage_unpack_tests = {unpack_archive, on_unpacked};
+const struct submit_stage submit_stage_unpack_solution = {unpack_archive, on_unpacked};
 
 /* Only names the projects. The evaluation's leader clones them after it has been accepted. */
 static int name_repositories(struct submit *self, const struct submit_facts *facts,
@@ -125,7 +125,7 @@ static int name_repositories(struct submit *self, const struct submit_facts *fac
                              &self->token_url, err);
 }
 
-const struct submit_stage stage_name_repositories = {.begin = name_repositories};
+const struct submit_stage submit_stage_name_repositories = {.begin = name_repositories};
 
 static int pack_programs(struct submit *self, const struct submit_facts *facts,
                          struct submit_effect *out, struct err *err)
@@ -143,4 +143,4 @@ static int on_packed(struct submit *self, const struct submit_event *event,
     return take_result(self, SUBMIT_PROJECTS, event, err);
 }
 
-const struct submit_stage stage_pack_programs = {pack_programs, on_packed};
+const struct submit_stage submit_stage_pack_programs = {pack_programs, on_packed};

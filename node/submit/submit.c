@@ -10,29 +10,34 @@
 
 #define STAGES_MAX 20
 
-#define BEGIN  &stage_admit, &stage_look_up_key
-#define UNPACK &stage_unpack_projects, &stage_unpack_tests, &stage_unpack_solution
+#define BEGIN &submit_stage_admit, &submit_stage_look_up_key
+#define UNPACK                                                                                     \
+    &submit_stage_unpack_projects, &submit_stage_unpack_tests, &submit_stage_unpack_solution
 #define CHECK                                                                                      \
-    &stage_survey, &stage_check, &stage_derive_solution, &stage_add_controls, &stage_conceal
-#define ACCEPT &stage_store, &stage_build_request, &stage_announce
+    &submit_stage_survey, &submit_stage_check, &submit_stage_derive_solution,                      \
+        &submit_stage_add_controls, &submit_stage_conceal
+#define ACCEPT &submit_stage_store, &submit_stage_build_request, &submit_stage_announce
 
 /* The last stage of each row decides the outcome. A stage skips an archive that was not sent. */
 static const struct submit_stage *const stages_by_kind[SUBMIT_KINDS][STAGES_MAX] = {
-    [SUBMIT_ARCHIVE] = {BEGIN, &stage_read_changed, &stage_fetch_base, UNPACK, CHECK, ACCEPT},
+    [SUBMIT_ARCHIVE] = {BEGIN, &submit_stage_read_changed, &submit_stage_fetch_base, UNPACK, CHECK,
+                        ACCEPT},
     [SUBMIT_CHECK] = {BEGIN, UNPACK, CHECK, ACCEPT},
-    [SUBMIT_REPOSITORIES] = {BEGIN, UNPACK, &stage_name_repositories, CHECK, ACCEPT},
-    [SUBMIT_SEARCH] = {BEGIN, &stage_pack_programs, ACCEPT},
-    [SUBMIT_PREVIEW] = {&stage_admit, UNPACK, CHECK, &stage_build_request, &stage_preview},
-    [SUBMIT_RERUN] = {BEGIN, &stage_read_earlier, &stage_read_logs, &stage_fetch_base,
-                      &stage_unpack_projects, &stage_find_earlier, &stage_merge_earlier,
-                      &stage_fetch_kept, &stage_store, &stage_announce},
+    [SUBMIT_REPOSITORIES] = {BEGIN, UNPACK, &submit_stage_name_repositories, CHECK, ACCEPT},
+    [SUBMIT_SEARCH] = {BEGIN, &submit_stage_pack_programs, ACCEPT},
+    [SUBMIT_PREVIEW] = {&submit_stage_admit, UNPACK, CHECK, &submit_stage_build_request,
+                        &submit_stage_preview},
+    [SUBMIT_RERUN] = {BEGIN, &submit_stage_read_earlier, &submit_stage_read_logs,
+                      &submit_stage_fetch_base, &submit_stage_unpack_projects,
+                      &submit_stage_find_earlier, &submit_stage_merge_earlier,
+                      &submit_stage_fetch_kept, &submit_stage_store, &submit_stage_announce},
 };
 
 static void advance_stage(struct submit *self, int rc)
 {
     if (rc < 0)
         self->outcome.kind = SUBMIT_REFUSED;
-    else if (rc != STAGE_AGAIN)
+    else if (rc != SUBMIT_STAGE_AGAIN)
         self->stage++;
 }
 

@@ -80,7 +80,7 @@ static int check_file(const struct submit_grading *self, const struct ini_row *r
     owned_buf names = BUF_INIT;
     owned_mem char *file = mem_strndup(row->key, len);
     for (size_t i = 0; i < self->doc.module_count; i++)
-        if (doc_names_module(file, len, self->doc.modules[i]))
+        if (doc_selects_module(file, len, self->doc.modules[i]))
             return 0;
     for (size_t i = 0; i < self->doc.module_count; i++) {
         const char *path = self->doc.modules[i], *slash = strrchr(path, '/');
@@ -426,7 +426,7 @@ int submit_grading_read(struct submit_grading *self, const struct given *given,
         self->doc.test_timeout_ms = options->test_timeout_s * 1000;
     if (options->scale > 0)
         self->doc.scale = options->scale;
-    self->is_said = given || self->doc.scale > 0;
+    self->is_stated = given || self->doc.scale > 0;
     return 0;
 }
 

@@ -23,7 +23,7 @@ struct submit_grading {
     char as_of[DOC_DATE_TEXT]; /* the key `as_of`, or "" */
     uint32_t services;         /* the key `services`, as a bit set */
     struct doc_grading doc;    /* the result; borrows from the other fields and from `given` */
-    bool is_said;              /* `doc` has settings, so the document must store it */
+    bool is_stated;            /* `doc` has settings, so the document must store it */
     struct opt_list formats;
     struct opt_list listed; /* the test functions that the survey found */
     struct buf placement;

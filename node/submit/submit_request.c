@@ -178,7 +178,7 @@ static void draft_init(struct draft *self, const struct submit *submit,
                          .given_as_of = *submit->grading.as_of ? submit->grading.as_of : NULL,
                          .statuses = input->git.statuses,
                          .search = input->kind == SUBMIT_SEARCH ? &input->search.search : NULL,
-                         .grading = submit->grading.is_said ? &self->grading : NULL,
+                         .grading = submit->grading.is_stated ? &self->grading : NULL,
                          .hand_in.assignment = input->assignment,
                          .projects = self->projects,
                          .project_count = result->project_count + submit->controls.project_count};
@@ -243,4 +243,4 @@ static int build_request(struct submit *self, const struct submit_facts *facts,
     return submit_request_build(self, facts, &self->delta, err);
 }
 
-const struct submit_stage stage_build_request = {.begin = build_request};
+const struct submit_stage submit_stage_build_request = {.begin = build_request};

@@ -4,7 +4,7 @@
 
 #include "node/doc/arena.h"
 #include "node/doc/doc_options.h"
-#include "node/prepare/asked.h"
+#include "node/prepare/job_options.h"
 #include "node/submit/submit_paths.h"
 #include "proto/base/mem.h"
 #include "runner/services/services.h"
@@ -185,7 +185,7 @@ bool submit_run_needs_rules(const struct doc_req *req)
     const struct doc_options *options = &req->options;
     return doc_options_version(options) >= DOC_VERSION_RULES || req->env.count > 0 ||
            req->given_variables.count > 0 || req->given_services ||
-           options->pytest_arg_count > EARLIER_ARGS_MAX || asked_is_command(options);
+           options->pytest_arg_count > EARLIER_ARGS_MAX || job_options_is_command(options);
 }
 
 const char *submit_run_find_recipe_key(const struct doc_req *req)

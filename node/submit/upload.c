@@ -123,8 +123,8 @@ void upload_handle(struct http_exchange *x, void *arg)
 static bool has_disk_space(const struct upload *self)
 {
     int64_t length = http_content_length(self->pending.request.x);
-    return space_has(self->pending.request.backend->config.space,
-                     length > 0 ? (uint64_t)length * DISK_COPIES : 0);
+    return space_request(self->pending.request.backend->config.space,
+                         length > 0 ? (uint64_t)length * DISK_COPIES : 0);
 }
 
 void upload_on_room(void *backend)

@@ -26,7 +26,7 @@ http_handler_fn upload_search;
  * after at most that time, and a search without a key ends when its client leaves. */
 void upload_start_search(const struct request *request, const struct buf *body, int64_t wait_s);
 
-/* A space_room_fn whose `arg` is the backend: resumes the uploads that wait for disk space. */
+/* A space_listener_fn whose `arg` is the backend: resumes the uploads that wait for disk space. */
 void upload_on_room(void *backend);
 
 #endif

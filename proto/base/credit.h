@@ -40,7 +40,7 @@ static inline const char *visibility_name(enum visibility visibility)
 /* The credit of one test, or the sum over the tests of a function. If it is all zero, only outcomes
  * count. */
 struct credit {
-    bool is_told;               /* credit was reported, so `points` and `earned` are set */
+    bool is_reported;           /* credit was reported, so `points` and `earned` are set */
     bool has_points;            /* the format gave `points`; else each test has one point */
     int64_t points;             /* 0 … CREDIT_MAX */
     int64_t earned;             /* may exceed `points`, or be negative */

@@ -5,7 +5,7 @@ source as Python and pytest bind theirs, so that they take them as their own. No
 is imported. A file whose compilation warns is left out: a suite that turns warnings into errors must
 meet them as it would in a fresh checkout.
 
-A file whose content an earlier tree had is not compiled again (node/prepare/codes.h).
+A file whose content an earlier tree had is not compiled again (node/prepare/bytecode_cache.h).
 """
 import gc
 import marshal

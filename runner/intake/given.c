@@ -392,7 +392,7 @@ static bool read_solution(const json_t *from, struct given_solution *to)
                      hash_from_hex(&to->tree, json_in_str(from, "tree", "")) == 0);
 }
 
-int given_take_survey(struct given *self, const char *report, struct err *err)
+int given_apply_survey(struct given *self, const char *report, struct err *err)
 {
     self->survey = json_in_parse(report, strlen(report), NULL);
     const char *refusal = json_in_str(self->survey, "refusal", NULL);

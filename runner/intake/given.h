@@ -45,7 +45,7 @@ struct given {
     struct given *without_toml;
     unsigned inherited_line; /* the first line of `settings` that comes from earlier tests; or 0 */
     struct given_solution solution;
-    json_t *survey; /* the report of given_take_survey(), owned; or NULL */
+    json_t *survey; /* the report of given_apply_survey(), owned; or NULL */
 };
 
 /* Reads a bundle from the front of `fd`, borrowed. Returns owned, NULL on error. Errors:
@@ -53,7 +53,7 @@ struct given {
 struct given *given_read(int fd, struct err *err);
 
 /* Switches to `without_toml`, for earlier rules of marking that do not know pytest.toml. Call it
- * before given_take_survey(). */
+ * before given_apply_survey(). */
 void given_ignore_toml(struct given *self);
 
 /* Accepts NULL. */
@@ -69,7 +69,7 @@ struct given *given_from_json(const json_t *project);
  * other graders. If it names such formats, its lists of modules and files replace those of `self`.
  * Errors: ERR_UNPROCESSABLE "tests-refused" if it refuses the tests or its lists are invalid or too
  * long, or "bad-settings"; ERR_INTERNAL if the survey failed or the report is no JSON. */
-int given_take_survey(struct given *self, const char *report, struct err *err) ERR_CHECKED;
+int given_apply_survey(struct given *self, const char *report, struct err *err) ERR_CHECKED;
 
 /* Whether `path` is a test module. `patterns` are those of `python_files`, separated by spaces, or
  * NULL for the default names. */

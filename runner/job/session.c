@@ -59,7 +59,7 @@ struct session {
     uint64_t started_ms;  /* shifted forward by the time spent without a slot */
     uint64_t yielded_ms;  /* when the session lost its slot; 0 while it has one */
     uint32_t start_ms;    /* the highest start-up cost of a shared process */
-    bool is_wanted;       /* other work waited for the slot at the last session_look() */
+    bool is_wanted;       /* other work waited for the slot at the last session_poll() */
     bool is_hurried;      /* the node is about to stop */
     bool is_late;         /* the session has used up its time, and starts no new module */
     bool has_reported;    /* at least one result has been reported */
@@ -677,7 +677,7 @@ static void on_step(evutil_socket_t fd, short what, void *arg)
     end_unwanted(self);
     if (waits_for_slot(self))
         return;
-    (void)session_look(self, self->is_wanted);
+    (void)session_poll(self, self->is_wanted);
     release_unstarted(self);
     struct session_next next = session_plan_next(&self->plan, self->is_late);
     switch (next.act) {
@@ -769,7 +769,7 @@ void session_resume(struct session *self, unsigned slot)
     schedule_step(self);
 }
 
-uint32_t session_look(struct session *self, bool is_wanted)
+uint32_t session_poll(struct session *self, bool is_wanted)
 {
     struct job_shared_status status = read_status(self, self->job);
     self->is_wanted = is_wanted;

@@ -86,9 +86,9 @@ void session_resume(struct session *self, unsigned slot);
 /* Call this about once a second. `is_wanted` means that other work waits for the slot. A session
  * that has used up its time (session_plan_is_late()) starts no further module. Returns the start-up
  * cost of its shared process so far in ms, or 0 before there is one. */
-uint32_t session_look(struct session *self, bool is_wanted);
+uint32_t session_poll(struct session *self, bool is_wanted);
 
-/* Call this when the node is about to stop. From the next session_look() on, a costly start-up no
+/* Call this when the node is about to stop. From the next session_poll() on, a costly start-up no
  * longer extends the session's time. */
 void session_hurry(struct session *self);
 

@@ -152,7 +152,7 @@ static bool has_passed(const struct verdict_case *self)
 struct credit verdict_case_credit(const struct verdict_case *self)
 {
     const struct record_credit *told = &self->told;
-    struct credit credit = {.is_told = told->has_points || told->has_score,
+    struct credit credit = {.is_reported = told->has_points || told->has_score,
                             .has_points = told->has_points,
                             .points = told->has_points ? told->points : CREDIT_POINT,
                             .visibility = told->visibility,
@@ -235,7 +235,7 @@ static void write_credit(const struct verdict_case *self, struct json_out *json)
     struct credit credit = verdict_case_credit(self);
     if (credit.has_points)
         json_out_key_real(json, "points", (double)credit.points / CREDIT_POINT, 9);
-    if (credit.is_told)
+    if (credit.is_reported)
         json_out_key_real(json, "earned", (double)credit.earned / CREDIT_POINT, 9);
     if (credit.visibility != VISIBILITY_ALL)
         json_out_key_str(json, "visibility", visibility_name(credit.visibility));

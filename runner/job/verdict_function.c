@@ -214,7 +214,7 @@ static int by_case_id(const void *a, const void *b)
 
 static void add_credit(struct credit *sum, struct credit test)
 {
-    sum->is_told = sum->is_told || test.is_told;
+    sum->is_reported = sum->is_reported || test.is_reported;
     sum->has_points = sum->has_points || test.has_points;
     sum->is_withheld = sum->is_withheld || test.is_withheld;
     sum->points = credit_clamp(sum->points + test.points);
@@ -266,7 +266,7 @@ void verdict_sum_functions(struct verdict *self)
     for (size_t i = 0; i < self->function_count; i++) {
         const struct verdict_function *function = self->functions[i];
         self->sums[i] = function->sum;
-        if (!function->sum.credit.is_told)
+        if (!function->sum.credit.is_reported)
             self->sums[i].credit.points = self->sums[i].credit.earned = 0;
         self->sums[i].name = function->name;
         self->sums[i].cases = buf_str(&function->cases);

@@ -225,7 +225,7 @@ void disk_let_go(struct sim *self, struct sim_node *node, struct doc *doc)
     docs_count(&disk->digests, doc->id, doc_version(doc), doc->digest);
     if (doc_apply(doc, &(struct delta){.id = doc->id, .past = &past}, &changed, &err) != 0)
         check_violation(self, "I24", "%s cannot let go: %s", node->label, err.text);
-    doc_let_go(doc);
+    doc_drop_content(doc);
     docs_count(&disk->digests, doc->id, doc_version(doc), doc->digest);
 }
 

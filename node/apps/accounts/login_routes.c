@@ -163,12 +163,12 @@ void login_handle(struct http_exchange *x, void *arg)
     const struct accounts_row *row = accounts_by_name(auth_accounts(backend->config.auth), name);
     if (!row) /* users often enter their e-mail address instead */
         row = accounts_by_email(auth_accounts(backend->config.auth), name);
-    bool may_enter = row && !row->is.is_disabled;
+    bool may_enter = row && !row->account.is_disabled;
     struct account_request *self = account_request_new(backend, x);
     self->account.name = mem_strdup(name);
     self->id = may_enter ? row->id : 0;
     account_request_hash(self, buf_str(&form->login.fields[LOGIN_PASSWORD]),
-                         may_enter ? row->is.hash : dummy_hash, on_checked);
+                         may_enter ? row->account.hash : dummy_hash, on_checked);
     free_form(form);
 }
 

@@ -70,7 +70,7 @@ void sign_in_show(struct http_exchange *x, void *arg)
     struct json_out out;
     json_out_init(&out, &text);
     json_out_open_object(&out);
-    json_out_key_str(&out, "account", row ? row->is.name : NULL);
+    json_out_key_str(&out, "account", row ? row->account.name : NULL);
     json_out_key_array(&out, "rooms");
     if (doc)
         room_put_names(doc, &out);

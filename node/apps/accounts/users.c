@@ -111,10 +111,10 @@ void users_show(struct http_exchange *x, void *arg)
     }
     json_out_init(&out, &text);
     json_out_open_object(&out);
-    json_out_key_str(&out, "email", row->is.email);
-    json_out_key_str(&out, "username", row->is.name);
+    json_out_key_str(&out, "email", row->account.email);
+    json_out_key_str(&out, "username", row->account.name);
     json_out_key_uint(&out, "id", row->id);
-    account_put_rights(&row->is, &out);
+    account_put_rights(&row->account, &out);
     json_out_key(&out, "room");
     rooms_put(doc, "", &out);
     json_out_key_array(&out, "rooms");
@@ -158,11 +158,11 @@ static void put_account(void *arg, const struct accounts_row *row)
     struct json_out *out = arg;
     char created[CLOCK_TEXT];
     json_out_open_object(out);
-    json_out_key_str(out, "username", row->is.name);
-    json_out_key_str(out, "email", row->is.email);
+    json_out_key_str(out, "username", row->account.name);
+    json_out_key_str(out, "email", row->account.email);
     json_out_key_uint(out, "id", row->id);
-    json_out_key_str(out, "created_at", clock_format(row->is.created_ms, created));
-    account_put_rights(&row->is, out);
+    json_out_key_str(out, "created_at", clock_format(row->account.created_ms, created));
+    account_put_rights(&row->account, out);
     json_out_close_object(out);
 }
 

@@ -5,7 +5,7 @@
  * enrolled. Once the roster is stored, each project is submitted as an attempt. Files that the
  * student has already handed in are usually skipped, so the request can be repeated. */
 #include "node/apps/assignments/assignment_request.h"
-#include "node/apps/assignments/graft.h"
+#include "node/apps/assignments/derived_doc.h"
 #include "node/apps/assignments/handlers.h"
 #include "node/apps/assignments/pairing.h"
 #include "node/apps/assignments/repeats.h"
@@ -189,7 +189,7 @@ static void note_added(struct edits *edits, const struct pairing *pair,
     if (pair->has_other_name)
         edits_note(edits, mem_printf("%s was added to %s, who has its id under another name.",
                                      project->name, row->student->label));
-    if (row->counted && !row->counted->files->of.by_staff && !settings->counts_best)
+    if (row->counted && !row->counted->files->hand_in.by_staff && !settings->counts_best)
         edits_note(
             edits,
             mem_printf(
@@ -229,10 +229,10 @@ static void draft_attempts(struct assignment_request *self)
         note_added(&self->edits, at, project, row, &paired.ledger->assignment->settings);
         self->downloaded[hand_ins_count(&self->batch)] = (struct downloaded){
             project->name, row->student->id, first_note, self->edits.notes.count};
-        graft_draft(paired.ledger->assignment, row->student,
-                    ledger_next_place(paired.ledger, row, first_ms + at->project,
-                                      self->edits.older != NULL),
-                    project, NULL, &draft);
+        derived_doc_draft(paired.ledger->assignment, row->student,
+                          ledger_next_place(paired.ledger, row, first_ms + at->project,
+                                            self->edits.older != NULL),
+                          project, NULL, &draft);
         hand_ins_add(&self->batch, &draft, 0, bundle_path(self->download, &project->bundle));
     }
 }

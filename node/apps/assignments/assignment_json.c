@@ -2,8 +2,8 @@
  * marks for a student while the assignment has hidden tests and is not published. */
 #include "node/apps/assignments/assignment_json.h"
 
+#include "node/apps/assignments/no_mark_text.h"
 #include "node/apps/assignments/standing.h"
-#include "node/apps/assignments/troubles.h"
 #include "node/marks/result.h"
 #include "node/report/document.h"
 
@@ -37,14 +37,14 @@ static void put_attempt(const struct ledger *ledger, const struct ledger_row *ro
     char hash[HASH_HEX];
     json_out_key_uint(out, "number", attempt->number);
     put_id(out, "evaluation", ledger_evaluation(attempt));
-    document_put_time(out, "received_at", files->of.at_ms);
+    document_put_time(out, "received_at", files->hand_in.at_ms);
     json_out_key_str(out, "hash",
                      doc_hash_is_set(&files->tree) ? hash_hex(&files->tree, hash) : NULL);
-    json_out_key_bool(out, "by_staff", files->of.by_staff);
+    json_out_key_bool(out, "by_staff", files->hand_in.by_staff);
     json_out_key_str(out, "status", states[is_withheld ? MARKING_UNMARKED : attempt->state]);
     json_out_key_str(out, "message",
                      is_withheld ? "No mark yet: " RESULT_WITHHELD "."
-                                 : troubles_of_attempt(attempt));
+                                 : no_mark_text_of_attempt(attempt));
     json_out_key_bool(out, "permitted", attempt->is_permitted);
     json_out_key_bool(out, "discarded", attempt->is_discarded);
     json_out_key(out, "counts");
@@ -147,9 +147,9 @@ void assignment_json_students(const struct assignment_shown *self, const struct 
 {
     const struct ledger *ledger = self->ledger;
     struct opt_list warnings = {0};
-    troubles_of_node(ledger, self->causes, &warnings);
-    troubles_of_release(ledger, self->older, &warnings);
-    troubles_of_class(ledger, &warnings);
+    no_mark_text_of_node(ledger, self->causes, &warnings);
+    no_mark_text_of_release(ledger, self->older, &warnings);
+    no_mark_text_of_class(ledger, &warnings);
     json_out_key_array(out, "warnings");
     for (size_t i = 0; i < warnings.count; i++)
         json_out_str(out, warnings.items[i]);

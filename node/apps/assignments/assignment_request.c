@@ -276,7 +276,7 @@ struct assignment_request *assignment_request_open(const struct request *request
     int64_t length = http_content_length(request->x);
     if (admit_upload(backend, request->x, &submitter, err))
         return NULL;
-    if (!space_has(backend->config.space, length > 0 ? (uint64_t)length * DISK_COPIES : 0)) {
+    if (!space_request(backend->config.space, length > 0 ? (uint64_t)length * DISK_COPIES : 0)) {
         err_refuse(err, ERR_UNAVAILABLE, "disk-full",
                    "the disk of this node has no room for this upload now");
         return NULL;

@@ -2,7 +2,7 @@
  * and add a roster. Tests are first submitted as a "check", an evaluation without students, whose
  * id is then stored in the assignment. */
 #include "node/apps/assignments/assignment_request.h"
-#include "node/apps/assignments/graft.h"
+#include "node/apps/assignments/derived_doc.h"
 #include "node/apps/assignments/handlers.h"
 #include "node/apps/assignments/stages.h"
 #include "node/request/auth.h"
@@ -80,7 +80,8 @@ static void store_tests(struct assignment_request *self, const struct submit *su
     }
     const struct doc *doc = assignment_request_doc(self);
     const struct doc *check = store_find(store, submit->outcome.id, &err);
-    const struct doc_req *req = graft_is_check(check, self->id) ? check->req : submit->delta.req;
+    const struct doc_req *req =
+        derived_doc_is_check(check, self->id) ? check->req : submit->delta.req;
     if (!req) {
         assignment_request_refuse(self, &err);
         return;

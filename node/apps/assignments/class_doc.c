@@ -4,7 +4,7 @@
  * document is then sealed, that is, given its final result. */
 #include "node/apps/assignments/class_doc.h"
 
-#include "node/apps/assignments/graft.h"
+#include "node/apps/assignments/derived_doc.h"
 #include "node/apps/assignments/standing.h"
 #include "node/doc/arena.h"
 #include "proto/base/mem.h"
@@ -95,7 +95,7 @@ static void add_work(struct class_draft *self, const struct doc *from, size_t fi
                      size_t to)
 {
     owned_delta work = {0};
-    graft_work(from, (uint32_t)first, (uint32_t)count, (uint32_t)to, false, &work);
+    derived_doc_work(from, (uint32_t)first, (uint32_t)count, (uint32_t)to, false, &work);
     apply_delta(self, &work);
 }
 
@@ -112,7 +112,7 @@ static void add_attempt(struct class_draft *self, const struct doc *doc, size_t 
 {
     struct doc_project *project = &self->projects[p], files;
     doc_project(doc, 0, &files);
-    *project = graft_files(project, &files);
+    *project = derived_doc_files(project, &files);
     /* Exports read a platform's id from the name of a file, so a student must not choose it. They
      * read none from a URL. */
     project->source = doc->req->hand_in.by_staff || strstr(files.source, "://")
@@ -153,7 +153,7 @@ bool class_draft_add(struct class_draft *self, const struct doc *doc)
 {
     assert(self->added < self->source_count);
     bool is_check = self->added == self->source_count - 1;
-    if (is_check && graft_is_check(doc, self->doc->id))
+    if (is_check && derived_doc_is_check(doc, self->doc->id))
         add_check(self, doc);
     else if (!is_check && doc && doc_student_count(doc->req) == 1)
         add_attempt(self, doc, self->added);

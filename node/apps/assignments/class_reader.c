@@ -5,7 +5,7 @@
 
 #include "node/apps/assignments/class_doc.h"
 #include "node/apps/assignments/classes.h"
-#include "node/apps/assignments/troubles.h"
+#include "node/apps/assignments/no_mark_text.h"
 #include "node/doc/doc_view.h"
 #include "node/marks/review.h"
 #include "node/request/pending.h"
@@ -133,7 +133,7 @@ void class_read(const struct request *request, uint64_t assignment, request_doc_
     struct store_entry check;
     struct class_draft draft;
     if (ledger && gaps_is_lost(lasting_causes(backend), ledger->assignment->tests.id)) {
-        request_refuse(request, ERR_UNAVAILABLE, "tests-lost", TROUBLES_LOST_TESTS);
+        request_refuse(request, ERR_UNAVAILABLE, "tests-lost", NO_MARK_TEXT_LOST_TESTS);
         return;
     }
     if (!ledger || !store_entry(backend->config.store, ledger->assignment->tests.id, &check)) {

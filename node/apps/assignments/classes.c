@@ -76,8 +76,8 @@ static bool learn_facts(void *arg, const struct doc *doc)
 
 static bool learn_entry(void *arg, const struct store_entry *entry)
 {
-    if (entry->marking.of.assignment)
-        add_evaluation(invalidate_class(arg, entry->marking.of.assignment), entry->id);
+    if (entry->marking.hand_in.assignment)
+        add_evaluation(invalidate_class(arg, entry->marking.hand_in.assignment), entry->id);
     return true;
 }
 

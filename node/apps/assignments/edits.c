@@ -54,7 +54,7 @@ static void add_fact(struct edits *self, const char *key, uint64_t rev, const ch
 static void change_fact(struct edits *self, const struct doc *doc, const char *key,
                         const char *value)
 {
-    uint64_t next = doc ? doc_fact_next(doc, key) : 1;
+    uint64_t next = doc ? doc_fact_next_revision(doc, key) : 1;
     add_fact(self, key, u64_max(next, self->now_ms), value);
 }
 
@@ -288,7 +288,7 @@ static int set_discarded(struct edits *self, const struct doc *doc, const struct
     if (attempt->is_discarded == is_discarded)
         edits_note(self, mem_printf("Attempt %u of %s was %s discarded.", attempt->number,
                                     row->student->label, is_discarded ? "already" : "not"));
-    change_json(self, doc, assignment_discard_key(&attempt->files->of, key),
+    change_json(self, doc, assignment_discard_key(&attempt->files->hand_in, key),
                 json_boolean(is_discarded));
     return 0;
 }

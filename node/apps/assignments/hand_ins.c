@@ -22,7 +22,7 @@ struct marking hand_ins_marking(const struct hand_ins *self, size_t index)
     assert(index >= self->next && index < self->count);
     const struct doc_req *req = self->items[index].draft.req;
     return (struct marking){
-        .of = req->hand_in, .state = MARKING_RUNNING, .tree = req->projects[0].tree};
+        .hand_in = req->hand_in, .state = MARKING_RUNNING, .tree = req->projects[0].tree};
 }
 
 void hand_ins_fini(struct hand_ins *self)

@@ -35,8 +35,8 @@ struct hand_ins {
     bool is_filling;
 };
 
-/* Takes a draft of graft_draft(). `files` is an evaluation that has its files. Otherwise it is 0,
- * and `bundle` is their path in the store's temporary folder, borrowed until `done`. Each run
+/* Takes a draft of derived_doc_draft(). `files` is an evaluation that has its files. Otherwise it
+ * is 0, and `bundle` is their path in the store's temporary folder, borrowed until `done`. Each run
  * stores its own bundle, so the store gets none that no document names. */
 void hand_ins_add(struct hand_ins *self, struct delta *draft_owned, uint64_t files,
                   const char *bundle);

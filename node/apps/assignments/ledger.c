@@ -14,21 +14,21 @@
 static int by_time(const void *a, const void *b)
 {
     const struct marking *left = a, *right = b;
-    int order = u64_compare(left->of.student, right->of.student);
-    order = order ? order : u64_compare(left->of.at_ms, right->of.at_ms);
+    int order = u64_compare(left->hand_in.student, right->hand_in.student);
+    order = order ? order : u64_compare(left->hand_in.at_ms, right->hand_in.at_ms);
     order = order ? order : u64_compare(left->created_ms, right->created_ms);
     return order ? order : u64_compare(left->id, right->id);
 }
 
 static uint64_t get_order_ms(const struct marking *run)
 {
-    return run->of.order_ms ? run->of.order_ms : run->of.at_ms;
+    return run->hand_in.order_ms ? run->hand_in.order_ms : run->hand_in.at_ms;
 }
 
 static int by_order(const void *a, const void *b)
 {
     const struct marking *left = a, *right = b;
-    int order = u64_compare(left->of.student, right->of.student);
+    int order = u64_compare(left->hand_in.student, right->hand_in.student);
     order = order ? order : u64_compare(get_order_ms(left), get_order_ms(right));
     return order ? order : by_time(a, b);
 }
@@ -63,9 +63,10 @@ static void choose_runs(struct ledger_attempt *self, const struct assignment *as
     for (const struct marking *run = runs; run < runs + count; run++) {
         if (!self->files || !doc_hash_is_set(&self->files->tree))
             self->files = run;
-        if (run->of.tests == tests->previous && run->state == MARKING_MARKED && !self->previous)
+        if (run->hand_in.tests == tests->previous && run->state == MARKING_MARKED &&
+            !self->previous)
             self->previous = run;
-        if (run->of.tests != tests->id || run->state == MARKING_WITHDRAWN)
+        if (run->hand_in.tests != tests->id || run->state == MARKING_WITHDRAWN)
             continue;
         self->faults += run->state == MARKING_FAULT && run->created_ms >= assignment->retry_ms;
         if (!self->run || run->state < self->run->state || self->run->state == MARKING_FAULT)
@@ -79,11 +80,11 @@ static void judge_attempt(struct ledger_attempt *self, const struct assignment *
                           struct ledger_row *row)
 {
     const struct settings *settings = &assignment->settings;
-    bool by_staff = self->files->of.by_staff;
-    self->is_discarded = assignment_discard(assignment, &self->files->of) == DISCARD_IN_FORCE;
+    bool by_staff = self->files->hand_in.by_staff;
+    self->is_discarded = assignment_discard(assignment, &self->files->hand_in) == DISCARD_IN_FORCE;
     if (!by_staff)
         self->late_days =
-            late_days(assignment_deadline(assignment, row->student), self->files->of.at_ms);
+            late_days(assignment_deadline(assignment, row->student), self->files->hand_in.at_ms);
     if (self->files->state == MARKING_NO_FILES || self->files->state == MARKING_NOT_CLONED) {
         self->state = self->files->state;
         return;
@@ -138,7 +139,7 @@ static size_t first_run(const struct marking *runs, size_t count, uint64_t stude
     size_t low = 0, high = count;
     while (low < high) {
         size_t middle = low + (high - low) / 2;
-        if (runs[middle].of.student < student)
+        if (runs[middle].hand_in.student < student)
             low = middle + 1;
         else
             high = middle;
@@ -155,7 +156,7 @@ static void fill_row(struct ledger *self, struct ledger_row *row, size_t run_cou
     row->attempts = attempts;
     self->strays -= end - at;
     for (size_t next = at; at < end; at = next) {
-        for (; next < end && runs[next].of.at_ms == runs[at].of.at_ms; next++)
+        for (; next < end && runs[next].hand_in.at_ms == runs[at].hand_in.at_ms; next++)
             row->has_hidden = row->has_hidden || runs[next].has_hidden;
         struct ledger_attempt *attempt = &attempts[row->attempt_count++];
         attempt->number = (uint32_t)row->attempt_count;
@@ -193,10 +194,10 @@ static const char *why_withheld(const struct ledger *self)
  * refused by the mesh. */
 bool ledger_takes_run(const struct assignment *assignment, const struct marking *run)
 {
-    return run->of.assignment == assignment->id && run->of.student &&
+    return run->hand_in.assignment == assignment->id && run->hand_in.student &&
            (run->state != MARKING_WITHDRAWN ||
             (doc_hash_is_set(&run->tree) &&
-             assignment_discard(assignment, &run->of) != DISCARD_NEVER));
+             assignment_discard(assignment, &run->hand_in) != DISCARD_NEVER));
 }
 
 void ledger_init(struct ledger *out, const struct assignment *assignment,
@@ -258,7 +259,7 @@ int ledger_admit(const struct ledger *self, const struct ledger_row *row, uint64
 static bool has_attempt_at(const struct ledger_row *row, uint64_t at_ms)
 {
     for (size_t a = 0; a < row->attempt_count; a++)
-        if (row->attempts[a].files->of.at_ms == at_ms)
+        if (row->attempts[a].files->hand_in.at_ms == at_ms)
             return true;
     return false;
 }

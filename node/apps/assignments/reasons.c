@@ -17,7 +17,7 @@ static const struct ledger_attempt *find_same_attempt(const struct ledger_row *r
     for (size_t i = 0; attempt && i < row->attempt_count; i++) {
         const struct ledger_attempt *at =
             &row->attempts[(attempt->number - 1 + i) % row->attempt_count];
-        if (at->files->of.at_ms == attempt->files->of.at_ms)
+        if (at->files->hand_in.at_ms == attempt->files->hand_in.at_ms)
             return at;
     }
     return NULL;

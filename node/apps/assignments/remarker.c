@@ -6,7 +6,7 @@
 #include "node/apps/assignments/remarker.h"
 
 #include "node/apps/assignments/classes.h"
-#include "node/apps/assignments/graft.h"
+#include "node/apps/assignments/derived_doc.h"
 #include "node/apps/assignments/hand_ins.h"
 #include "node/apps/assignments/state.h"
 #include "node/store/losses.h"
@@ -72,9 +72,9 @@ static void add_run(struct remarker *self, const struct ledger *ledger,
     if (!doc)
         return;
     doc_project(doc, 0, &files);
-    graft_draft(ledger->assignment, row->student,
-                (struct ledger_place){earlier->of.at_ms, earlier->of.order_ms}, &files, doc->req,
-                &draft);
+    derived_doc_draft(ledger->assignment, row->student,
+                      (struct ledger_place){earlier->hand_in.at_ms, earlier->hand_in.order_ms},
+                      &files, doc->req, &draft);
     hand_ins_add(&self->batch, &draft, earlier->id, NULL);
 }
 

@@ -13,7 +13,7 @@ static bool has_files(const struct ledger_attempt *attempt, const struct hash *t
  * attempt that was late or not permitted, even with the same files. */
 static bool is_penalised(const struct ledger_attempt *attempt)
 {
-    return !attempt->files->of.by_staff && (!attempt->is_permitted || attempt->late_days > 0);
+    return !attempt->files->hand_in.by_staff && (!attempt->is_permitted || attempt->late_days > 0);
 }
 
 static const struct ledger_attempt *find_newest(const struct ledger_row *row,
@@ -45,7 +45,7 @@ const char *repeats_why_skipped(const struct ledger *ledger, const struct ledger
     for (size_t i = 0; i < sent_count; i++)
         if (has_files(last, &sent[i]))
             return HAS_FILES;
-    if (!last->files->of.by_staff)
+    if (!last->files->hand_in.by_staff)
         return HAS_FILES ", and has handed in other files since";
     return ledger->assignment->settings.has_new_rules ? NULL
                                                       : HAS_FILES

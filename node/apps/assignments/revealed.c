@@ -4,7 +4,7 @@
  * running the tests; for the previous tests, results add the generated ones. */
 #include "node/apps/assignments/revealed.h"
 
-#include "node/marks/sight.h"
+#include "node/marks/visibility.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 
@@ -58,7 +58,7 @@ static char *format_id(struct test test)
 static const struct test *find_test(const struct side *self, const char *module, const char *name)
 {
     owned_mem char *id = format_id((struct test){module, name, ""});
-    const json_t *place = json_object_get(self->indexes, sight_plain_id(id));
+    const json_t *place = json_object_get(self->indexes, visibility_plain_id(id));
     return place ? &self->tests[json_integer_value(place)] : NULL;
 }
 
@@ -68,7 +68,8 @@ static void add_test(struct side *self, const char *module, const char *name)
     owned_mem char *id = format_id(test);
     if (find_test(self, module, name))
         return;
-    json_object_set_new(self->indexes, sight_plain_id(id), json_integer((json_int_t)self->count));
+    json_object_set_new(self->indexes, visibility_plain_id(id),
+                        json_integer((json_int_t)self->count));
     array_append(self->tests, self->count, self->capacity, test);
 }
 
@@ -95,13 +96,13 @@ static enum visibility get_visibility(const struct side *self, enum audience aud
                                       struct test test)
 {
     owned_mem char *id = format_id(test);
-    return sight_of(self->grading, audience, test.module, id, VISIBILITY_ALL);
+    return visibility_of(self->grading, audience, test.module, id, VISIBILITY_ALL);
 }
 
 static void note_change(struct comparison *self, enum change change, struct test test)
 {
     owned_mem char *id = format_id(test);
-    json_object_set_new(self->names[change], sight_plain_id(id), json_true());
+    json_object_set_new(self->names[change], visibility_plain_id(id), json_true());
 }
 
 /* Generated tests are known only from the control runs, on the empty project and the solution. */
@@ -140,11 +141,11 @@ static const char *find_module(const struct side *self, const struct side *other
     const char *slash = strrchr(module, '/'), *base = slash ? slash + 1 : module;
     if (doc_is_given(self->grading, module))
         return module;
-    if (doc_is_given(self->grading, sight_plain_id(module)))
-        return sight_plain_id(module);
+    if (doc_is_given(self->grading, visibility_plain_id(module)))
+        return visibility_plain_id(module);
     for (size_t i = 0; i < self->grading->module_count; i++) {
-        const char *path = sight_plain_id(self->grading->modules[i]);
-        if (doc_names_module(base, strlen(base), path) && !doc_is_given(other->grading, path))
+        const char *path = visibility_plain_id(self->grading->modules[i]);
+        if (doc_selects_module(base, strlen(base), path) && !doc_is_given(other->grading, path))
             return path;
     }
     return NULL;
@@ -210,7 +211,7 @@ static void follow_cases(struct comparison *self, struct test test, bool is_list
     for (size_t i = 0; i < grading->hidden_count; i++) {
         test.parameters = strchr(grading->hidden[i].what, '[');
         if (test.parameters &&
-            doc_names_function(grading, grading->hidden[i].what, test.module, test.name))
+            doc_selects_function(grading, grading->hidden[i].what, test.module, test.name))
             follow_test(self, test, is_listed);
     }
 }

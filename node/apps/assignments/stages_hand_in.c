@@ -3,7 +3,7 @@
  * tests and run them on the empty project and the solution, so there are no stages for that. */
 #include "node/apps/assignments/stages.h"
 
-#include "node/apps/assignments/graft.h"
+#include "node/apps/assignments/derived_doc.h"
 #include "runner/intake/documents.h"
 
 static int apply_refusal(struct submit *self, const struct submit_facts *facts,
@@ -32,7 +32,7 @@ static int join_tests(struct submit *self, const struct submit_event *event,
     struct doc_req req = *input->draft.req;
     struct doc_project project = req.projects[0];
     owned_delta sent = {0};
-    if (!graft_is_check(event->doc, req.hand_in.assignment))
+    if (!derived_doc_is_check(event->doc, req.hand_in.assignment))
         return err_refuse(err, ERR_UNAVAILABLE, "assignment-on-its-way",
                           "this node has not received the assignment's tests yet");
     if (self->unpacked[SUBMIT_PROJECTS].project_count > 0) {
@@ -48,7 +48,7 @@ static int join_tests(struct submit *self, const struct submit_event *event,
                               "you sent " DOCUMENTS_ONLY ", and the tests need your code; nothing "
                               "was handed in, and no attempt was used");
         req.hand_in.needs_code &= input->git.url_count > 0;
-        project = graft_files(&project, files);
+        project = derived_doc_files(&project, files);
         project.student.is_late = false; /* the student chose the file name */
         req.kind = input->git.url_count > 0 ? DOC_GIT : DOC_ZIP;
         req.ignored = sent.req->ignored;
@@ -61,28 +61,28 @@ static int join_tests(struct submit *self, const struct submit_event *event,
     req.body = input->digest;
     req.key = input->key;
     req.who = input->who;
-    graft_attempt(event->doc, &req, &self->delta);
+    derived_doc_attempt(event->doc, &req, &self->delta);
     return 0;
 }
 
 static const struct submit_stage stage_join_tests = {request_check_doc, join_tests};
 
 const struct submit_stage *const hand_in_stages[] = {
-    &stage_admit,
-    &stage_look_up_key,
+    &submit_stage_admit,
+    &submit_stage_look_up_key,
     &stage_refuse,
-    &stage_unpack_projects,
-    &stage_name_repositories,
+    &submit_stage_unpack_projects,
+    &submit_stage_name_repositories,
     &stage_join_tests,
-    &stage_fetch_kept,
-    &stage_store,
-    &stage_announce,
+    &submit_stage_fetch_kept,
+    &submit_stage_store,
+    &submit_stage_announce,
     NULL,
 };
 
 const struct submit_stage *const class_download_stages[] = {
-    &stage_admit,
-    &stage_unpack_projects,
-    &stage_preview,
+    &submit_stage_admit,
+    &submit_stage_unpack_projects,
+    &submit_stage_preview,
     NULL,
 };

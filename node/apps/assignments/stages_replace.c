@@ -4,7 +4,7 @@
  * the previous ones, so they can also replace tests that are lost. */
 #include "node/apps/assignments/stages.h"
 
-#include "node/apps/assignments/graft.h"
+#include "node/apps/assignments/derived_doc.h"
 #include "node/apps/assignments/revealed.h"
 #include "proto/base/ini.h"
 #include "proto/base/mem.h"
@@ -44,11 +44,11 @@ static int find_previous(struct submit *self, const struct submit_event *event,
     (void)facts;
     if (!self->base_id && event->doc && assignment_read(&assignment, event->doc)) {
         self->base_id = assignment.tests.id;
-        return self->base_id ? STAGE_AGAIN : refuse_unknown(err);
+        return self->base_id ? SUBMIT_STAGE_AGAIN : refuse_unknown(err);
     }
     if (settings && ini_has_section(settings, "hidden"))
         return 0;
-    if (!event->doc || !graft_is_check(event->doc, self->input.assignment))
+    if (!event->doc || !derived_doc_is_check(event->doc, self->input.assignment))
         return refuse_unknown(err);
     if (event->doc->req->grading->settings_path)
         self->base = event->doc->req->overlay;
@@ -118,7 +118,7 @@ static int check_line(const struct submit_grading *now, const struct doc_grading
                       const char *what, uint32_t line, struct err *err)
 {
     if (!submit_grading_inherits(now, line) ||
-        doc_module_part(before, what) <= doc_module_part(&now->doc, what))
+        doc_selector_module_len(before, what) <= doc_selector_module_len(&now->doc, what))
         return 0;
     return err_refuse(err, ERR_UNPROCESSABLE, "bad-settings",
                       GIVEN_INHERITED ": %.100s names no test module", what);
@@ -130,7 +130,7 @@ static int compare_with_previous(struct submit *self, const struct submit_event 
     struct submit_grading *now = &self->grading;
     __attribute__((cleanup(opt_list_fini))) struct opt_list notes = {0};
     (void)facts;
-    if (!graft_is_check(event->doc, self->input.assignment)) {
+    if (!derived_doc_is_check(event->doc, self->input.assignment)) {
         submit_grading_note(now, "this node cannot get the previous tests, so it cannot name the "
                                  "tests that become visible");
         return 0;
@@ -153,10 +153,13 @@ static const struct submit_stage stage_compare_previous = {request_previous_doc,
 
 /* The stages of SUBMIT_CHECK in node/submit/submit.c, with the four stages above among them. */
 const struct submit_stage *const replace_tests_stages[] = {
-    &stage_admit,          &stage_look_up_key,      &stage_unpack_projects,
-    &stage_unpack_tests,   &stage_unpack_solution,  &stage_find_previous,
-    &stage_fetch_previous, &stage_inherit,          &stage_survey,
-    &stage_check,          &stage_compare_previous, &stage_derive_solution,
-    &stage_add_controls,   &stage_conceal,          &stage_store,
-    &stage_build_request,  &stage_announce,         NULL,
+    &submit_stage_admit,           &submit_stage_look_up_key,
+    &submit_stage_unpack_projects, &submit_stage_unpack_tests,
+    &submit_stage_unpack_solution, &stage_find_previous,
+    &stage_fetch_previous,         &stage_inherit,
+    &submit_stage_survey,          &submit_stage_check,
+    &stage_compare_previous,       &submit_stage_derive_solution,
+    &submit_stage_add_controls,    &submit_stage_conceal,
+    &submit_stage_store,           &submit_stage_build_request,
+    &submit_stage_announce,        NULL,
 };

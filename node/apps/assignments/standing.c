@@ -33,7 +33,7 @@ struct gaps_attempt standing_of_run(const struct ledger *ledger, const struct do
     const struct ledger_attempt *attempt = NULL;
     struct gaps_attempt self = {.is_withheld = ledger->withheld != NULL};
     for (size_t a = 0; row && a < row->attempt_count; a++)
-        if (row->attempts[a].files->of.at_ms == hand_in->at_ms)
+        if (row->attempts[a].files->hand_in.at_ms == hand_in->at_ms)
             attempt = &row->attempts[a];
     if (!attempt)
         return self;

@@ -7,7 +7,7 @@
 #include "node/apps/assignments/ledger.h"
 #include "node/marks/gaps.h"
 #include "node/marks/review.h"
-#include "node/marks/sight.h"
+#include "node/marks/visibility.h"
 
 /* Reasons for the staff to look at a student. An adjustment settles the first two. */
 enum standing_warning {

@@ -3,7 +3,7 @@
  * repository, and responds with a receipt. */
 #include "node/apps/assignments/assignment_request.h"
 #include "node/apps/assignments/classes.h"
-#include "node/apps/assignments/graft.h"
+#include "node/apps/assignments/derived_doc.h"
 #include "node/apps/assignments/handlers.h"
 #include "node/apps/assignments/stages.h"
 #include "proto/base/clock.h"
@@ -60,12 +60,13 @@ static bool find_run(const struct backend *backend, const struct ledger *ledger,
 {
     const struct doc_req *req = submit->delta.req;
     struct store_entry entry;
-    if (store_entry(backend->config.store, submit->outcome.id, &entry) && entry.marking.of.student)
+    if (store_entry(backend->config.store, submit->outcome.id, &entry) &&
+        entry.marking.hand_in.student)
         *out = entry.marking;
     else if (req)
         *out = (struct marking){.id = submit->outcome.id,
                                 .created_ms = req->created_ms,
-                                .of = req->hand_in,
+                                .hand_in = req->hand_in,
                                 .state = MARKING_RUNNING,
                                 .tree = req->projects[0].tree};
     return out->id != 0 && ledger_takes_run(ledger->assignment, out);
@@ -81,16 +82,16 @@ static void put_receipt(const struct backend *backend, const struct ledger *clas
     struct json_out out;
     for (size_t i = 0; i < count; i++)
         if (runs[i].id == assignment->tests.id ||
-            (runs[i].of.student == run->of.student && runs[i].id != run->id))
+            (runs[i].hand_in.student == run->hand_in.student && runs[i].id != run->id))
             runs[kept++] = runs[i];
     runs[kept++] = *run; /* classes_runs() leaves space for one more */
     ledger_init(&ledger, assignment, runs, kept);
     ledger.withheld = class->withheld;
-    const struct ledger_row *row = ledger_find(&ledger, run->of.student);
+    const struct ledger_row *row = ledger_find(&ledger, run->hand_in.student);
     json_out_init(&out, text);
     json_out_open_object(&out);
     for (size_t a = 0; a < row->attempt_count; a++)
-        if (row->attempts[a].files->of.at_ms == run->of.at_ms)
+        if (row->attempts[a].files->hand_in.at_ms == run->hand_in.at_ms)
             assignment_json_receipt(&ledger, row, &row->attempts[a], &out);
     json_out_close_object(&out);
 }
@@ -104,7 +105,7 @@ static void on_accepted(void *arg, const struct submit *submit)
     const struct ledger *ledger;
     owned_buf text = BUF_INIT;
     if (find_row(request, &ledger, &err) &&
-        (!find_run(request->backend, ledger, submit, &run) || run.of.student != self->student))
+        (!find_run(request->backend, ledger, submit, &run) || run.hand_in.student != self->student))
         err_refuse(&err, ERR_UNAVAILABLE, "unavailable",
                    "the hand-in was not stored; send it again with another Idempotency-Key");
     if (err.code) {
@@ -191,8 +192,8 @@ void student_page_hand_in(struct http_exchange *x, void *arg)
     input->options.layout = INTAKE_LAYOUT_ONE;
     input->rerun_of = ledger->assignment->tests.id;
     (void)!ledger_admit(ledger, row, now_ms, &input->refusal);
-    graft_draft(ledger->assignment, row->student,
-                ledger_next_place(ledger, row, now_ms, self->edits.older != NULL), NULL, NULL,
-                &input->draft);
+    derived_doc_draft(ledger->assignment, row->student,
+                      ledger_next_place(ledger, row, now_ms, self->edits.older != NULL), NULL, NULL,
+                      &input->draft);
     assignment_request_submit(self, on_accepted);
 }

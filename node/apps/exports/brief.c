@@ -6,7 +6,7 @@
 #include "node/marks/mark.h"
 #include "node/marks/plain.h"
 #include "node/marks/result.h"
-#include "node/marks/sight.h"
+#include "node/marks/visibility.h"
 #include "proto/base/mem.h"
 
 #include <string.h>
@@ -105,8 +105,8 @@ static const struct summary_module *find_module(struct writer *self, size_t p, c
 static const struct credit *get_credit(const struct matrix *matrix, size_t p, size_t t)
 {
     static const struct credit none;
-    const struct matrix_told *cell = matrix_told(matrix, p, t);
-    return cell ? &cell->told->credit : &none;
+    const struct matrix_format_info *cell = matrix_format_info(matrix, p, t);
+    return cell ? &cell->format_info->credit : &none;
 }
 
 static bool has_failed(struct writer *self, size_t p, size_t t)
@@ -122,8 +122,8 @@ static bool has_failed(struct writer *self, size_t p, size_t t)
 
 static enum visibility get_visibility(const struct matrix *matrix, size_t p, size_t t)
 {
-    return sight_of(matrix->summary->grading, AUDIENCE_PUBLISHED, matrix->modules[t],
-                    matrix->tests[t], get_credit(matrix, p, t)->visibility);
+    return visibility_of(matrix->summary->grading, AUDIENCE_PUBLISHED, matrix->modules[t],
+                         matrix->tests[t], get_credit(matrix, p, t)->visibility);
 }
 
 /* Writes the name of a function with `count` tests, of which `bad` failed. `first` is the column of
@@ -131,12 +131,13 @@ static enum visibility get_visibility(const struct matrix *matrix, size_t p, siz
 static void put_name(struct writer *self, size_t p, size_t first, size_t bad, size_t count)
 {
     const struct matrix *matrix = self->spec->matrix;
-    const struct matrix_told *cell = count == 1 ? matrix_told(matrix, p, first) : NULL;
+    const struct matrix_format_info *cell =
+        count == 1 ? matrix_format_info(matrix, p, first) : NULL;
     struct score score = cell ? matrix_score(matrix, self->spec->scores, cell) : (struct score){0};
     size_t len;
     const char *name = find_function_name(matrix->tests[first], matrix->modules[first], &len);
-    if (cell && cell->told->title)
-        put_text(self, cell->told->title, strlen(cell->told->title));
+    if (cell && cell->format_info->title)
+        put_text(self, cell->format_info->title, strlen(cell->format_info->title));
     else
         put_text(self, name, len);
     if (count > 1) {
@@ -207,7 +208,7 @@ static void put_head(struct writer *self, size_t p)
         line += strcspn(line, "\n");
     }
     const char *message =
-        sight_message(self->spec->matrix->summary->grading, AUDIENCE_PUBLISHED, project);
+        visibility_message(self->spec->matrix->summary->grading, AUDIENCE_PUBLISHED, project);
     if (message) {
         put_break(self);
         put_text(self, message, strcspn(message, "\n"));

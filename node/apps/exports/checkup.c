@@ -3,7 +3,7 @@
 #include "node/apps/exports/checkup.h"
 
 #include "node/marks/mark.h"
-#include "node/marks/sight.h"
+#include "node/marks/visibility.h"
 #include "node/score/weights.h"
 #include "proto/base/mem.h"
 
@@ -17,7 +17,7 @@ static const char *outcome_of(const struct weights_row *row)
 {
     if (!row)
         return NULL;
-    return row->of->bad > 0 ? "failed" : row->of->good > 0 ? "passed" : "skipped";
+    return row->result->bad > 0 ? "failed" : row->result->good > 0 ? "passed" : "skipped";
 }
 
 /* Extra credit must not make up for a test that the solution fails. */
@@ -26,7 +26,7 @@ static bool loses_points(const struct weights *weights)
     for (size_t i = 0; i < weights->function_count; i++) {
         const struct weights_function *function = &weights->functions[i];
         const struct weights_row *row = function->controls[DOC_CONTROL_SOLUTION];
-        if (row && row->of->bad > 0 && !function->is_extra &&
+        if (row && row->result->bad > 0 && !function->is_extra &&
             weights_earned(weights, function, row) < (int64_t)function->worth)
             return true;
     }
@@ -102,28 +102,28 @@ static void put_test(struct json_out *out, const struct weights *weights, const 
     const struct weights_function *function = line->function;
     enum visibility reported = VISIBILITY_ALL;
     for (size_t i = 0; i < weights_rows_with_controls(function); i++)
-        if (function->rows[i].of->credit.visibility > reported)
-            reported = function->rows[i].of->credit.visibility;
+        if (function->rows[i].result->credit.visibility > reported)
+            reported = function->rows[i].result->credit.visibility;
     json_out_open_object(out);
     json_out_key_str(out, "id", line->id);
     json_out_key(out, "cases");
     const struct weights_row *empty = function->controls[DOC_CONTROL_EMPTY];
     if (function->collected > 0)
         json_out_uint(out, function->collected);
-    else if (empty && !empty->of->is_missed && function->tests > 0 && function->row_count == 0)
+    else if (empty && !empty->result->is_missed && function->tests > 0 && function->row_count == 0)
         json_out_uint(out, function->tests);
     else
         json_out_null(out);
     json_out_key_real(out, "points", (double)function->worth / WEIGHTS_POINT, 3);
     json_out_key_bool(out, "extra", function->is_extra);
     json_out_key_str(out, "visibility",
-                     visibility_name(sight_over_time(grading, grading->modules[function->module],
-                                                     line->id, reported)));
+                     visibility_name(visibility_over_time(
+                         grading, grading->modules[function->module], line->id, reported)));
     for (enum doc_control which = 0; which < DOC_CONTROLS; which++)
         json_out_key_str(out, control_names[which], outcome_of(function->controls[which]));
     for (enum doc_control which = 0; which < DOC_CONTROLS; which++) {
         const struct weights_row *row = function->controls[which];
-        if (row && row->of->credit.is_told)
+        if (row && row->result->credit.is_reported)
             json_out_key_real(out, earned_names[which],
                               (double)weights_earned(weights, function, row) / WEIGHTS_POINT, 3);
     }

@@ -108,8 +108,10 @@ static void respond_junit(struct writer *self, struct http_exchange *x)
 
 void export_junit(const struct request *request, const struct doc *doc)
 {
-    static const struct writer_kind kind = {
-        .teller = &junit_teller, .open = open_junit, .respond = respond_junit, .free_state = free};
+    static const struct writer_kind kind = {.callbacks = &junit_writer,
+                                            .open = open_junit,
+                                            .respond = respond_junit,
+                                            .free_state = free};
     writer_start(request, doc, &kind, AUDIENCE_STAFF);
 }
 
@@ -130,7 +132,7 @@ static void respond_gradescope(struct writer *self, struct http_exchange *x)
 
 void export_gradescope(const struct request *request, const struct doc *doc)
 {
-    static const struct writer_kind kind = {.teller = &gradescope_teller,
+    static const struct writer_kind kind = {.callbacks = &gradescope_writer,
                                             .needs_project = true,
                                             .open = open_gradescope,
                                             .respond = respond_gradescope,

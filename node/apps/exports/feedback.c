@@ -3,14 +3,14 @@
  * this file must hide them itself. feedback_end() appends the totals. */
 #include "node/apps/exports/feedback.h"
 
+#include "node/marks/case_credit.h"
+#include "node/marks/case_text.h"
 #include "node/marks/cells.h"
 #include "node/marks/explain.h"
 #include "node/marks/mark.h"
 #include "node/marks/plain.h"
 #include "node/marks/result.h"
-#include "node/marks/said.h"
 #include "node/marks/student.h"
-#include "node/marks/told.h"
 #include "proto/base/grade.h"
 #include "proto/base/json.h"
 #include "proto/base/mem.h"
@@ -93,7 +93,8 @@ static void put_head(const struct feedback *self, const struct summary_project *
     if (self->audience != AUDIENCE_PUBLISHED && ran_with_hidden(self->scores->summary, project))
         buf_puts(to, "The mark comes from a run of all tests. Visible tests are shown as they ran "
                      "without the hidden ones.\n");
-    const char *message = sight_message(self->scores->summary->grading, self->audience, project);
+    const char *message =
+        visibility_message(self->scores->summary->grading, self->audience, project);
     if (message)
         buf_printf(to, "\n%s\n", message);
 }
@@ -105,7 +106,7 @@ void feedback_init(struct feedback *out, const struct scores *scores, uint32_t o
     *out = (struct feedback){.scores = scores,
                              .out_of = out_of,
                              .audience = audience,
-                             .hides_any = sight_hides_any(scores->summary, audience)};
+                             .hides_any = visibility_hides_any(scores->summary, audience)};
     out->texts = mem_new_array(count + 1, sizeof *out->texts);
     for (size_t p = 0; p < count; p++)
         put_head(out, &scores->summary->projects[p], &out->texts[p].text);
@@ -125,7 +126,7 @@ void feedback_fini(struct feedback *self)
 
 /* ---- a failure ------------------------------------------------------------------------------- */
 
-static void put_line(struct buf *to, const char *title, struct words excerpt)
+static void put_line(struct buf *to, const char *title, struct text_span excerpt)
 {
     if (!excerpt.at)
         return;
@@ -167,14 +168,14 @@ static void put_explanation(const struct feedback *self, const struct summary_mo
                             const json_t *test, const char *message, struct buf *to)
 {
     owned_mem char *details = plain_text(json_in_str(test, "longrepr", ""));
-    struct explained excerpt;
+    struct explanation excerpt;
     explain(*message ? message : NULL, *details ? details : NULL, module->path,
             self->scores->summary->grading, &excerpt);
     put_line(to, "", excerpt.check);
     /* Another autograder's text may begin with a comparison and go on with a hint, so it stays
      * whole. */
     if (excerpt.expected.at &&
-        said_message(test, module->path) == json_in_str(test, "message", "")) {
+        case_text_message(test, module->path) == json_in_str(test, "message", "")) {
         put_line(to, "expected: ", excerpt.expected);
         put_line(to, "got:      ", excerpt.got);
     } else {
@@ -202,8 +203,8 @@ static void put_skip(const char *reason, struct buf *to)
 static void put_title(const struct feedback *self, const json_t *test, struct score score,
                       struct buf *to)
 {
-    const char *id = sight_plain_id(json_in_str(test, "test", ""));
-    owned_mem char *title = told_title(test, id);
+    const char *id = visibility_plain_id(json_in_str(test, "test", ""));
+    owned_mem char *title = case_credit_title(test, id);
     put_truncated(to, title ? title : id, strlen(title ? title : id));
     if (score.is_partial && !self->scores->summary->withheld) {
         buf_puts(to, "   ");
@@ -216,9 +217,9 @@ static void put_named(const struct feedback *self, const struct summary_module *
                       const json_t *test, struct score score, bool is_skip)
 {
     struct feedback_page *page = &self->texts[module->p];
-    size_t max = page->text.len > FEEDBACK_WHOLE_MAX ? EXCERPT_MAX : SAID_MAX;
-    owned_mem char *message = said_cut(said_message(test, module->path), max);
-    owned_mem char *output = said_output(test, max);
+    size_t max = page->text.len > FEEDBACK_WHOLE_MAX ? EXCERPT_MAX : CASE_TEXT_MAX;
+    owned_mem char *message = case_text_cut(case_text_message(test, module->path), max);
+    owned_mem char *output = case_text_output(test, max);
     owned_mem char *explanation = mem_printf("%s%s", message, output);
     bool is_repeated = !is_skip && *explanation && page->last_explanation &&
                        strcmp(page->last_explanation, explanation) == 0;
@@ -244,7 +245,7 @@ static void put_passed(const struct feedback *self, const struct summary_module 
                        const json_t *test)
 {
     struct buf *to = &self->texts[module->p].passed;
-    owned_mem char *output = said_output(test, SAID_MAX);
+    owned_mem char *output = case_text_output(test, CASE_TEXT_MAX);
     if (!*output || to->len > FEEDBACK_WHOLE_MAX)
         return;
     buf_putc(to, '\n');
@@ -260,7 +261,7 @@ static bool is_of_hidden_module(const struct feedback *self, const struct summar
                                 const char *id)
 {
     return strcmp(id, module->path) == 0 &&
-           sight_hides_in(self->scores->summary->grading, self->audience, module);
+           visibility_hides_in(self->scores->summary->grading, self->audience, module);
 }
 
 static void put_test(void *state, const struct summary_module *module, const json_t *test)
@@ -269,7 +270,7 @@ static void put_test(void *state, const struct summary_module *module, const jso
     struct feedback_page *page = &self->texts[module->p];
     const char *id = json_in_str(test, "test", module->path);
     char letter = cell_letter(json_in_str(test, "outcome", "error"));
-    const struct credit reported = told_credit(test);
+    const struct credit reported = case_credit_read(test);
     bool is_skip = result_is_lost_skip(self->scores, module, id, &reported, letter);
     bool has_failed = cell_is_bad(letter) || is_skip;
     bool is_listed = has_failed || reported.earned > reported.points;
@@ -277,8 +278,8 @@ static void put_test(void *state, const struct summary_module *module, const jso
                        !doc_has_format(self->scores->summary->grading)))
         return;
     struct score score = scores_of(self->scores, module, id, &reported, letter);
-    enum visibility visibility = sight_of(self->scores->summary->grading, self->audience,
-                                          module->path, id, reported.visibility);
+    enum visibility visibility = visibility_of(self->scores->summary->grading, self->audience,
+                                               module->path, id, reported.visibility);
     if (is_masked(self) && (visibility != VISIBILITY_ALL || is_of_hidden_module(self, module, id)))
         return;
     if (!is_listed) {
@@ -291,7 +292,7 @@ static void put_test(void *state, const struct summary_module *module, const jso
     } else if (page->text.len > FEEDBACK_TEXT_MAX) {
         page->left_out += has_failed;
     } else {
-        owned_json *shown = sight_record(test, visibility);
+        owned_json *shown = visibility_record(test, visibility);
         put_named(self, module, shown, score, is_skip);
     }
 }
@@ -303,7 +304,7 @@ static void put_note(void *state, const struct summary_module *module, const cha
     struct feedback_page *page = &self->texts[module->p];
     owned_buf line = BUF_INIT;
     if (!module->is_given || page->text.len > FEEDBACK_TEXT_MAX ||
-        sight_hides_in(self->scores->summary->grading, self->audience, module))
+        visibility_hides_in(self->scores->summary->grading, self->audience, module))
         return;
     buf_puts(&line, "\nNote: ");
     put_truncated(&line, text, strlen(text));
@@ -328,15 +329,15 @@ static void end(void *state, const struct summary_module *module, bool is_comple
     if (is_complete || bad == 0 ||
         (is_masked(self) && is_of_hidden_module(self, module, module->path)))
         return;
-    if (sight_of(self->scores->summary->grading, self->audience, module->path, module->path,
-                 VISIBILITY_ALL) == VISIBILITY_COUNT)
+    if (visibility_of(self->scores->summary->grading, self->audience, module->path, module->path,
+                      VISIBILITY_ALL) == VISIBILITY_COUNT)
         page->hidden += bad;
     else
         buf_printf(&page->text, "\n%s\n    %" PRIu64 " failed; the details are not available now\n",
                    module->path, bad);
 }
 
-const struct teller feedback_teller = {
+const struct report_writer feedback_writer = {
     .begin = begin, .test = put_test, .note = put_note, .end = end};
 
 static void put_faults(const struct summary_project *project, struct buf *to)

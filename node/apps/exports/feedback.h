@@ -4,9 +4,9 @@
 #ifndef NODE_APPS_EXPORTS_FEEDBACK_H
 #define NODE_APPS_EXPORTS_FEEDBACK_H
 
+#include "node/marks/report_writer.h"
 #include "node/marks/scores.h"
-#include "node/marks/sight.h"
-#include "node/marks/teller.h"
+#include "node/marks/visibility.h"
 #include "proto/base/buf.h"
 
 /* bytes of a page after which explanations are shortened */
@@ -39,7 +39,7 @@ void feedback_fini(struct feedback *self);
 /* Call it after the last module. It completes the texts, and removes terminal control codes. */
 void feedback_end(struct feedback *self);
 
-extern const struct teller feedback_teller; /* its callbacks take a struct feedback */
+extern const struct report_writer feedback_writer; /* its callbacks take a struct feedback */
 
 /* Appends the path of a project's text in a zip: "Ana Silva/feedback.txt", or the name that Moodle
  * or Canvas needs to import it. */

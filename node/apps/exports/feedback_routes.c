@@ -124,7 +124,7 @@ static void start_feedback(struct request request, const struct doc *doc,
 
 void feedback_zip(const struct request *request, const struct doc *doc)
 {
-    static const struct writer_kind kind = {.teller = &feedback_teller,
+    static const struct writer_kind kind = {.callbacks = &feedback_writer,
                                             .open = open_writer,
                                             .respond = respond_zip,
                                             .free_state = free_writer};
@@ -133,7 +133,7 @@ void feedback_zip(const struct request *request, const struct doc *doc)
 
 void feedback_text(const struct request *request, const struct doc *doc)
 {
-    static const struct writer_kind kind = {.teller = &feedback_teller,
+    static const struct writer_kind kind = {.callbacks = &feedback_writer,
                                             .needs_project = true,
                                             .open = open_writer,
                                             .respond = respond_text,

@@ -63,7 +63,7 @@ static void put_message(const struct gradebook *self, struct csv *csv,
 /* "failed", or "failed (3 of 5 points)". */
 static void put_cell(const struct gradebook *self, struct csv *csv, size_t p, size_t t)
 {
-    const struct matrix_told *cell = matrix_told(self->matrix, p, t);
+    const struct matrix_format_info *cell = matrix_format_info(self->matrix, p, t);
     struct score score = cell ? matrix_score(self->matrix, self->scores, cell) : (struct score){0};
     owned_buf text = BUF_INIT;
     buf_puts(&text, cell_outcome(matrix_letter(self->matrix, p, t)));

@@ -2,13 +2,13 @@
  * messages of hidden tests are left out unless Gradescope holds them back until publishing. */
 #include "node/apps/exports/gradescope.h"
 
+#include "node/marks/case_credit.h"
+#include "node/marks/case_text.h"
 #include "node/marks/cells.h"
 #include "node/marks/mark.h"
 #include "node/marks/plain.h"
 #include "node/marks/result.h"
-#include "node/marks/said.h"
-#include "node/marks/sight.h"
-#include "node/marks/told.h"
+#include "node/marks/visibility.h"
 #include "proto/base/mem.h"
 
 #include <string.h>
@@ -27,7 +27,8 @@ static const char *explain_mark(const struct summary *summary,
         return "no mark: " RESULT_WITHHELD;
     if (!mark_is_known(project) && !project->is_ungraded)
         return "no mark: the tests have not ended, or the mesh failed";
-    return project->message ? sight_message(summary->grading, AUDIENCE_STUDENT, project) : NULL;
+    return project->message ? visibility_message(summary->grading, AUDIENCE_STUDENT, project)
+                            : NULL;
 }
 
 void gradescope_begin(struct gradescope *self, const struct summary_project *project,
@@ -87,9 +88,9 @@ static void put_score(struct gradescope *self, const char *key, const struct sum
 
 static void put_output(struct json_out *out, const json_t *test, bool is_skip)
 {
-    const char *message = said_is_in_output(test) ? "" : json_in_str(test, "message", "");
+    const char *message = case_text_is_in_output(test) ? "" : json_in_str(test, "message", "");
     const char *details = is_skip ? message : json_in_str(test, "longrepr", message);
-    owned_mem char *printed = said_output(test, SAID_MAX);
+    owned_mem char *printed = case_text_output(test, CASE_TEXT_MAX);
     owned_mem char *output =
         mem_printf("%s%s%s%s%s", printed, *printed && (is_skip || *details) ? "\n" : "",
                    is_skip ? RESULT_SKIPPED : "", is_skip && *details ? ": " : "", details);
@@ -110,17 +111,17 @@ static void put_test(void *state, const struct summary_module *module, const jso
     const char *id = json_in_str(test, "test", module->path);
     char letter = cell_letter(json_in_str(test, "outcome", "error"));
     const struct summary *summary = self->scores->summary;
-    const struct credit reported = told_credit(test);
+    const struct credit reported = case_credit_read(test);
     bool is_skip = result_is_lost_skip(self->scores, module, id, &reported, letter);
     if (cell_is_skip(letter) && !is_skip)
         return;
     struct score score = scores_of(self->scores, module, id, &reported, letter);
     enum visibility visibility =
-        sight_over_time(summary->grading, module->path, id, reported.visibility);
+        visibility_over_time(summary->grading, module->path, id, reported.visibility);
     bool has_messages = visibility == VISIBILITY_ALL || visibility == VISIBILITY_PUBLISHED;
-    owned_json *shown = sight_record(test, has_messages ? VISIBILITY_ALL : VISIBILITY_NAME);
+    owned_json *shown = visibility_record(test, has_messages ? VISIBILITY_ALL : VISIBILITY_NAME);
     json_out_open_object(out);
-    put_plain(out, "name", json_in_str(test, "title", sight_plain_id(id)));
+    put_plain(out, "name", json_in_str(test, "title", visibility_plain_id(id)));
     if (json_in_str(test, "number", NULL))
         put_plain(out, "number", json_in_str(test, "number", NULL));
     if (summary->projects[module->p].has_nota) { /* else Gradescope would add them up to a mark */
@@ -133,4 +134,4 @@ static void put_test(void *state, const struct summary_module *module, const jso
     json_out_close_object(out);
 }
 
-const struct teller gradescope_teller = {.begin = begin, .test = put_test, .end = end};
+const struct report_writer gradescope_writer = {.begin = begin, .test = put_test, .end = end};

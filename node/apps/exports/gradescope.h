@@ -2,8 +2,8 @@
 #ifndef NODE_APPS_EXPORTS_GRADESCOPE_H
 #define NODE_APPS_EXPORTS_GRADESCOPE_H
 
+#include "node/marks/report_writer.h"
 #include "node/marks/scores.h"
-#include "node/marks/teller.h"
 #include "proto/base/json.h"
 
 struct gradescope {
@@ -18,6 +18,6 @@ struct gradescope {
 void gradescope_begin(struct gradescope *self, const struct summary_project *project,
                       struct buf *to);
 void gradescope_end(struct gradescope *self);
-extern const struct teller gradescope_teller; /* its callbacks take a struct gradescope */
+extern const struct report_writer gradescope_writer; /* its callbacks take a struct gradescope */
 
 #endif

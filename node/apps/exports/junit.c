@@ -2,9 +2,9 @@
  * is written as an extra case in error. Otherwise an incomplete run would look successful. */
 #include "node/apps/exports/junit.h"
 
+#include "node/marks/case_credit.h"
 #include "node/marks/plain.h"
 #include "node/marks/result.h"
-#include "node/marks/told.h"
 #include "proto/base/clock.h"
 #include "proto/base/json.h"
 #include "proto/base/mem.h"
@@ -153,7 +153,7 @@ static void put_properties(const struct junit *self, const struct summary_module
     owned_buf list = BUF_INIT;
     for (size_t i = 0; i < countof(texts); i++)
         put_property(&list, texts[i], json_in_str(test, texts[i], NULL));
-    if (told_credit(test).is_told) {
+    if (case_credit_read(test).is_reported) {
         struct score score = scores_of_record(self->scores, module, test);
         buf_printf(
             &list,
@@ -289,4 +289,4 @@ void junit_end(struct junit *self)
     buf_puts(self->to, "</testsuites>\n");
 }
 
-const struct teller junit_teller = {.begin = begin, .test = put_test, .end = end};
+const struct report_writer junit_writer = {.begin = begin, .test = put_test, .end = end};

@@ -3,8 +3,8 @@
 #ifndef NODE_APPS_EXPORTS_JUNIT_H
 #define NODE_APPS_EXPORTS_JUNIT_H
 
+#include "node/marks/report_writer.h"
 #include "node/marks/scores.h"
-#include "node/marks/teller.h"
 #include "proto/base/buf.h"
 
 struct junit {
@@ -21,6 +21,6 @@ void junit_begin(struct junit *self);
  * without a result, each error outside of the tests that no module has listed, and an evaluation
  * that still runs or was cancelled. */
 void junit_end(struct junit *self);
-extern const struct teller junit_teller; /* its callbacks take a struct junit */
+extern const struct report_writer junit_writer; /* its callbacks take a struct junit */
 
 #endif

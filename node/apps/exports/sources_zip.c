@@ -239,7 +239,7 @@ void sources_zip(const struct request *request, const struct doc *doc)
         self->bundles[self->count + p] = project.base.bundle;
         bytes += project.bytes;
     }
-    if (space_has(request->backend->config.space, bytes * DISK_COPIES)) {
+    if (space_request(request->backend->config.space, bytes * DISK_COPIES)) {
         verify_bundles(self);
         return;
     }

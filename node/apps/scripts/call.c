@@ -321,7 +321,7 @@ void call_drop(struct call *self)
     self->is_abandoned = true;
     if (!has_job)
         call_free(self);
-    call_step(host, (struct calls_event){.kind = CALLS_GONE, .id = id});
+    call_step(host, (struct calls_event){.kind = CALLS_ABANDONED, .id = id});
     if (!has_job) /* it may hold a slot, and could not be started */
         call_step(host, (struct calls_event){.kind = CALLS_ENDED, .id = id});
 }

@@ -45,7 +45,8 @@ static void receive_call(struct call_host *host, uint64_t peer, const struct wir
     call->peer = peer;
     call->rid = msg->rid;
     if (!host->is_closed) {
-        call_step(host, (struct calls_event){.kind = CALLS_ASKED, .id = call->id, .peer = peer});
+        call_step(host,
+                  (struct calls_event){.kind = CALLS_FROM_PEER, .id = call->id, .peer = peer});
         return;
     }
     call_return(call, WIRE_RETURN_BUSY, NULL);

@@ -16,9 +16,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     owned_mem char *more = first < size
                                ? mem_strndup((const char *)data + first + 1, size - first - 1)
                                : mem_strdup("");
-    struct explained out;
+    struct explanation out;
     explain(text, more, "t.py", NULL, &out);
-    const struct words all[] = {out.place, out.line, out.check, out.expected, out.got};
+    const struct text_span all[] = {out.place, out.line, out.check, out.expected, out.got};
     for (size_t i = 0; i < countof(all); i++) {
         const char *in = i < 3 ? more : text;
         assert(!all[i].at || (all[i].at >= in && all[i].at + all[i].len <= in + strlen(in)));

@@ -19,9 +19,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (submit_grading_read(&grading, &given, &(struct submit_options){0}, &err) == 0) {
         for (size_t i = 0; i < grading.doc.point_count; i++) {
             const struct doc_points *points = &grading.doc.points[i];
-            size_t file = doc_file_part(points->what);
+            size_t file = doc_selector_file_len(points->what);
             if (points->milli > DOC_POINTS_MAX ||
-                (file > 0 && !doc_names_module(points->what, file, module)))
+                (file > 0 && !doc_selects_module(points->what, file, module)))
                 abort();
         }
     }

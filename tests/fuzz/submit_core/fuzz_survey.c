@@ -12,7 +12,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct submit_grading grading = {0};
     struct arena *arena = arena_new(1024);
     struct err err = ERR_INIT;
-    if (given_take_survey(given, report, &err) == 0 &&
+    if (given_apply_survey(given, report, &err) == 0 &&
         submit_grading_read(&grading, given, &(struct submit_options){0}, &err) == 0)
         (void)doc_copy_grading(arena, &grading.doc); /* it asserts the bounds */
     arena_free(arena);

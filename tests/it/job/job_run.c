@@ -338,7 +338,7 @@ static void on_look(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
-    (void)session_look(arg, run.is_wanted);
+    (void)session_poll(arg, run.is_wanted);
 }
 
 static void start_session(void)

@@ -29,10 +29,10 @@ static struct marking *hand_in(struct term *self, size_t student, uint64_t at_ms
     struct marking *run = &self->runs[self->count++];
     *run = (struct marking){.id = self->count,
                             .created_ms = self->count,
-                            .of = {.assignment = COURSE,
-                                   .student = self->course.assignment.students[student].id,
-                                   .at_ms = at_ms,
-                                   .tests = TESTS},
+                            .hand_in = {.assignment = COURSE,
+                                        .student = self->course.assignment.students[student].id,
+                                        .at_ms = at_ms,
+                                        .tests = TESTS},
                             .nota_e5 = points * POINT,
                             .scale = 20,
                             .tree.bytes = {1}};
@@ -127,7 +127,7 @@ static void switching_the_rules_can_reorder_attempts(void **unused)
     owned_term term = {0};
     course_init(&term.course, "{\"attempt_rules\": 1}", "Ana\n", false);
     hand_in(&term, 0, 20, 10);
-    hand_in(&term, 0, 10, 20)->of.order_ms = 21;
+    hand_in(&term, 0, 10, 20)->hand_in.order_ms = 21;
     set(&term, "{\"attempt_rules\": 2}",
         "Ana 10 20 Attempt 2 becomes attempt 1. Attempt 1 becomes attempt 2. Attempt 2 counts as "
         "the last.");

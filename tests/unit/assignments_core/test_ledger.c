@@ -1,8 +1,8 @@
 #include "tests/unit/assignments_core/course.h"
 
 #include "node/apps/assignments/ledger.h"
+#include "node/apps/assignments/no_mark_text.h"
 #include "node/apps/assignments/repeats.h"
-#include "node/apps/assignments/troubles.h"
 #include "proto/base/rand.h"
 
 #include <ctype.h>
@@ -21,10 +21,10 @@ static struct marking run(const struct course *course, uint64_t at_ms, enum mark
     return (struct marking){
         .id = last_id,
         .created_ms = at_ms + last_id,
-        .of = {.assignment = COURSE,
-               .student = course->assignment.students[0].id,
-               .at_ms = at_ms,
-               .tests = course->assignment.tests.id},
+        .hand_in = {.assignment = COURSE,
+                    .student = course->assignment.students[0].id,
+                    .at_ms = at_ms,
+                    .tests = course->assignment.tests.id},
         .state = state,
         .nota_e5 = points * POINT,
         .scale = 20,
@@ -97,7 +97,7 @@ static void an_extension_and_the_staff_are_not_refused(void **unused)
     course_init(&course, "{\"attempts\": 1, " DEADLINE "}", "Ana\n", false);
     struct marking late = run(&course, DEADLINE_MS + 1, MARKING_MARKED, 12);
     struct marking added = run(&course, DEADLINE_MS + 9 * DAY_MS, MARKING_MARKED, 14);
-    added.of.by_staff = true;
+    added.hand_in.by_staff = true;
     LEDGER(refused, course, late);
     assert_null(refused.rows[0].counted);
     assert_int_equal(ledger_admit(&refused, refused.rows, DEADLINE_MS, &err), 0);
@@ -161,7 +161,7 @@ static void a_fault_runs_again_ever_later_and_keeps_its_time(void **unused)
 static void expect_warning(const struct ledger *ledger, const char *part)
 {
     struct opt_list warnings = {0};
-    troubles_of_class(ledger, &warnings);
+    no_mark_text_of_class(ledger, &warnings);
     assert_int_equal(warnings.count, part != NULL);
     assert_true(!part || strstr(warnings.items[0], part));
     opt_list_fini(&warnings);
@@ -219,9 +219,9 @@ static void what_cannot_be_placed_or_read_is_named(void **unused)
     owned_course course;
     char key[ASSIGNMENT_KEY_BYTES];
     course_init(&course, "{}", "Ana\n", false);
-    const struct marking check = {.id = TESTS, .of.assignment = COURSE, .has_hidden = true};
+    const struct marking check = {.id = TESTS, .hand_in.assignment = COURSE, .has_hidden = true};
     struct marking stray = run(&course, 10, MARKING_MARKED, 20);
-    stray.of.student++;
+    stray.hand_in.student++;
     LEDGER(ledger, course, check, stray);
     assert_true(ledger.rows[0].has_hidden && !ledger.rows[0].counted);
     expect_warning(&ledger, "lacks their student: 1.");
@@ -335,14 +335,14 @@ static void a_slow_clock_decides_lateness_but_not_the_order(void **unused)
     struct marking first = run(&course, DEADLINE_MS + 50, MARKING_MARKED, 10),
                    second = run(&course, DEADLINE_MS, MARKING_MARKED, 20);
     LEDGER(before, course, first);
-    assert_int_equal(ledger_next_place(&before, before.rows, first.of.at_ms + 1, false).order_ms,
-                     0);
-    assert_true(ledger_next_place(&before, before.rows, first.of.at_ms, false).at_ms <
-                first.of.at_ms);
-    second.of.order_ms = ledger_next_place(&before, before.rows, DEADLINE_MS, true).order_ms;
+    assert_int_equal(
+        ledger_next_place(&before, before.rows, first.hand_in.at_ms + 1, false).order_ms, 0);
+    assert_true(ledger_next_place(&before, before.rows, first.hand_in.at_ms, false).at_ms <
+                first.hand_in.at_ms);
+    second.hand_in.order_ms = ledger_next_place(&before, before.rows, DEADLINE_MS, true).order_ms;
     LEDGER(after, course, second, first);
     assert_int_equal(after.rows[0].counted->mark_e5, 20 * POINT);
-    assert_true(ledger_next_place(&after, after.rows, 1, false).order_ms > second.of.order_ms);
+    assert_true(ledger_next_place(&after, after.rows, 1, false).order_ms > second.hand_in.order_ms);
     set(&course, "{\"attempt_rules\": 1}");
     LEDGER(old, course, second, first);
     assert_int_equal(old.rows[0].counted->mark_e5, 8 * POINT);
@@ -380,7 +380,7 @@ static void a_repeated_download_displaces_only_another_download(void **unused)
         for (size_t i = 0; i < count; i++) {
             runs[i] = run(&course, i + 1, MARKING_MARKED, 0);
             runs[i].tree.bytes[0] = (uint8_t)toupper(cases[c].history[i]);
-            runs[i].of.by_staff = isupper(cases[c].history[i]);
+            runs[i].hand_in.by_staff = isupper(cases[c].history[i]);
         }
         assert_int_equal(change(&course, runs, count, cases[c].edit), 0);
         ledger_init(&ledger, &course.assignment, runs, count);

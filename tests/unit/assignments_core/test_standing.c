@@ -24,16 +24,17 @@ static void term_init(struct term *out, const char *settings, enum marking_state
 {
     course_init(&out->course, settings, "Ana\n", false);
     for (size_t i = 0; i < countof(out->runs); i++)
-        out->runs[i] = (struct marking){.id = i + 1,
-                                        .of = {.assignment = COURSE,
-                                               .student = out->course.assignment.students[0].id,
-                                               .at_ms = i + 1,
-                                               .tests = TESTS},
-                                        .has_hidden = i == 0,
-                                        .state = i == 0 ? MARKING_MARKED : state,
-                                        .nota_e5 = i == 0 ? 15 * POINT : nota_e5,
-                                        .scale = 20,
-                                        .tree.bytes = {1}};
+        out->runs[i] =
+            (struct marking){.id = i + 1,
+                             .hand_in = {.assignment = COURSE,
+                                         .student = out->course.assignment.students[0].id,
+                                         .at_ms = i + 1,
+                                         .tests = TESTS},
+                             .has_hidden = i == 0,
+                             .state = i == 0 ? MARKING_MARKED : state,
+                             .nota_e5 = i == 0 ? 15 * POINT : nota_e5,
+                             .scale = 20,
+                             .tree.bytes = {1}};
     ledger_init(&out->ledger, &out->course.assignment, out->runs, countof(out->runs));
 }
 
@@ -87,7 +88,7 @@ static void the_best_attempt_is_secret_until_published(void **unused)
     owned_term term;
     term_init(&term, "{\"counts\": \"best\"}", MARKING_MARKED, POINT);
     for (size_t i = 0; i < countof(term.runs); i++) {
-        struct doc_req req = {.hand_in = term.runs[i].of};
+        struct doc_req req = {.hand_in = term.runs[i].hand_in};
         const struct doc run = {.id = term.runs[i].id, .req = &req};
         const struct gaps_attempt early = standing_of_run(&term.ledger, &run, AUDIENCE_EARLY);
         const struct gaps_attempt late = standing_of_run(&term.ledger, &run, AUDIENCE_PUBLISHED);

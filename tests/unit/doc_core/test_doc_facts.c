@@ -36,11 +36,11 @@ static void the_larger_revision_wins(void **unused)
     (void)unused;
     struct doc *doc = doc_new(ID);
     assert_null(doc_fact(doc, "a"));
-    assert_int_equal(doc_fact_next(doc, "a"), 1);
+    assert_int_equal(doc_fact_next_revision(doc, "a"), 1);
     assert_int_equal(put(doc, "a", 2, "new"), DOC_CHANGED_FACT);
     assert_int_equal(put(doc, "a", 1, "old"), 0);
     assert_string_equal(doc_fact(doc, "a")->value, "new");
-    assert_int_equal(doc_fact_next(doc, "a"), 3);
+    assert_int_equal(doc_fact_next_revision(doc, "a"), 3);
     assert_int_equal(put(doc, "a", 3, "newest"), DOC_CHANGED_FACT);
     assert_string_equal(doc_fact(doc, "a")->value, "newest");
     put(doc, "c", 1, "c");

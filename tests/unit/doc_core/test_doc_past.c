@@ -78,7 +78,7 @@ static void who_lets_go_stays_equal_to_who_does_not(void **unused)
         assert_int_equal(b->digest, digest);
         let_go(a, digest, "{}");
         assert_non_null(a->seal); /* whether the rest goes is for the store to say */
-        doc_let_go(a);
+        doc_drop_content(a);
         assert_true(doc_is_gone(a) && !doc_is_purged(a));
         assert_int_equal(a->digest, digest);
         assert_int_equal(doc_version(a), 2);
@@ -143,7 +143,7 @@ static void it_is_written_and_read(void **unused)
         if (step == 0)
             let_go(doc, doc->digest, "{\"search\": false}");
         else if (step == 1)
-            doc_let_go(doc);
+            doc_drop_content(doc);
         else
             purge(doc);
         owned_mem char *text = text_of_doc(doc);

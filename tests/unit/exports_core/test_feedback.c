@@ -81,7 +81,7 @@ static void only_the_instructor_reads_why_marks_are_withheld(void **unused)
     project.has_nota = false;
     summary.withheld = "calc.py replaces every submission";
     gradescope_begin(&gradescope, &project, &text);
-    gradescope_teller.test(&gradescope, &(struct summary_module){.path = "t.py"}, test);
+    gradescope_writer.test(&gradescope, &(struct summary_module){.path = "t.py"}, test);
     gradescope_end(&gradescope);
     assert_non_null(strstr(buf_str(&text), "t.py::a"));
     assert_null(strstr(buf_str(&text), "score"));
@@ -111,15 +111,15 @@ static void hints_and_notes_reveal_nothing_hidden(void **unused)
     const struct summary_module open = {
         .path = "t.py", .is_given = true, .phase = SUMMARY_FINISHED};
     const struct summary_module hidden = {
-        .path = DOC_TWIN "t.py", .is_given = true, .phase = SUMMARY_FINISHED, .rec = &rec};
-    owned_json *test =
-        json_pack("{s:s, s:s, s:s, s:s, s:s}", "test", DOC_TWIN "t.py::a", "outcome", "failed",
-                  "message", "assert 1 == 8642", "hint", "Wrong product", "visibility", "name");
+        .path = DOC_HIDDEN_PREFIX "t.py", .is_given = true, .phase = SUMMARY_FINISHED, .rec = &rec};
+    owned_json *test = json_pack("{s:s, s:s, s:s, s:s, s:s}", "test", DOC_HIDDEN_PREFIX "t.py::a",
+                                 "outcome", "failed", "message", "assert 1 == 8642", "hint",
+                                 "Wrong product", "visibility", "name");
     feedback_init(&feedback, &scores, 1000, AUDIENCE_PUBLISHED);
-    feedback_teller.note(&feedback, &open, "cell 3 is missing");
-    feedback_teller.note(&feedback, &open, "cell 3 is missing");
-    feedback_teller.test(&feedback, &hidden, test);
-    feedback_teller.note(&feedback, &hidden, "8642 is missing");
+    feedback_writer.note(&feedback, &open, "cell 3 is missing");
+    feedback_writer.note(&feedback, &open, "cell 3 is missing");
+    feedback_writer.test(&feedback, &hidden, test);
+    feedback_writer.note(&feedback, &hidden, "8642 is missing");
     feedback_end(&feedback);
     assert_string_equal(strstr(buf_str(&feedback.texts[0].text), "\nNote"),
                         "\nNote: cell 3 is missing\n\nt.py::a   (-5.00)\n    Wrong product\n");

@@ -213,10 +213,10 @@ static void what_nobody_waits_for_is_stopped(void **unused)
     comes(2, "run 2");
     comes(3, "send 3 to 7");
     comes(4, "");
-    step("stop 3 to 7, send 4 to 7", .kind = CALLS_GONE, .id = 3);
+    step("stop 3 to 7, send 4 to 7", .kind = CALLS_ABANDONED, .id = 3);
     comes(5, "");
-    step("", .kind = CALLS_GONE, .id = 5);
-    step("stop 1", .kind = CALLS_GONE, .id = 1);
+    step("", .kind = CALLS_ABANDONED, .id = 5);
+    step("stop 1", .kind = CALLS_ABANDONED, .id = 1);
     assert_int_equal(calls_running(&calls), 2); /* until it has ended */
     ends(1, "");
     assert_int_equal(calls_running(&calls), 1);
@@ -227,9 +227,9 @@ static void a_peers_call_runs_at_once_or_not_at_all(void **unused)
     (void)unused;
     add_peer(7, 4);
     add_peer(8, 4);
-    step("run 1", .kind = CALLS_ASKED, .id = 1, .peer = 7);
-    step("run 2", .kind = CALLS_ASKED, .id = 2, .peer = 8);
-    step("refuse 3", .kind = CALLS_ASKED, .id = 3, .peer = 7);
+    step("run 1", .kind = CALLS_FROM_PEER, .id = 1, .peer = 7);
+    step("run 2", .kind = CALLS_FROM_PEER, .id = 2, .peer = 8);
+    step("refuse 3", .kind = CALLS_FROM_PEER, .id = 3, .peer = 7);
     step("stop 1", .kind = CALLS_LOST, .peer = 7);
     step("", .kind = CALLS_ENDED, .id = 1, .how = CALLS_FAILED);
     assert_int_equal(calls_running(&calls), 1);
@@ -251,11 +251,12 @@ static void nothing_is_lost_or_runs_twice(void **unused)
         uint64_t id = 1 + rand_below(&rand, next);
         struct calls_event event = {.id = id, .limit_ms = 50, .peer = 7 + rand_below(&rand, 2)};
         now_ms += rand_below(&rand, 20);
-        static const enum calls_event_kind kinds[] = {CALLS_NEW,      CALLS_ENDED, CALLS_ENDED,
-                                                      CALLS_RETURNED, CALLS_GONE,  CALLS_TICK,
+        static const enum calls_event_kind kinds[] = {CALLS_NEW,      CALLS_ENDED,     CALLS_ENDED,
+                                                      CALLS_RETURNED, CALLS_ABANDONED, CALLS_TICK,
                                                       CALLS_LOST};
         event.kind = kinds[rand_below(&rand, countof(kinds))];
-        event.how = event.kind == CALLS_ENDED ? CALLS_DONE : (enum calls_how)rand_below(&rand, 3);
+        event.how =
+            event.kind == CALLS_ENDED ? CALLS_DONE : (enum calls_outcome)rand_below(&rand, 3);
         if (event.kind == CALLS_NEW && next > COUNT)
             continue;
         if (event.kind == CALLS_NEW)

@@ -11,7 +11,7 @@
 
 static struct doc *doc;
 static struct summary sum;
-static struct cells_shelf *shelf;
+static struct cells_cache *shelf;
 
 static inline void class_hear(struct delta delta)
 {
@@ -38,7 +38,7 @@ static inline void class_begin(const char *const *names, size_t count, struct do
                           .projects = projects,
                           .project_count = count};
     doc = doc_new(7);
-    shelf = cells_shelf_new(1 << 20);
+    shelf = cells_cache_new(1 << 20);
     class_hear((struct delta){.req = &req});
     for (uint32_t p = 0; p < count; p++) {
         struct doc_plan plan = {.p = p, .ballot = {1, 1}, .modules = modules, .module_count = 1};
@@ -62,10 +62,10 @@ static inline void class_end(uint32_t p, const char *list, enum outcome outcome,
                           .message = outcome == OUTCOME_TIMEOUT ? "out of time" : NULL};
     if (list) {
         rec.cases = hash_of(list, strlen(list));
-        struct cells_maker *maker = cells_maker_new();
+        struct cells_builder *maker = cells_builder_new();
         for (const char *at = list; *at; at += strcspn(at, "\n") + 1)
-            cells_maker_line(maker, at, strcspn(at, "\n"));
-        cells_release(shelf, cells_maker_end(maker, shelf, &rec.cases));
+            cells_builder_line(maker, at, strcspn(at, "\n"));
+        cells_release(shelf, cells_builder_end(maker, shelf, &rec.cases));
     }
     class_hear((struct delta){.res = &rec, .res_count = 1});
 }
@@ -82,7 +82,7 @@ static inline void class_free(void)
 {
     summary_fini(&sum);
     doc_free(doc);
-    cells_shelf_free(shelf);
+    cells_cache_free(shelf);
 }
 
 #define TEST(name, outcome)                                                                        \

@@ -14,7 +14,7 @@
 static const char *const files[] = {"helpers.py", "tests/test_calc.py"};
 static const struct doc_grading grading = {.files = files, .file_count = 2};
 
-static void words_are(struct words words, const char *wanted, const char *what)
+static void words_are(struct text_span words, const char *wanted, const char *what)
 {
     char got[200] = "";
     snprintf(got, sizeof got, "%.*s", (int)words.len, words.at ? words.at : "");
@@ -44,7 +44,7 @@ static void what_was_expected_and_what_came(void **unused)
     (void)unused;
     for (size_t i = 0; i < sizeof comparisons / sizeof *comparisons; i++) {
         char longrepr[400];
-        struct explained out;
+        struct explanation out;
         snprintf(longrepr, sizeof longrepr,
                  "    def test_a():\n>       %s\nE       x\n\ntests/test_calc.py:7: AssertionError",
                  comparisons[i].line);
@@ -59,7 +59,7 @@ static void what_was_expected_and_what_came(void **unused)
 static void the_last_place_in_their_own_code(void **unused)
 {
     (void)unused;
-    struct explained out;
+    struct explanation out;
     explain(
         "KeyError: 3",
         ">   calc.div(1)\n\ntests/test_calc.py:5: \n_ _ _\n>   return look(b)\n\ncalc.py:9: \n_ _\n"

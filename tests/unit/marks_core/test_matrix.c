@@ -87,8 +87,8 @@ static void a_list_that_is_not_known_is_waited_for(void **unused)
     class_begin(names, 2, (struct doc_grading){0});
     class_end(0, TEST("a", "passed"), OUTCOME_PASSED, BLAME_NONE);
     class_end(1, TEST("a", "failed"), OUTCOME_FAILED, BLAME_TESTS);
-    cells_shelf_free(shelf);
-    shelf = cells_shelf_new(1 << 20);
+    cells_cache_free(shelf);
+    shelf = cells_cache_new(1 << 20);
     build();
     assert_int_equal(matrix.waiting, 2);
     assert_int_equal(matrix.test_count, 0);
@@ -132,14 +132,14 @@ static void a_shelf_forgets_what_nobody_uses(void **unused)
     (void)unused;
     class_begin(names, 1, (struct doc_grading){0});
     struct hash first = {{1}};
-    struct cells_maker *maker = cells_maker_new();
-    cells_maker_line(maker, TEST("a", "passed"), strlen(TEST("a", "passed")) - 1);
-    const struct cells *held = cells_maker_end(maker, shelf, &first);
+    struct cells_builder *maker = cells_builder_new();
+    cells_builder_line(maker, TEST("a", "passed"), strlen(TEST("a", "passed")) - 1);
+    const struct cells *held = cells_builder_end(maker, shelf, &first);
     for (unsigned i = 2; i < 20000; i++) {
         struct hash list = {{(uint8_t)i, (uint8_t)(i >> 8)}};
-        maker = cells_maker_new();
-        cells_maker_line(maker, TEST("a", "failed"), strlen(TEST("a", "failed")) - 1);
-        const struct cells *more = cells_maker_end(maker, shelf, &list);
+        maker = cells_builder_new();
+        cells_builder_line(maker, TEST("a", "failed"), strlen(TEST("a", "failed")) - 1);
+        const struct cells *more = cells_builder_end(maker, shelf, &list);
         assert_ptr_equal(more->names, held->names);
         cells_release(shelf, more);
     }

@@ -1,5 +1,5 @@
 /* Nodes that need the same environment, in simulated time and over many seeds. */
-#include "node/parcels/seek.h"
+#include "node/env_transfer/seek.h"
 
 #include "proto/base/rand.h"
 #include "tests/lib/rounds.h"

@@ -139,7 +139,7 @@ static inline void set_rule(size_t m, size_t f, uint32_t rule)
 /* Gives function `f` of the first module the score that a grader sets at run time. */
 static inline void tell(struct work *work, size_t f, int earned, int points)
 {
-    work->functions[0][f].credit = (struct credit){.is_told = true,
+    work->functions[0][f].credit = (struct credit){.is_reported = true,
                                                    .has_points = true,
                                                    .points = points * (int64_t)CREDIT_POINT,
                                                    .earned = earned * (int64_t)CREDIT_POINT};

@@ -62,7 +62,7 @@ static void hear(struct delta delta)
 static void hand_in(uint32_t p, const struct doc_function *functions,
                     const struct doc_function *hidden)
 {
-    static const struct doc_module modules[] = {{MODULE, 1}, {DOC_TWIN MODULE, 1}};
+    static const struct doc_module modules[] = {{MODULE, 1}, {DOC_HIDDEN_PREFIX MODULE, 1}};
     struct doc_plan plan = {
         .p = p, .ballot = {1, 1}, .modules = modules, .module_count = hidden ? 2 : 1};
     hear((struct delta){.plans = &plan, .plan_count = 1});
@@ -84,7 +84,7 @@ static void hand_in(uint32_t p, const struct doc_function *functions,
 
 static void grade(const struct course *course)
 {
-    static const char *const given[] = {DOC_TWIN MODULE, MODULE};
+    static const char *const given[] = {DOC_HIDDEN_PREFIX MODULE, MODULE};
     static const char *const formats[] = {"a format"};
     bool has_twin = course->hidden[0].id != 0;
     struct doc_project projects[STUDENTS + DOC_CONTROLS];

@@ -53,7 +53,7 @@ static void an_attempt_has_one_state(void **unused)
     assert_int_equal(stored().state, MARKING_RUNNING);
     CLASS("!", NULL, ".", ".");
     hand_in();
-    assert_true(stored().id == 7 && stored().of.student == 0 && stored().scale == 0);
+    assert_true(stored().id == 7 && stored().hand_in.student == 0 && stored().scale == 0);
 }
 
 static void it_keeps_hidden_tests_caveats_and_files(void **unused)

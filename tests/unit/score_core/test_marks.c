@@ -259,7 +259,7 @@ static void test_what_students_do_not_see(void **unused)
     };
     const struct doc_grading grading = {.hidden = rows, .hidden_count = countof(rows)};
     for (size_t i = 0; i < countof(cases); i++)
-        if (doc_hidden_by(&grading, cases[i].module, cases[i].test) !=
+        if (doc_find_hiding_rule(&grading, cases[i].module, cases[i].test) !=
             (cases[i].row < 0 ? NULL : &rows[cases[i].row]))
             fail_msg("%s", cases[i].test);
 }

@@ -46,8 +46,9 @@ static void with_other_parameters_only_the_number_of_skips_is_excused(void **unu
     expect("10 6.667 20 0 10 no-weight");
     assert_true(sum.projects[0].failed_skips == 0 && sum.projects[1].failed_skips == 2 &&
                 sum.projects[4].failed_skips == 1);
-    course.works[2].functions[0][0].credit = (struct credit){
-        .is_told = true, .points = 4 * (int64_t)CREDIT_POINT, .earned = 3 * (int64_t)CREDIT_POINT};
+    course.works[2].functions[0][0].credit = (struct credit){.is_reported = true,
+                                                             .points = 4 * (int64_t)CREDIT_POINT,
+                                                             .earned = 3 * (int64_t)CREDIT_POINT};
     expect("10 6.667 10 0 10 no-weight");
 }
 
@@ -139,7 +140,7 @@ static void a_rounded_maximum_costs_no_points(void **unused)
     (void)unused;
     CLASS("!", NULL, ".");
     course.works[0].functions[0][0].credit = (struct credit){
-        .is_told = true, .has_points = true, .points = 666500000, .earned = 666500000};
+        .is_reported = true, .has_points = true, .points = 666500000, .earned = 666500000};
     POINTS({.what = "a.py", .milli = 667, .is_of_format = true});
     expect("20");
     course.grading.rules = DOC_MARKING_IMITATED;

@@ -13,9 +13,9 @@
 
 enum { TWIN, VISIBLE, SECOND, MODULES };
 
-static const char *const given[] = {DOC_TWIN "a.py", "a.py"};
+static const char *const given[] = {DOC_HIDDEN_PREFIX "a.py", "a.py"};
 static const struct doc_module modules[MODULES] = {
-    {DOC_TWIN "a.py", 1}, {"a.py", 1}, {DOC_SECOND "a.py", 1}};
+    {DOC_HIDDEN_PREFIX "a.py", 1}, {"a.py", 1}, {DOC_SECOND_RUN_PREFIX "a.py", 1}};
 static struct doc *doc;
 static struct summary sum;
 

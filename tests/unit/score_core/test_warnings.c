@@ -110,7 +110,7 @@ static const char *hidden_files(void)
 {
     static char letters[MODULES + 1];
     for (size_t m = 0; m < MODULES; m++) {
-        const struct doc_hidden *row = doc_hidden_by(sum.grading, paths[m], paths[m]);
+        const struct doc_hidden *row = doc_find_hiding_rule(sum.grading, paths[m], paths[m]);
         letters[m] = "-cn"[row ? 1 + row->is_named : 0];
     }
     return letters;

@@ -138,7 +138,8 @@ static void a_solution_that_loses_points_for_lack_of_a_package_withholds(void **
     set_rule(1, 1, 1);
     expect("20 solution-fails");
     POINTS({.what = "g", .is_of_format = true});
-    course.solution->functions[1][1].credit = (struct credit){.is_told = true, .has_points = true};
+    course.solution->functions[1][1].credit =
+        (struct credit){.is_reported = true, .has_points = true};
     expect("20 solution-fails");
     set_rule(1, 1, 0);
     expect("20 missing-package solution-fails");

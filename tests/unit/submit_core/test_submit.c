@@ -2,7 +2,7 @@
  * exit leaks or uses after it was freed. */
 #include "node/submit/submit.h"
 
-#include "node/apps/assignments/graft.h"
+#include "node/apps/assignments/derived_doc.h"
 #include "node/apps/assignments/stages.h"
 #include "node/submit/form.h"
 #include "proto/base/mem.h"
@@ -111,9 +111,10 @@ static void fill(struct submit_input *input, const struct scenario *scenario)
     if (scenario->kind == SUBMIT_CUSTOM)
         input->kind = scenario->kind;
     if (scenario->stages == hand_in_stages)
-        graft_draft(&(struct assignment){.id = COURSE, .settings.name = "a", .tests.id = EARLIER},
-                    &(struct assignee){.id = ANA, .name = "A", .project = "A", .is_group = true},
-                    (struct ledger_place){.at_ms = 1}, NULL, NULL, &input->draft);
+        derived_doc_draft(
+            &(struct assignment){.id = COURSE, .settings.name = "a", .tests.id = EARLIER},
+            &(struct assignee){.id = ANA, .name = "A", .project = "A", .is_group = true},
+            (struct ledger_place){.at_ms = 1}, NULL, NULL, &input->draft);
 }
 
 static void world_init(struct world *self, const struct scenario *scenario)

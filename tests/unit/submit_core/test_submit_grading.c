@@ -42,9 +42,9 @@ static void test_nothing_said(void **unused)
 {
     (void)unused;
     assert_int_equal(submit_grading_read(&grading, NULL, &options, &err), 0);
-    assert_false(grading.is_said);
+    assert_false(grading.is_stated);
     assert_int_equal(read_settings(NULL), 0);
-    assert_true(grading.is_said);
+    assert_true(grading.is_stated);
     assert_int_equal(grading.doc.module_count, 1);
     assert_int_equal(grading.doc.test_timeout_ms, 30000);
     assert_false(grading.doc.counts_own);
@@ -175,7 +175,7 @@ static int read_surveyed(const char *report, const char *text)
     surveyed->settings_path = mem_strdup(path);
     submit_grading_fini(&grading);
     err = (struct err)ERR_INIT;
-    int rc = given_take_survey(surveyed, report, &err);
+    int rc = given_apply_survey(surveyed, report, &err);
     if (!rc)
         rc = submit_grading_read(&grading, surveyed, &options, &err);
     if (!rc)

@@ -1,0 +1,60 @@
+/* Collects the failures that running jobs report, as JSON lines for clients that follow the
+ * evaluation. */
+#include "node/eval/early_failures.h"
+
+#include "node/eval/internal.h"
+#include "proto/base/json.h"
+#include "proto/base/str.h"
+
+#include <string.h>
+
+#define LINES_MAX (8u << 20) /* bytes; later failures are seen only in the results */
+
+/* Appends one line. `modules_before` counts the preceding modules that the same process has run.
+ * "in_order" says that the failure cannot be due to missing predecessors, or that the test gets no
+ * other run. */
+static void record_failure(void *arg, const char *module, size_t modules_before, struct buf *cases)
+{
+    struct project *project = arg;
+    const struct doc *doc = executor_doc(project->owner, project->eval);
+    const struct doc_plan *plan = doc ? doc_plan(doc, project->p) : NULL;
+    struct json_out out;
+    if (!plan || project->early.len + cases->len > LINES_MAX)
+        return;
+    bool is_next = modules_before < plan->module_count &&
+                   strcmp(plan->modules[modules_before].path, module) == 0;
+    variables_mask_cases(&project->secrets, cases);
+    if (cases->len == 0)
+        return;
+    json_out_init(&out, &project->early);
+    json_out_open_object(&out);
+    json_out_key_str(&out, "module", module);
+    json_out_key_bool(&out, "in_order",
+                      is_next || plan->is_undivided || modules_before == JOB_EARLY_FINAL);
+    json_out_key(&out, "result");
+    json_out_raw(&out, cases->data, cases->len - 1);
+    json_out_close_object(&out);
+    buf_putc(&project->early, '\n');
+}
+
+/* A client that will stop the run needs the tests before the failure for its totals. */
+static bool has_maxfail(const struct doc_options *options)
+{
+    for (size_t i = 0; i < options->pytest_arg_count; i++)
+        if (str_starts_with(options->pytest_args[i], "--maxfail="))
+            return true;
+    return false;
+}
+
+struct job_early early_failures_hook(struct project *project, const struct doc *doc)
+{
+    if (doc->req->grading || doc->req->project_count != 1)
+        return (struct job_early){0};
+    return (struct job_early){record_failure, project, has_maxfail(&doc->req->options)};
+}
+
+const struct buf *early_failures_lines(const struct executor *executor, uint64_t eval)
+{
+    const struct project *project = executor_project(executor, eval, 0);
+    return project ? &project->early : NULL;
+}

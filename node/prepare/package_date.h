@@ -1,0 +1,69 @@
+/* package_date: decides on the one automatic retry of a project whose test modules cannot be
+ * imported. After a SyntaxError, the retry uses a newer Python. Otherwise, if the commit is old, it
+ * uses the packages as of the commit's date. stage_imports.c supplies the counts of imports, and
+ * the preparation starts again whenever the decision changes. Pure.
+ *
+ *   OPEN ─ most modules cannot be imported ─> TRYING ─ more can be imported ─> KEPT
+ *     └─ otherwise ─> TODAY <─ otherwise, or the preparation fails ─┘
+ *
+ * OPEN means undecided, TRYING that the retry is under way, KEPT that its choice is used, and TODAY
+ * that today's packages and the default Python are used. Only imports count: the outcomes of tests
+ * never influence the choice. */
+#ifndef NODE_PREPARE_PACKAGE_DATE_H
+#define NODE_PREPARE_PACKAGE_DATE_H
+
+#include "node/doc/doc.h"
+
+#define PACKAGE_DATE_ERROR_MAX 400 /* bytes */
+
+enum package_date_state {
+    PACKAGE_DATE_TODAY,
+    PACKAGE_DATE_OPEN,
+    PACKAGE_DATE_TRYING,
+    PACKAGE_DATE_KEPT
+};
+
+/* The decision for one project. A zeroed struct has decided for today's packages. The `todays_`
+ * fields describe the imports before the retry. */
+struct package_date {
+    enum package_date_state state;
+    char date[DOC_DATE_TEXT]; /* the package date for the retry; empty unless the commit is old */
+    uint32_t committed_s;     /* Unix time of the commit; 0 for an archive */
+    char python[8];           /* "3.12", if the retry changes the Python and not the date */
+    bool chooses_python;      /* a date would also choose the Python version */
+    size_t todays_imported;
+    char todays_error[PACKAGE_DATE_ERROR_MAX];
+    char note[2 * PACKAGE_DATE_ERROR_MAX]; /* explains the decision to the user; may be empty */
+};
+
+/* Counts of test modules. A module that skips itself is neither imported nor failed. */
+struct package_date_imports {
+    size_t modules, imported, failed;
+    const char *error;      /* the error of a failed module; only its first line is used */
+    bool is_locked;         /* a lock file chose the packages, so the date is only suggested */
+    uint64_t newer_pythons; /* bit N: Python 3.N may be tried after a SyntaxError */
+};
+
+/* Initialises the decision for a project that no node has prepared yet. The state is OPEN if the
+ * request allows a retry. */
+void package_date_init(struct package_date *self, const struct doc_req *req, uint32_t committed_s);
+
+/* Adopts the decision that an earlier preparation has recorded in `choices`. */
+void package_date_bind(struct package_date *self, const struct doc_choices *choices);
+
+/* Returns the package date that the preparation must use now, borrowed; NULL for today. */
+const char *package_date_current(const struct package_date *self);
+
+/* Returns the Python version that the retry has chosen, borrowed; NULL if it has chosen none. */
+const char *package_date_python(const struct package_date *self);
+
+/* Advances the state, which must be OPEN or TRYING, after an attempt to import the modules. Returns
+ * true if package_date_current() or package_date_python() has changed. */
+bool package_date_take_imports(struct package_date *self,
+                               const struct package_date_imports *imports);
+
+/* Abandons the retry, and puts the first line of `reason` into the note. The state must be
+ * TRYING. */
+void package_date_give_up(struct package_date *self, const char *reason);
+
+#endif
