@@ -64,6 +64,8 @@ static bool has_module(const struct archive *archive, const char *folder, size_t
 static bool is_neighbour(const struct archive *archive, const struct layout_folder *folder,
                          const struct archive_entry *file, const char *name, size_t len)
 {
+    if (len > ARCHIVE_PATH_MAX) /* no folder has such a name, and it would not fit into `path` */
+        return false;
     size_t top = folder->len + (folder->len > 0);
     size_t own_folder_len = strcspn(file->path + top, "/");
     if (own_folder_len == len && strncmp(file->path + top, name, len) == 0)

@@ -78,3 +78,10 @@ def test_names_in_old_and_unflagged_encodings(call, tree):
                             Entry("p/\u00fc.py", b"2", 0o100644, flags=0), plain("p/test_a.py")]))
     out, _ = tree(outcome.by_name["p"])
     assert set(files_below(out)) == {"\u00e9t\u00e9.py", "\u00fc.py", "test_a.py"}
+
+
+@pytest.mark.parametrize("length", [2050, 2100, 8000])
+def test_an_imported_name_may_be_longer_than_any_path(length, call):
+    outcome = call(make_zip({"ana/calc.py": f"import {'a' * length}\n", "ana/test_a.py": TEST,
+                             "rui/calc.py": P, "rui/test_a.py": TEST}))
+    assert outcome.names == ["ana", "rui"]
