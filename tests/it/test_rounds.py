@@ -32,7 +32,7 @@ def judge(monkeypatch: pytest.MonkeyPatch, is_runnable: bool, step_s: float, loo
         names = ROUNDS["Rounds"].wait.__globals__
         monkeypatch.setitem(names, "time", SimpleNamespace(monotonic=lambda: next(ticks) * step_s))
         monkeypatch.setitem(names, "sample_tree", look_at)
-        monkeypatch.setitem(names, "LOOK_S", 0)
+        monkeypatch.setitem(names, "POLL_S", 0)
         return ROUNDS["Rounds"].wait(SimpleNamespace(time_ms=1000), pid)
 
 
