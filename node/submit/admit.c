@@ -135,8 +135,8 @@ int admit_search(const struct backend *backend, const struct http_exchange *x,
         return 0;
     struct search_count open = {row->id, http_header(x, "Idempotency-Key"), submitting};
     store_each_unsealed(backend->config.store, count_search, &open);
-    if (open.count < row->is.searches)
+    if (open.count < row->account.searches)
         return 0;
     return err_refuse(err, ERR_BUSY, "quota", "this account may have %u open stress tests",
-                      row->is.searches);
+                      row->account.searches);
 }
