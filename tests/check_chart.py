@@ -1,4 +1,4 @@
-"""The rendered Helm chart. tests/e2e/test_kubernetes.py runs it."""
+"""The rendered Helm chart. tests/e2e/deployment/test_kubernetes.py runs it."""
 from __future__ import annotations
 
 import json

@@ -8,15 +8,15 @@ WHOLE = {"layers": "c", "unit": "c", "it": "c", "fuzz": "fuzz", "sim": "sim", "p
          "e2e-tsan": "threads"}
 # Files that build a program of their own or start a whole system, by the name between `test_` and `.py`.
 SYSTEMS = {"docker": "docker", "kubernetes": "kubernetes", "slurm": "servers", "server": "servers",
-           "releases": "debian", "built_packages": "packages"}
+           "other_debian": "debian", "built_packages": "packages"}
 # The other end-to-end files. The first match counts.
 TOPICS = {
     "attacks": r".*attacks",
     "corpus": r"corpus",
-    "deaths": r"mesh|crash|evidence|faults|histories",
-    "mesh": r"mesh_.*|members|final_results|catching_up|copies|workers|parts|"
-            r"parcels|poor_links|front|upgrade.*|events.*",
-    "classes": r"class|everyday|equivalent_forms|assignment.*|notebook.*|real_graders|small_disk",
+    "deaths": r"mesh|crash|result_durability|faults|histories",
+    "mesh": r"mesh_.*|members|final_results|catching_up|replaced_nodes|workers|divided_modules|"
+            r"env_transfer|poor_links|front|upgrade.*|events.*",
+    "classes": r"class|platform_downloads|equivalent_forms|assignment.*|notebook.*|real_graders|small_disk",
     "suites": r"differential|plugin.*|editable|index_errors|environments|services|pythons",
     "stress": r"stress.*|pages.*|git.*",
     "rest": r".*",

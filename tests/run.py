@@ -431,7 +431,10 @@ def suite_pytest(name, pattern):
 
 
 def wanted_files(name, pattern, options):
-    files = sorted(glob.glob(os.path.join(ROOT, pattern)))
+    """The files that match in the pattern's folder and in its folders of subjects. Deeper files are test data."""
+    folder, file = os.path.split(os.path.join(ROOT, pattern))
+    files = sorted(glob.glob(f"{folder}/{file}") + glob.glob(f"{folder}/*/{file}"))
+    assert len(set(map(os.path.basename, files))) == len(files), f"two files of {name} have one name"
     return [file for file in files if options.wants(name, os.path.relpath(file, ROOT))]
 
 
@@ -450,30 +453,32 @@ def list_tests(name, files, options):
 TOGETHER = [["test_api.py", "test_bad_input.py", "test_diff.py", "test_events.py", "test_examples.py",
              "test_execute.py", "test_export.py", "test_grading.py", "test_openapi.py", "test_repro.py",
              "test_review.py", "test_seeds.py", "test_worksheet.py"],
-            ["test_answers.py", "test_eval.py", "test_live_logs.py", "test_matrix.py", "test_preview.py",
+            ["test_compression_and_cors.py", "test_eval.py", "test_live_logs.py", "test_matrix.py", "test_preview.py",
              "test_uploads.py"],
-            ["test_pages.py", "test_pages_before.py", "test_pages_form.py", "test_pages_large.py",
+            ["test_pages.py", "test_pages_history.py", "test_pages_form.py", "test_pages_large.py",
              "test_pages_assignment.py", "test_pages_dialogs.py", "test_pages_review.py", "test_pages_rooms.py"],
-            ["test_controls.py", "test_rerun.py", "test_stress_tester.py", "test_withheld.py"],
-            ["test_credit.py", "test_formats.py"],
+            ["test_controls.py", "test_rerun.py", "test_stress_tester.py", "test_withheld_marks.py"],
+            ["test_partial_credit.py", "test_formats.py"],
             ["test_built_packages.py", "test_first_start.py", "test_pure_wheel.py"],
-            ["test_commands.py", "test_doctests.py", "test_gradescope.py", "test_gradescope_loader.py",
+            ["test_classroom_commands.py", "test_doctests.py", "test_gradescope.py", "test_gradescope_loader.py",
              "test_manual.py", "test_notebooks.py"],
-            ["test_calls.py", "test_operator.py", "test_own_node.py", "test_saved_files.py", "test_words.py"],
-            ["test_cli.py", "test_cli_exec.py", "test_cli_mesh.py", "test_intake_names.py", "test_package.py",
-             "test_rounds.py", "test_tls.py"],
-            ["test_begin.py", "test_describe.py", "test_describe_build.py", "test_describe_lists.py",
-             "test_describe_reader.py", "test_describe_settings.py", "test_excerpt.py", "test_names.py",
-             "test_mesh_bench.py", "test_problems.py", "test_run.py", "test_sift.py", "test_source.py",
-             "test_plugin_paths.py", "test_plugin_requests.py", "test_judge.py"]]
+            ["test_script_forwarding.py", "test_operator.py", "test_temporary_node.py", "test_file_encodings.py",
+             "test_missing_result_messages.py"],
+            ["test_cli.py", "test_cli_exec.py", "test_cli_mesh.py", "test_intake_names.py", "test_installed_files.py",
+             "test_stress_timing.py", "test_tls.py"],
+            ["test_prebuilt_config.py", "test_describe.py", "test_describe_build.py", "test_describe_lists.py",
+             "test_describe_reader.py", "test_describe_settings.py", "test_source_excerpts.py", "test_plugin_scan.py",
+             "test_mesh_bench.py", "test_problems.py", "test_test_runner.py", "test_conflicting_requirements.py",
+             "test_static_test_listing.py", "test_plugin_paths.py", "test_plugin_requests.py",
+             "test_promise_checker.py"]]
 
 
 # Tests of the HTTP API. They run against the debug build, whose sanitizers then see the handlers and the threads.
 API = ["test_access.py", "test_api.py", "test_bad_input.py", "test_diff.py", "test_events.py", "test_examples.py",
        "test_execute.py", "test_export.py", "test_grading.py", "test_openapi.py", "test_repro.py", "test_seeds.py",
-       "test_worksheet.py", "test_answers.py", "test_eval.py", "test_live_logs.py", "test_matrix.py", "test_preview.py",
-       "test_uploads.py", "test_controls.py", "test_rerun.py", "test_stress_tester.py", "test_delete.py",
-       "test_credit.py", "test_formats.py", "test_review.py", "test_assignments.py"]
+       "test_worksheet.py", "test_compression_and_cors.py", "test_eval.py", "test_live_logs.py", "test_matrix.py",
+       "test_preview.py", "test_uploads.py", "test_controls.py", "test_rerun.py", "test_stress_tester.py",
+       "test_delete.py", "test_partial_credit.py", "test_formats.py", "test_review.py", "test_assignments.py"]
 
 # With --full, these also run against the build with the thread sanitizer: the pool, the store and their users.
 THREADED = ["test_access.py", "test_api.py", "test_events.py", "test_export.py", "test_matrix.py", "test_delete.py",
@@ -486,7 +491,7 @@ def suite_pytest_side_by_side(name, pattern, chooses=lambda options, file: True,
     option with the folder of the program under test."""
     def job(tests, part, is_alone, options):
         files, kinds, harmless = zip(*tests)
-        files, kinds = sorted(set(files)), sorted(set(kinds))
+        files, kinds = sorted(set(files), key=os.path.basename), sorted(set(kinds))
         log = f"{name}-{os.path.splitext(os.path.basename(files[0]))[0]}{'-alone' if is_alone else ''}"
         if sandbox_probe.why_not() and not any(harmless):
             return skipped_job(log, part, len(tests))

@@ -134,7 +134,7 @@ def render_site(*words):
 
 
 def test_a_site_needs_a_host_name_and_its_files(tmp_path):
-    """tests/e2e/test_server.py runs the site."""
+    """tests/e2e/deployment/test_server.py runs the site."""
     made = render_site("a.example", __file__, __file__)
     assert made.returncode == 0 and "listen 443 ssl;" in made.stdout and not re.search("@[A-Z_]+@", made.stdout)
     for words, cause in ((("https://a.example", __file__, __file__), "is not a host name"),

@@ -1,6 +1,6 @@
 """Notebooks for tests: one assignment for nbgrader and one for otter-grader, with submissions and their points.
 
-The points were recorded from the original tools. tests/e2e/test_notebooks.py asks those again under --full.
+The points were recorded from the original tools. tests/e2e/formats/test_notebooks.py asks those again under --full.
 """
 from __future__ import annotations
 

@@ -193,7 +193,7 @@ class Node:
     def identity(self):
         """Whom it runs as, and with which variables."""
         usual = {"TESTMESH_PYTHON": "python3"}
-        if "pytest" in sys.modules:  # tests run side by side and disturb each other; test_time.py takes this back
+        if "pytest" in sys.modules:  # tests run side by side and disturb each other; test_time_under_load.py takes this back
             usual["TESTMESH_NO_REPEAT"] = "1"
         if "sizes" in sys.modules and sandbox_probe.why_not():  # that plugin has left only the harmless tests
             usual["TESTMESH_ALLOW_UNSANDBOXED"] = "1"

@@ -1,4 +1,4 @@
-/* Properties of the decision. tests/e2e/test_access.py has the table of routes and scopes. */
+/* Properties of the decision. tests/e2e/api/test_access.py has the table of routes and scopes. */
 #include "node/request/access.h"
 
 #include "proto/base/mem.h"

@@ -1,0 +1,55 @@
+"""runner/harness/prebuilt_config.py: what pytest does in the server is what it would do in the job."""
+import pathlib
+import re
+import subprocess
+import sys
+
+import pytest
+
+pytestmark = pytest.mark.ci
+
+HARNESS = pathlib.Path(__file__).resolve().parents[3] / "runner" / "harness"
+PROGRAM = """
+import os, sys, types, pytest
+from _pytest import config
+
+def load(name):
+    module = types.ModuleType(name)
+    exec(open(os.path.join(%r, name + ".py")).read(), module.__dict__)
+    return module
+
+payload, begin = load("payload"), load("prebuilt_config")
+beginning = begin.prepare(payload)
+assert beginning and sys.argv[0] == "-c"
+os.chdir(sys.argv[1])
+prepared, arguments, runs = sys.argv[2] == "prepared", sys.argv[3:], []
+real, take = config.get_config, beginning._take
+beginning._take = lambda *given, **named: runs.append(take(*given, **named)) or runs[-1]
+payload.pose_as_main(arguments)
+if prepared:
+    beginning.offer()
+status = pytest.main(arguments)
+assert config.get_config is real
+print("made before:", [run is beginning.made for run in runs], file=sys.stderr)
+sys.exit(status)
+""" % str(HARNESS)
+
+
+def run(folder: pathlib.Path, how: str, *arguments: str) -> "tuple[int, str, str]":
+    done = subprocess.run([sys.executable, "-c", PROGRAM, str(folder), how, *arguments], text=True,
+                          stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+    return done.returncode, re.sub(r"in [0-9.]+s", "in a moment", done.stdout), done.stderr
+
+
+@pytest.mark.parametrize("arguments, is_taken", [
+    (["-v", "-o", "python_functions=check"], True), (["--help"], True), (["--no-such-option"], True),
+    (["-p", "no:terminal"], False), (["-pno:cacheprovider", "-v"], False)])
+def test_a_run_is_the_same(tmp_path: pathlib.Path, arguments: "list[str]", is_taken: bool) -> None:
+    (tmp_path / "conftest.py").write_text("def pytest_report_header(config):\n"
+                                          "    return repr(config.invocation_params)\n")
+    (tmp_path / "test_it.py").write_text("def check():\n    assert [1] == [2]\n")
+    status, printed, errors = run(tmp_path, "prepared", *arguments)
+    expected_status, expected, expected_errors = run(tmp_path, "anew", *arguments)
+    assert errors.endswith(f"made before: [{is_taken}]\n")
+    assert (status, printed) == (expected_status, expected)
+    assert errors.splitlines()[:-1] == expected_errors.splitlines()[:-1]
