@@ -155,14 +155,16 @@ void login_handle(struct http_exchange *x, void *arg)
     struct form *form = http_state(x);
     const char *name = buf_str(&form->login.fields[LOGIN_NAME]);
     struct err err = ERR_INIT;
+    const struct accounts_row *row = accounts_by_name(auth_accounts(backend->config.auth), name);
+    if (!row) /* users often enter their e-mail address instead */
+        row = accounts_by_email(auth_accounts(backend->config.auth), name);
+    if (row) /* all spellings of an address share the limit of the account's name */
+        name = row->account.name;
     if (check_attempts(backend, x, name, &err)) {
         free_form(form);
         http_reply_problem(x, &err);
         return;
     }
-    const struct accounts_row *row = accounts_by_name(auth_accounts(backend->config.auth), name);
-    if (!row) /* users often enter their e-mail address instead */
-        row = accounts_by_email(auth_accounts(backend->config.auth), name);
     bool may_enter = row && !row->account.is_disabled;
     struct account_request *self = account_request_new(backend, x);
     self->account.name = mem_strdup(name);

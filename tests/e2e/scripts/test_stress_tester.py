@@ -184,6 +184,7 @@ def test_guessing_ends_soon(node: Node) -> None:
     assert sorted(answers) == [401] * 10 + [429] * 5
     answer = person.log_in()
     assert answer.status == 429 and 0 < int(answer.headers["retry-after"]) <= 60
+    assert Person(node, "GuesseD@example.org").log_in().status == 429
     assert Person(node, "guessed2").enter()
 
 
