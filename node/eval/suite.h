@@ -12,8 +12,8 @@
  *
  *   - modules that are not Python files, whose expected answers must not be in a process
  *     that imports the project;
- *   - each set of modules that must run together, and its second run (doc_runs.h);
- *   - each other module that is the hidden part of a file (DOC_HIDDEN_PREFIX), which runs alone. */
+ *   - each set of modules that must run together, and its second run without the hidden tests;
+ *   - each other module with only the hidden tests of a file (DOC_HIDDEN_PREFIX), run alone. */
 enum suite {
     SUITE_OWN,     /* the project's own tests */
     SUITE_VISIBLE, /* the instructor's tests, run without the hidden files */

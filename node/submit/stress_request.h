@@ -22,8 +22,8 @@ struct stress_program {
 
 struct stress_request {
     struct stress_program programs[SEARCH_PROGRAMS]; /* in the order of `search_programs` */
-    struct doc_search search;
-    struct hash digest; /* a hash of the programs and limits, to recognise a retry */
+    struct doc_search search; /* the rounds, seed and limits of the stress test */
+    struct hash digest;       /* a hash of the programs and limits, to recognise a retry */
 };
 
 /* Parses the body. Call stress_request_fini() even after an error. Errors: ERR_INVALID bad-json,

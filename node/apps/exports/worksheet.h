@@ -12,8 +12,8 @@ struct worksheet_spec {
     struct gradebook gradebook; /* `out_of` 0: the worksheet's maximum, else the evaluation's */
     struct groups *groups;      /* only with Canvas's gradebook; or NULL */
     const struct roster_class *people; /* of an assignment; else NULL */
-    struct gaps gaps;
-    bool keeps_marks; /* fills only empty cells */
+    struct gaps gaps;                  /* reasons why this node's marks may be incomplete */
+    bool keeps_marks;                  /* fills only empty cells */
 };
 
 enum worksheet_kind {
