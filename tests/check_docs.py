@@ -14,7 +14,7 @@ from tree import ROOT, tracked  # noqa: E402
 
 FILES = set(tracked())
 NAMES = {os.path.basename(name) for name in FILES}
-TOP = {name.split("/")[0] for name in FILES if "/" in name}
+TOP = {name.split("/")[0] for name in FILES if "/" in name} - {".github"}  # users' projects have that one too
 PAGES = sorted(name for name in FILES
                if name.endswith(".md") and not name.startswith(("tests/corpus/", "tests/attacks/", "examples/")))
 INDEX = "docs/README.md"

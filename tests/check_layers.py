@@ -44,7 +44,7 @@ FORBIDDEN = re.compile(
     r"|socket|socketpair|bind|listen|accept4?|connect|send(to|msg)?|recv(from|msg)?|poll|select|epoll_.*"
     r"|time|clock|clock_gettime|gettimeofday|localtime(_r)?|nanosleep|usleep|sleep|alarm|timer_.*"
     r"|rand|srand|random|getrandom|getentropy|randombytes.*|rand_system"
-    r"|fork|vfork|clone3?|exec.*|posix_spawn.*|wait(pid|id|3|4)?|kill|raise|signal|sigaction|system|popen"
+    r"|fork|vfork|clone3?|f?exec[lv].*|posix_spawn.*|wait(pid|id|3|4)?|kill|raise|signal|sigaction|system|popen"
     r"|getenv|setenv|putenv|environ|getpid|getuid|geteuid|exit|_exit"
     r"|event_.*|evbuffer_.*|bufferevent_.*|evutil_.*|evtimer_.*|evconnlistener_.*|evhttp_.*|pthread_.*"
     r"|clock_mono_[mu]s|clock_wall_ms|file_.*|log_line|log_setup)$")
@@ -168,7 +168,8 @@ def test_pure_parts_call_nothing_that_is_not():
 
 
 @pytest.mark.parametrize("symbol, forbidden", [
-    ("read", True), ("openat64", True), ("event_add", True), ("clock_gettime", True), ("fprintf", True),
+    ("read", True), ("execve", True), ("execution_step", False),
+    ("openat64", True), ("event_add", True), ("clock_gettime", True), ("fprintf", True),
     ("file_read", True), ("malloc", False), ("free", False), ("snprintf", False), ("vsnprintf", False),
     ("__snprintf_chk", False), ("buf_printf", False), ("rand_u64", False), ("doc_time", False),
     ("__assert_fail", False), ("memcpy", False),
