@@ -5,6 +5,7 @@
 set -euo pipefail
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+caller_dir=$PWD
 cd "$root"
 
 state=${TESTMESH_STATE:-$root/.testmesh} # what boot.sh keeps: tools, the nodes' data, logs
@@ -25,6 +26,7 @@ demo_header=$state/demo.header # the same token, for curl -H @FILE
 demo_options=()
 # Not in $state: that may be below /tmp or /work, which sandboxes cannot see.
 pythons=${XDG_DATA_HOME:-${HOME:-$state}/.local/share}/testmesh-pythons
+columns=100   # the width of the output
 no_sandbox='' # the cause and the remedy
 jobs=${TESTMESH_JOBS:-$(nproc 2>/dev/null || echo 2)}
 # Of tests and checks. Debian's is built with optimisations that a version manager's usually lacks.
@@ -36,6 +38,18 @@ step() { printf '==> %s\n' "$*"; }
 die() {
     printf 'boot.sh: %s\n' "$*" >&2
     exit 1
+}
+
+short_path() { say "${1#"$caller_dir/"}"; }
+
+# Ends long lines with an ellipsis. The codes of colours take no room.
+shorten_lines() {
+    awk -v columns="$columns" '{
+        plain = $0
+        gsub(/\033\[[0-9;]*m/, "", plain)
+        excess = length(plain) - columns
+        print (excess > 0 ? substr($0, 1, length($0) - excess - 3) "..." : $0)
+    }'
 }
 
 # ---- set-up -------------------------------------------------------------------------------------
@@ -326,17 +340,16 @@ make_key() {
     )
 }
 
-# launch NAME URL OPTION…: starts a node in the background, or leaves the same one that runs alone.
+# launch NAME OPTION…: starts a node in the background, or leaves the same one that runs alone.
 launch() {
-    local name=$1 at=$2 start_mark
-    shift 2
+    local name=$1 start_mark
+    shift
     start_mark="$(program_mark) $(echo "$pythons"/bin/*) $*" # a node finds Pythons only at its start
     if running "$name" >/dev/null; then
         [[ -f $state/$name.start && $(<"$state/$name.start") == "$start_mark" ]] && return 0
         say "    stopping $name, which has an older build or other options"
         end "$name" TERM
     fi
-    say "    $name at $at"
     rotate "$state/$name.log"
     setsid nohup "$program" node --data "$nodes_home/$name" "$@" </dev/null >>"$state/$name.log" 2>&1 &
     printf '%s\n' "$!" >"$state/$name.pid"
@@ -389,6 +402,9 @@ start_nodes() {
     local i other
     step "starting $node_count nodes"
     for ((i = 1; i <= node_count; i++)); do
+        say "    node-$i at http://$(address_of "$i")"
+    done | paste -d '' - -
+    for ((i = 1; i <= node_count; i++)); do
         local -a options=(--listen "$(address_of "$i")" --name "node-$i" --key-file "$key_file"
             --uid-base "$((uid_base + (i - 1) * 1024))" --upload-max "$upload_max"
             --machine-nodes "$node_count" --shared-envs "$state/envs" --trusted-proxy 127.0.0.1 "${demo_options[@]}")
@@ -396,7 +412,7 @@ start_nodes() {
         for ((other = 1; other <= node_count; other++)); do
             ((other == i)) || options+=(--join "$(address_of "$other")")
         done
-        launch "node-$i" "http://$(address_of "$i")" "${options[@]}"
+        launch "node-$i" "${options[@]}"
     done
     for ((i = 1; i <= node_count; i++)); do
         wait_ready "node-$i" "http://$(address_of "$i")" "$node_count"
@@ -474,7 +490,7 @@ choose_reachable() {
     if ! as_tester test -x "$state" && { [[ -d $(demo_home) || ! -d $state/node-1 ]] || ! is_unsandboxed_allowed; } &&
         install -d -m 711 "$(demo_home)" 2>/dev/null; then
         nodes_home=$(demo_home)
-        say "    The nodes keep their data in $(demo_home), because only root can reach $state."
+        say "    The data is in $(demo_home), because only root can reach its usual place."
     fi
     if [[ -z ${TESTMESH_PYTHON:-} ]] && found=$(as_tester python3 -Ic 'import sys; print(sys.executable)'); then
         demo_options+=(--python "$found")
@@ -488,7 +504,7 @@ choose_reachable() {
 # Open nodes must not meet nodes without a sandbox, so all stop when the demonstration begins or ends.
 begin_demonstration() {
     step "there is no sandbox on this machine: starting a local demonstration without one"
-    say "$no_sandbox"
+    head -n 1 <<<"$no_sandbox" | shorten_lines
     if [[ ! -s $demo_tokens ]]; then
         verb_stop >/dev/null
         "$program" token new --scope evaluate,run --name demo --token-file "$demo_tokens" >/dev/null 2>&1 ||
@@ -509,15 +525,13 @@ choose_isolation() {
         die "the sandbox cannot be created, and only the local demonstration runs without one:"$'\n'"$no_sandbox"
     elif [[ -e $demo_tokens ]]; then
         verb_stop >/dev/null
-        rm -f "$demo_tokens" "$demo_header"
+        rm -f "$demo_tokens" "$demo_header" "$state/demo.txt"
     fi
 }
 
-tell_no_sandbox() {
-    [[ -n $no_sandbox ]] || return 0
-    [[ ! -s $demo_tokens ]] || cat <<END
-
-The nodes want a token: in a browser, the first word of $demo_tokens. The README's commands with it:
+print_demo_commands() {
+    cat <<END
+The README's commands, with the token:
     URL=$url AUTH=@$(printf %q "$demo_header")
     curl -H "\$AUTH" \$URL/network
     python3 -m zipfile -c projects.zip examples/calculator examples/bank-failing
@@ -528,13 +542,17 @@ The nodes want a token: in a browser, the first word of $demo_tokens. The README
     curl -H "\$AUTH" \$URL/stats
     export TESTMESH_TOKEN=\$(cut -d ' ' -f 1 $(printf %q "$demo_tokens"))    # for testmesh
 END
-    cat <<END
+}
 
-warning: there is no sandbox, so run only code that you trust. These restrictions remain:
-$(sed -nE 's/^ +((tests|installers): )/    \1/p' "$state/node-1.log" | tail -n 2)
-To get a sandbox, remove this cause (docs/operators/sandbox.md):
-$no_sandbox
-END
+tell_no_sandbox() {
+    [[ -n $no_sandbox ]] || return 0
+    if [[ -s $demo_tokens ]]; then
+        print_demo_commands >"$state/demo.txt"
+        say "The token is the first word of $(short_path "$demo_tokens"); demo.txt beside it has commands for curl."
+    fi
+    say "warning: there is no sandbox, so run only code that you trust. These restrictions remain:"
+    sed -nE 's/^ +((tests|installers): )/    \1/p' "$state/node-1.log" | tail -n 2 | fold -s -w "$columns"
+    say "To get a sandbox, follow the advice of: $(short_path "$program") doctor"
 }
 
 # ---- the verbs ----------------------------------------------------------------------------------
@@ -572,11 +590,22 @@ build_and_start() {
     start_all
 }
 
+# print_table LOG: the table of the run in LOG. The client adds colours and verdicts only on a
+# terminal, so for a terminal it shows the table again on a wide one of its own.
+print_table() {
+    if [[ -t 3 ]]; then
+        python3 -c 'import pty, sys; pty.spawn(sys.argv[1:])' sh -c 'stty cols 500 -onlcr && exec "$@"' sh \
+            "$program" show --node "$url" "$(awk '$1 == "evaluation" { print $2; exit }' "$1")" </dev/null
+    else
+        cat "$1"
+    fi | sed -n '\|mark/20|,/all together/p' | shorten_lines
+} 3>&1 # inside the pipeline, descriptor 1 is never a terminal
+
 verb_boot() {
     build_and_start
     use_own_token
-    step "running the projects in examples/"
-    local code=0 folder upload=''
+    step "running the projects in examples/, some of which fail on purpose; this may take a minute"
+    local code=0 folder shown_program log=$state/examples.log
     local -a samples=(examples)
     if [[ -n $no_sandbox ]]; then
         say "    p2p-sudoku is left out: its servers need the private network of a sandbox"
@@ -585,24 +614,27 @@ verb_boot() {
             [[ $folder == */p2p-sudoku/ || -e $folder.testmesh-ignore ]] || samples+=("${folder%/}")
         done
     fi
-    [[ -s $demo_tokens ]] || upload=$'\n'"    curl -F file=@projects.zip $url/evaluation"
-    "$program" run --node "$url" --name examples --layout class "${samples[@]}" || code=$?
+    "$program" run --node "$url" --name examples --layout class "${samples[@]}" >"$log" || code=$?
     # Some examples fail on purpose: 1 tests failed, 5 no tests, 7 requirements not installable.
     case $code in
     0 | 1 | 5 | 7) ;;
-    *) die "the examples could not be run (exit code $code); see $front/error.log and $state/node-*.log" ;;
+    *) die "the examples could not be run (exit code $code); see $log, $front/error.log and $state/node-*.log" ;;
     esac
-    cat <<END
-
-Some of these projects fail on purpose.
-$node_count nodes run behind $url; the mesh survives the loss of any one. Open that address in a browser, or:
-    export TESTMESH_NODE=$url; alias testmesh=$program
-    testmesh run FOLDER             test your own projects (a folder or a zip)
-    testmesh ls                     list the evaluations
-    testmesh tests ID --failed      show the failed tests with their messages$upload
-    ./boot.sh status                show the nodes
-    ./boot.sh stop                  stop everything; the data stays in ${nodes_home#"$root/"}
-END
+    print_table "$log"
+    shown_program=$(printf %q "$(short_path "$program")")
+    [[ $shown_program == /* ]] || shown_program=\$PWD/$shown_program
+    say $'\n'"Open $url in a browser, or try:"
+    say "    export TESTMESH_NODE=$url"
+    say "    alias testmesh=$shown_program"
+    [[ ! -s $demo_tokens ]] ||
+        say "    export TESTMESH_TOKEN=\$(cut -d ' ' -f 1 $(printf %q "$(short_path "$demo_tokens")"))"
+    say "    testmesh tests --failed    show the failed tests with their messages"
+    say "    testmesh run FOLDER        test your own projects (a folder or a zip)"
+    if [[ -z $no_sandbox ]]; then
+        say "    curl -F file=@projects.zip $url/evaluation"
+        say "    ./boot.sh status           show the nodes; the mesh survives the loss of any one"
+    fi
+    say "    ./boot.sh stop             stop everything; the data stays"
     tell_no_sandbox
 }
 
@@ -769,7 +801,7 @@ verb_join() {
     It serves HTTP and the mesh at $advertise (TCP and UDP: both must get through firewalls).
     The mesh's key is kept in $state/member.key, readable only by its owner.
 END
-    launch member "http://127.0.0.1:$first_port" "${options[@]}" --advertise "$advertise" \
+    launch member "${options[@]}" --advertise "$advertise" \
         --join "$target" --key-file "$state/member.key" --upload-max "$upload_max"
     wait_ready member "http://127.0.0.1:$first_port" 2
     say "    it sees $(members member "http://127.0.0.1:$first_port") nodes. ./boot.sh stop makes it leave."

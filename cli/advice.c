@@ -38,6 +38,16 @@ static const struct {
     {"node-too-slow", "`testmesh ls` shows whether an upload was accepted"},
 };
 
+/* Returns an owned copy of the node's hint without a last sentence for users of curl, or NULL. */
+static char *copy_hint(const json_t *problem)
+{
+    const char *hint = json_in_str(problem, "hint", NULL);
+    if (hint == NULL)
+        return NULL;
+    const char *end = strstr(hint, " With curl,");
+    return mem_strndup(hint, end != NULL ? (size_t)(end - hint) : strlen(hint));
+}
+
 /* Returns the node's hint, or NULL if only a user of the HTTP API could follow it. */
 static const char *filter_hint(const char *hint)
 {
@@ -98,7 +108,8 @@ void advice_put(const struct advice_refusal *refusal, struct buf *out)
     const json_t *problem = refusal->problem;
     const char *code = json_in_str(problem, "code", "");
     const char *detail = json_in_str(problem, "detail", json_in_str(problem, "error", NULL));
-    const char *hint = filter_hint(json_in_str(problem, "hint", NULL));
+    owned_mem char *node_hint = copy_hint(problem);
+    const char *hint = filter_hint(node_hint);
     if (put_token_error(refusal, code, out))
         return;
     for (size_t i = 0; i < countof(cli_hints); i++)

@@ -146,7 +146,8 @@ static const struct opt_table table = {
              "  unpublish ASSIGNMENT\n"
              "  rm ID\n\n"
              "ASSIGNMENT is a name or an id; export, matrix, adjust and the other commands for "
-             "evaluations take it, too. The exit codes of new and tests are those of `check`.",
+             "evaluations take it, too. The exit codes of new and tests are those of `check`. "
+             "`testmesh help assignment SUBCOMMAND` shows the options of one subcommand.",
     .examples = "new week-3 --tests tests --roster grades.csv\n"
                 "links week-3 -o links.csv\n"
                 "set week-3 --attempts 3 --dry-run\n"
@@ -704,25 +705,69 @@ static const struct command {
     size_t operands;
     const char *flags; /* the accepted flags besides --node, each between spaces */
     int (*run)(struct invocation *self, struct err *err);
+    const char *about;
 } commands[] = {
-    {"new", "NAME", 1, " tests roster groups" TESTS_FLAGS RULES_FLAGS, create_assignment},
-    {"ls", "", 0, " json ", list_assignments},
-    {"show", "ASSIGNMENT", 1, " json ", show_assignment},
-    {"links", "ASSIGNMENT", 1, " base output ", write_links},
-    {"set", "ASSIGNMENT", 1, " dry-run name attempt-rules" RULES_FLAGS, change_settings},
-    {"extend", "ASSIGNMENT STUDENT TIME|none", 3, " dry-run time-zone ", extend_deadline},
-    {"attempts", "ASSIGNMENT STUDENT", 2, " json ", list_attempts},
-    {"discard", "ASSIGNMENT STUDENT NUMBER", 3, " dry-run ", discard_attempt},
-    {"restore", "ASSIGNMENT STUDENT NUMBER", 3, " dry-run ", restore_attempt},
-    {"revoke", "ASSIGNMENT STUDENT", 2, " base ", revoke_link},
-    {"roster", "ASSIGNMENT FILE", 2, " dry-run ", add_roster},
-    {"add", "ASSIGNMENT DOWNLOAD", 2, " dry-run ", add_download},
-    {"tests", "ASSIGNMENT PATH", 2, " dry-run" TESTS_FLAGS, change_tests},
-    {"retry", "ASSIGNMENT", 1, " dry-run ", retry_attempts},
-    {"publish", "ASSIGNMENT", 1, " dry-run close ", publish_marks},
-    {"unpublish", "ASSIGNMENT", 1, " dry-run ", unpublish_marks},
-    {"rm", "ID", 1, "", delete_assignment},
+    {"new", "NAME", 1, " tests roster groups" TESTS_FLAGS RULES_FLAGS, create_assignment,
+     "Creates an assignment from --tests and --roster. Exit codes are those of `check`."},
+    {"ls", "", 0, " json ", list_assignments, "Lists the assignments."},
+    {"show", "ASSIGNMENT", 1, " json ", show_assignment,
+     "Shows the settings, and the mark of each student."},
+    {"links", "ASSIGNMENT", 1, " base output ", write_links,
+     "Writes the personal links of the students as CSV."},
+    {"set", "ASSIGNMENT", 1, " dry-run name attempt-rules" RULES_FLAGS, change_settings,
+     "Changes the settings that the options name."},
+    {"extend", "ASSIGNMENT STUDENT TIME|none", 3, " dry-run time-zone ", extend_deadline,
+     "Gives one student another deadline, or removes it."},
+    {"attempts", "ASSIGNMENT STUDENT", 2, " json ", list_attempts,
+     "Lists the attempts of one student."},
+    {"discard", "ASSIGNMENT STUDENT NUMBER", 3, " dry-run ", discard_attempt,
+     "Discards an attempt, so that it does not count."},
+    {"restore", "ASSIGNMENT STUDENT NUMBER", 3, " dry-run ", restore_attempt,
+     "Restores a discarded attempt."},
+    {"revoke", "ASSIGNMENT STUDENT", 2, " base ", revoke_link, "Replaces the link of one student."},
+    {"roster", "ASSIGNMENT FILE", 2, " dry-run ", add_roster, "Adds the students of a roster."},
+    {"add", "ASSIGNMENT DOWNLOAD", 2, " dry-run ", add_download,
+     "Adds the hand-ins of a course platform's download."},
+    {"tests", "ASSIGNMENT PATH", 2, " dry-run" TESTS_FLAGS, change_tests,
+     "Replaces the tests, and marks the hand-ins again. Exit codes are those of `check`."},
+    {"retry", "ASSIGNMENT", 1, " dry-run ", retry_attempts,
+     "Runs attempts again after faults of the mesh."},
+    {"publish", "ASSIGNMENT", 1, " dry-run close ", publish_marks,
+     "Shows the students their marks."},
+    {"unpublish", "ASSIGNMENT", 1, " dry-run ", unpublish_marks, "Undoes publish."},
+    {"rm", "ID", 1, "", delete_assignment,
+     "Deletes an assignment with all of its hand-ins. This cannot be undone."},
 };
+
+static const struct command *find_command(const char *name)
+{
+    for (size_t i = 0; i < countof(commands); i++)
+        if (strcmp(commands[i].name, name) == 0)
+            return &commands[i];
+    return NULL;
+}
+
+static bool takes_option(const struct command *command, const struct opt_row *row)
+{
+    owned_mem char *word = mem_printf(" %s ", row->flag);
+    return strcmp(row->flag, "node") == 0 || strstr(command->flags, word) != NULL;
+}
+
+static void put_command_help(const char *name, struct buf *out)
+{
+    const struct command *command = find_command(name);
+    if (command == NULL)
+        return;
+    struct opt_row taken[countof(rows)];
+    owned_mem char *usage =
+        mem_printf("%s [options]%s%s", name, command->operands > 0 ? " " : "", command->usage);
+    struct opt_table own = {
+        .program = table.program, .usage = usage, .about = command->about, .rows = taken};
+    for (size_t i = 0; i < countof(rows); i++)
+        if (takes_option(command, &rows[i]))
+            taken[own.row_count++] = rows[i];
+    opt_help(&own, verb_help_width(), out);
+}
 
 static bool is_given(const struct assignment_options *options, const struct opt_row *row)
 {
@@ -744,9 +789,8 @@ static int check_usage(const struct command *command, const struct assignment_op
         return err_set(err, ERR_INVALID, "%s\n  usage: testmesh assignment %s %s",
                        missing.len > 0 ? buf_str(&missing) : "too many arguments", command->name,
                        command->usage);
-    for (size_t i = 1; i < countof(rows); i++) { /* row 0 is --node, which is always allowed */
-        owned_mem char *word = mem_printf(" %s ", rows[i].flag);
-        if (is_given(options, &rows[i]) && strstr(command->flags, word) == NULL)
+    for (size_t i = 0; i < countof(rows); i++) {
+        if (is_given(options, &rows[i]) && !takes_option(command, &rows[i]))
             return err_set(err, ERR_INVALID, "assignment %s takes no --%s", command->name,
                            rows[i].flag);
     }
@@ -764,10 +808,8 @@ static int find_assignment(struct invocation *self, const char *text, struct err
 
 static int run_command(struct invocation *self, const struct opt_list *operands, struct err *err)
 {
-    const struct command *command = commands;
-    while (command < commands + countof(commands) && strcmp(command->name, operands->items[0]) != 0)
-        command++;
-    if (command == commands + countof(commands))
+    const struct command *command = find_command(operands->items[0]);
+    if (command == NULL)
         return err_set(err, ERR_INVALID,
                        "%.40s: no such subcommand; `testmesh help assignment` lists them",
                        operands->items[0]);
@@ -796,4 +838,5 @@ const struct cli_verb assignment_verb = {.name = "assignment",
                                          .target_size = sizeof(struct assignment_options),
                                          .operands_min = 1,
                                          .operands_max = 4,
+                                         .put_subcommand_help = put_command_help,
                                          .run = run};

@@ -127,6 +127,32 @@ static void print_help(const struct opt_table *table)
     verb_print(&text);
 }
 
+static bool is_one_of(const char *word, const char *a, const char *b)
+{
+    return strcmp(word, a) == 0 || strcmp(word, b) == 0;
+}
+
+/* Prints the help of the subcommand that the other arguments name, or else that of the verb. */
+static void print_verb_help(const struct cli_verb *verb, int argc, char **argv, void *options)
+{
+    owned_mem char **others = mem_new_array((size_t)argc, sizeof *others);
+    struct opt_input input = {.argv = others};
+    struct opt_parsed parsed = {0};
+    struct err err = ERR_INIT;
+    owned_buf text = BUF_INIT;
+    for (int i = 0; i < argc; i++)
+        if (!is_one_of(argv[i], "--help", "-h"))
+            others[input.argc++] = argv[i];
+    if (verb->put_subcommand_help != NULL &&
+        opt_parse(verb->table, &input, options, &parsed, &err) == 0 && parsed.operands.count > 0)
+        verb->put_subcommand_help(parsed.operands.items[0], &text);
+    opt_parsed_fini(&parsed);
+    if (text.len > 0)
+        verb_print(&text);
+    else
+        print_help(verb->table);
+}
+
 /* Returns the `shared` of a verb's options; NULL if the verb asks no node. */
 static struct verb_shared *shared_of(const struct opt_table *table, void *options)
 {
@@ -171,7 +197,7 @@ static int run_verb_of(const struct cli_verb *verb, int argc, char **argv,
     }
     int code = CLI_PASSED;
     if (parsed.help) {
-        print_help(verb->table);
+        print_verb_help(verb, argc, argv, options);
     } else {
         code = check_operands(verb, &parsed.operands);
         if (code == 0)
@@ -180,11 +206,6 @@ static int run_verb_of(const struct cli_verb *verb, int argc, char **argv,
     opt_fini(verb->table, options);
     opt_parsed_fini(&parsed);
     return code;
-}
-
-static bool is_one_of(const char *word, const char *a, const char *b)
-{
-    return strcmp(word, a) == 0 || strcmp(word, b) == 0;
 }
 
 /* Options may stand before the command, as in `testmesh --node URL ls`. */
@@ -210,7 +231,7 @@ static int print_list(void)
 /* main() starts a node only if `node` is the first word. */
 static int help_node(int argc, char **argv, const struct cli_parts *parts)
 {
-    if (parts->node != NULL && argc == 3 && is_one_of(argv[2], "--help", "-h")) {
+    if (parts->node != NULL && argc >= 3 && is_one_of(argv[2], "--help", "-h")) {
         print_help(parts->node);
         return CLI_PASSED;
     }
@@ -220,14 +241,13 @@ static int help_node(int argc, char **argv, const struct cli_parts *parts)
 
 int cli_main(int argc, char **argv, const struct cli_parts *parts)
 {
-    char *help_of[] = {argv[0], argc > 2 ? argv[2] : NULL, "--help", NULL};
     if (argc < 2) {
         print_list();
         return CLI_USAGE;
     }
     if (argc > 2 && strcmp(argv[1], "help") == 0) { /* `help run` is `run --help` */
-        argc = 3;
-        argv = help_of;
+        argv[1] = argv[2];
+        argv[2] = "--help";
     }
     move_verb_first(argc, argv);
     const char *name = argv[1];

@@ -71,8 +71,11 @@ void help_put_list(struct buf *out)
                 buf_printf(out, "  %-11s %s\n", verb->name, verb->summary);
         }
     }
-    buf_puts(out, "\nStart with `testmesh run FOLDER`; it needs no node.\n"
-                  "`testmesh help COMMAND` shows the options of a command, and examples.\n");
+    buf_puts(out,
+             "\nStart with `testmesh run FOLDER`; it needs no node.\n"
+             "`testmesh help COMMAND` shows the options of a command, and examples.\n"
+             "The manual starts at docs/README.md in the source; the Debian package has it in\n"
+             "/usr/share/doc/testmesh.\n");
 }
 
 /* ---- mistakes -------------------------------------------------------------------------------- */

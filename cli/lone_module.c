@@ -1,7 +1,9 @@
-/* Refuses a test file that `testmesh run` was given without its project. It guesses the project's
- * root folder, and suggests the command that uploads that folder and selects the file. */
+/* Refuses a test file or a folder of tests that `testmesh run` was given without its project. It
+ * guesses the project's root folder, and suggests the command that uploads that folder and selects
+ * the tests. */
 #include "cli/lone_module.h"
 
+#include "cli/pack.h"
 #include "proto/base/dir.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
@@ -10,8 +12,12 @@
 #include "proto/base/str.h"
 
 #include <fnmatch.h>
+#include <fts.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#define SEARCH_DEPTH 3 /* the levels below a folder of tests that are searched for imports */
 
 /* Returns the last component "tests/" or "test/" in `path`, or NULL. */
 static const char *find_tests_folder(const char *path)
@@ -24,13 +30,13 @@ static const char *find_tests_folder(const char *path)
     return found;
 }
 
-static bool has_several_python_files(const char *folder)
+static size_t count_python_files(const char *folder)
 {
     owned_dir DIR *dir = opendir(folder);
     size_t count = 0;
     for (const char *name; (name = dir_next_name(dir)) != NULL;)
         count += fnmatch("*.py", name, 0) == 0;
-    return count > 1;
+    return count;
 }
 
 /* Returns whether `folder` is or contains the home folder. Advice to send it would upload all of
@@ -46,8 +52,102 @@ static bool contains_home(const char *folder)
     return strncmp(home, real, len) == 0 && (home[len] == '/' || home[len] == '\0');
 }
 
+/* Returns the folder that contains `component`, which points into `path`; owned. */
+static char *copy_parent(const char *path, const char *component)
+{
+    size_t len = (size_t)(component - path);
+    return len == 0 ? mem_strdup(".") : mem_strndup(path, len > 1 ? len - 1 : len);
+}
+
+/* `test` is the "::name" behind a module's path, or NULL. */
+static int refuse_path(const char *root, const char *path, const char *test, const char *kind,
+                       struct err *err)
+{
+    owned_buf command = BUF_INIT;
+    shell_put_word(root, &command);
+    buf_puts(&command, " --path ");
+    shell_put_word(path, &command);
+    if (test != NULL) {
+        buf_puts(&command, " -k ");
+        shell_put_word(strrchr(test, ':') + 1, &command);
+    }
+    return err_set(err, ERR_INVALID,
+                   "%.100s is %s; run it as a part of its project:\n"
+                   "  testmesh run %s",
+                   path_base_name(path), kind, buf_str(&command));
+}
+
+/* Returns whether `folder` or its src/ has a module or a package of that name. */
+static bool has_module(const char *folder, const char *name)
+{
+    static const char *const places[] = {".", "src"};
+    for (size_t i = 0; i < countof(places); i++) {
+        owned_mem char *package = mem_printf("%s/%s/%s", folder, places[i], name);
+        owned_mem char *module = mem_printf("%s.py", package);
+        if (count_python_files(package) > 0 || file_exists(module))
+            return true;
+    }
+    return false;
+}
+
+/* Returns whether a Python file imports a module that `root` has and the folder `sent` lacks. */
+static bool imports_unsent(const char *path, const char *root, const char *sent)
+{
+    char line[256], name[100];
+    bool is_found = false;
+    FILE *file = fopen(path, "re");
+    if (file == NULL)
+        return false;
+    while (!is_found && fgets(line, sizeof line, file) != NULL)
+        if (sscanf(line, " import%*[ ]%99[A-Za-z0-9_]", name) == 1 ||
+            sscanf(line, " from%*[ ]%99[A-Za-z0-9_]", name) == 1)
+            is_found = strcmp(name, path_base_name(sent)) != 0 && has_module(root, name) &&
+                       !has_module(sent, name);
+    (void)fclose(file);
+    return is_found;
+}
+
+/* Applies imports_unsent() to the Python files in `sent` and its subfolders. */
+static bool needs_project(const char *root, char *sent)
+{
+    bool is_found = false;
+    FTS *walk = fts_open((char *[]){sent, NULL}, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
+    if (walk == NULL)
+        return false;
+    for (FTSENT *entry; !is_found && (entry = fts_read(walk)) != NULL;) {
+        if (entry->fts_level >= SEARCH_DEPTH)
+            (void)fts_set(walk, entry, FTS_SKIP);
+        is_found = entry->fts_info == FTS_F && fnmatch("*.py", entry->fts_name, 0) == 0 &&
+                   imports_unsent(entry->fts_path, root, sent);
+    }
+    (void)fts_close(walk);
+    return is_found;
+}
+
+/* A folder of tests may be a complete project, so its imports decide. */
+static int check_folder(const char *argument, struct err *err)
+{
+    owned_mem char *real = realpath(argument, NULL);
+    owned_mem char *here = realpath(".", NULL);
+    if (real == NULL || here == NULL)
+        return 0;
+    bool is_below_here = str_starts_with(real, here) && real[strlen(here)] == '/';
+    owned_mem char *path = mem_printf("%s/", real);
+    const char *tests = find_tests_folder(path);
+    if (tests == NULL)
+        return 0;
+    path[strlen(real)] = '\0';
+    const char *relative = is_below_here ? path + strlen(here) + 1 : path;
+    owned_mem char *root = copy_parent(relative <= tests ? relative : path, tests);
+    if (contains_home(root) || !needs_project(root, real))
+        return 0;
+    return refuse_path(root, tests, NULL, "a folder of tests that import code outside of it", err);
+}
+
 int lone_module_check(const char *argument, struct err *err)
 {
+    if (pack_is_folder(argument))
+        return check_folder(argument, err);
     const char *test = strstr(argument, "::");
     owned_mem char *path =
         mem_strndup(argument, test != NULL ? (size_t)(test - argument) : strlen(argument));
@@ -56,20 +156,8 @@ int lone_module_check(const char *argument, struct err *err)
         !file_exists(path))
         return 0;
     const char *tests = find_tests_folder(path), *module = tests != NULL ? tests : name;
-    owned_mem char *root =
-        module > path ? mem_strndup(path, (size_t)(module - path)) : mem_strdup(".");
-    if (contains_home(root) || (tests == NULL && test == NULL && !has_several_python_files(root)))
+    owned_mem char *root = copy_parent(path, module);
+    if (contains_home(root) || (tests == NULL && test == NULL && count_python_files(root) < 2))
         return 0;
-    owned_buf command = BUF_INIT;
-    shell_put_word(root, &command);
-    buf_puts(&command, " --path ");
-    shell_put_word(module, &command);
-    if (test != NULL) {
-        buf_puts(&command, " -k ");
-        shell_put_word(strrchr(test, ':') + 1, &command);
-    }
-    return err_set(err, ERR_INVALID,
-                   "%.100s is a test module; run it as a part of its project:\n"
-                   "  testmesh run %s",
-                   name, buf_str(&command));
+    return refuse_path(root, module, test, "a test module", err);
 }

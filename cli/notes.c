@@ -203,6 +203,16 @@ static void put_skips(const struct result *result, bool all, struct buf *out)
     free(list.items);
 }
 
+/* Returns whether most projects have no tests, as in a class that was sent without --tests. */
+static bool lacks_tests(const struct result *result)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < result->project_count; i++)
+        if (result->projects[i].modules == 0 && notes_no_tests(&result->projects[i]) != NULL)
+            count++;
+    return count > result->project_count / 2;
+}
+
 void notes_put(const struct result *result, bool all, struct buf *out)
 {
     struct list projects = {0};
@@ -222,6 +232,8 @@ void notes_put(const struct result *result, bool all, struct buf *out)
             add_note(&remarks, row->why, row->path);
     }
     add_rows(&ignored, &result->ignored);
+    if (lacks_tests(result))
+        buf_puts(&lines, "  to grade with your own tests, add --tests FOLDER to `testmesh run`\n");
     put_lines(&projects, result->id, all, &lines);
     put_lines(&remarks, result->id, all, &lines);
     put_ignored(&ignored, all, &lines);

@@ -52,7 +52,7 @@ static const struct opt_row rows[] = {
      .short_flag = 'w',
      .type = OPT_BOOL,
      .fallback = "yes",
-     .help = "Print the id and exit without waiting",
+     .help = "Wait for the results as by default, or with --no-wait only print the id",
      .offset = offsetof(struct rerun_options, wait)},
     VERB_JSON_ROW(struct rerun_options, "Print the result as JSON"),
 };

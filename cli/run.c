@@ -194,7 +194,7 @@ static const struct opt_row rows[] = {
      .short_flag = 'w',
      .type = OPT_BOOL,
      .fallback = "yes",
-     .help = "Print the id and exit without waiting",
+     .help = "Wait for the results as by default, or with --no-wait only print the id",
      .offset = offsetof(struct run_options, wait)},
     VERB_JSON_ROW(struct run_options, "Print the result as JSON"),
 };
@@ -375,7 +375,10 @@ static int collect(struct sources *self, const struct run_options *options,
                    const struct opt_list *operands, struct err *err)
 {
     struct client_upload *upload = &self->upload;
-    if (options->tests == NULL && lone_module_check(operands->items[0], err) != 0)
+    /* Further folders, or a chosen layout, may make a folder of tests complete. */
+    bool is_deliberate =
+        pack_is_folder(operands->items[0]) && (operands->count > 1 || options->layout > 0);
+    if (options->tests == NULL && !is_deliberate && lone_module_check(operands->items[0], err) != 0)
         return err->code;
     int rc = instructor_pack(&self->instructor, options->tests, &options->solution, operands, upload,
                              err);

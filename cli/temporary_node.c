@@ -9,6 +9,7 @@
 #include "proto/base/dir.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
+#include "proto/base/new_folder.h"
 #include "proto/base/shell.h"
 
 #include <errno.h>
@@ -61,10 +62,8 @@ static char *stored_folder(const struct temporary_node *self)
  * check leaves no evaluation and can do without the folder, so it does not wait. */
 static void lock_data_folder(struct temporary_node *self)
 {
-    struct err err = ERR_INIT;
     /* An error here needs no report, since the node's start then fails too. */
-    bool exists = file_make_dirs(self->data, 0700, &err) == 0;
-    self->lock_fd = exists ? open(self->data, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+    self->lock_fd = open(self->data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (self->lock_fd < 0 || flock(self->lock_fd, LOCK_EX | LOCK_NB) == 0 ||
         self->use == TEMPORARY_NODE_CHECKS)
         return;
@@ -119,15 +118,22 @@ struct http_client *temporary_node_open(struct temporary_node *self, const char 
         return http;
     http_close(http);
     self->data = mem_strdup(data);
+    __attribute__((cleanup(new_folder_fini))) struct new_folder made;
+    new_folder_make(&made, data, 0700);
     lock_data_folder(self);
+    if (has_entries(data))
+        made.owns_content = false; /* another command has used the folder first */
     self->folder = child_nodes_new_folder(err);
-    if (self->folder == NULL)
+    if (self->folder == NULL) {
+        new_folder_undo(&made);
         return NULL;
+    }
     if (!needs_stored(self))
         fprintf(stderr, "no node runs at %s: starting a temporary one\n", url);
     if (start_node(self, err) != 0) {
         child_nodes_show_log(&self->nodes);
         child_nodes_stop(&self->nodes);
+        new_folder_undo(&made);
         return NULL;
     }
     running = self;

@@ -16,6 +16,8 @@ struct cli_verb {
     size_t target_size; /* of the struct that the table fills */
     size_t operands_min, operands_max;
     int (*run)(const void *options, const struct opt_list *operands, const struct cli_parts *parts);
+    /* Appends the help of one subcommand, or nothing if it does not exist. May be NULL. */
+    void (*put_subcommand_help)(const char *name, struct buf *out);
     enum temporary_node_use without_node;
     bool hidden;
 };

@@ -7,6 +7,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
+#include "proto/base/new_folder.h"
 
 #include <event2/event.h>
 #include <signal.h>
@@ -213,7 +214,7 @@ static void print_sandbox_advice(const struct node *self)
               stderr);
 }
 
-static int run(struct node *self)
+static int run(struct node *self, bool *has_started)
 {
     struct err err = ERR_INIT;
     if (node_assemble(self, &err)) {
@@ -221,6 +222,7 @@ static int run(struct node *self)
         print_sandbox_advice(self);
         return err.code == ERR_INVALID ? EXIT_USAGE : 1;
     }
+    *has_started = true;
     add_events(self);
     print_banner(self);
     log_info("node_ready", "address=http://%s slots=%u", self->address,
@@ -254,8 +256,16 @@ int node_main(int argc, char **argv)
     log_setup((enum log_level)self->options.log_level,
               self->options.log_format == OPTIONS_LOG_JSON ||
                   (self->options.log_format == OPTIONS_LOG_AUTO && !isatty(2)));
-    int code = run(self);
+    struct new_folder data;
+    bool has_started = false;
+    new_folder_make(&data, self->options.data, self->options.worker ? 0755 : 0700);
+    if (self->options.worker)
+        data.owns_content = false; /* other workers may keep their folders in it */
+    int code = run(self, &has_started);
     node_dismantle(self);
+    if (!has_started)
+        new_folder_undo(&data);
+    new_folder_fini(&data);
     free(self);
     return code;
 }

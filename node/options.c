@@ -117,7 +117,7 @@ static const struct opt_row rows[] = {
      .help = "Count a failure even if other load or a pause of this machine disturbed the test"},
     {ROW("module-timeout", "MODULE_TIMEOUT", OPT_DURATION, module_timeout_ms),
      .section = "Limits of a module", .min = 100, .max = DAY, .fallback = "300s",
-     .help = "Wall-clock time"},
+     .help = "Running time, without the time spent waiting for a CPU"},
     {ROW("module-cpu", "MODULE_CPU", OPT_DURATION, module_cpu_ms), .min = SECOND, .max = DAY,
      .fallback = "0", .zero_word = "no limit", .help = "CPU time"},
     {ROW("module-memory", "MODULE_MEMORY", OPT_BYTES, module_memory_bytes), .min = 32 * MIB,

@@ -1,6 +1,7 @@
 #include "node/api/api.h"
 
 #include "node/api/handlers.h"
+#include "node/api/parameters.h"
 #include "node/api/routes.h"
 #include "node/metrics/metrics.h"
 #include "node/report/report.h"
@@ -62,6 +63,7 @@ struct backend *api_new(const struct backend_config *config)
     add_routes(self, api_routes, api_route_count);
     for (const struct app *const *app = config->apps; *app; app++)
         add_routes(self, (*app)->routes, (*app)->route_count);
+    parameters_assign(self->routes, self->route_count);
     metrics_open(self);
     submit_jobs_open(self);
     reports_open(self);
@@ -83,6 +85,8 @@ void api_free(struct backend *self)
     reports_close(self);
     submit_jobs_close(self);
     metrics_close(self);
+    for (size_t i = 0; i < self->route_count; i++)
+        free(self->routes[i].parameters);
     free(self->routes);
     free(self);
 }

@@ -504,13 +504,13 @@ void network_home(struct http_exchange *x, void *arg)
         return;
     }
     http_set_header(x, "Vary", "Accept");
+    owned_mem char *url = http_base_url(x, self->config.address);
     buf_printf(&text,
                "testmesh %s at %s\n\n"
                "Grade a zip of Python projects:\n\n"
-               "    curl -F file=@projects.zip http://%s/evaluation\n"
-               "    curl http://%s/evaluation/<id>?wait=60\n\n"
+               "    curl -F file=@projects.zip %s/evaluation\n"
+               "    curl '%s/evaluation/<id>?wait=60'\n\n"
                "See also /openapi.json, /evaluation, /stats, /network, /nodes, /load.\n",
-               self->config.facts.version, self->config.address, self->config.address,
-               self->config.address);
+               self->config.facts.version, url, url, url);
     http_reply_take(x, 200, "text/plain; charset=utf-8", &text);
 }

@@ -125,7 +125,8 @@ static void put_origin(const struct http_exchange *x, struct buf *head)
     if (origin && (guard_is_listed(origin, origins) || guard_is_listed(origin, write_origins)))
         buf_printf(head,
                    "Access-Control-Allow-Origin: %s\r\n"
-                   "Access-Control-Expose-Headers: ETag, Location, Retry-After\r\n",
+                   "Access-Control-Expose-Headers: ETag, Location, Retry-After, "
+                   "Unknown-Parameters\r\n",
                    origin);
 }
 

@@ -95,6 +95,13 @@ const char *http_header(const struct http_exchange *x, const char *name)
     return NULL;
 }
 
+char *http_base_url(const struct http_exchange *x, const char *fallback_host)
+{
+    const char *host = http_header(x, "Host"), *scheme = http_header(x, "X-Forwarded-Proto");
+    return mem_printf("http%s://%s", scheme && strcmp(scheme, "https") == 0 ? "s" : "",
+                      host && *host ? host : fallback_host);
+}
+
 bool http_is_cross_origin(const struct http_exchange *x)
 {
     const char *origin = http_header(x, "origin");

@@ -148,10 +148,20 @@ static int open_body(struct http_exchange *x, struct err *err)
     return 0;
 }
 
+static void name_unknown_parameters(struct http_exchange *x)
+{
+    owned_buf text = BUF_INIT;
+    if (x->match.route->parameters)
+        query_put_unknown(&x->query, x->match.route->parameters, &text);
+    if (text.len > 0)
+        http_set_header(x, "Unknown-Parameters", buf_str(&text));
+}
+
 static void admit(struct conn *conn)
 {
     struct http_exchange *x = conn->x;
     struct err err = ERR_INIT;
+    name_unknown_parameters(x);
     int rc = authorize(x, &err);
     if (rc == 0)
         rc = check_length(x, &err);

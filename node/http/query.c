@@ -7,6 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define UNKNOWN_SHOWN 8
+#define NAME_SHOWN    40 /* bytes */
+
 static void add(struct query *self, const char *text, size_t len)
 {
     const char *equals = memchr(text, '=', len);
@@ -48,6 +51,34 @@ const char *query_value(const struct query *self, const char *name)
         if (strcmp(self->text.data + self->names[i], name) == 0)
             return self->text.data + self->values[i];
     return NULL;
+}
+
+static bool is_listed(const char *name, const char *list)
+{
+    while (*list) {
+        size_t len = strcspn(list, ",");
+        if (strncmp(name, list, len) == 0 && name[len] == '\0')
+            return true;
+        list += len + strspn(list + len, ", ");
+    }
+    return false;
+}
+
+void query_put_unknown(const struct query *self, const char *known, struct buf *out)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < self->count; i++) {
+        const char *name = self->text.data + self->names[i];
+        if (is_listed(name, known) || ++count > UNKNOWN_SHOWN)
+            continue;
+        buf_puts(out, count > 1 ? ", " : "");
+        for (size_t j = 0; name[j] && j < NAME_SHOWN; j++)
+            buf_putc(out, name[j] > ' ' && name[j] <= '~' ? name[j] : '?');
+    }
+    if (count > UNKNOWN_SHOWN)
+        buf_printf(out, " and %zu more", count - UNKNOWN_SHOWN);
+    if (count > 0)
+        buf_printf(out, "; known: %s", *known ? known : "none");
 }
 
 int query_int(const char *name, const char *text, int64_t min, int64_t max, int64_t *out,

@@ -25,6 +25,10 @@ void query_fini(struct query *self);
 /* The first value of that name, borrowed; NULL for none. */
 const char *query_value(const struct query *self, const char *name);
 
+/* Appends "a, b; known: c, d" if the query has names that are not in the list `known` ("c, d").
+ * The names are shortened, and reduced to printable ASCII, so that they fit into a header. */
+void query_put_unknown(const struct query *self, const char *known, struct buf *out);
+
 /* Reads `text` as a whole number. Errors: ERR_INVALID "bad-query". */
 int query_int(const char *name, const char *text, int64_t min, int64_t max, int64_t *out,
               struct err *err) ERR_CHECKED;

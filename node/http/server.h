@@ -109,6 +109,9 @@ struct http_route {
     http_refuse_fn *refuse; /* NULL: as it is */
     const void *data;       /* for http_route_data() */
     uint32_t gate_ms;       /* the longest wait at http_config.gate */
+    /* The known query parameters, such as "limit, cursor". The response names any others in its
+     * header Unknown-Parameters. NULL: no check. */
+    char *parameters;
 };
 
 /* ---- the request ----------------------------------------------------------------------------- */
@@ -123,6 +126,10 @@ const void *http_route_data(const struct http_exchange *x);
 /* A parameter of the route's pattern, decoded: never empty, without NUL; "." and ".." as a whole
  * segment are refused before. `name` must be in the pattern. A "*rest" has no leading slash. */
 const char *http_param(const struct http_exchange *x, const char *name);
+
+/* Returns the scheme and host that the client used, such as "https://example.org"; owned. A request
+ * without a Host header gets `fallback_host`. */
+char *http_base_url(const struct http_exchange *x, const char *fallback_host);
 
 /* The first query parameter of that name, decoded ("+" is a blank); NULL for none, "" for a bare
  * name. At most 64 parameters. */

@@ -9,6 +9,7 @@
 #include "proto/base/file.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
+#include "proto/base/new_folder.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -22,7 +23,7 @@
 
 static int take_lock(struct store *self, struct err *err)
 {
-    owned_mem char *path = mem_printf("%s/LOCK", self->dir);
+    owned_mem char *path = mem_printf("%s/" DATA_LOCK_FILE, self->dir);
     self->lock_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (self->lock_fd < 0)
         return err_set(err, ERR_IO, "open %s: %m", path);

@@ -23,7 +23,8 @@ void opt_show_number(const struct opt_row *row, int64_t value, struct buf *out);
 /* Appends what numbers a row takes: "1 to 512", "at least 1M", "at most 1h". */
 void opt_show_bounds(const struct opt_row *row, struct buf *out);
 
-/* A bool that is on by default is shown in the form that changes something: --no-wait. */
+/* A bool that is on by default is shown in the form that changes something: --no-wait. A letter
+ * always means yes, so it never stands beside that form. */
 bool opt_is_on(const struct opt_row *row);
 
 /* Appends "-n, --node URL". */

@@ -76,8 +76,8 @@ void opt_bash(const struct opt_program *program, struct buf *out)
 static void put_zsh_option(const struct opt_row *row, struct buf *out)
 {
     const char *no = opt_is_on(row) ? "no-" : "";
-    if (row->short_flag != 0)
-        buf_printf(out, " \\\n            '*'{-%c,--%s%s}'[", row->short_flag, no, row->flag);
+    if (row->short_flag != 0 && !opt_is_on(row))
+        buf_printf(out, " \\\n            '*'{-%c,--%s}'[", row->short_flag, row->flag);
     else
         buf_printf(out, " \\\n            '*--%s%s[", no, row->flag);
     put_help(row, "[]:\\", out);
@@ -124,7 +124,7 @@ static void put_fish_option(const char *name, const char *command, const struct 
 {
     buf_printf(out, "complete -c %s -n '__fish_seen_subcommand_from %s' -l %s%s", name, command,
                opt_is_on(row) ? "no-" : "", row->flag);
-    if (row->short_flag != 0)
+    if (row->short_flag != 0 && !opt_is_on(row))
         buf_printf(out, " -s %c", row->short_flag);
     if (row->type == OPT_CHOICE)
         buf_printf(out, " -x -a '%s'", row->choices);

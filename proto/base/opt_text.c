@@ -42,7 +42,8 @@ void opt_show_flag(const struct opt_row *row, struct buf *out)
     if (row->short_flag != 0)
         buf_printf(out, "-%c, ", row->short_flag);
     const char *metavar = metavar_of(row);
-    buf_printf(out, "--%s%s%s%s", opt_is_on(row) ? "no-" : "", row->flag, *metavar ? " " : "",
+    bool is_negated = opt_is_on(row) && row->short_flag == 0;
+    buf_printf(out, "--%s%s%s%s", is_negated ? "no-" : "", row->flag, *metavar ? " " : "",
                metavar);
 }
 

@@ -48,6 +48,9 @@ def boot(tmp_path_factory):
 @needs_nginx
 def test_four_nodes_behind_nginx_run_the_examples(boot):
     assert boot.url in boot.said
+    boot.check_brevity(boot.said)
+    home = subprocess.run(["curl", "-sS", "--noproxy", "*", boot.url], capture_output=True, text=True, check=True).stdout
+    assert set(re.findall(r"http://[\d.:]+", home)) == {boot.url}
     with open(os.path.join(ROOT, "README.md"), encoding="utf-8") as file:
         [shown] = re.findall(r"^```text\n(==> .*?)^```", file.read(), re.M | re.S)
     assert not transcript.differences(shown, boot.said), boot.said

@@ -38,7 +38,8 @@ def test_every_path_answers(node, examples, search):
             continue
         target = path.replace("{id}/files/", f"{with_files}/files/").replace("{id}/check", f"{graded}/check")
         target = re.sub(r"\{(\w+)\}", lambda name: values[name.group(1)], target)
-        answer = node.get(target + ("?project=bank-failing" if path in of_one else ""))
+        answer = node.get(target + "?odd" + ("&project=bank-failing" if path in of_one else ""))
+        assert answer.headers["unknown-parameters"].startswith("odd; known: "), path
         needs_token = item["get"].get("security") in ([{"account": []}], [{"operator": []}])
         assert answer.status == (401 if needs_token else 200), (path, answer)
 

@@ -45,6 +45,11 @@ class Boot:
         assert code == 0, said
         return said
 
+    def check_brevity(self, said: str) -> None:
+        """The test's paths count as those of a user in the clone."""
+        lines = said.replace(self.state, ".testmesh").replace(PROGRAM, "$PWD/build/release/testmesh").splitlines()
+        assert len(lines) <= 30 and max(map(len, lines)) <= 100, said
+
     def close(self) -> None:
         """Stops everything, and deletes the data that nodes without a sandbox keep outside of the state folder."""
         self.run("stop")

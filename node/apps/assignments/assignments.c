@@ -112,11 +112,9 @@ static char *write_link(const struct backend *backend, const struct assignment *
 /* Returns the URL at which students reach the mesh, without a final slash. Owned; NULL on error. */
 static char *read_base_url(const struct http_exchange *x, struct err *err)
 {
-    const char *base = http_query(x, "base"), *host = http_header(x, "Host");
-    const char *scheme = http_header(x, "X-Forwarded-Proto");
+    const char *base = http_query(x, "base");
     if (!base)
-        return mem_printf("http%s://%s", scheme && strcmp(scheme, "https") == 0 ? "s" : "",
-                          host ? host : "localhost");
+        return http_base_url(x, "localhost");
     size_t len = strlen(base);
     if ((strncmp(base, "https://", 8) != 0 && strncmp(base, "http://", 7) != 0) ||
         strpbrk(base, "?# \r\n")) {

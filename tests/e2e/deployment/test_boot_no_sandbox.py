@@ -29,9 +29,9 @@ def boot(tmp_path: Path) -> Iterator[Boot]:
 @pytest.mark.harmless
 def test_the_demonstration(boot: Boot, tmp_path: Path) -> None:
     said = boot.must(TESTMESH_NODES="1")
-    first, *_, last = said.split("\n\n")
-    assert "there is no sandbox" in first.splitlines()[0] and last.startswith("warning: there is no sandbox"), said
-    assert "--security-opt" in first and "--security-opt" in last, said
+    boot.check_brevity(said + "the line of the third and fourth node\n")
+    first, _, last = said.partition("\nwarning: there is no sandbox")
+    assert "there is no sandbox" in first.splitlines()[0] and last.endswith(f"{PROGRAM} doctor\n"), said
     assert "p2p-sudoku is left out" in said and said.count("p2p-sudoku") == 1, said
     for name, mark in MARKS.items():
         assert re.search(rf"^{name} .* {mark}\b", said, re.M), said
@@ -42,7 +42,7 @@ def test_the_demonstration(boot: Boot, tmp_path: Path) -> None:
         boot.get("/evaluation")
     assert Path(boot.state, "demo.tokens").read_text().split()[0] not in said
     (tmp_path / "examples").symlink_to(Path(ROOT, "examples"))
-    printed = said[said.index("    URL="):].split("\n\n")[0].replace("\\\n", "").splitlines()
+    printed = Path(boot.state, "demo.txt").read_text().replace("\\\n", "").splitlines()[1:]
     commands = [line for line in printed if "OWNER" not in line and "/ID" not in line]
     script = ['curl() { command curl -fsS --noproxy "*" "$@"; }', *commands, '"$0" ls --node $URL']
     done = subprocess.run(["bash", "-ec", "\n".join(script), PROGRAM], cwd=tmp_path, env=environment(),

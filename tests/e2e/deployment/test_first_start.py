@@ -90,6 +90,18 @@ def test_run_names_the_cause_once(public: pathlib.Path, tmp_path: pathlib.Path) 
         pytest.skip(str(error))
     assert code == 3 and said.count(UBUNTU) == 1 and "TESTMESH_ALLOW_UNSANDBOXED=1" in said, said
     assert said.endswith("the node did not start\n") and "warning" not in said, said
+    assert not list(tmp_path.iterdir())
+
+
+@pytest.mark.parametrize("data", ["new", "new/below/", "old", "old/new", "new/../old"])
+def test_a_node_that_cannot_start_removes_only_a_new_folder(public: pathlib.Path, tmp_path: pathlib.Path,
+                                                            data: str) -> None:
+    (tmp_path / "old").mkdir()
+    (tmp_path / "old/kept").touch()
+    code, said = say(PROGRAM, "node", "--listen", "127.0.0.1:0", "--data", f"{tmp_path}/{data}",
+                     **failing_bwrap(public, UBUNTU))
+    assert code == 1 and UBUNTU in said, said
+    assert (tmp_path / "old/kept").exists() and not list(tmp_path.rglob("new"))
 
 
 def test_the_variable_of_the_advice_starts_a_node(public: pathlib.Path) -> None:

@@ -62,7 +62,7 @@ static const struct opt_row rows[] = {
      .env = "T_WARM",
      .type = OPT_BOOL,
      .fallback = "yes",
-     .help = "Start cold",
+     .help = "Start warm",
      AT(warm)},
     {.flag = "python",
      .env = "T_PYTHON",
@@ -269,7 +269,7 @@ static void help_tells_every_row_and_keeps_its_width(void **unused)
     assert_non_null(strstr(text, "Usage: prog verb [options]\n\nDoes it.\n\nOptions:\n"));
     assert_non_null(strstr(text, "  -s, --slots N "));
     assert_non_null(strstr(text, "\nLimits:\n      --memory SIZE"));
-    assert_non_null(strstr(text, "--no-warm"));
+    assert_non_null(strstr(text, "-w, --warm"));
     assert_non_null(strstr(text, "--help"));
     for (const char *line = text; *line != '\0';) {
         size_t len = strcspn(line, "\n");

@@ -102,6 +102,25 @@ static void a_query_is_decoded(void **unused)
     query_fini(&query);
 }
 
+static void unknown_parameters_are_named(void **unused)
+{
+    (void)unused;
+    static const char *const cases[][3] = {
+        {"wait=1&for", "wait, for", ""},
+        {"wai&for&waits=1", "wait, for", "wai, waits; known: wait, for"},
+        {"a%0D%0A%FF=1", "", "a???; known: none"},
+        {"a&b&c&d&e&f&g&h&i&j", "z", "a, b, c, d, e, f, g, h and 2 more; known: z"},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct query query = {0};
+        owned_buf text = BUF_INIT;
+        assert_int_equal(query_parse(&query, cases[i][0], &err), 0);
+        query_put_unknown(&query, cases[i][1], &text);
+        assert_string_equal(buf_str(&text), cases[i][2]);
+        query_fini(&query);
+    }
+}
+
 static void a_number_in_a_query_is_whole_and_in_range(void **unused)
 {
     (void)unused;
@@ -238,6 +257,7 @@ int main(void)
         cmocka_unit_test(an_unknown_path_is_not_found),
         cmocka_unit_test(another_method_is_told_which_there_are),
         cmocka_unit_test(a_query_is_decoded),
+        cmocka_unit_test(unknown_parameters_are_named),
         cmocka_unit_test(a_number_in_a_query_is_whole_and_in_range),
         cmocka_unit_test(only_our_own_names_are_answered_to),
         cmocka_unit_test(only_pages_of_ours_may_write),
