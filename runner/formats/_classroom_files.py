@@ -3,6 +3,10 @@ at the upload, and later runs the steps.
 
 The graders differ in details, such as the trimming of the output, and each detail can change a mark. So a step
 remembers which grader it was written for.
+
+autograding.json and the io grader strip whitespace from both ends of the output, and use JavaScript's regular
+expressions. Only autograding.json treats CRLF as LF. In Classroom 50, an `io` test ignores the exit code, regular
+expressions are Python's, and a `python` test earns whole points.
 """
 from __future__ import annotations
 

@@ -3,6 +3,10 @@
 doctests.py calls it at the upload. The key `doctests` in testmesh.ini decides if it is set. Otherwise a file is chosen
 by its name, by pytest's settings, or by a call of testmod() or DocTestSuite(). Other files with examples run only as a
 fallback, if there are no further tests.
+
+Docstrings test the student's file of the same name if the key names the file, if another file passes it to testmod() or
+DocTestSuite(), or in the fallback. Otherwise they run in the instructor's own file. Beside Gradescope's decorated
+tests, pytest's settings and testmod() add no tests.
 """
 from __future__ import annotations
 

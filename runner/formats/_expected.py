@@ -2,6 +2,10 @@
 
 That file omits tests that cannot be imported, and may list a test twice. autograder.py stores the predictions at the
 upload, and corrects the results with them.
+
+Without a stated maximum or a solution, the maximum is the sum of the weights, provided that all are constants and
+nothing else can give points. Tests that the file omits then earn 0. A test that is listed twice counts once, unless
+another test may have the same name.
 """
 from __future__ import annotations
 

@@ -6,6 +6,10 @@ it in a child process for each step that uses that action.
 REPORT is created at once, and gets the JSON object {"passed": int, "total": int, "ignored": [path]} at the end.
 PYTHONPATH takes effect after pytest has been imported, so a module of the project cannot replace pytest. The test files
 are the instructor's, as absolute paths; without any, the student's count.
+
+As in the action, files named *_test.py run if there are any, tests run in the order of their line numbers, and cases of
+the same name in different files are one case. Parametrised tests and plain test classes, on which the action crashes,
+run as usual.
 """
 from __future__ import annotations
 

@@ -1,6 +1,10 @@
 /* admission: merges an uploaded roster into the students of an assignment; edits_enrol() stores the
  * result. A person who is recognised keeps the student id, and with it the personal hand-in link
- * and the attempts. No student is removed. Pure. */
+ * and the attempts. No student is removed. Pure.
+ *
+ * A recognised student gets the row's name, address, number and platform id, but a name from Moodle
+ * or Canvas is replaced only by a row with a platform id. A file without a group column leaves
+ * everybody in their groups. */
 #ifndef NODE_APPS_ASSIGNMENTS_ADMISSION_H
 #define NODE_APPS_ASSIGNMENTS_ADMISSION_H
 

@@ -1,5 +1,10 @@
 /* repeats: detects duplicates when an instructor adds a course platform's download, so that adding
- * it twice creates no further attempts. Files are compared by their hash, the `tree`. Pure. */
+ * it twice creates no further attempts. Files are compared by their hash, the `tree`. Pure.
+ *
+ * Files that the student already has, from a download or handed in on time, are added again only if
+ * the last attempt is from a different download. So after the downloads A, B and A, A counts, but a
+ * repeated download never displaces the student's own newer hand-in. A discarded download is not
+ * added again. */
 #ifndef NODE_APPS_ASSIGNMENTS_REPEATS_H
 #define NODE_APPS_ASSIGNMENTS_REPEATS_H
 

@@ -4,7 +4,9 @@
  *     "tml_" | assignment 7 | student 7 | epoch 7 | tag 16        bytes, written in hex
  *
  * The tag is BLAKE2b under a key derived from the mesh key, so every node can verify a link. The
- * epoch is the link's generation: raising it in the assignment's document revokes earlier links. */
+ * epoch is the link's generation: raising it in the assignment's document revokes earlier links.
+ *
+ * In the URL the token follows a "#". Browsers do not send that part, so it is in no access log. */
 #ifndef NODE_APPS_ASSIGNMENTS_STUDENT_LINK_H
 #define NODE_APPS_ASSIGNMENTS_STUDENT_LINK_H
 

@@ -1,6 +1,9 @@
 /* feedback: writes a plain-text report for each student, for feedback.txt and feedback.zip. It has
  * the mark and each failure, with its location in the student's code and the expected and actual
- * values. Hidden tests are named without messages, or only counted. Pure. */
+ * values. Hidden tests are named without messages, or only counted. Pure.
+ *
+ * A message or an output that exceeds 4,096 bytes keeps its beginning and its end. After 64 KiB of
+ * a report that limit is 300 bytes, and after 128 KiB failures are only counted. */
 #ifndef NODE_APPS_EXPORTS_FEEDBACK_H
 #define NODE_APPS_EXPORTS_FEEDBACK_H
 
