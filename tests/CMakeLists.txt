@@ -63,7 +63,7 @@ if(TESTMESH_FUZZ)
     endforeach()
 endif()
 
-# A mesh in a simulated world: mesh-sim (docs/internals/simulation.md).
+# A mesh in a simulated world: mesh-sim (docs/internals/testing.md).
 if(TARGET mesh_core)
     add_subdirectory(sim)
 endif()

@@ -1,4 +1,4 @@
-"""docs/internals/messages.md has every message that the code has, under its number, with as many fields."""
+"""docs/reference/messages.md has every message that the code has, under its number, with as many fields."""
 
 import os
 import re
@@ -22,7 +22,7 @@ def numbers():
 
 def rows():
     """What messages.md says: {"PING": (1, "seq u32, …")}; 44/45 rows have one message each."""
-    found = re.findall(r"^\| (\d+) \| ([A-Z_]+) \| (.*) \|$", read("docs/internals/messages.md"), re.M)
+    found = re.findall(r"^\| (\d+) \| ([A-Z_]+) \| (.*) \|$", read("docs/reference/messages.md"), re.M)
     return {name: (int(number), fields) for number, name, fields in found}
 
 

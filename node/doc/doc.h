@@ -22,7 +22,7 @@
  *
  * The seal carries the plans and records that it counts, whole: what comes late and is larger joins
  * `plans` and `res`, and takes nothing away from what was counted. Status, marks and counts are
- * derived (summary.h), never stored. docs/internals/evaluations.md says how nodes use documents.
+ * derived (summary.h), never stored. docs/internals/protocol.md says how nodes use documents.
  *
  * This room is pure: no I/O, no clock. Structs that a caller fills borrow what they point to;
  * doc_apply() copies. Text that is no UTF-8 is repaired and over-long text is cut when it is

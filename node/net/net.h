@@ -185,7 +185,7 @@ int net_resolve(struct net *self, const char *name, uint16_t default_port, net_r
 
 /* ---- counters -------------------------------------------------------------------------------- */
 
-/* Since net_new(). docs/internals/messages.md explains them. */
+/* Since net_new(). docs/reference/messages.md explains them. */
 struct net_stats {
     /* datagrams */
     uint64_t datagrams_in, datagrams_out, datagram_bytes_in, datagram_bytes_out;

@@ -17,7 +17,7 @@
  *                                   by rank
  *   any state --> (idle) when a higher fence is heard of
  *
- * Why it is so, and what a client sees in a partition: docs/internals/evaluations.md.
+ * Why it is so, and what a client sees in a partition: docs/internals/protocol.md.
  *
  * The machine reads documents through docs.h, where only what is durable can be seen. Every change
  * is an OWN_APPEND; its completion releases what hangs on it. It cannot fail, and ignores what

@@ -1,5 +1,5 @@
 /* What records and rumors do to the table: table 3.2 of the design, row by row, is in
- * docs/internals/membership.md. */
+ * docs/reference/messages.md. */
 #include "node/swim/inner.h"
 
 #include <assert.h>

@@ -16,7 +16,7 @@
  *
  * The machine is told what happened and when, and answers with what to do. Nodes are named by
  * id_node_short(). Bad input is counted and ignored; nothing here fails, waits, or reads a clock.
- * Same seed, same events: same effects. docs/internals/membership.md has the rules and figures.
+ * Same seed, same events: same effects. docs/internals/protocol.md has the rules and figures.
  */
 #ifndef NODE_SWIM_SWIM_H
 #define NODE_SWIM_SWIM_H

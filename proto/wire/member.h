@@ -23,7 +23,7 @@ struct wire_versions {
     uint8_t max;
 };
 
-/* What a version changed is in docs/internals/messages.md. */
+/* What a version changed is in docs/reference/messages.md. */
 #define WIRE_VERSION_MIN 1
 #define WIRE_VERSION_MAX 6
 #define WIRE_VERSIONS    ((struct wire_versions){WIRE_VERSION_MIN, WIRE_VERSION_MAX})

@@ -7,7 +7,7 @@
  * lists belong to the message (wire_msg_fini()), and `struct wire_bytes` borrow from the bytes that
  * were decoded. 0 counts go with lists that may be NULL.
  *
- * The meaning of the fields: docs/internals/messages.md. */
+ * The meaning of the fields: docs/reference/messages.md. */
 #ifndef WIRE_MESSAGE_H
 #define WIRE_MESSAGE_H
 

@@ -4,7 +4,7 @@
  * a datagram's body is [gen, ver, mhash, shash, load or nil, message, …] (seal.h hides it from
  * strangers). Arrays may grow at their end: more elements than this version knows are skipped,
  * fewer leave the last fields zero; ids that it does not know are skipped and counted. Everything
- * else that is not as docs/internals/messages.md says refuses the message.
+ * else that is not as docs/reference/messages.md says refuses the message.
  *
  * Bytes are never given to a general unpacker: proto/base/cursor.h reads them. Pure. */
 #ifndef WIRE_WIRE_H

@@ -1,4 +1,4 @@
-/* What the checker remembers, and the truth of what ran. docs/internals/simulation.md lists what must hold.
+/* What the checker remembers, and the truth of what ran. docs/internals/testing.md lists what must hold.
  */
 #include "tests/sim/check_inner.h"
 #include "tests/sim/jobs.h"

@@ -1,4 +1,4 @@
-/* The state machine of one member in another's eyes, row by row, as docs/internals/membership.md has it. */
+/* The state machine of one member in another's eyes, row by row, as docs/reference/messages.md has it. */
 #include "solo.h"
 
 /* ---- nobody ------------------------------------------------------------------------------------

@@ -1,4 +1,4 @@
-/* A peer of our own making, written from docs/internals/messages.md with libsodium alone: it agrees with
+/* A peer of our own making, written from docs/internals/protocol.md with libsodium alone: it agrees with
  * link.c, and it sends what link.c never would. */
 #ifndef TESTS_PEER_H
 #define TESTS_PEER_H
