@@ -116,7 +116,7 @@ def test_what_sources_say_of_the_pages_is_there() -> None:
 def test_the_common_problems_quote_real_messages() -> None:
     sources = "".join(read(name) for name in FILES
                       if name.endswith(SOURCES) and name.startswith(("cli/", "node/", "proto/", "python/", "runner/")))
-    quoted = set(re.findall(r"^\| `([^`]+)`", read("docs/use/problems.md"), re.M))
+    quoted = set(re.findall(r"^### `([^`]+)`", read("docs/use/problems.md"), re.M))
     parts = {part.strip() for message in quoted - {"unrecognized arguments: --mesh"} for part in message.split("…")}
     assert parts and not [part for part in parts if part not in sources]
 

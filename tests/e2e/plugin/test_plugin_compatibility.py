@@ -83,7 +83,7 @@ def test_a_plugin(run: Run, node: Node, tmp_path: Path, name: str) -> None:
 
 
 def test_the_manual_has_each_plugin() -> None:
-    rows = " ".join(re.findall(r"^\| (.*?) \|", Path(ROOT, "docs/teams/plugins.md").read_text(), re.M))
+    rows = " ".join(re.findall(r"^\| (.*?) \|", Path(ROOT, "docs/teams/pytest.md").read_text(), re.M))
     assert len(CASES) == 25 and [name for name in CASES if name not in rows] == []
 
 
