@@ -1,4 +1,4 @@
-"""docs/operators/monitoring.md names every event that a node writes to its log, with its level, and no other."""
+"""docs/operators/monitoring.md names every log event of the level error, and only warnings that exist."""
 
 import glob
 import os
@@ -30,34 +30,25 @@ def written():
     return events
 
 
-def described():
-    """The same, of the table; and every row is whole."""
+def described(pattern):
+    """The events in the parts of the section "Log events" that match."""
     with open(os.path.join(ROOT, "docs", "operators", "monitoring.md"), encoding="utf-8") as file:
-        table = re.search(r"^\| event \| level \|.*?\n\n", file.read() + "\n\n", re.M | re.S)[0]
-    events = {}
-    for line in table.strip().splitlines()[2:]:
-        cells = [cell.strip() for cell in line.strip().strip("|").split("|")]
-        assert len(cells) == 4 and cells[2], line
-        names = re.findall(r"`(\w+)`", cells[0])
-        assert names and cells[0] == ", ".join(f"`{name}`" for name in names), line
-        for name in names:
-            assert name not in events, f"{name} is there twice"
-            events[name] = {level.strip() for level in cells[1].split(",")}
-    return events
+        section = file.read().split("\n## Log events\n")[1]
+    return re.findall(r"`(\w+)`", " ".join(re.findall(pattern, section, re.M)))
 
 
-def test_every_event_is_described_with_its_level():
-    events = written()
-    assert len(events) > 50, "the sources are read wrongly"
-    missing = sorted(set(events) - set(described()))
-    assert not missing, f"no row in docs/operators/monitoring.md: {missing}"
-    wrong = {event: levels for event, levels in described().items()
-             if event in events and events[event] != levels}
-    assert not wrong, f"other levels in docs/operators/monitoring.md: {wrong}"
+def written_at(level):
+    return {event for event, levels in written().items() if level in levels}
 
 
-def test_no_event_is_described_that_nobody_writes():
-    assert not sorted(set(described()) - set(written()))
+def test_the_table_has_every_error_once_with_a_remedy():
+    assert len(written()) > 50, "the sources are read wrongly"
+    assert sorted(described(r"^\| (`[^|]+) \| \w[^|]+ \|$")) == sorted(written_at("error"))
+
+
+def test_no_warning_is_described_that_nobody_writes():
+    warnings = set(described(r"^\* ([^:]+):"))
+    assert warnings and not warnings - written_at("warn")
 
 
 def test_events_are_words():

@@ -1,4 +1,4 @@
-"""docs/operators/security.md names every attack, and no other."""
+"""tests/attacks/README.md names every attack."""
 
 import os
 import re
@@ -8,7 +8,7 @@ ATTACKS = os.path.join(ROOT, "tests", "attacks")
 
 
 def words():
-    with open(os.path.join(ROOT, "docs", "operators", "security.md"), encoding="utf-8") as page:
+    with open(os.path.join(ATTACKS, "README.md"), encoding="utf-8") as page:
         return set(re.findall(r"`([a-z0-9/_.-]+)`", page.read()))
 
 

@@ -1,4 +1,4 @@
-# docs/operators/kubernetes.md explains these values.
+# docs/operators/clusters.md shows how to use the chart.
 
 # The image that the project's Dockerfile builds, in a registry of yours. Required.
 image: ""

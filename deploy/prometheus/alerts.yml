@@ -1,5 +1,35 @@
-# Alerts. docs/operators/monitoring.md says what to do about each metric.
+# Alerts. docs/operators/monitoring.md shows how to scrape the nodes.
 # Nodes and workers are one mesh: its jobs are named testmesh….
+#
+# Warning signs that have no alert (the names begin with testmesh_):
+#   evaluations_underreplicated or evaluations_unconfirmed stay above 0
+#       Replace the dead node, and stop no other one until both are 0 everywhere.
+#   mesh_members_incompatible, mesh_messages_refused_total
+#       Finish the upgrade.
+#   mesh_names_failed_total
+#       A name in --join does not exist.
+#   mesh_probes_failed_total, mesh_links_failed_total, mesh_queued_bytes or claims_unanswered_total grow
+#       The network loses packets, or machines are too busy to respond.
+#   mesh_local_health, mesh_pauses_total
+#       The machine is overloaded or was suspended. Reduce --slots.
+#   queue_lost_total, ownership_lost_total or replicas_replaced_total grow
+#       Nodes or runners die, or are out of reach.
+#   queue_modules stays above 0 beside free slots
+#       Projects are still being prepared. Check the environments.
+#   calls_waiting grows
+#       Raise --calls, or add nodes.
+#   environments_evicted_total grows
+#       Raise --envs-max-bytes.
+#   http_connections_evicted_total grows
+#       Raise --connections-max, or find the client that keeps connections open.
+#   commit_statuses_waiting grows
+#       The git host limits requests. See status_failed and status_waits in the log.
+#   store_blobs_needed_bytes nears the size of the disk
+#       Delete old assignments.
+#   replication_conflicts_total
+#       Two requests have one id. `testmesh mesh` names it.
+#   blobs_corrupt_total
+#       A disk corrupts data. See blob_corrupt in the log.
 groups:
   - name: testmesh
     rules:

@@ -4,7 +4,7 @@
 #     sbatch class.sbatch RESULTS CLASS [options of testmesh run]
 #
 # The folder RESULTS, which must not exist yet, gets marks.csv, feedback.zip and a backup of the node.
-# worker.sbatch must be in the same folder as this file. docs/operators/slurm.md has the details.
+# worker.sbatch must be in the same folder as this file. docs/operators/clusters.md has the details.
 #
 #SBATCH --job-name=testmesh-class
 #SBATCH --nodes=2 --ntasks-per-node=1 --cpus-per-task=4 --mem=6G --time=2:00:00

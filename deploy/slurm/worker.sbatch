@@ -3,7 +3,7 @@
 #
 #     sbatch --array=1-8 worker.sbatch HOST:PORT KEY_FILE [options of testmesh node]
 #
-# docs/operators/slurm.md has the details.
+# docs/operators/clusters.md has the details.
 #
 #SBATCH --job-name=testmesh-worker
 #SBATCH --nodes=1 --ntasks=1 --cpus-per-task=4 --mem=5G --time=2:00:00

@@ -95,8 +95,8 @@ def check_the_documented_fields(reader: Reader) -> None:
     routes = ("/stats", "/network", "/peers")
     stats, network, peers = responses = [reader.get(reader.addresses[0] + route) for route in routes]
     for route, response in zip(routes, responses):
-        table = section("docs/operators/monitoring.md", f"GET {route}")
-        assert fields(response) == set(re.findall(r"^\| `(\S+)` \| (\w+) \|", table, re.M))
+        example = section("docs/operators/monitoring.md", f"GET {route}").split("```json")[1].split("```")[0]
+        assert fields(response) == fields(json.loads(example))
     everyone = set(reader.addresses)
     assert {node["address"] for node in stats["nodes"]} == everyone
     assert all(sum(node[count] for node in stats["nodes"]) == stats["all"][count] for count in ("passed", "failed"))
