@@ -380,8 +380,8 @@ static int add_given(struct inspection *self, struct unpack *unpack, const json_
         return err->code;
     self->has_given = true;
     put_texts("format of the tests: ", json_object_get(found, "formats"), "; ", &self->given);
-    put_texts("your tests run in each project: ", json_object_get(found, "modules"), ", ",
-              &self->given);
+    put_texts("your tests run in each project: ",
+              json_object_get(json_object_get(tests, "given"), "modules"), ", ", &self->given);
     if (self->given.len == 0)
         buf_puts(&self->given, "warning: no file of your tests looks like a test module\n");
     return 0;

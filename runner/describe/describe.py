@@ -265,7 +265,7 @@ def name_formats(root, args):
         return clean({"refusal": mistake})
     modules = find_candidates(whole, pytest_settings(whole))[0]
     found = _survey.name_formats(root, {"modules": modules, "rows": rows, "settings_path": "testmesh.ini"})
-    return clean(dict(found, modules=modules))
+    return clean(found)
 
 
 def main(args):

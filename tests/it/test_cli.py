@@ -712,7 +712,7 @@ def test_inspect_says_what_is_understood_of_a_zip(tmp_path: pathlib.Path) -> Non
 
 def test_inspect_previews_a_class(tmp_path: pathlib.Path) -> None:
     files = {**{f"class/s{n}/calc.py": "" for n in range(3)}, "class/s3/report.pdf": "",
-             "tests/test_calc.py": "def test(): pass\n", "tests/testmesh.ini": "", "empty/helper.py": ""}
+             "tests/test.py": "def test(): pass\n", "tests/testmesh.ini": "", "empty/helper.py": ""}
     for name, text in files.items():
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / name).write_text(text)
@@ -722,7 +722,7 @@ def test_inspect_previews_a_class(tmp_path: pathlib.Path) -> None:
     assert done.returncode == 0 and len(lines) < 14 and "no tests found" not in done.stdout, done
     assert [line.split() for line in lines[3:5]] == [["s2", "1", "1", "0"], ["s3", "1", "0", "0"]]
     assert lines[-2].startswith("4 projects, 1 without Python files")
-    assert lines[-1] == "your tests run in each project: tests/test_calc.py"
+    assert lines[-1] == "your tests run in each project: tests/test.py"
     assert "no file of your tests looks like" in client(*words, str(tmp_path / "empty")).stdout
     assert client(*words, str(tmp_path / "nowhere")).returncode == 4
 
