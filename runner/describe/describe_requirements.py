@@ -4,6 +4,7 @@ find_requirements() tries the RULES in order, and the first source that exists w
 requirements files, and the package metadata. Includes are expanded, and `#line` marks record the origin of each line
 for messages. The text is still untrusted; describe_reader.py checks it afterwards.
 """
+import hashlib
 import os
 import re
 from typing import Any, Dict, Iterator, List, Optional, Set, Tuple
@@ -20,6 +21,7 @@ from describe_tools import TEST_NAMES
 
 INCLUDE_DEPTH = 8
 INCLUDE_FILES = 40
+GIVEN_PATHS = ".testmesh/given"  # the hashed paths of an instructor's files (runner/intake/reserved.h)
 
 TEST_GROUPS = TEST_NAMES + ("dev",)
 TEST_FILES = tuple(
@@ -424,9 +426,18 @@ def from_pylock(project: Project, lines: ListBuilder) -> Found:
     return "pylock.toml", "pylock.toml lists every version"
 
 
+def find_given_list(project: Project) -> Optional[str]:
+    """Returns an instructor's requirements.txt, which replaces the student's even from the folder of tests."""
+    given = project.read(GIVEN_PATHS)
+    if not given:
+        return None
+    names = filter(None, (project.find(folder + "requirements.txt") for folder in ("", "tests/", "test/")))
+    return next((name for name in names if hashlib.blake2b(name.encode(), digest_size=32).hexdigest() in given), None)
+
+
 def from_requirements_files(project: Project, lines: ListBuilder) -> Found:
-    tests = next(filter(None, map(project.find, TEST_FILES)), None)
-    base = next(filter(None, map(project.find, BASE_FILES)), None)
+    base = find_given_list(project) or next(filter(None, map(project.find, BASE_FILES)), None)
+    tests = next((name for name in map(project.find, TEST_FILES) if name and name != base), None)
     files = [name for name in (base, tests) if name]
     if not files:
         return None

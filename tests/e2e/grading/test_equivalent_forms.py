@@ -151,6 +151,14 @@ def test_an_instructor_may_name_a_plugin(node: Node, tmp_path: Path, naming: Fil
     assert column(document, "nota") == {"ana": 20}
 
 
+@pytest.mark.parametrize("is_zipped", [False, True])
+def test_the_instructors_requirements_replace_the_students(node: Node, tmp_path: Path, is_zipped: bool) -> None:
+    test = "import calc, importlib.util\ndef test_it(): assert not importlib.util.find_spec('pytest_randomly')"
+    document = run(node, pack(tmp_path / "class", {"ana/calc.py": "", "ana/requirements.txt": PACKAGES}, True),
+                   pack(tmp_path / "tests", {"test_a.py": test, "requirements.txt": ""}, is_zipped))
+    assert column(document, "nota") == {"ana": 20}
+
+
 def test_a_standard_name_is_imported_or_named(node: Node, tmp_path: Path) -> None:
     own = "def shout(text): return text.upper()\n"  # pytest itself imports `string`
     students = {"deep/a/string.py": own, "stray/a/string.py": own, "stray/b/random.py": "from random import seed",
