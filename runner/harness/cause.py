@@ -52,6 +52,8 @@ UNSET = r"(\w+) not found\. Declare it as envvar|Config '(\w+)' is missing|Envir
 GETENV = r"""(?:\b(\w+)["'\]]*(?:: ?\w+)? ?[=:] ?(?:\w+\()?(?:os\.)?)?""" \
          r"""(?:getenv|environ\.get)\(\s*["'](\w+)["']\s*\)(?! or)"""
 NAMES_SHOWN = 10
+# How the start of a file without the permission fails. 126 is the shell's exit code for it.
+NOT_EXECUTABLE = r"\b126 [=!]= 0\b|\b0 [=!]= 126\b|exit status 126\b|Permission denied: '\./|: Permission denied"
 
 # Signs that a module is generated, as patterns for a file's path and for its text. NAME stands for the module.
 GENERATED = (
@@ -126,9 +128,24 @@ class Causes:
             return hint_for_option(error) or self._hint_for_left_out(error) or self._hint_for_unlisted(error)
         path = error.filename if isinstance(error, FileNotFoundError) else None
         if not isinstance(path, str) or self._project_path(path) is None:
-            return self._hint_for_variables(error)
+            return self._hint_for_script(error) or self._hint_for_variables(error)
         return self._hint_for_file(error) or \
             "; the project does not contain it, and a file of tests that runs alone starts with a fresh copy"
+
+    def _hint_for_script(self, error: BaseException) -> str:
+        """Names the project's scripts that lack the permission to run, if the error looks like an attempt at that."""
+        found = []
+        try:
+            if not re.search(NOT_EXECUTABLE, str(error)):
+                return ""
+            for path in walk_files(self.root):
+                whole = os.path.join(self.root, path)
+                if os.path.isfile(whole) and not os.access(whole, os.X_OK):
+                    with open(whole, "rb") as file:
+                        found += [path] if file.read(2) == b"#!" else []
+        except Exception:  # a test may have replaced the functions for files
+            return ""
+        return "; not executable: %s (a setup command can run chmod +x)" % ", ".join(found[:3]) if found else ""
 
     def _hint_for_file(self, error: BaseException) -> str:
         """Names the project's files that have the name of a missing one, but lie in another folder."""

@@ -98,6 +98,13 @@ def test_a_file_of_another_module_is_a_matter_of_copies(jail):
     assert outside.endswith("'/nothing/there'")
 
 
+def test_a_script_that_is_not_executable_is_named(jail: Runner) -> None:
+    jail.write("hi.py", "#!/bin/sh\n")
+    result = jail.module("import subprocess\ndef test_shell(): assert subprocess.getstatusoutput('./hi.py')[0] == 0\n"
+                         "def test_direct(): subprocess.run('./hi.py')\ndef test_other(): assert 126 == 1")
+    assert ["not executable: hi.py (" in case["message"] for case in result["cases"]] == [True, True, False]
+
+
 UNLISTED = "; if bank comes from a package, list that package in a requirements.txt"
 NEAR = {
     ("src/app/bank.py",): "; it is in src/app",
