@@ -33,7 +33,7 @@
     {                                                                                              \
         .flag = "trust-tests", .type = OPT_BOOL,                                                   \
         .help = "Give marks even if the tests or the solution lack a package, your module "        \
-                "replaces the students', or everybody gets full marks",                            \
+                "replaces the students', your files seem misplaced, or everybody gets full marks", \
         .offset = offsetof(type_, trusts_tests)                                                    \
     }
 

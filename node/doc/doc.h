@@ -292,6 +292,9 @@ struct doc_plan {
     /* For each of them the version of the project's Python module that it displaces, or ""
      * (runner/intake/clashes.h). Empty without `doc_grading.has_evidence`. */
     struct doc_words replaced;
+    /* A sign that the instructor's files were written for another place, and its remedy
+     * (runner/intake/misplaced.h); or NULL. Both need `doc_grading.has_evidence`. */
+    const char *misplaced, *remedy;
     const struct doc_module *modules; /* in the order of pytest */
     const struct slices *slices; /* of each (parts.h); NULL: no file is divided. Needs `doc_req.rules` */
     size_t module_count;

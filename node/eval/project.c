@@ -261,8 +261,11 @@ static void tell_plan(struct project *project, const struct prepared *prepared, 
                                        .compared = prepared->compared.data},
                             .modules = modules,
                             .module_count = module_count};
-    if (grading_of(project) && grading_of(project)->has_evidence)
+    if (grading_of(project) && grading_of(project)->has_evidence) {
         plan.replaced = doc_words_of(&project->prepared->replaced);
+        plan.misplaced = project->prepared->misplaced;
+        plan.remedy = project->prepared->remedy;
+    }
     add_rules(project, prepared, notes, &plan);
     __attribute__((cleanup(divide_fini))) struct division division = {0};
     add_parts(project, prepared, notes, &division, &plan);

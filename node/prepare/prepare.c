@@ -185,6 +185,8 @@ static void forget_results(struct prepare_work *work)
     opt_list_fini(&self->replaced);
     opt_list_fini(&self->placed);
     mem_free_at(&self->lost_tests);
+    mem_free_at(&self->misplaced);
+    mem_free_at(&self->remedy);
     opt_list_fini(&work->below);
     opt_list_fini(&work->above);
     mem_free_at(&work->run);

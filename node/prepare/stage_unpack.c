@@ -9,6 +9,7 @@
 #include "node/prepare/units.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 
 #include <fcntl.h>
 #include <string.h>
@@ -53,6 +54,8 @@ static void read_clashes(struct prepare_work *work)
                      json_in_str(json_object_get(clashes, "replaced"), file, ""));
     }
     work->self.lost_tests = lost && !work->keeps_own ? mem_strdup(lost) : NULL;
+    work->self.misplaced = str_dup_or_null(json_in_str(clashes, "misplaced", NULL));
+    work->self.remedy = str_dup_or_null(json_in_str(clashes, "remedy", NULL));
 }
 
 static size_t count(const struct prepare_work *work) { return work->base.src ? 2 : 1; }

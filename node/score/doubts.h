@@ -53,6 +53,10 @@ void doubts_check_class(struct doubts *self);
 /* Checks for files of the instructor that replace submitted ones (doubts_files.c). */
 void doubts_check_files(struct doubts *self);
 
+/* Checks for tests that fail because of where the instructor's files are placed
+ * (doubts_misplaced.c). */
+void doubts_check_misplaced(struct doubts *self);
+
 /* Checks for runs of only a part of the tests, for runs without the hidden tests that disagree or
  * are lost, and for submitted files that could not be imported (doubts_runs.c). */
 void doubts_check_runs(struct doubts *self);

@@ -7,9 +7,11 @@
 
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 #include "runner/intake/bundle_walk.h"
 #include "runner/intake/given.h"
 #include "runner/intake/layout_internal.h"
+#include "runner/intake/misplaced.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -29,6 +31,9 @@ struct file_list {
     struct file *files; /* in the order of by_ending() */
     size_t count, capacity;
     const struct placement *placement; /* the rules that move a project's files; or NULL */
+    bool is_source;                    /* the current file is Python */
+    struct buf source;                 /* its beginning, if so */
+    struct misplaced_files places;
 };
 
 static bool cut_ending(char *text, const char *ending)
@@ -43,16 +48,19 @@ static bool cut_ending(char *text, const char *ending)
 static int begin_file(void *arg, const struct tar_item *item, struct err *err)
 {
     struct file_list *self = arg;
-    (void)item;
     (void)err;
+    self->is_source = str_ends_with(item->path, ".py");
+    buf_clear(&self->source);
     hash_init(&self->hashing);
     return 0;
 }
 
-static int hash_content(void *arg, const char *bytes, size_t len, struct err *err)
+static int read_content(void *arg, const char *bytes, size_t len, struct err *err)
 {
     struct file_list *self = arg;
     (void)err;
+    if (self->is_source && self->source.len < MISPLACED_SOURCE_MAX)
+        buf_append(&self->source, bytes, len);
     for (const char *end = bytes + len; bytes < end;) {
         const char *cr = memchr(bytes, '\r', (size_t)(end - bytes));
         hash_update(&self->hashing, bytes, (size_t)((cr ? cr : end) - bytes));
@@ -74,6 +82,7 @@ static int end_file(void *arg, const struct tar_item *item, struct err *err)
     file->is_python = cut_ending(file->key, "/__init__.py") || cut_ending(file->key, ".py");
     hash_update(&self->hashing, item->target, strlen(item->target));
     hash_final(&self->hashing, &file->content);
+    misplaced_add(&self->places, file->path, buf_str(&self->source));
     return 0;
 }
 
@@ -97,7 +106,7 @@ static int by_ending(const void *a, const void *b)
 
 static int file_list_read(struct file_list *self, int fd, struct err *err)
 {
-    static const struct bundle_visitor visitor = {begin_file, hash_content, end_file};
+    static const struct bundle_visitor visitor = {begin_file, read_content, end_file};
     int rc = bundle_walk(fd, &visitor, self, err);
     if (self->count > 0)
         qsort(self->files, self->count, sizeof *self->files, by_ending);
@@ -111,6 +120,8 @@ static void file_list_fini(struct file_list *self)
         free(self->files[i].key);
     }
     free(self->files);
+    buf_fini(&self->source);
+    misplaced_fini(&self->places);
 }
 
 static int compare_with_key(const void *ending, const void *file)
@@ -297,6 +308,7 @@ int clashes_write(struct json_out *json, int project_fd, int tests_fd,
     if (file_list_read(&project, project_fd, err) || file_list_read(&tests, tests_fd, err))
         return err->code;
     put_replacing(json, &project, &tests);
+    misplaced_write(json, &project.places, &tests.places);
     if (!placement_is_in_tests(placement))
         put_lost_tests(json, &project, &tests);
     return 0;

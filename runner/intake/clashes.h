@@ -18,6 +18,7 @@
  *     replacing   the paths of the instructor's files that clash
  *     replaced    for each that is imported in place of a project's module, that module's digest
  *     lost_tests  the project's test folder, if the instructor's namesake lacks some of its content
+ *     misplaced, remedy  see misplaced.h
  *
  * The descriptors are borrowed; `placement` may be NULL. Errors: ERR_CORRUPT, ERR_IO. */
 int clashes_write(struct json_out *json, int project_fd, int tests_fd,

@@ -119,6 +119,22 @@ def test_a_starter_file_in_a_folder_counts_if_the_tests_import_it(node: Node, mo
     assert marks(grade(node, STARTER_CLASS, tests={**tests, **more}))[0] == expected
 
 
+OPENS = "import calc\ndef test_n(): open('n.txt').close()\n"
+CLIMBS = {"lab/tests/test_n.py": "import pathlib\n"
+                                 "def test_n(): (pathlib.Path(__file__).parents[1] / 'n.txt').read_text()\n"}
+
+
+@pytest.mark.parametrize("tests, words, remedied", [
+    ({"tests/test_n.py": OPENS, "tests/n.txt": ""}, "placed at tests/n.txt",
+     {"grading/test_n.py": OPENS, "grading/n.txt": ""}),
+    (CLIMBS, "inside lab/", {**CLIMBS, "testmesh.ini": ""})], ids=["kept folder", "dropped folder"])
+def test_misplaced_files_give_no_marks_but_a_remedy(node: Node, tests: Files, words: str, remedied: Files) -> None:
+    students = {**CLASS, "ana/lab/n.txt": "", "rui/lab/n.txt": ""}
+    document = grade(node, students, tests=tests)
+    assert marks(document) == [None, None] and words in document["withheld"]
+    assert marks(grade(node, students, tests=remedied)) == [20, 20]
+
+
 LATE_IMPORT = {"calc.py": GOOD + "def mul(a, b): import yaml\n"}
 
 

@@ -119,6 +119,8 @@ static const struct {
     {"grading", "evidence", 6},
     {"grading", "listed", 6},
     {"plans", "replaced", 6},
+    {"plans", "misplaced", 6},
+    {"plans", "remedy", 6},
     {"details", "lacks", 6},
     {"req", "lasting", 6},
     {"projects", "lacks_access", 6},

@@ -162,6 +162,57 @@ static void notes_and_messages_count_only_in_new_evaluations(void **unused)
     expect("- missing-package!");
 }
 
+/* Gives a sign of misplaced files to each project whose letter is "m". */
+static void misplace(const char *letters)
+{
+    for (size_t p = 0; letters[p]; p++) {
+        course.works[p].plan.misplaced = letters[p] == 'm' ? "n.txt is elsewhere" : NULL;
+        course.works[p].plan.remedy = "Move it.";
+    }
+}
+
+static void misplaced_files_withhold_if_a_test_fails_wherever_they_are(void **unused)
+{
+    (void)unused;
+    CLASS("! !", NULL, ". F", ". F", ". .", "F .");
+    misplace("mmmm");
+    expect("10 10 20 10");
+    misplace("m---m");
+    expect("10 10 20 10");
+    misplace("mm--");
+    expect("- - - - misplaced!");
+    expect_warning("fails for 2 of 4 projects: n.txt is elsewhere. Move it.");
+    course.empty->is_pending = true;
+    expect("? ? ? ?");
+    course.req.hand_in.assignment = 1;
+    expect("10 10 20 10 misplaced");
+    POINTS({.what = "g"});
+    set_rule(0, 1, 1);
+    expect("20 20 20 0");
+    CLASS("!", NULL, "F", "F");
+    misplace("m-");
+    expect("0 0 misplaced");
+    CLASS("!", NULL, NULL);
+    misplace("m");
+    expect("misplaced");
+}
+
+static void a_solution_with_misplaced_files_decides_alone(void **unused)
+{
+    (void)unused;
+    CLASS("!", ".", "F", "F");
+    misplace("mmmm");
+    expect("0 0");
+    misplace("mmm-");
+    expect("- - misplaced!");
+    CLASS("!", "F", ".");
+    course.req.hand_in = (struct doc_hand_in){.assignment = 1, .student = 2};
+    misplace("--m");
+    expect("- misplaced! solution-fails");
+    course.grading.trusts_tests = true;
+    expect("20 misplaced solution-fails");
+}
+
 static void a_failure_names_the_module_that_it_lacks(void **unused)
 {
     (void)unused;
@@ -363,6 +414,8 @@ int main(void)
         cmocka_unit_test(projects_that_end_as_the_empty_one_get_no_mark),
         cmocka_unit_test(a_solution_that_loses_points_for_lack_of_a_package_withholds),
         cmocka_unit_test(notes_and_messages_count_only_in_new_evaluations),
+        cmocka_unit_test(misplaced_files_withhold_if_a_test_fails_wherever_they_are),
+        cmocka_unit_test(a_solution_with_misplaced_files_decides_alone),
         cmocka_unit_test(a_failure_names_the_module_that_it_lacks),
         cmocka_unit_test(an_import_of_the_tests_that_no_project_gets_past_withholds),
         cmocka_unit_test(with_a_solution_only_its_imports_count),
