@@ -16,7 +16,7 @@ static const struct opt_row rows[] = {
     VERB_NODE_ROW(struct logs_options),
     {.flag = "full",
      .type = OPT_BOOL,
-     .help = "Print the whole stored output, not only its beginning and end",
+     .help = "No effect: the whole stored output is always printed",
      .offset = offsetof(struct logs_options, full)},
     {.flag = "follow",
      .short_flag = 'f',

@@ -142,7 +142,8 @@ class Causes:
                 whole = os.path.join(self.root, path)
                 if os.path.isfile(whole) and not os.access(whole, os.X_OK):
                     with open(whole, "rb") as file:
-                        found += [path] if file.read(2) == b"#!" else []
+                        if file.read(2) == b"#!":
+                            found.append(path)
         except Exception:  # a test may have replaced the functions for files
             return ""
         return "; not executable: %s (a setup command can run chmod +x)" % ", ".join(found[:3]) if found else ""
