@@ -1,4 +1,4 @@
-/* Texts that are made from the option tables: shell completion, the manual page, docs/operators/options.md.
+/* Texts that are made from the option tables: shell completion, the manual page, docs/reference/options.md.
  */
 #include "cli/help.h"
 #include "proto/base/mem.h"
@@ -94,7 +94,7 @@ const struct cli_verb manual_verb = {.name = "manual",
 static const struct opt_table markdown_table = {
     .program = "testmesh options-markdown",
     .usage = "",
-    .about = "Prints the options of `testmesh node` as Markdown, for docs/operators/options.md.",
+    .about = "Prints the options of `testmesh node` as Markdown, for docs/reference/options.md.",
 };
 
 static int run_markdown(const void *options, const struct opt_list *operands,

@@ -69,16 +69,7 @@ def selected(expression):
 # ---- that they fit ----
 
 def test_every_metric_is_described():
-    told = set(re.findall(r"`(…?\w+)`", read("docs", "operators", "monitoring.md")))
-    ends = tuple(name[1:] for name in told if name.startswith("…"))
-    missing = [name for name in families() if name not in told and not name.endswith(ends)]
-    assert not missing, f"not in docs/operators/monitoring.md: {missing}"
-
-
-def test_no_metric_is_described_that_nobody_tells():
-    table = re.search(r"^\| metric \|.*?\n\n", read("docs", "operators", "monitoring.md"), re.M | re.S)[0]
-    names = set(re.findall(r"`((?:testmesh|process)_\w+)`", table)) - {"process_", "testmesh_draining"}
-    assert not names - set(families())
+    assert set(re.findall(r"^\| `(\w+)`", read("docs", "reference", "metrics.md"), re.M)) == set(families())
 
 
 @pytest.mark.parametrize("where", sorted(expressions()))

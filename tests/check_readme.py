@@ -1,4 +1,4 @@
-"""Commands and flags in the documentation exist, and its table of options is the program's."""
+"""Commands and flags in the documentation exist."""
 
 import glob
 import os
@@ -14,7 +14,6 @@ sys.path.insert(0, os.path.join(ROOT, "tests"))
 import picture  # noqa: E402
 
 PROGRAM = os.environ.get("TESTMESH_BIN") or os.path.join(ROOT, "build", "release", "testmesh")
-BEGIN, END = "<!-- options: made by `testmesh options-markdown` -->\n", "<!-- end of options -->"
 
 PAGES = sorted(glob.glob(os.path.join(ROOT, "docs", "**", "*.md"), recursive=True))
 
@@ -30,13 +29,6 @@ def read(name):
 def run(*words):
     return subprocess.run(words, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                           stderr=subprocess.PIPE, text=True, timeout=30, cwd=ROOT)
-
-
-def test_the_table_of_options_is_the_programs():
-    """To renew it: build/release/testmesh options-markdown, pasted between the two marks."""
-    text = read("docs/operators/options.md")
-    table = text[text.index(BEGIN) + len(BEGIN):text.index(END)]
-    assert table.strip() == run(PROGRAM, "options-markdown").stdout.strip()
 
 
 def code():

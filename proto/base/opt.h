@@ -1,7 +1,7 @@
 /* opt: options as rows of one table.
  *
  * A program describes each option once: flag, environment name, configuration key, type, bounds,
- * default, help. Parsing, validation, `--help`, shell completion and docs/operators/options.md come from
+ * default, help. Parsing, validation, `--help`, shell completion and docs/reference/options.md come from
  * those rows. A value is taken from the first place that gives one: flags, environment,
  * configuration file, default. What cannot be read is refused with words that name the place:
  *

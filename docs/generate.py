@@ -1,0 +1,212 @@
+#!/usr/bin/env python3
+"""Writes the generated pages of docs/reference. tests/check_reference.py fails if they are stale.
+
+    python3 docs/generate.py build/release/testmesh
+"""
+from __future__ import annotations
+
+import json
+import re
+import subprocess
+import sys
+from pathlib import Path
+from typing import Any, Dict, Iterable, Iterator
+
+ROOT = Path(__file__).resolve().parent.parent
+REFERENCE = ROOT / "docs" / "reference"
+STRING = r'"(?:[^"\\]|\\.)*"'  # a literal of C
+LIMITS = {"minimum": "at least {}", "maximum": "at most {}", "maxLength": "length up to {}",
+          "maxItems": "up to {} items", "maxProperties": "up to {} keys"}
+TOKENS = {"operator": "the operator token", "account": "the token of an account", "link": "a student's link"}
+METRICS = {"metrics": "Node", "metrics_work": "Evaluations, environments and the store", "metrics_mesh": "Mesh",
+           "metrics_http": "HTTP", "metrics_process": "Process and disk", "metrics_calls": "Scripts"}
+
+Json = Dict[str, Any]
+Blocks = Iterator[str]  # the headings, paragraphs, lists and tables of a page
+
+
+def escape(text: str) -> str:
+    """Escapes the characters that Markdown would interpret, except in code spans."""
+    return re.sub(r"(`[^`]*`)|[*<$]", lambda found: found[1] or "\\" + found[0], text)
+
+
+def table(titles: str, rows: Iterable[Iterable[str]]) -> str:
+    lines = [titles.split(), ["---"] * len(titles.split()), *rows]
+    return "\n".join("| " + " | ".join(escape(cell).replace("|", r"\|") for cell in line) + " |" for line in lines)
+
+
+def link(heading: str) -> str:
+    return "[{}](#{})".format(heading, re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-"))
+
+
+def unquote(literals: str) -> str:
+    """The text of adjacent string literals of C; empty for NULL."""
+    return "".join(json.loads(literal) for literal in re.findall(STRING, literals))
+
+
+def run(*command: str) -> str:
+    """The empty environment keeps the caller's settings and terminal out of the output."""
+    return subprocess.check_output(command, env={}, stdin=subprocess.DEVNULL, encoding="utf-8").strip()
+
+
+def commands(program: str) -> Blocks:
+    yield "# Commands"
+    yield "`testmesh help COMMAND` prints these texts. [Command line](../use/cli.md) introduces the client."
+    names = []
+    for group, lines in re.findall(r"^(\w[^(\n]*).*\n((?:  .*\n)+)", run(program, "help"), re.M):
+        rows = [line.split(None, 1) for line in lines.splitlines()]
+        names += [name for name, _ in rows]
+        yield f"**{group.strip()}**"
+        yield "\n".join(f"* {link(name)}: {summary}" for name, summary in rows)
+    for name in names:
+        yield f"## {name}"
+        text = run(program, "help", name)
+        yield "See [Options of a node](options.md)." if name == "node" else f"```text\n{text}\n```"
+        for subcommand in re.findall(r"^  (\S+)", text.partition("Subcommands:")[2].split("\n\n")[0], re.M):
+            yield f"### {name} {subcommand}"
+            yield f"```text\n{run(program, 'help', name, subcommand)}\n```"
+
+
+def options(program: str) -> Blocks:
+    yield "# Options of a node"
+    yield "You can set an option of `testmesh node` in three ways, in this order of precedence:"
+    yield ("1. a flag: `testmesh node --slots 4`\n2. an environment variable: `TESTMESH_SLOTS=4`\n"
+           "3. a line in the file that `--config` names: `slots = 4`")
+    yield ("Write sizes as 64K, 512M or 2G, and times as 250ms, 90s, 5m, 2h or 30d. "
+           "[Operations](../operators/operations.md) shows how to run a node.")
+    head, *groups = re.split(r"\n\| \*\*(.+)\*\*.*", run(program, "options-markdown"))
+    for title, rows in zip(groups[::2], groups[1::2]):
+        yield f"## {title}"
+        yield head + rows
+
+
+def type_of(schema: Json) -> str:
+    if "$ref" in schema:
+        return link(schema["$ref"].split("/")[-1])
+    if "enum" in schema or "const" in schema:
+        return ", ".join(f"`{json.dumps(value)}`" for value in schema.get("enum") or [schema["const"]])
+    if "items" in schema:
+        return "list of " + type_of(schema["items"])
+    if isinstance(schema.get("additionalProperties"), dict):
+        return "map of " + type_of(schema["additionalProperties"])
+    if "type" not in schema:
+        return (" and ".join(map(type_of, schema.get("allOf", []))) or
+                " or ".join(map(type_of, schema.get("oneOf", []))) or "any")
+    kind = schema["type"] if isinstance(schema["type"], str) else " or ".join(schema["type"])
+    return kind.replace("string", {"binary": "file", "date-time": "time"}.get(schema.get("format", ""), "string"))
+
+
+def field(name: str, schema: Json, is_required: bool) -> list[str]:
+    notes = ["required"] * is_required + [text.format(schema[key]) for key, text in LIMITS.items() if schema.get(key)]
+    if "default" in schema:
+        notes.append(f"default `{json.dumps(schema['default'])}`")
+    meaning, limits = schema.get("description", "").rstrip("."), ", ".join(notes)
+    return [f"`{name}`", type_of(schema), f"{meaning} ({limits})" if meaning and limits else meaning or limits]
+
+
+def fields(schema: Json, is_request: bool, path: str = "") -> Iterator[list[str]]:
+    """A row for each field, and for nested fields with paths such as `nodes[].address`."""
+    for name, inner in schema.get("properties", {}).items():
+        yield field(f"{path}.{name}".lstrip("."), inner, is_request and name in schema.get("required", []))
+        yield from fields(inner, is_request, f"{path}.{name}")
+    for key, suffix in ("items", "[]"), ("additionalProperties", ".*"):
+        if isinstance(schema.get(key), dict):
+            yield from fields(schema[key], is_request, path + suffix)
+    for part in schema.get("allOf", []):
+        yield from fields(part, is_request, path)
+
+
+def body(title: str, message: Json, is_request: bool) -> Blocks:
+    schemas = {media: value["schema"] for media, value in message.get("content", {}).items()}
+    forms = ", ".join(type_of(schema) if schema.keys() & {"$ref", "allOf"} else f"`{media}`"
+                      for media, schema in schemas.items())
+    meaning = escape(message.get("description", "").rstrip("."))
+    yield f"**{title}:** " + (f"{meaning} ({forms})." if meaning and forms else f"{meaning or forms}.")
+    rows = {row[0]: row for schema in schemas.values() for row in fields(schema, is_request)}
+    if rows:
+        yield table("Field Type Meaning", rows.values())
+
+
+def route(operation: Json, request_bodies: Json) -> Blocks:
+    yield escape(f"{operation['summary']}. {operation.get('description', '')}".strip())
+    yield from (f"Needs {TOKENS[name]}." for scheme in operation.get("security", []) for name in scheme)
+    rows = [field(f"?{each['name']}=" if each["in"] == "query" else f"{each['name']}:", {**each["schema"], **each},
+                  each.get("required", False)) for each in operation.get("parameters", []) if each["in"] != "path"]
+    if rows:
+        yield table("Parameter Type Meaning", rows)
+    if request := operation.get("requestBody"):
+        yield from body("Request", request_bodies.get(request.get("$ref", "").split("/")[-1], request), True)
+    for status, response in operation["responses"].items():
+        if "application/problem+json" not in response.get("content", {}):
+            yield from body(status.replace("default", "Otherwise"), response, False)
+
+
+def api() -> Blocks:
+    document = json.loads((ROOT / "docs/openapi.json").read_bytes())
+    routes = {f"{method.upper()} {path}": operation for path, item in document["paths"].items()
+              for method, operation in item.items() if method != "parameters"}
+    yield "# Routes and fields"
+    yield ("This page shows [openapi.json](../openapi.json). [HTTP API](../use/api.md) has examples, and "
+           "[Errors](errors.md) lists the codes of refusals.")
+    yield escape(document["info"]["description"])
+    yield "## Routes"
+    yield table("Route Purpose", ([link(name), operation["summary"]] for name, operation in routes.items()))
+    for name, operation in routes.items():
+        yield f"### {name}"
+        yield from route(operation, document["components"]["requestBodies"])
+    yield "## Objects"
+    requests = json.dumps([operation.get("requestBody") for operation in routes.values()])
+    for name, schema in sorted(document["components"]["schemas"].items()):
+        yield f"### {name}"
+        if text := schema.get("description"):
+            yield escape(text[0].upper() + text[1:].rstrip(".") + ".")
+        rows = list(fields(schema, f'/schemas/{name}"' in requests))
+        yield table("Field Type Meaning", rows) if rows else f"Type: {type_of(schema)}."
+
+
+def errors() -> Blocks:
+    yield "# Errors"
+    yield ("The API reports an error as a [problem document](api.md#problem). Its `code` never changes, so programs "
+           "can depend on it. `GET /problems/CODE` explains one code.")
+    _, *groups = re.split(r"/\* ---- (.+) ---- \*/", (ROOT / "node/http/problems.tbl").read_text("utf-8"))
+    for index, (title, text) in enumerate(zip(groups[::2], groups[1::2])):
+        rows = re.findall(rf'^PROBLEM\("(.+?)",\s*(\d+),\s*({STRING}),((?:\s*{STRING})*)', text, re.M)
+        assert len(rows) == text.count("PROBLEM("), f"cannot read a row of problems.tbl under {title!r}"
+        yield "## " + (title[0].upper() + title[1:].split(",")[0] if index else "General")
+        yield table("Code Status Meaning", ([f"`{code}`", status, f"{unquote(meaning)}. {unquote(hint)}".strip()]
+                                            for code, status, meaning, hint in rows))
+
+
+def families(source: str) -> Iterator[list[str]]:
+    """The metrics of a C file. A running node would omit the labels of metrics that have no samples yet."""
+    start = rf'(?i)_(counter|gauge|histogram|reasons)(?:\(\s*out)?,\s*"(\w+)",((?:\s*{STRING})+)'
+    parts = re.split(start, source)
+    for kind, name, text, rest in zip(parts[1::4], parts[2::4], parts[3::4], parts[4::4]):
+        samples = rest.split("\n}")[0]
+        labels = re.findall(r'\{"(\w+)",' if "exposition_labels" in samples else r'(?:^,\s*|_LABEL\()"(\w+)"', samples)
+        if kind == "reasons":  # put_reasons() of metrics_http.c
+            kind, labels = "counter", ["reason"]
+        yield [f"`{name}`", kind.lower(), ", ".join(f"`{label}`" for label in dict.fromkeys(labels)), unquote(text)]
+
+
+def metrics() -> Blocks:
+    yield "# Metrics"
+    yield ("`GET /metrics` returns these metrics of one node, in the Prometheus text format. "
+           "[Monitoring](../operators/monitoring.md) shows how to collect them.")
+    for path in sorted(ROOT.glob("node/**/metrics*.c"), key=lambda path: list(METRICS).index(path.stem)):
+        yield f"## {METRICS[path.stem]}"
+        yield table("Metric Type Labels Meaning", families(path.read_text("utf-8")))
+
+
+def pages(program: str) -> dict[Path, str]:
+    blocks = {"commands": commands(program), "options": options(program), "api": api(), "errors": errors(),
+              "metrics": metrics()}
+    notice = "<!-- Written by docs/generate.py. Do not edit. -->"
+    return {REFERENCE / f"{name}.md": "\n\n".join([notice, *page]) + "\n" for name, page in blocks.items()}
+
+
+if __name__ == "__main__":
+    if len(sys.argv) != 2 or not Path(sys.argv[1]).is_file():
+        sys.exit(__doc__)
+    for target, content in pages(str(Path(sys.argv[1]).resolve())).items():
+        target.write_text(content, "utf-8")
