@@ -17,6 +17,7 @@ from node import HANG_S, ROOT, environment, wait_for
 pytestmark = [pytest.mark.harmless, pytest.mark.skipif(bool(gitserver.missing()), reason=str(gitserver.missing()))]
 
 ID = re.compile(r'(?<=^\{"id":")\d+')
+CONTINUATION = re.compile(r'\\\n +|(?<=[,…])\n +(?="[^"]*":\S)')  # of a command, or of compact JSON
 CURL = 'curl() { command curl -sS --noproxy "*" ${HEADER:+-H "@$HEADER"} "$@"; }\n'
 
 
@@ -48,7 +49,7 @@ class Reader:
 
     def follow(self, heading: str) -> None:
         """Compares the transcripts of a README section, in which commands and JSON continue on indented lines."""
-        steps = transcript.commands(re.sub(r"(\\|(?<=[,…]))\n +", "", section("README.md", heading)))
+        steps = transcript.commands(CONTINUATION.sub("", section("README.md", heading)))
         assert steps
         for written, shown in steps:
             command = written
