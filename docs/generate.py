@@ -135,7 +135,9 @@ def route(operation: Json, request_bodies: Json) -> Blocks:
     if rows:
         yield table("Parameter Type Meaning", rows)
     if request := operation.get("requestBody"):
-        yield from body("Request", request_bodies.get(request.get("$ref", "").split("/")[-1], request), True)
+        if "$ref" in request:
+            request = request_bodies[request["$ref"].split("/")[-1]]
+        yield from body("Request", request, True)
     for status, response in operation["responses"].items():
         if "application/problem+json" not in response.get("content", {}):
             yield from body(status.replace("default", "Otherwise"), response, False)
