@@ -40,4 +40,4 @@ def run(arguments: list[str]) -> float:
     parser.add_argument("--rounds", type=int, default=1)
     parser.add_argument("--slots", type=int, default=2)
     options = parser.parse_args(arguments)
-    return made.compare(class_of(options.projects), 2, options.rounds, ["--slots", str(options.slots)])
+    return made.compare([class_of(options.projects)] * (options.rounds + 1), 2, ["--slots", str(options.slots)])

@@ -1,4 +1,7 @@
-"""A class with the tests of an instructor, against plain pytest with these tests in each folder, two at a time."""
+"""A class with the tests of an instructor, against plain pytest with these tests in each folder, two at a time.
+
+Every round has new projects, so neither side has prepared or compiled them.
+"""
 from __future__ import annotations
 
 import argparse
@@ -6,8 +9,8 @@ import argparse
 import made
 import zips
 
-ABOUT = "120 students, five files of instructor's tests, two thirds fail one / plain pytest, two at a time"
-GOAL = 1.3
+ABOUT = "120 new students, five files of instructor's tests, two thirds fail one / plain pytest, two at a time"
+GOAL = 0.5
 
 TASKS = range(5)
 TESTS = {f"tests/test_task{task}.py": f"import tasks\n\n\ndef test_answer():\n    assert tasks.ANSWERS[{task}]\n\n\n"
@@ -22,7 +25,6 @@ def project_of(student: int) -> made.Files:
 def run(arguments: list[str]) -> float:
     parser = argparse.ArgumentParser(prog="bench/run graded", description=__doc__)
     parser.add_argument("--students", type=int, default=120)
-    parser.add_argument("--rounds", type=int, default=1)
+    parser.add_argument("--rounds", type=int, default=3)
     options = parser.parse_args(arguments)
-    projects = {f"s{student:03}": project_of(student) for student in range(options.students)}
-    return made.compare(projects, 2, options.rounds, ["--slots", "2"], TESTS)
+    return made.compare(made.make_classes(project_of, options.students, options.rounds), 2, ["--slots", "2"], TESTS)

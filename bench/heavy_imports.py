@@ -70,4 +70,4 @@ def run(arguments: list[str]) -> float:
     parser.add_argument("--rounds", type=int, default=1)
     options = parser.parse_args(arguments)
     projects = {f"s{student:03}": project_of(student) for student in range(options.students)}
-    return made.compare(projects, 2, options.rounds, ["--slots", "2"], TESTS, PACKAGES)
+    return made.compare([projects] * (options.rounds + 1), 2, ["--slots", "2"], TESTS, PACKAGES)

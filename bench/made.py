@@ -6,6 +6,7 @@ sandbox and nothing to record.
 from __future__ import annotations
 
 import concurrent.futures
+import itertools
 import os
 import re
 import statistics
@@ -23,6 +24,7 @@ import zips  # noqa: E402
 from node import Node  # noqa: E402
 
 Files = Mapping[str, str]  # the texts of one project by their paths
+Projects = Mapping[str, Files]  # by name
 Counts = Dict[str, Dict[str, int]]  # by project and outcome
 Side = Callable[[], Tuple[float, Counts]]  # runs everything once; gives seconds and outcomes
 
@@ -30,6 +32,7 @@ Side = Callable[[], Tuple[float, Counts]]  # runs everything once; gives seconds
 PYTEST = ["-m", "pytest", "-q", "--continue-on-collection-errors"]
 SUMMARY = re.compile(r"(\d+) (passed|failed|error)s?\b")
 LIMIT_S = 900
+WARM_UP_PROJECTS = 6
 
 
 def evaluate(node: Node, data: bytes, tests: Files | None = None,
@@ -92,18 +95,34 @@ def measure(sides: Mapping[str, Side], rounds: int) -> dict[str, float]:
     return {name: statistics.median(values) for name, values in times.items()}
 
 
-def compare(projects: Mapping[str, Files], width: int, rounds: int, options: List[str],
-            tests: Files | None = None, packages: Sequence[str] = ()) -> float:
-    """The time of a node with `options` over that of plain pytest, `width` projects at a time. `tests` are
-    those of an instructor."""
+def pin(projects: Projects, packages: Sequence[str]) -> Projects:
     requirements = "\n".join([plain_venv.PYTEST, *packages, ""])
-    pinned = {name: {"requirements.txt": requirements, **files} for name, files in projects.items()}
-    data = zips.of_files({f"{name}/{path}": text for name, files in pinned.items() for path, text in files.items()})
+    return {name: {"requirements.txt": requirements, **files} for name, files in projects.items()}
+
+
+def pack(projects: Projects) -> bytes:
+    return zips.of_files({f"{name}/{path}": text for name, files in projects.items() for path, text in files.items()})
+
+
+def make_classes(project_of: Callable[[int], Files], count: int, rounds: int) -> list[Projects]:
+    """A small class for the warm-up, and one of `count` projects for each round. No number occurs twice."""
+    numbers = itertools.count()
+    return [{f"s{number:03}": project_of(number) for number in itertools.islice(numbers, size)}
+            for size in [min(count, WARM_UP_PROJECTS)] + [count] * rounds]
+
+
+def compare(classes: Sequence[Projects], width: int, options: List[str],
+            tests: Files | None = None, packages: Sequence[str] = ()) -> float:
+    """The time of a node with `options` over that of plain pytest, `width` projects at a time. `classes` has the
+    projects of the warm-up and of each round; both sides keep their caches of a project that occurs again. `tests` are
+    those of an instructor."""
+    pinned = [pin(projects, packages) for projects in classes]
+    uploads, names = map(pack, pinned), map(sorted, pinned)
     with plain_venv.made(packages) as (folder, python):
         os.chmod(folder, 0o755)
-        write(f"{folder}/plain", {name: {**files, **(tests or {})} for name, files in pinned.items()})
+        write(f"{folder}/plain", {name: {**files, **(tests or {})} for each in pinned for name, files in each.items()})
         # The interpreter itself: a version manager's script would cost each start some 30 ms.
         with Node(f"{folder}/node", "--python", sys.executable, *options) as node:
-            best = measure({"node": lambda: evaluate(node, data, tests),
-                            "pytest": lambda: run_plain(python, f"{folder}/plain", sorted(pinned), width)}, rounds)
+            best = measure({"node": lambda: evaluate(node, next(uploads), tests),
+                            "pytest": lambda: run_plain(python, f"{folder}/plain", next(names), width)}, len(pinned) - 1)
     return best["node"] / best["pytest"]

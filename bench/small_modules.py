@@ -21,5 +21,5 @@ def run(arguments: list[str]) -> dict[str, tuple[float, float]]:
     options = parser.parse_args(arguments)
     modules = {f"test_{number:05}": zips.passing(1) for number in range(options.modules)}
     files = {f"tests/{name}.py": text for name, text in modules.items()}
-    ratio = made.compare({"small": files}, 1, options.rounds, ["--slots", str(options.slots)])
+    ratio = made.compare([{"small": files}] * (options.rounds + 1), 1, ["--slots", str(options.slots)])
     return {f"{options.modules} modules": (ratio, GOAL if options.modules < MANY else GOAL_OF_MANY)}
