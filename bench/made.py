@@ -124,5 +124,6 @@ def compare(classes: Sequence[Projects], width: int, options: List[str],
         # The interpreter itself: a version manager's script would cost each start some 30 ms.
         with Node(f"{folder}/node", "--python", sys.executable, *options) as node:
             best = measure({"node": lambda: evaluate(node, next(uploads), tests),
-                            "pytest": lambda: run_plain(python, f"{folder}/plain", next(names), width)}, len(pinned) - 1)
+                            "pytest": lambda: run_plain(python, f"{folder}/plain", next(names), width)},
+                           len(classes) - 1)
     return best["node"] / best["pytest"]

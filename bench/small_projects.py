@@ -23,7 +23,8 @@ def project_of(number: int) -> made.Files:
         if number % 3 == 0 and module == number // 3 % MODULES:
             expected[-1] += 1
         files[f"tests/test_part{module}.py"] = "from shift import shift\n" + "".join(
-            f"\n\ndef test_{value}():\n    assert shift({value}) == {result}\n" for value, result in enumerate(expected))
+            f"\n\ndef test_{value}():\n    assert shift({value}) == {result}\n"
+            for value, result in enumerate(expected))
     return files
 
 
