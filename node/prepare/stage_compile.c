@@ -18,11 +18,10 @@
 /* Below this size, a job of its own costs more than compiling in each process. */
 #define COMPILED_MIN_BYTES (24u << 10)
 
-/* A project is compiled if it is large or gets an instructor's tests. A stress test never is. */
+/* A project is compiled if it is large; an instructor's tests count. A stress test never is. */
 static size_t count(const struct prepare_work *work)
 {
-    return !work->is_search &&
-           (work->given_count > 0 || work->self.describe.python_bytes >= COMPILED_MIN_BYTES);
+    return !work->is_search && work->self.describe.python_bytes >= COMPILED_MIN_BYTES;
 }
 
 static size_t count_if_patched(const struct prepare_work *work)

@@ -70,3 +70,11 @@ def test_a_project_cannot_bring_a_pack(node):
     pack = blake2b(pack).digest() + pack
     test = "import lib\n\n\ndef test_value():\n    assert lib.value() == 7004\n"
     assert passed(node, "brings", {"lib.py": source, "test_lib.py": test, ".testmesh-codes": pack}) == 1
+
+
+def test_only_a_large_hand_in_is_compiled_ahead(node):
+    test = "import glob\ndef test():\n    assert glob.glob('__pycache__/unused.*')\n"
+    field = ("tests", "tests.zip", "application/zip", zips.of_files({"tests/test_a.py": test}))
+    students = zips.of_files({"small/unused.py": "A = 1\n", "large/unused.py": library(1)})
+    projects = node.wait_done(node.submit(students, fields=[field]))["projects"]
+    assert {name: project["passed"] for name, project in projects.items()} == {"small": 0, "large": 1}

@@ -16,9 +16,14 @@ ENV = "envs/" + "?" * 64
 PYTEST = ENV + "/lib/*/site-packages/_pytest/"
 
 
-def mark_class(node: Node) -> None:
-    projects = node.evaluation(damage.grade(node))["projects"]
+def mark_class(node: Node, tests: str = damage.TESTS) -> None:
+    projects = node.evaluation(damage.grade(node, tests))["projects"]
     assert {name: project["nota"] for name, project in projects.items()} == damage.MARKS
+
+
+def mark_compiled(node: Node) -> None:
+    """A small project is not compiled ahead."""
+    mark_class(node, damage.TESTS + "# " + "x" * 30_000 + "\n")
 
 
 def run_project(node: Node) -> None:
@@ -43,7 +48,7 @@ def mark_clashing(node: Node) -> None:
 # The files of each kind, an evaluation that uses them, and the way of damage that runs outside of --full.
 KINDS: dict[str, tuple[str, Callable[[Node], None], str]] = {
     "source": ("cache/*/src/steps.py", mark_class, "changed"),
-    "byte-code": ("cache/*/pyc-*/__pycache__/*.pyc", mark_class, "truncated"),
+    "byte-code": ("cache/*/pyc-*/__pycache__/*.pyc", mark_compiled, "truncated"),
     "description": ("cache/*/describe-*.json", mark_class, "changed"),
     "tree-manifest": ("cache/*/src.manifest", mark_class, "removed"),
     "settings": ("cache/*/settings/*", run_project, "removed"),
