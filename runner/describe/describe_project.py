@@ -125,12 +125,12 @@ class Project:
 
     def ini(self, name: str) -> Optional[Dict[str, Dict[str, Any]]]:
         """Returns the sections of an INI file, or None if it is missing or invalid."""
-        parser = configparser.RawConfigParser(strict=False, allow_no_value=True, delimiters=("=", ":"),
-                                              comment_prefixes=("#", ";"))
-        parser.optionxform = str  # type: ignore[assignment,method-assign]
         text = self.read(name)
         if text is None:
             return None
+        parser = configparser.RawConfigParser(strict=False, allow_no_value=True, delimiters=("=", ":"),
+                                              comment_prefixes=("#", ";"))
+        parser.optionxform = str  # type: ignore[assignment,method-assign]
         try:
             parser.read_string(text)
         except INPUT_ERRORS as error:
@@ -139,6 +139,9 @@ class Project:
         return {section: dict(parser.items(section)) for section in parser.sections()}
 
     def exists(self, name: str) -> bool:
+        # Most names are absent, which one system call shows. resolve() needs one for each folder of the path.
+        if isinstance(name, str) and ".." not in name and not os.path.lexists(self.root + "/" + name.partition("/")[0]):
+            return False
         path = self.resolve(name)
         return path is not None and os.path.isfile(path)
 

@@ -102,9 +102,10 @@ def load_archive(name):
     return importlib.import_module(name)
 
 
-def read_archive(name):
-    """Reads its modules for every later load_archive() in a fork of this process, which itself does not show them."""
-    load_archive(name)
+def read_archive(name, warm=lambda module: None):
+    """Reads its modules for every later load_archive() in a fork of this process, which itself does not show them.
+    `warm` is called with the module while it can still import others."""
+    warm(load_archive(name))
     place = sys.path.pop(0)
     for other, module in list(sys.modules.items()):
         if (getattr(module, "__file__", None) or "").startswith(place):
@@ -163,8 +164,8 @@ def load_plugin(parts, will_serve):
     parts["standard_names"] = load("standard_names", source=parts["source"], started=STARTED)
     parts["given"] = load("given", late=load("late"), tampering=load("tampering"), **parts)
     parts["given"].load_whole = lambda: load("complete_run", late=parts["given"].late, **parts)
-    load("plugin_scan").install_filter([parts[name] for name in ("plugin", "ending", "together", "given", "seeds")],
-                                       will_serve)
+    with_plugins = ("plugin", "ending", "together", "given", "seeds", "titles", "own_plugins", "standard_names")
+    load("plugin_scan").install_filter([parts[name] for name in with_plugins], will_serve)
     load("excerpt").parse_less()
     load("rewritten").offer()
     if will_serve:
@@ -355,7 +356,7 @@ class Server:
 
     def start(self, job, fds):
         if job["kind"] == "describe" and not READ:
-            read_archive("describe")
+            read_archive("describe_sample", lambda module: module.describe_sample(job["temp"] or "/tmp"))
         if job["kind"] == "describe" and SURVEY not in READ and self.parts["payload"].reads_given(job):
             read_archive(SURVEY)
         for name in FOR_MIRRORS if job["asked"]["is_mirror"] and not BUILT else ():
