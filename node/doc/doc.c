@@ -314,7 +314,11 @@ static void join_seal(struct doc *self, const struct doc_seal *seal, unsigned *c
         join_source(self, &copy->sources[i], changed);
     for (size_t i = 0; i < copy->plan_count; i++)
         join_plan(self, &copy->plans[i], changed);
-    doc_join_recs(self, copy->vec, copy->vec_count, changed);
+    for (size_t i = 0; i < copy->vec_count; i++) {
+        const struct doc_rec *known = doc_result(self, vec[i].p, vec[i].m);
+        if (!known || known->dig != vec[i].dig) /* nearly all are known, and need no second hash */
+            doc_join_recs(self, &vec[i], 1, changed);
+    }
     if (self->seal && doc_seals_conflict(copy, self->seal))
         join_conflicts(self, DOC_TWO_RESULTS, changed);
     if (self->seal && doc_compare_seals(copy, self->seal) <= 0) {

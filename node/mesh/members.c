@@ -226,6 +226,8 @@ void members_link_down(struct mesh *self, const struct mesh_event *event)
         doubt(self, event->peer);
     step_own(self, (struct own_event){.kind = OWN_LINK_DOWN, .peer = event->peer});
     step_sync(self, (struct sync_event){.kind = SYNC_LINK_DOWN, .peer = event->peer});
+    if (event->link_end != MESH_LINK_BYE)
+        step_sync(self, (struct sync_event){.kind = SYNC_DOUBT, .peer = event->peer});
     submit_peer_lost(self, event->peer);
     copies_link_down(self, event->peer, event->link_end == MESH_LINK_LOST);
 }

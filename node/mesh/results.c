@@ -156,8 +156,6 @@ static bool fetch_evidence(struct mesh *self, const struct results_incoming *fro
     }
     if (missing.count == 0)
         return false;
-    if (is_being_fetched(self, &from->ending.work)) /* The message is a repetition. */
-        return true;
     struct results_incoming *incoming = mem_dup(from, sizeof *from);
     delta_copy(delta, &incoming->delta);
     struct pending_blobs wanted = {
@@ -187,6 +185,8 @@ void results_receive(struct mesh *self, uint64_t peer, const struct wire_result 
         cancel_if_other_commit(self, &incoming.delta, &incoming.ending);
         if (own_is_active(self->own, eval, NULL))
             ending_confirm(self, peer, &incoming.ending);
+    } else if (is_being_fetched(self, &result->ending.work)) {
+        return; /* Repetitions must be cheap: a leader that is behind gets many of them. */
     } else if (delta_decode((const char *)result->delta.data, result->delta.len, &incoming.delta,
                             &err) ||
                !is_result_of(&incoming.delta, eval)) {

@@ -2,15 +2,16 @@
  * compressed with zstd if it is large. Leadership and replication both use it.
  *
  * The final result of tens of thousands of modules exceeds the limit of a message, WIRE_DELTA_MAX.
- * Its records are similar, so compression reduces it to about a tenth. */
+ * Its records are similar, so compression reduces it to about a tenth. Links compress too, but
+ * would do so again for each receiver. */
 #ifndef NODE_OWN_PACKED_H
 #define NODE_OWN_PACKED_H
 
 #include "node/doc/doc.h"
 #include "proto/wire/message.h"
 
-#define PACKED_VERSION   3          /* The first protocol version that reads compressed deltas. */
-#define PACKED_MIN_BYTES (4u << 20) /* Deltas up to this size are not compressed. */
+#define PACKED_VERSION   3           /* The first protocol version that reads compressed deltas. */
+#define PACKED_MIN_BYTES (64u << 10) /* Deltas up to this size are not compressed. */
 /* The limit of the uncompressed size, as for a line of the store's log. */
 #define PACKED_MAX_BYTES (256u << 20)
 

@@ -16,6 +16,26 @@ static bool covers(const uint8_t *cover, unsigned bucket)
 
 /* ---- our own round --------------------------------------------------------------------------- */
 
+/* Differences that were seen before the news arrived are explained too. A digest that still differs
+ * afterwards is reported again. */
+void rounds_expect_news(struct sync *self)
+{
+    self->flow_until_ms = self->now_ms + NEWS_FLOW_MS;
+    if (!rounds_is_explained(self))
+        return;
+    for (size_t i = 0; i < self->peer_count; i++)
+        if (self->peers[i]->is_synced && !self->peers[i]->is_urgent)
+            self->peers[i]->is_wanted = false;
+}
+
+void rounds_doubt_news(struct sync *self) { self->doubt_until_ms = self->now_ms + NEWS_DOUBT_MS; }
+
+bool rounds_is_explained(const struct sync *self)
+{
+    return self->now_ms < self->flow_until_ms && self->now_ms >= self->doubt_until_ms &&
+           self->now_ms < self->next_check_ms && !sync_has_old_peer(self);
+}
+
 static struct peer *next_peer(struct sync *self)
 {
     bool is_time = self->now_ms >= self->next_round_ms;
@@ -38,6 +58,7 @@ void rounds_begin_next(struct sync *self)
     const struct docs *docs = self->config.docs;
     peer->is_wanted = peer->is_urgent = false;
     self->next_round_ms = self->now_ms + ROUND_EVERY;
+    self->next_check_ms = self->now_ms + NEWS_CHECK_MS;
     self->round = (struct round){.number = ++self->last_round,
                                  .peer = peer->id,
                                  .version = peer->version,
@@ -75,6 +96,7 @@ static void end_round(struct sync *self)
     if (!peer || !peer->is_alive)
         return;
     if (round.is_partial) {
+        rounds_doubt_news(self);
         peer->is_wanted = true;
         peer->is_urgent = round.is_overflow;
         return;
@@ -179,7 +201,9 @@ static void gather(void *arg, const struct docs_info *info)
 static void gather_all(const struct sync *self, struct gather *out)
 {
     const struct docs *docs = self->config.docs;
-    docs->each(docs->arg, gather, out);
+    static const uint8_t nothing[COVER_BYTES];
+    if (memcmp(out->cover, nothing, COVER_BYTES) != 0)
+        docs->each(docs->arg, gather, out);
     if (out->count > 0)
         qsort(out->found, out->count, sizeof *out->found, by_bucket);
 }

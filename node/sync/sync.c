@@ -28,7 +28,7 @@ void sync_free(struct sync *self)
 {
     if (!self)
         return;
-    push_free(self);
+    spread_free(self);
     for (size_t i = 0; i < self->peer_count; i++) {
         drop_early(self->peers[i]);
         free(self->peers[i]);
@@ -102,6 +102,14 @@ struct peer *sync_peer(const struct sync *self, uint64_t id)
     return byid_find(self->peers, self->peer_count, id);
 }
 
+bool sync_has_old_peer(const struct sync *self)
+{
+    for (size_t i = 0; i < self->peer_count; i++)
+        if (self->peers[i]->is_alive && self->peers[i]->version < NEWS_VERSION)
+            return true;
+    return false;
+}
+
 static struct peer *add_peer(struct sync *self, uint64_t id)
 {
     struct peer *peer = mem_new(sizeof *peer);
@@ -133,6 +141,8 @@ static void on_member(struct sync *self, const struct sync_event *event)
     bool came = is_alive && (!peer->is_alive || peer->version != version);
     peer->is_alive = is_alive;
     peer->version = version;
+    if (!came) /* it has ended or restarted, perhaps with unsent news */
+        rounds_doubt_news(self);
     if (came) {
         peer->is_synced = false;
         peer->is_wanted = peer->is_urgent = true;
@@ -162,8 +172,8 @@ static void on_appended(struct sync *self, const struct sync_event *event)
     }
     if (append.rid)
         pulls_appended(self, &append, event->is_ok, event->changed);
-    else
-        push_appended(self, &append, event->is_ok, event->changed);
+    if (event->is_ok && event->changed)
+        spread_copied(self, event->delta);
 }
 
 /* A new node may hear of us before we hear of it, and only a member can be sent an answer. */
@@ -189,7 +199,7 @@ static void on_message(struct sync *self, uint64_t peer, const struct wire_msg *
     else if (msg->kind == WIRE_DOC)
         pulls_doc(self, peer, &msg->doc);
     else if (msg->kind == WIRE_DELTA)
-        push_delta(self, &msg->delta);
+        push_delta(self, peer, &msg->delta);
     else
         self->stats.ignored++;
 }
@@ -197,7 +207,7 @@ static void on_message(struct sync *self, uint64_t peer, const struct wire_msg *
 static void on_differs(struct sync *self, uint64_t id)
 {
     struct peer *peer = sync_peer(self, id);
-    if (peer && peer->is_alive)
+    if (peer && peer->is_alive && !rounds_is_explained(self))
         peer->is_wanted = true;
 }
 
@@ -228,11 +238,15 @@ static void on_event(struct sync *self, const struct sync_event *event)
     case SYNC_LINK_DOWN:
         peer_down(self, event->peer);
         break;
+    case SYNC_DOUBT:
+        if (sync_peer(self, event->peer)) /* a worker sends no news */
+            rounds_doubt_news(self);
+        break;
     case SYNC_APPENDED:
         on_appended(self, event);
         break;
     case SYNC_LEARNED:
-        push_learned(self, event->delta);
+        spread_learned(self, event->delta);
         break;
     }
 }
@@ -249,7 +263,7 @@ void sync_step(struct sync *self, const struct sync_event *event, struct sync_ou
     pulls_tick(self);
     pulls_go_on(self);
     rounds_begin_next(self);
-    push_tick(self);
+    spread_tick(self);
     self->out = NULL;
 }
 

@@ -10,9 +10,10 @@
  * way; so a node that comes back after a week takes what it can carry, and nobody is flooded. A
  * round that could not take all is followed by another at once.
  *
- * The fast path: what became durable here is sent once to three members at random, and by those who
- * did not know it again ("infect and die"; Demers et al., "Epidemic Algorithms for Replicated
- * Database Maintenance", 1987). Rounds bring the rest.
+ * The fast path is news: the leader of an evaluation sends each change to all members itself. A final
+ * result goes at once, and other changes within 100 ms; but members that are no replicas get plans
+ * and results once a second. So digests always differ while an evaluation runs, and that starts a
+ * round only every 10 s, unless news may have been lost.
  *
  * With a peer of an earlier version only those documents are compared and told that it knows whole
  * (doc_version()).
@@ -47,7 +48,8 @@ enum sync_event_kind {
     SYNC_HURRY,   /* a round with `peer` is wanted at once, unless one is running */
     SYNC_MESSAGE, /* `peer` said `msg`: SYNC, DIFF, DELTA; DOC with a rid of ours (OWN_RID_SYNC) */
     SYNC_LINK_DOWN, /* the stream of `peer` broke */
-    SYNC_APPENDED,  /* SYNC_APPEND `token` is durable (is_ok), and made a difference (changed) */
+    SYNC_DOUBT,     /* the stream of `peer` failed without a goodbye, so news may be lost */
+    SYNC_APPENDED,  /* SYNC_APPEND `token`, `delta` is durable (is_ok), and made a difference (changed) */
     SYNC_LEARNED,   /* `delta`, which another machine had appended, is durable and made one */
 };
 
@@ -102,7 +104,7 @@ struct sync_stats {
     uint64_t rounds;    /* begun here */
     uint64_t reads;     /* documents asked for */
     uint64_t pieces;    /* that came for them */
-    uint64_t pushed;    /* deltas sent on as news */
+    uint64_t pushed;    /* deltas sent as news */
     uint64_t conflicts; /* documents that cannot be joined: two requests under one id */
     uint64_t ignored;   /* messages that made no sense */
     uint64_t dropped;   /* over a limit; a later round brings it */

@@ -1,5 +1,5 @@
 /* sync_inner: what the files of sync share: rounds.c compares stores, pulls.c reads what is
- * missing, push.c sends news. */
+ * missing, spread.c sends news and push.c stores it. */
 #ifndef NODE_SYNC_SYNC_INNER_H
 #define NODE_SYNC_SYNC_INNER_H
 
@@ -16,19 +16,22 @@
 #define ROUND_WAIT  3000 /* for a DIFF */
 #define READ_WAIT   5000 /* for the next piece */
 
+#define NEWS_VERSION  6     /* the first in which a leader sends its news to all peers */
+#define NEWS_SOON_MS  100   /* so that one packet has much */
+#define NEWS_BATCH_MS 1000  /* for work, to nodes that are no replicas; /stats may lag by 2 s */
+#define NEWS_FLOW_MS  3000  /* so long after some work, more of it is expected */
+#define NEWS_CHECK_MS 10000 /* between rounds while it is */
+#define NEWS_DOUBT_MS 15000 /* so long after a fault, news is not relied on */
+
 /* Bytes: a document with a larger sketch, which differs for as long as it is worked on, makes the
  * next round wait a ms for so many. */
 #define SKETCH_LARGE  4096
 #define SKETCH_PER_MS 16
-#define PUSH_AFTER    100 /* so that one packet has much */
 
 #define WAITING_MAX   4096 /* documents to be asked for; a later round brings the others */
 #define OFFERED_MAX   2048 /* offers fill the queue only so far, to leave room for our own round */
 #define READS_MAX     16   /* asked for at a time */
 #define APPENDS_MAX   256  /* pieces not durable yet, before more is asked for */
-#define PUSH_PEERS    3
-#define PUSH_ONE_MAX  (64u << 10) /* bytes; what is larger goes by rounds alone */
-#define PUSH_ALL_MAX  (1u << 20)
 #define SEEN_COUNT    16384 /* places for news that came lately, by hash; a power of two */
 #define CONFLICTS_MAX 256
 
@@ -78,17 +81,12 @@ struct read {
 
 struct append {
     uint64_t token;
-    uint32_t rid;           /* of the read; or */
-    uint64_t id;            /* news, */
-    struct wire_bytes news; /* to be sent on; owned */
+    uint32_t rid; /* of the read; 0 for news */
+    uint64_t id;
     bool has_req;
 };
 
-struct news {
-    uint64_t id;
-    uint64_t req;            /* doc_req_digest() */
-    struct wire_bytes bytes; /* owned */
-};
+struct news;
 
 struct sync {
     struct sync_config config;
@@ -102,6 +100,7 @@ struct sync {
     struct round round;
     uint64_t last_round;
     uint64_t next_round_ms;
+    uint64_t flow_until_ms, doubt_until_ms, next_check_ms; /* see rounds_is_explained() */
     struct pull *waiting; /* a queue */
     size_t waiting_first, waiting_count, waiting_room;
     uint64_t *busy; /* ids waiting or being read, ascending; once for each pull */
@@ -112,8 +111,8 @@ struct sync {
     size_t append_first, append_count, append_room;
     struct pull conflicts[CONFLICTS_MAX]; /* (id, dig) that cannot be joined; a ring */
     size_t conflict_count;
-    struct news *news;
-    size_t news_count, news_room, news_bytes;
+    struct news **news; /* by id */
+    size_t news_count, news_room;
     uint64_t push_ms;          /* NEVER: no news */
     uint64_t seen[SEEN_COUNT]; /* each the last of its place */
     uint64_t last_token;
@@ -128,6 +127,7 @@ struct append *sync_append(struct sync *self, struct delta *delta);
 uint32_t sync_rid(struct sync *self);
 struct peer *sync_peer(const struct sync *self, uint64_t id);
 uint64_t sync_digest(const struct sync *self, uint64_t id); /* 0: there is none */
+bool sync_has_old_peer(const struct sync *self); /* a live one before NEWS_VERSION */
 
 /* rounds.c */
 void rounds_begin_next(struct sync *self);
@@ -136,6 +136,10 @@ void rounds_diff(struct sync *self, uint64_t peer, const struct wire_diff *diff)
 void rounds_pulled(struct sync *self, uint64_t number, bool is_ok);
 void rounds_abort(struct sync *self);
 void rounds_check_whole(struct sync *self);
+void rounds_expect_news(struct sync *self); /* an evaluation is making progress */
+void rounds_doubt_news(struct sync *self);  /* news may have been lost */
+/* Returns whether news on its way explains that digests differ, so that no round is needed. */
+bool rounds_is_explained(const struct sync *self);
 
 /* pulls.c */
 void pulls_add(struct sync *self, const struct pull *pull);
@@ -146,10 +150,15 @@ void pulls_peer_down(struct sync *self, uint64_t peer);
 void pulls_tick(struct sync *self);
 
 /* push.c */
-void push_learned(struct sync *self, const struct delta *delta);
-void push_delta(struct sync *self, const struct wire_delta *message);
-void push_appended(struct sync *self, struct append *append, bool is_ok, unsigned changed);
-void push_tick(struct sync *self);
-void push_free(struct sync *self);
+void push_delta(struct sync *self, uint64_t peer, const struct wire_delta *message);
+
+/* spread.c; deltas are borrowed */
+bool spread_is_work(const struct delta *delta); /* it has only plans and results */
+/* Queues a change that another machine has stored, if this node is its sender. */
+void spread_learned(struct sync *self, const struct delta *delta);
+/* Likewise for a change that sync has stored: a leader passes on work that others had first. */
+void spread_copied(struct sync *self, const struct delta *delta);
+void spread_tick(struct sync *self);
+void spread_free(struct sync *self);
 
 #endif

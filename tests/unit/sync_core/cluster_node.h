@@ -245,6 +245,7 @@ static inline void on_write(struct world *self, unsigned n)
                   &(struct sync_event){.kind = SYNC_APPENDED,
                                        .token = write->token,
                                        .is_ok = code == ERR_NONE,
+                                       .delta = &write->delta,
                                        .changed = changed});
     else if (changed)
         step_sync(self, n, &(struct sync_event){.kind = SYNC_LEARNED, .delta = &write->delta});

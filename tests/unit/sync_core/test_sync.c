@@ -14,7 +14,7 @@
 
 #include <cmocka.h>
 
-#define NODES 4
+#define NODES 32
 
 struct post {
     unsigned from, to;
@@ -28,7 +28,7 @@ struct peer_node {
     struct sync_out out;
     struct own *reader; /* answers READ */
     struct own_out reader_out;
-    size_t synced, whole;
+    size_t synced, whole, appends;
 };
 
 static struct peer_node nodes[NODES];
@@ -65,9 +65,12 @@ static void append(unsigned n, uint64_t token, const struct delta *delta)
 {
     unsigned changed = 0;
     enum err_code code = fake_apply(&nodes[n].docs, delta, &changed);
-    step(n,
-         (struct sync_event){
-             .kind = SYNC_APPENDED, .token = token, .is_ok = code == ERR_NONE, .changed = changed});
+    nodes[n].appends++;
+    step(n, (struct sync_event){.kind = SYNC_APPENDED,
+                                .token = token,
+                                .is_ok = code == ERR_NONE,
+                                .changed = changed,
+                                .delta = delta});
 }
 
 /* Effects are taken off before they are done: doing one may step again. */
@@ -194,8 +197,8 @@ static uint64_t until_equal(uint64_t most)
 static void add(unsigned n, uint64_t id, const char *name)
 {
     struct doc_req req = {.created_ms = id, .name = name};
-    struct doc_seal seal = {.ballot = {1, 1}, .gen = 1, .at_ms = id};
-    struct delta delta = {.id = id, .req = &req, .seal = &seal, .com = {1, 1}};
+    struct doc_seal seal = {.ballot = {1, id_of(0)}, .gen = 1, .at_ms = id};
+    struct delta delta = {.id = id, .req = &req, .seal = &seal, .com = seal.ballot};
     unsigned changed;
     (void)!fake_apply(&nodes[n].docs, &delta, &changed);
 }
@@ -282,6 +285,7 @@ static void equal_stores_cost_one_round(void **unused)
         add(0, id, "x");
         add(1, id, "x");
     }
+    nodes[0].docs.read.each = nodes[1].docs.read.each = NULL; /* neither scans its store */
     meet(0, 1);
     deliver_all();
     assert_int_equal(sent[WIRE_SYNC], 2);
@@ -327,29 +331,216 @@ static void a_busy_document_starves_nobody(void **unused)
     until_equal(5000);
 }
 
-static void news_are_sent_once_to_a_few(void **unused)
+/* ---- news ------------------------------------------------------------------------------------ */
+
+#define EVAL     9
+#define REPLICAS 3 /* the first nodes; node 0 leads */
+#define MODULES  1000
+#define STEP_MS  20
+
+static void learn(unsigned n, const struct delta *delta)
 {
-    (void)unused;
-    open_nodes(4);
-    for (unsigned n = 0; n < 4; n++)
+    unsigned changed;
+    assert_int_equal(fake_apply(&nodes[n].docs, delta, &changed), 0);
+    if (changed)
+        step(n, (struct sync_event){.kind = SYNC_LEARNED, .delta = delta});
+}
+
+/* Each node hears the digest of one other node a second, as from a probe. */
+static void pass_time(uint64_t ms)
+{
+    for (uint64_t end = now + ms; now < end;) {
+        now += STEP_MS;
+        for (unsigned n = 0; n < node_count; n++) {
+            unsigned other = (n + 1 + (unsigned)(now / 1000) % (node_count - 1)) % node_count;
+            if (sync_deadline(nodes[n].sync) <= now)
+                step(n, (struct sync_event){.kind = SYNC_TICK});
+            if (now % 1000 == 500 && docs_root(&nodes[n].docs.read, DOC_VERSION) !=
+                                         docs_root(&nodes[other].docs.read, DOC_VERSION))
+                step(n, (struct sync_event){.kind = SYNC_DIFFERS, .peer = id_of(other)});
+        }
+        deliver_all();
+    }
+}
+
+static void open_mesh(unsigned count)
+{
+    open_nodes(count);
+    for (unsigned n = 0; n < count; n++)
         for (unsigned m = 0; m < n; m++)
             meet(n, m);
     deliver_all();
-    struct doc_req req = {.created_ms = 1, .name = "x"};
-    struct delta delta = {.id = 9, .req = &req};
-    unsigned changed;
-    (void)!fake_apply(&nodes[0].docs, &delta, &changed);
-    step(0, (struct sync_event){.kind = SYNC_LEARNED, .delta = &delta});
-    for (int i = 0; i < 10; i++) {
-        now += 100;
-        for (unsigned n = 0; n < 4; n++)
-            if (sync_deadline(nodes[n].sync) <= now)
-                step(n, (struct sync_event){.kind = SYNC_TICK});
-        deliver_all();
+    memset(sent, 0, sizeof sent);
+}
+
+static void begin_evaluation(void)
+{
+    static const struct id_node reps[REPLICAS] = {{{1}}, {{2}}, {{3}}};
+    static const struct doc_project project = {.name = "p", .source = "p.zip", .bundle = {{1}}};
+    static struct doc_module modules[MODULES];
+    for (size_t m = 0; m < MODULES; m++)
+        modules[m].path = "test.py";
+    struct doc_req req = {.created_ms = 1, .name = "x", .projects = &project, .project_count = 1};
+    struct doc_fence fence = {.ballot = {1, id_of(0)}, .gen = 1, .reps = reps, .rep_count = REPLICAS};
+    struct doc_plan plan = {.ballot = fence.ballot, .modules = modules, .module_count = MODULES};
+    learn(0, &(struct delta){.id = EVAL, .req = &req, .fence = &fence});
+    learn(0, &(struct delta){.id = EVAL, .plans = &plan, .plan_count = 1});
+    pass_time(100);
+}
+
+static void store_result(unsigned n, uint32_t m)
+{
+    struct doc_rec rec = {.plan = doc_plan(fake_find(&nodes[0].docs, EVAL), 0)->hash,
+                          .m = m,
+                          .ballot = {1, id_of(0)},
+                          .n = 1,
+                          .real = true,
+                          .outcome = OUTCOME_PASSED};
+    learn(n, &(struct delta){.id = EVAL, .res = &rec, .res_count = 1});
+}
+
+static bool has_result(unsigned n, uint32_t m)
+{
+    return doc_result(fake_find(&nodes[n].docs, EVAL), 0, m) != NULL;
+}
+
+/* The leader stores one result in each step, and so does the node that ran the module. */
+static void run_modules(uint32_t from, uint32_t to)
+{
+    for (uint32_t m = from; m < to; m++) {
+        store_result(0, m);
+        store_result(m % node_count, m);
+        pass_time(STEP_MS);
     }
+}
+
+static void seal_evaluation(enum doc_seal_state state)
+{
+    owned_delta proposal = {0};
+    doc_make_seal(fake_find(&nodes[0].docs, EVAL), (struct ballot){1, id_of(0)}, 1, 1, &proposal);
+    struct doc_seal seal = *proposal.seal;
+    seal.state = state;
+    learn(0, &(struct delta){.id = EVAL, .seal = &seal});
+    deliver_all();
+}
+
+/* /stats is derived from the stored results. Of its two seconds, one is left for links and disks. */
+static void every_node_stores_every_result_within_a_second(void **unused)
+{
+    (void)unused;
+    const uint32_t seconds = 5, count = seconds * 1000 / STEP_MS;
+    open_mesh(NODES);
+    begin_evaluation();
+    for (uint32_t m = 0; m < count; m++) {
+        run_modules(m, m + 1);
+        for (unsigned n = 0; n < NODES; n++) {
+            uint32_t lag = (n < REPLICAS ? 100u : 1000u) / STEP_MS;
+            assert_true(m < lag || has_result(n, m - lag));
+        }
+    }
+    pass_time(1000);
     assert_true(are_equal());
-    assert_int_equal(sent[WIRE_DELTA], 4 * 3);
+    assert_int_equal(sent[WIRE_SYNC], 0);
+    assert_int_equal(sent[WIRE_DELTA], sync_stats(nodes[0].sync).pushed);
+    for (unsigned n = REPLICAS; n < NODES; n++) /* the request, the plan and the batches */
+        assert_int_equal(nodes[n].appends, 2 + seconds + 1);
+}
+
+static void a_large_final_result_reaches_all_at_once(void **unused)
+{
+    (void)unused;
+    open_mesh(6);
+    begin_evaluation();
+    for (uint32_t m = 0; m < MODULES; m++)
+        store_result(0, m);
+    seal_evaluation(DOC_PROPOSED);
+    assert_null(fake_find(&nodes[5].docs, EVAL)->seal);
+    seal_evaluation(DOC_COMMITTED);
+    assert_true(doc_is_final(fake_find(&nodes[5].docs, EVAL)));
+    assert_true(are_equal());
     assert_int_equal(sent[WIRE_READ], 0);
+}
+
+static void a_final_result_without_its_request_is_read_at_once(void **unused)
+{
+    (void)unused;
+    open_mesh(4);
+    lose_every = 1;
+    begin_evaluation();
+    lose_every = 0;
+    seal_evaluation(DOC_COMMITTED);
+    assert_true(are_equal());
+}
+
+/* Returns how long node 3 lacks a result whose batch was lost, while further results arrive. */
+static uint64_t time_repair(const struct sync_event *sign)
+{
+    open_mesh(4);
+    begin_evaluation();
+    run_modules(0, 40);
+    lose_every = 1;
+    pass_time(100);
+    lose_every = 0;
+    step(3, *sign);
+    uint64_t lost_ms = now;
+    for (uint32_t m = 40; m < MODULES && !has_result(3, 0); m++)
+        run_modules(m, m + 1);
+    close_nodes(NULL);
+    return now - lost_ms;
+}
+
+static void lost_news_is_repaired_while_results_arrive(void **unused)
+{
+    (void)unused;
+    const struct sync_event broken_link = {.kind = SYNC_DOUBT, .peer = id_of(0)};
+    const struct sync_event death = {.kind = SYNC_MEMBER, .peer = id_of(1)};
+    assert_in_range(time_repair(&broken_link), 1, 1000);
+    assert_in_range(time_repair(&death), 1, 1000);
+    assert_in_range(time_repair(&(struct sync_event){.kind = SYNC_TICK}), 5000, 10000);
+}
+
+static void news_cancels_the_rounds_that_wait(void **unused)
+{
+    (void)unused;
+    open_mesh(6);
+    for (unsigned n = 0; n < 5; n++)
+        step(5, (struct sync_event){.kind = SYNC_DIFFERS, .peer = id_of(n)});
+    begin_evaluation();
+    run_modules(0, 100);
+    assert_int_equal(sent[WIRE_SYNC], 0);
+}
+
+static void a_leader_of_an_earlier_version_is_not_relied_on(void **unused)
+{
+    (void)unused;
+    open_mesh(5);
+    begin_evaluation();
+    step(3, (struct sync_event){.kind = SYNC_MEMBER, .peer = id_of(0), .is_ok = true, .version = 5});
+    deliver_all();
+    store_result(3, 0);
+    pass_time(100);
+    assert_true(has_result(1, 0));
+}
+
+static void the_leader_passes_on_a_result_that_it_has_copied(void **unused)
+{
+    (void)unused;
+    open_mesh(5);
+    begin_evaluation();
+    store_result(3, 0);
+    step(0, (struct sync_event){.kind = SYNC_HURRY, .peer = id_of(3)});
+    pass_time(1000);
+    assert_true(are_equal());
+}
+
+static void any_node_announces_a_cancellation(void **unused)
+{
+    (void)unused;
+    open_mesh(6);
+    begin_evaluation();
+    learn(4, &(struct delta){.id = EVAL, .cancel = true});
+    pass_time(100);
+    assert_true(are_equal());
 }
 
 static void com_is_no_news_without_its_seal(void **unused)
@@ -363,7 +554,7 @@ static void com_is_no_news_without_its_seal(void **unused)
     unsigned changed;
     assert_int_equal(fake_apply(&nodes[1].docs, &request, &changed), 0);
     step(0, (struct sync_event){.kind = SYNC_LEARNED,
-                                .delta = &(struct delta){.id = 3, .com = {1, 1}}});
+                                .delta = &(struct delta){.id = 3, .com = {1, id_of(0)}}});
     now += 200;
     step(0, (struct sync_event){.kind = SYNC_TICK});
     deliver_all();
@@ -386,7 +577,7 @@ static void two_requests_under_one_id_stay_apart(void **unused)
         step(1, (struct sync_event){.kind = SYNC_DIFFERS, .peer = id_of(0)});
         deliver_all();
     }
-    const struct doc_seal result = {.state = DOC_COMMITTED, .ballot = {1, 1}};
+    const struct doc_seal result = {.state = DOC_COMMITTED, .ballot = {1, id_of(0)}};
     step(0, (struct sync_event){.kind = SYNC_LEARNED,
                                 .delta = &(struct delta){.id = 1, .seal = &result}});
     now += 200;
@@ -473,7 +664,14 @@ int main(void)
         STORY(equal_stores_cost_one_round),
         STORY(what_is_lost_on_the_way_is_asked_for_again),
         STORY(a_busy_document_starves_nobody),
-        STORY(news_are_sent_once_to_a_few),
+        STORY(every_node_stores_every_result_within_a_second),
+        STORY(a_large_final_result_reaches_all_at_once),
+        STORY(a_final_result_without_its_request_is_read_at_once),
+        cmocka_unit_test(lost_news_is_repaired_while_results_arrive),
+        STORY(news_cancels_the_rounds_that_wait),
+        STORY(a_leader_of_an_earlier_version_is_not_relied_on),
+        STORY(the_leader_passes_on_a_result_that_it_has_copied),
+        STORY(any_node_announces_a_cancellation),
         STORY(com_is_no_news_without_its_seal),
         STORY(two_requests_under_one_id_stay_apart),
         STORY(a_link_that_breaks_is_no_end),
