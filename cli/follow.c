@@ -29,6 +29,7 @@
 #define LINES_IN_VIEW      15    /* between the first failure and the marks */
 #define FAULTS_SHOWN       20    /* of a class, at the end */
 #define REAL_DIGITS        12    /* a node writes 5 behind the point */
+#define STEP_QUIET_MS      10000 /* without news, before a log names the step of a preparation */
 #define FLAKY_SHOWN        5
 #define RETRY_AFTER_MAX_S  600   /* of one pause, and of all in a row */
 
@@ -86,8 +87,22 @@ static bool is_over(const struct follow *self)
     return limit_ms != 0 && clock_mono_ms() - self->start_ms >= limit_ms;
 }
 
+/* A log has no status line, so it gets one line for each step that takes long. */
+static void log_long_step(struct follow *self)
+{
+    const char *step = self->result.step;
+    if (step == NULL || clock_mono_ms() - self->told_ms < STEP_QUIET_MS ||
+        !seen_add(&self->seen, "/step", step))
+        return;
+    owned_buf word = BUF_INIT;
+    text_safe(step, 20, &word);
+    terminal_printf(&self->terminal, "preparing: %s\n", buf_str(&word));
+}
+
 static void show_status(struct follow *self)
 {
+    if (!self->terminal.live && !self->options->json)
+        log_long_step(self);
     if (!self->terminal.live || self->result.id == NULL)
         return;
     owned_buf line = BUF_INIT;
@@ -468,6 +483,7 @@ static void show_end(struct follow *self)
     slowest_put(&self->result, &table);
     client_put_bottleneck(self->http, &self->result, &table);
     buf_putc(&table, '\n');
+    report_takeover(&self->result, &table);
     recipes_put(&self->result, &table);
     report_table(&self->result, terminal_width(&self->terminal), self->terminal.colour, &table);
     notes_put(&self->result, false, &table);

@@ -1,6 +1,8 @@
 #include "cli/client.h"
 #include "cli/datetime.h"
+#include "cli/report.h"
 #include "cli/tabular.h"
+#include "cli/terminal.h"
 #include "cli/text.h"
 #include "cli/verb.h"
 #include "proto/base/grade.h"
@@ -67,6 +69,27 @@ static void add_mark(struct tabular *list, const json_t *item)
     tabular_add(list, TEXT_PLAIN, "%s", mark.len > 0 ? buf_str(&mark) : "-");
 }
 
+/* Adds the verdict and its counts, in which errors are failed tests. */
+static void add_verdict(struct tabular *list, const json_t *item)
+{
+    const double counts[] = {json_in_real(item, "passed", 0),
+                             json_in_real(item, "failed", 0) + json_in_real(item, "errors", 0)};
+    report_add_verdict(list, item);
+    for (size_t i = 0; i < countof(counts); i++)
+        if (json_object_get(item, "verdict") != NULL)
+            tabular_add(list, TEXT_PLAIN, "%.0f", counts[i]);
+        else
+            tabular_add(list, TEXT_PLAIN, "-");
+}
+
+static bool has_verdicts(const json_t *items)
+{
+    for (size_t i = 0; i < json_array_size(items); i++)
+        if (json_object_get(json_array_get(items, i), "verdict") != NULL)
+            return true;
+    return false;
+}
+
 /* An evaluation that is not the staff's starts with its owner, so that it cannot pass for one. */
 static void add_item(struct tabular *list, const json_t *item, bool with_seconds)
 {
@@ -74,6 +97,7 @@ static void add_item(struct tabular *list, const json_t *item, bool with_seconds
     owned_buf time = BUF_INIT;
     datetime_put_local(json_object_get(item, "submitted_at"), with_seconds, &time);
     tabular_add(list, TEXT_PLAIN, "%s", json_in_str(item, "id", ""));
+    add_verdict(list, item);
     tabular_add(list, TEXT_PLAIN, "%s", json_in_str(item, "status", ""));
     tabular_add(list, TEXT_PLAIN, "%s", buf_str(&time));
     tabular_add(list, TEXT_PLAIN, "%lld", (long long)json_in_int(item, "projects", 0));
@@ -87,8 +111,15 @@ static void add_item(struct tabular *list, const json_t *item, bool with_seconds
 
 static void put_table(const json_t *items, struct buf *out)
 {
-    static const struct tabular_column columns[] = {
+    struct terminal terminal;
+    terminal_init(&terminal, stdout);
+    size_t width = verb_width();
+    bool omits = width == 0 || !has_verdicts(items);
+    const struct tabular_column columns[] = {
         {.title = "id", .min_width = 16},
+        {.title = "verdict", .is_omitted = omits},
+        {.title = "passed", .kind = TABULAR_NUMBER, .drop_rank = 3, .is_omitted = omits},
+        {.title = "failed", .kind = TABULAR_NUMBER, .drop_rank = 4, .is_omitted = omits},
         {.title = "status", .min_width = 10},
         {.title = "submitted", .min_width = 19},
         {.title = "projects", .kind = TABULAR_NUMBER, .drop_rank = 2},
@@ -97,11 +128,10 @@ static void put_table(const json_t *items, struct buf *out)
         {.title = "name", .kind = TABULAR_NAME},
     };
     owned_tabular list = {.columns = columns, .column_count = countof(columns)};
-    size_t width = verb_width();
     for (size_t i = 0; i < json_array_size(items); i++)
         add_item(&list, json_array_get(items, i), width == 0 || width >= WIDE);
     if (list.count > 0)
-        tabular_put(&list, width, false, out);
+        tabular_put(&list, width, terminal.colour && !omits, out);
     else
         buf_puts(out, "no evaluations yet: start one with `testmesh run FOLDER`\n");
 }

@@ -274,20 +274,42 @@ static void put_note(const struct result *result, size_t index, struct buf *out)
     buf_puts(out, buf_str(&note));
 }
 
-static void add_row(struct tabular *table, const char *name, const struct result_counts *counts,
-                    const double *mark, double scale, double time_s, const char *note)
+void report_add_verdict(struct tabular *table, const json_t *subject)
+{
+    const char *verdict = json_in_str(subject, "verdict", NULL);
+    if (verdict == NULL)
+        tabular_add(table, TEXT_PLAIN, "-");
+    else
+        tabular_add(table, style_of(verdict), "%s", verdict);
+}
+
+static bool has_verdicts(const struct result *result)
+{
+    return json_object_get(result->json, "verdict") != NULL;
+}
+
+/* A failed suite can have the best mark, so only its verdict has a colour. */
+static enum text_style choose_mark_style(const struct result *result, double mark)
+{
+    if (has_verdicts(result))
+        return TEXT_PLAIN;
+    return mark < result->scale / 2 ? TEXT_BAD : mark < result->scale ? TEXT_ODD : TEXT_GOOD;
+}
+
+/* Adds the cells of a row that follow its name and verdict. */
+static void add_figures(struct tabular *table, const struct result *result,
+                        const struct result_counts *counts, const double *mark, double time_s,
+                        const char *note)
 {
     const uint64_t numbers[] = {counts->passed, counts->failed, counts->errors, counts->skipped};
     owned_buf text = BUF_INIT;
-    tabular_add(table, TEXT_PLAIN, "%s", name);
     for (size_t i = 0; i < countof(numbers); i++)
         tabular_add(table, TEXT_PLAIN, "%llu", (unsigned long long)numbers[i]);
     if (mark == NULL) {
         tabular_add(table, TEXT_ODD, "-");
     } else {
         text_mark(*mark, &text);
-        tabular_add(table, *mark < scale / 2 ? TEXT_BAD : *mark < scale ? TEXT_ODD : TEXT_GOOD, "%s",
-                  buf_str(&text));
+        tabular_add(table, choose_mark_style(result, *mark), "%s", buf_str(&text));
     }
     buf_clear(&text);
     text_duration(time_s, &text);
@@ -301,8 +323,11 @@ static void add_project(struct tabular *table, const struct result *result, size
     const double *mark = project->has_nota ? &project->nota : NULL;
     owned_buf note = BUF_INIT;
     put_note(result, index, &note);
-    add_row(table, project->label, &project->counts, project->is_adjusted ? &project->mark : mark,
-            result->scale, project->time_s, buf_str(&note));
+    tabular_add(table, TEXT_PLAIN, "%s", project->label);
+    report_add_verdict(table,
+                       json_object_get(json_object_get(result->json, "projects"), project->name));
+    add_figures(table, result, &project->counts, project->is_adjusted ? &project->mark : mark,
+                project->time_s, buf_str(&note));
 }
 
 /* Each version once, in the order of the projects. */
@@ -321,6 +346,16 @@ static void put_pythons(const struct result *result, struct buf *out)
     }
 }
 
+/* Appends "running", or with a step "preparing: installing". */
+static void put_status(const struct result *result, struct buf *out)
+{
+    text_safe(result->status, 20, out);
+    if (result->step == NULL)
+        return;
+    buf_puts(out, ": ");
+    text_safe(result->step, 20, out);
+}
+
 /* A long table pushes the warnings out of view, so its last row points to them. Scripts look for
  * the number behind "mean mark"; a screen shows it once, in its column. */
 static void put_total_note(const struct result *result, bool has_mean, bool has_screen,
@@ -335,7 +370,7 @@ static void put_total_note(const struct result *result, bool has_mean, bool has_
     put_pythons(result, out);
     if (strcmp(result->status, "done") != 0) {
         buf_puts(out, out->len > 0 ? "; " : "");
-        text_safe(result->status, 20, out);
+        put_status(result, out);
     }
     const char *joint = out->len > 0 ? "; " : "";
     if (result->withheld != NULL)
@@ -347,9 +382,11 @@ static void put_total_note(const struct result *result, bool has_mean, bool has_
 void report_table(const struct result *result, size_t width, bool colour, struct buf *out)
 {
     owned_mem char *mark = mem_printf("mark/%g", result->scale);
+    bool omits_verdicts = width == 0 || !has_verdicts(result);
     const struct tabular_column columns[] = {
         {.title = "project", .kind = TABULAR_NAME},
-        {.title = "passed", .kind = TABULAR_NUMBER, .is_close = true},
+        {.title = "verdict", .is_omitted = omits_verdicts},
+        {.title = "passed", .kind = TABULAR_NUMBER, .is_close = omits_verdicts},
         {.title = "failed", .kind = TABULAR_NUMBER},
         {.title = "errors", .kind = TABULAR_NUMBER, .drop_rank = result->counts.errors == 0 ? 2 : 0},
         {.title = "skipped", .kind = TABULAR_NUMBER, .drop_rank = result->counts.skipped == 0 ? 1 : 0},
@@ -363,10 +400,30 @@ void report_table(const struct result *result, size_t width, bool colour, struct
     for (size_t i = 0; i < result->project_count; i++)
         add_project(&table, result, i);
     put_total_note(result, has_mean, width > 0, &note);
-    add_row(&table, result->project_count > 1 ? TOTAL_MANY : "all", &result->counts,
-            has_mean ? &result->mean_nota : NULL, result->scale, result->eval_time_s,
-            buf_str(&note));
+    tabular_add(&table, TEXT_PLAIN, "%s", result->project_count > 1 ? TOTAL_MANY : "all");
+    report_add_verdict(&table, result->json);
+    add_figures(&table, result, &result->counts, has_mean ? &result->mean_nota : NULL,
+                result->eval_time_s, buf_str(&note));
     tabular_put(&table, width, colour, out);
+}
+
+static void put_leader(const json_t *leader, struct buf *out)
+{
+    text_safe(json_in_str(leader, "name", ""), NAME_SHOWN, out);
+    buf_puts(out, " (");
+    text_safe(json_in_str(leader, "address", ""), NAME_SHOWN, out);
+    buf_putc(out, ')');
+}
+
+void report_takeover(const struct result *result, struct buf *out)
+{
+    const json_t *takeover = json_object_get(result->json, "takeover");
+    if (!json_is_object(takeover))
+        return;
+    put_leader(json_object_get(takeover, "to"), out);
+    buf_puts(out, " took over as leader from ");
+    put_leader(json_object_get(takeover, "from"), out);
+    buf_puts(out, ".\n");
 }
 
 /* "fetching 3 of 5 repositories, 1.2 MiB: calc receiving"; nothing where all have come. */
@@ -406,7 +463,12 @@ void report_status(const struct result *result, double elapsed_s, double left_s,
     for (size_t i = 0; i < BAR_WIDTH; i++)
         buf_putc(&line, i < filled ? '#' : '.');
     buf_puts(&line, "] ");
+    size_t bar_len = line.len;
     put_fetches(result, &line);
+    if (result->step != NULL && line.len == bar_len) {
+        text_safe(result->step, 20, &line);
+        buf_puts(&line, ", ");
+    }
     buf_printf(&line, "%llu/%zu modules, ", (unsigned long long)result->executed, total);
     put_counts(&result->counts, &line);
     buf_printf(&line, ", %llu running, ", (unsigned long long)result->executing);
@@ -424,7 +486,7 @@ void report_status(const struct result *result, double elapsed_s, double left_s,
         text_safe(result->modules[i].path, NAME_SHOWN, &line);
         break;
     }
-    if (result->module_count == 0) {
+    if (result->module_count == 0 && result->step == NULL) {
         buf_puts(&line, "  ");
         text_safe(result->status, 20, &line);
     }

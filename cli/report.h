@@ -3,11 +3,18 @@
 #define CLI_REPORT_H
 
 #include "cli/result.h"
+#include "cli/tabular.h"
 #include "proto/base/buf.h"
 
 /* Appends the table of marks: one line a project, a line of totals, and what it means. `width` is
  * that of the screen; 0: none. */
 void report_table(const struct result *result, size_t width, bool colour, struct buf *out);
+
+/* Adds a coloured cell with the "verdict" of a project, an evaluation or an entry of a list. */
+void report_add_verdict(struct tabular *table, const json_t *subject);
+
+/* Appends a line that names both leaders, if another node took the evaluation over. */
+void report_takeover(const struct result *result, struct buf *out);
 
 /* Appends one line about a module that is done: "passed  calc  tests/test_a.py  12 passed  0.31 s".
  */

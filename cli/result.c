@@ -301,6 +301,7 @@ static int read_root(struct result *self, const json_t *root, struct err *err)
         return reject_field(&location, "status", "a text", err);
     self->json = json_incref((json_t *)(uintptr_t)root);
     self->withheld = warnings_withheld(root);
+    self->step = json_in_str(root, "step", NULL);
     self->id = mem_strdup(id);
     self->status = mem_strdup(status);
     self->final = strcmp(status, "done") == 0 || strcmp(status, "cancelled") == 0 ||

@@ -177,8 +177,10 @@ void tabular_put(const struct tabular *self, size_t width, bool colour, struct b
     struct layout layout = {.screen = width, .colour = colour};
     assert(self->column_count > 0 && self->column_count <= TABULAR_COLUMNS_MAX);
     assert(self->count % self->column_count == 0);
-    for (size_t i = 0; i < self->column_count; i++)
+    for (size_t i = 0; i < self->column_count; i++) {
         layout.widths[i] = measure_column(self, i, width > 0);
+        layout.is_dropped[i] = self->columns[i].is_omitted;
+    }
     if (width > 0)
         fit_to_screen(self, &layout);
     put_titles(self, &layout, out);

@@ -24,6 +24,7 @@ struct tabular_column {
     size_t min_width;   /* the minimum width if the output is not a terminal */
     unsigned drop_rank; /* an optional column: 1 is dropped first, then 2; 0: never */
     bool is_close;      /* one space before it instead of two */
+    bool is_omitted;    /* its cells are added, but not printed; not for the first column */
 };
 
 struct tabular {

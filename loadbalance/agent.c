@@ -215,6 +215,7 @@ static struct taken take_all(struct agent *self, struct agent_eval *eval,
                             .n = job->n,
                             .turn = job->turn,
                             .order = job->order,
+                            .follows_loss = job->follows_loss,
                             .ballot = assign->fence};
         enum work_refusal why = why_not(self, eval, &work);
         if (why) {

@@ -341,6 +341,9 @@ void queue_step(struct queue *self, const struct queue_event *event, struct queu
     case QUEUE_EXTENDED:
         queue_extended(self, event);
         break;
+    case QUEUE_PREPARES:
+        queue_prepares(self, event);
+        break;
     case QUEUE_MODULE_OVER:
         queue_module_over(self, event, out);
         break;
@@ -433,6 +436,17 @@ size_t queue_attempts(const struct queue *self, uint64_t eval, struct queue_atte
     if (room > 0)
         qsort(list, count < room ? count : room, sizeof *list, compare_attempts);
     return count;
+}
+
+enum work_step queue_preparation_step(const struct queue *self, uint64_t eval)
+{
+    enum work_step earliest = WORK_STEPS;
+    for (size_t i = 0; i < self->peer_count; i++)
+        for (const struct queue_run *run = self->peers[i]->first; run; run = run->next)
+            if (run->step != WORK_NO_STEP && run->step < earliest && run->work.eval == eval &&
+                run->eval->projects[run->work.p].ready == 0)
+                earliest = run->step;
+    return earliest == WORK_STEPS ? WORK_NO_STEP : earliest;
 }
 
 struct queue_stats queue_stats(const struct queue *self) { return self->stats; }

@@ -126,6 +126,7 @@ enum queue_event_kind {
     QUEUE_BEGUN,        /* peer, work: a module's tests have begun to run */
     QUEUE_STARTS,       /* peer, work, took_ms: what the start of its session has cost so far */
     QUEUE_EXTENDED,     /* peer, work, extra_ms: in total, by which it may outlast its deadline */
+    QUEUE_PREPARES,     /* peer, work, step: a chore has reached this step */
     QUEUE_ENDED,        /* peer, ending: reported; a module's record follows, or is there */
     QUEUE_PEER,         /* peer, load: is alive; again when its load changes */
     QUEUE_PEER_LOST,    /* peer, loss */
@@ -204,8 +205,9 @@ struct queue_event {
     /* PEER, PEER_LOST */
     struct queue_load load;
     enum queue_loss loss;
-    struct work work;           /* BEGUN, STARTS, EXTENDED */
+    struct work work;           /* BEGUN, STARTS, EXTENDED, PREPARES */
     uint32_t extra_ms;          /* EXTENDED */
+    enum work_step step;        /* PREPARES */
     struct work_ending ending;  /* ENDED */
     const struct wire_msg *msg; /* MESSAGE; borrowed for the step */
 };
@@ -269,6 +271,9 @@ struct queue_attempt {
 };
 size_t queue_attempts(const struct queue *self, uint64_t eval, struct queue_attempt *list,
                       size_t room);
+
+/* Returns the earliest step among the chores of projects that no node has ready yet. */
+enum work_step queue_preparation_step(const struct queue *self, uint64_t eval);
 
 /* What was counted since the start. */
 struct queue_stats {

@@ -77,6 +77,7 @@ static void give(struct grant *grant, uint32_t p, uint32_t m, uint16_t session, 
                                .n = work.n,
                                .est_ms = task->estimate_ms,
                                .session = session,
+                               .follows_loss = task->has_lost_work,
                                .turn = (uint8_t)turn_of(grant, &eval->projects[p], task),
                                .order = (uint8_t)order_of(&eval->projects[p], task)};
     if (grant->given++ == 0)

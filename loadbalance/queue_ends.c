@@ -150,6 +150,13 @@ void queue_extended(struct queue *self, const struct queue_event *event)
         run->extra_ms = event->extra_ms;
 }
 
+void queue_prepares(struct queue *self, const struct queue_event *event)
+{
+    struct queue_run *run = find_run(self, event->peer, &event->work, false);
+    if (run)
+        run->step = event->step;
+}
+
 void queue_ended(struct queue *self, const struct queue_event *event, struct queue_out *out)
 {
     struct queue_run *run = find_run(self, event->peer, &event->ending.work, false);

@@ -39,6 +39,7 @@ struct queue_task {
     bool is_measured;
     bool is_wanted;
     bool was_deferred;
+    bool has_lost_work; /* an attempt had begun when it was lost */
     bool is_second; /* it was passed on because its result was doubted */
     uint8_t losses; /* of any kind */
     uint8_t runner_losses;
@@ -156,6 +157,7 @@ struct queue_run {
     struct queue_peer *peer;
     uint64_t since_ms;
     uint32_t extra_ms;
+    enum work_step step; /* of a chore */
     uint64_t beat; /* the beat that named it last */
     uint32_t session; /* those of one follow each other in the peer's list; 0: alone, or adopted */
     bool is_apart;
@@ -239,6 +241,7 @@ void queue_refused(struct queue *self, const struct queue_event *event, struct q
 void queue_begun(struct queue *self, const struct queue_event *event);
 void queue_starts(struct queue *self, const struct queue_event *event);
 void queue_extended(struct queue *self, const struct queue_event *event);
+void queue_prepares(struct queue *self, const struct queue_event *event);
 void queue_beat(struct queue *self, const struct queue_event *event, struct queue_out *out);
 
 /* Gives a project up that no node can get ready. */

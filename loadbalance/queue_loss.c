@@ -75,6 +75,13 @@ static enum blame judge(const struct queue *self, struct queue_task *task, const
     return BLAME_NONE;
 }
 
+static void note_lost_work(const struct queue_run *run)
+{
+    struct queue_task *task = queue_task_find(run->eval, &run->work);
+    if (task && (!run->is_waiting || run->had_turn || run->is_ended))
+        task->has_lost_work = true;
+}
+
 void queue_lose(struct queue *self, struct queue_run *run, enum loss loss, uint64_t now_ms,
                 struct queue_out *out)
 {
@@ -84,6 +91,8 @@ void queue_lose(struct queue *self, struct queue_run *run, enum loss loss, uint6
     struct queue_task *task = queue_task_find(eval, &work);
     if (loss == LOSS_NODE && run->is_apart)
         loss = LOSS_TRIAL;
+    if (loss != LOSS_NONE)
+        note_lost_work(run);
     queue_run_free(run);
     self->stats.lost += loss != LOSS_NONE;
     if (!task || project->is_over || task->state == TASK_OVER || task->state == TASK_GIVEN_UP)
@@ -124,6 +133,7 @@ void queue_peer_lose(struct queue *self, struct queue_peer *peer, const struct q
     while (peer->first) {
         struct queue_run *run = peer->first;
         bool is_suspect = event->loss != QUEUE_LEFT && !run->is_waiting && !run->is_ended;
+        note_lost_work(run);
         queue_lose(self, run, is_suspect ? LOSS_NODE : LOSS_NONE, event->now_ms, out);
     }
     queue_peer_remove(self, peer);

@@ -17,7 +17,7 @@ import tempfile
 import zlib
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-SOURCES = {"run": ("manage.js", "matrix.js", "page.html", "run.js", "style.css", "text.js"),
+SOURCES = {"run": ("manage.js", "matrix.js", "overview.js", "page.html", "run.js", "style.css", "text.js"),
            "timeline": ("timeline.js",)}
 MARK = b"web\0"
 HEAD = 33  # bytes of a PNG up to the end of its first chunk, IHDR
@@ -50,13 +50,16 @@ def marked(name: str, picture: bytes) -> bytes:
 
 
 def group(chance: random.Random) -> dict[str, str]:
-    """The tests of one group: some are hard, and some groups are weak."""
+    """The code of one group: some tests are hard, and some groups are weak."""
     weak, hard, files = chance.random() ** 2, random.Random(3), {}
     for module, names in MODULES.items():
         passes = [chance.random() > hard.random() ** 3 * weak * 2 for _ in names]
-        tests = [f"def test_{name}():\n    assert {is_right}\n" for name, is_right in zip(names, passes)]
-        files[f"tests/test_{module}.py"] = "\n\n".join(tests)
+        files[f"{module}.py"] = "".join(f"{name} = {is_right}\n" for name, is_right in zip(names, passes))
     return files
+
+
+def write_tests(module: str) -> str:
+    return f"from {module} import *\n" + "".join(f"def test_{name}():\n    assert {name}\n" for name in MODULES[module])
 
 
 def take_run() -> bytes:
@@ -67,7 +70,9 @@ def take_run() -> bytes:
     chance = random.Random(11)
     files = {f"group-{number:02}/{path}": text for number in range(1, 25) for path, text in group(chance).items()}
     with tempfile.TemporaryDirectory() as folder, Node(folder, is_warm=True) as node, Browser() as chromium:
-        id = node.submit(zips.of_files(files), fields=[("name", None, None, b"week-3")])
+        tests = zips.of_files({f"tests/test_{module}.py": write_tests(module) for module in MODULES})
+        fields = [("name", None, None, b"week-3"), ("tests", "tests.zip", "application/zip", tests)]
+        id = node.submit(zips.of_files(files), fields=fields)
         node.wait_done(id)
         page = chromium.open(f"http://{node.address}/run/{id}")
         page.locator(".matrix .f").first.wait_for()
@@ -93,7 +98,9 @@ def take_timeline() -> bytes:
         page.locator(".lanes").wait_for()
         node.wait_until(lambda: node.evaluation(id)["executed"] > len(files) / 3, "a third of the results")
         victim.kill()
-        page.locator(".bottleneck").wait_for()
+        node.wait_done(id)
+        page.reload()
+        page.locator(".lanes .again").first.wait_for(state="attached")
         chromium.check_quiet()
         page.locator(".timeline").evaluate("section => section.style.padding = '1rem'")
         return bytes(page.locator(".timeline").screenshot())

@@ -49,7 +49,7 @@ export const adjust = (edits, id, name, scale, { nota = null, mark: now = nota, 
     ({ values }) => editOf(id, name, 'PUT', { mark: +values.mark, comment: values.comment }),
   );
 
-/** Describes the adjustment of a project, if it has one, and offers to change it. Calls `changed` after a change. */
+/** Returns the description of a project's adjustment, and the buttons that change it and then call `changed`. */
 export function adjustment(doc, name, changed) {
   const own = doc.projects[name];
   const { nota, adjustment: made } = own;
@@ -78,12 +78,9 @@ export function adjustment(doc, name, changed) {
           ),
       ),
     may('evaluate') &&
-      own.status === 'done' &&
-      make(
-        'p',
-        { className: 'actions' },
+      own.status === 'done' && [
         command('Adjust the mark …', () => adjust(edits, doc.id, name, scale, own)),
         made && command('Remove the adjustment …', undo),
-      ),
+      ],
   ];
 }

@@ -123,7 +123,8 @@ export function menu(title, items) {
   return element;
 }
 
-export function gradebook(base, scale) {
+/** `first` are further items at the top of the menu. */
+export function gradebook(base, scale, ...first) {
   const links = Object.entries(downloads).map(([file, text]) => [
     file,
     make('a', { download: '' }, text, make('span', {}, file.slice(file.indexOf('.')))),
@@ -134,6 +135,7 @@ export function gradebook(base, scale) {
     });
   point();
   return menu('Marks and feedback', [
+    ...first,
     button('Fill in a worksheet …', () => worksheet(base)),
     outOf({ placeholder: scale, oninput: ({ target }) => point(target.value) }),
     ...links.map(([, link]) => link),

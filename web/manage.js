@@ -8,6 +8,7 @@ import { deleteAndLeave } from './edit.js';
 import { submissionsDrop } from './drop.js';
 import { gradebook, menu } from './gradebook.js';
 import { finished } from './attention.js';
+import { runName } from './overview.js';
 
 const open = ({ id }) => {
   location.href = address('run', id);
@@ -44,15 +45,16 @@ const remove = (base, doc) =>
       'p',
       {},
       'The files, results and marks of ',
-      make('b', {}, isolated(doc.name || doc.id)),
+      make('b', {}, isolated(runName(doc))),
       ' are deleted on all nodes. This cannot be undone.',
     ),
     'Delete',
     () => deleteAndLeave(base + '?purge=1', '/'),
   );
 
-/** Returns the element, and a function that takes each new document of the run. Calls `changed` after a change. */
-export function commands(id, changed) {
+// Returns the element, and a function that takes each new document of the run. Calls `changed` after a change.
+// `grading` are further items for the menu of marks.
+export function commands(id, changed, ...grading) {
   const base = address('evaluation', id);
   const element = make('div', { className: 'actions' });
   const wrong = make('p', { className: 'wrong', role: 'alert' });
@@ -77,7 +79,7 @@ export function commands(id, changed) {
       if (!doc)
         fill(
           element,
-          gradebook(base, news._run_info.scale),
+          gradebook(base, news._run_info.scale, ...grading),
           may('evaluate', 'submit') &&
             !news.assignment && [
               menu('Manage', [

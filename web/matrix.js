@@ -1,5 +1,19 @@
 // The table on a run's page, with a row for each project and a letter for the outcome of each test.
-import { address, button, counted, fill, isolated, joined, link, make, mark, phrase, points, pre } from './text.js';
+import {
+  address,
+  button,
+  counted,
+  fill,
+  isolated,
+  joined,
+  link,
+  make,
+  mark,
+  phrase,
+  points,
+  pre,
+  state,
+} from './text.js';
 
 const words = {
   '.': 'passed',
@@ -43,10 +57,11 @@ export function shareTests({ tests, projects }) {
   return tests.some((_, at) => rows.filter(row => row[at] !== '-').length * 2 > rows.length);
 }
 
-export const nameCell = (href, label, { late }) =>
+export const nameCell = (href, label, { late, verdict }) =>
   make(
     'th',
     { className: 'who', scope: 'row' },
+    verdict && Object.assign(state(verdict, ''), { role: 'img', ariaLabel: phrase(verdict), title: phrase(verdict) }),
     late && make('small', { className: 'late' }, 'late'),
     make('a', { href, title: label }, isolated(label)),
   );
@@ -173,6 +188,7 @@ export class Matrix {
     const reason = this.reasons.get(name);
     const key = JSON.stringify([
       project.status,
+      project.verdict,
       project.nota,
       project.mark,
       label,

@@ -16,6 +16,7 @@ import {
   table,
 } from './text.js';
 import { ask, repeat } from './data.js';
+import { runName } from './overview.js';
 
 const RUNS_MAX = 5; // whose work is shown
 const isUp = node => !['dead', 'left'].includes(node.state);
@@ -55,7 +56,7 @@ const work = (node, runs) =>
       const count = Object.values(run.module_results)
         .flatMap(Object.values)
         .filter(module => module.status === 'running' && module.node === node.address).length;
-      return count && [link(address('run', run.id), isolated(run.name || run.id)), ` (${plural(count, 'module')})`];
+      return count && [link(address('run', run.id), isolated(runName(run))), ` (${plural(count, 'module')})`];
     }),
     ', ',
   );

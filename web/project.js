@@ -20,9 +20,11 @@ import {
   warningBox,
 } from './text.js';
 import { ask, earlier, watch } from './data.js';
-import { doubted, reasons } from './attention.js';
+import { doubted, finished, reasons } from './attention.js';
 import { adjustment } from './adjust.js';
 import { commands } from './manage.js';
+import { menu } from './gradebook.js';
+import { isSuite, moduleProgress, runName, takeoverNote, verdict } from './overview.js';
 import { results } from './results.js';
 import { timeline } from './timeline.js';
 
@@ -79,10 +81,36 @@ export function project(main, id, name) {
   const adjusted = make('div');
   const others = make('nav', { ariaLabel: 'Projects', className: 'others' });
   const [warnings, warn] = warningBox();
-  const [actions, offerCommands] = commands(id, refresh);
+  const progress = make('div');
+  const grading = make('div');
+  const [actions, offerCommands] = commands(id, refresh, grading);
   const [times, showTimes] = timeline(id);
   const [body, update] = results(id, name, { chosen: view.get('test') });
-  fill(main, make('div', { className: 'head' }, title, others, actions), warnings, about, why, past, adjusted);
+  fill(
+    main,
+    make('div', { className: 'head' }, title, others, actions),
+    warnings,
+    about,
+    progress,
+    why,
+    past,
+    adjusted,
+  );
+
+  /** The controls for grading are in a menu, unless there are an instructor's tests. */
+  function offerGrading(doc) {
+    const own = doc.projects[name];
+    if (doc.assignment && doc.assignment !== id) {
+      const more = own.adjustment && ' and the adjustment';
+      return void fill(adjusted, quiet('This is a single attempt. Its mark includes any late deduction', more, '.'));
+    }
+    const [description, buttons] = adjustment(doc, name, refresh);
+    fill(adjusted, description, !isSuite(doc) && make('p', { className: 'actions' }, buttons));
+    if (!isSuite(doc) || own.status !== 'done') return;
+    const feedback = address('evaluation', id, 'feedback.txt') + '?' + new URLSearchParams({ project: name });
+    fill(grading, buttons, link(feedback, 'Feedback for the student'));
+    if (!grading.isConnected) fill(actions, menu('Marks and feedback', [grading]));
+  }
 
   function show(doc) {
     const own = doc.projects[name];
@@ -94,13 +122,15 @@ export function project(main, id, name) {
     if (!own) return void fill(about, lookFor(doc, name, label));
     const names = Object.keys(doc.projects).sort((a, b) => byName(label(a), label(b)));
     const at = names.indexOf(name);
-    const run = doc.name || id;
-    if (names.length === 1 && !doc.assignment) offerCommands(doc); // such a run has no other page
+    const run = runName(doc);
+    const isWholeRun = names.length === 1 && !doc.assignment; // such a run has no other page
+    if (isWholeRun) offerCommands(doc);
+    fill(progress, isWholeRun && [moduleProgress(doc), takeoverNote(doc)]);
     document.title = `${label(name)} · ${run} · testmesh`;
     const above = doc.assignment ? address('assignment', doc.assignment) : names.length > 1 && address('run', id);
     fill(
       title,
-      above ? [link(above, isolated(run)), ' / '] : doc.name && doc.name !== label(name) && [isolated(doc.name), ' / '],
+      above ? [link(above, isolated(run)), ' / '] : doc.name && run !== label(name) && [isolated(run), ' / '],
       isolated(label(name)),
     );
     fill(
@@ -110,12 +140,17 @@ export function project(main, id, name) {
         ['› ', names[at + 1]],
       ].map(([sign, other]) => other && link(address('run', id, other), sign, isolated(label(other)))),
     );
+    const shownMark = mark(counted(own), doc._run_info.scale);
     fill(
       about,
       joined([
-        make('b', {}, mark(counted(own), doc._run_info.scale)),
-        own.status !== 'done' && state(own.status),
-        counts(own),
+        ...(isSuite(doc)
+          ? [
+              make('b', {}, verdict(isWholeRun ? doc : own)),
+              counts(own),
+              own.status === 'done' && make('span', { className: 'quiet' }, 'mark ', shownMark),
+            ]
+          : [make('b', {}, shownMark), own.status !== 'done' && state(own.status), counts(own)]),
         'earned' in own && points(own),
         own.late && 'late',
         own.group && ['group ', isolated(own.group)],
@@ -124,18 +159,9 @@ export function project(main, id, name) {
     );
     const reason = reasons(doc).get(name);
     fill(why, !all.some(one => one.why === reason) && reason);
-    fill(
-      adjusted,
-      doc.assignment && doc.assignment !== id
-        ? quiet(
-            'This is a single attempt. Its mark includes any late deduction',
-            own.adjustment && ' and the adjustment',
-            '.',
-          )
-        : adjustment(doc, name, refresh),
-    );
+    offerGrading(doc);
     if (!body.isConnected && !doc.assignment) history(doc, name).then(marks => fill(past, marks));
-    if (!body.isConnected) main.append(body, times);
+    if (!body.isConnected) main.append(...(finished(doc) ? [body, times] : [times, body]));
     if (names.length === 1) showTimes(doc);
     update(doc);
   }

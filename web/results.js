@@ -16,6 +16,7 @@ import {
 } from './text.js';
 import { ask, latest } from './data.js';
 import { explain } from './form.js';
+import { isSuite } from './overview.js';
 import { Code } from './code.js';
 import { askTests, card, factsOf, grouped, marksOf, outputOf, TESTS_MAX, titleOf } from './failures.js';
 
@@ -103,6 +104,11 @@ export function results(id, name, { chosen, isStudent } = {}) {
   const notes = make('ul', { className: 'quiet' });
   const modules = make('div');
   const rows = new Map();
+  let hasCosts; // in a project's own suite, a failure's share of the mark is only noise
+  const askShown = async outcomes => {
+    const { items, isPartial } = await askTests(base, name, outcomes);
+    return { items: hasCosts ? items : items.map(item => ({ ...item, cost: 0 })), isPartial };
+  };
   const passed = onDemand('Passed tests', async () => {
     const { items } = await askTests(base, name, ['passed', 'xpassed']);
     return [
@@ -177,6 +183,7 @@ export function results(id, name, { chosen, isStudent } = {}) {
     ),
     doc => {
       const own = doc.projects[name];
+      hasCosts = !isSuite(doc);
       const mayHaveMore = own.status === 'done' && hasHidden(doc, name);
       fill(
         faults,
@@ -214,17 +221,13 @@ export function results(id, name, { chosen, isStudent } = {}) {
           ),
         );
       passed.hidden = !own.passed && !mayHaveMore;
-      feedback.hidden = own.status !== 'done';
+      feedback.hidden = own.status !== 'done' || isSuite(doc);
       if (shown !== (shown = JSON.stringify([own.passed, own.status, own.mark, own.adjustment])))
         [passed, feedback].forEach(part => part.ontoggle());
       if (seen === (seen = [own.failed, own.errors, own.failed_skips, own.nota, own.status].join())) return;
       const counted = { failed: own.failed, error: own.errors, skipped: own.failed_skips, xfailed: own.failed_skips };
       show(
-        askTests(
-          base,
-          name,
-          Object.keys(counted).filter(outcome => mayHaveMore || counted[outcome]),
-        ).catch(error => ({ error })),
+        askShown(Object.keys(counted).filter(outcome => mayHaveMore || counted[outcome])).catch(error => ({ error })),
       );
     },
   ];

@@ -33,6 +33,7 @@ import { doubted, finished, hasNoTests, reasons } from './attention.js';
 import { compared } from './compare.js';
 import { commands } from './manage.js';
 import { isBad, markCell, Matrix, nameCell, shareTests, whoFails } from './matrix.js';
+import { elapsed, isSuite, progressBar, runName, takeoverNote, verdict } from './overview.js';
 import { timeline } from './timeline.js';
 
 const FAILURES_SHOWN = 5; // in a row of the list
@@ -49,6 +50,14 @@ const bar = (side, share) => {
   return element;
 };
 
+function totals(doc, rows) {
+  const sums = ['passed', 'failed', 'errors', 'skipped'].map(key => [
+    key,
+    rows.reduce((sum, row) => sum + row[key], 0),
+  ]);
+  return make('p', { className: 'big' }, joined([make('b', {}, verdict(doc)), counts(Object.fromEntries(sums))]));
+}
+
 function progress(doc, rows) {
   const done = rows.filter(finished).length;
   const running = rows.filter(row => row.executing).length;
@@ -57,18 +66,16 @@ function progress(doc, rows) {
     (unusual.size ? `, ${unusual.size} need${unusual.size === 1 ? 's' : ''} attention` : '');
   const full = rows.filter(row => finished(row) && counted(row) >= scale).length;
   const isOver = finished(doc);
-  const took = duration(doc._run_info.eval_time);
+  const failed = rows.filter(row => row.verdict === 'failed').length;
+  const passed = isSuite(doc) ? rows.filter(row => row.verdict === 'passed').length : done - unusual.size;
   return [
     make('p', { className: 'big' }, text.replace(/(\d|needs?) /g, '$1\u00a0')),
-    make(
-      'div',
-      { className: 'progress', role: 'img', ariaLabel: text },
-      [done - unusual.size, unusual.size, running].map(count => bar('width', count / (rows.length || 1))),
-    ),
+    progressBar({ passed, failed, error: done - passed - failed, running }, rows.length, text),
     quiet(
       joined([
+        doc.step,
         `${full} with full marks`,
-        isOver ? `took ${took}` : `${took} so far`,
+        elapsed(doc),
         !isOver && doc.left_s && `about ${duration(doc.left_s)} left`,
         doc.pending && `${plural(doc.pending, 'module')} waiting`,
       ]),
@@ -141,7 +148,7 @@ function worst(matrix, choose) {
 /** For projects with different tests: a row names the failures of its project. */
 function list({ id, label, letters }, rows) {
   return table(
-    ['Project', 'Mark', 'Tests', 'Failures'],
+    ['Project', 'Tests', 'Mark', 'Failures'],
     make(
       'tbody',
       {},
@@ -152,8 +159,8 @@ function list({ id, label, letters }, rows) {
           'tr',
           {},
           nameCell(page, label(name), project),
+          make('td', { className: 'counts' }, counts(project)),
           markCell(project),
-          make('td', {}, counts(project)),
           make(
             'td',
             { className: 'tests' },
@@ -178,6 +185,7 @@ function list({ id, label, letters }, rows) {
 
 export function run(main, id) {
   const title = make('h1');
+  const headline = make('div');
   const about = quiet();
   const [actions, offerCommands] = commands(id, () => location.reload());
   const [now, marked, most] = [1, 2, 3].map(() => make('div'));
@@ -201,7 +209,7 @@ export function run(main, id) {
   );
   fill(
     main,
-    make('div', { className: 'head' }, make('div', {}, title, about), actions),
+    make('div', { className: 'head' }, make('div', {}, title, headline, about), actions),
     warnings,
     make(
       'div',
@@ -329,7 +337,7 @@ export function run(main, id) {
   };
   return watch('evaluation', id, news => {
     const rows = Object.values(news.projects);
-    const name = news.name || id;
+    const name = runName(news);
     if (!doc && rows.length === 1 && news.assignment !== id && !view.size)
       return location.replace(address('run', id, Object.keys(news.projects)[0]));
     const isFirst = !doc;
@@ -350,13 +358,14 @@ export function run(main, id) {
     fill(
       about,
       joined([
-        state(hasNoTests(doc) ? 'no_tests' : doc.status),
+        !isSuite(doc) && state(hasNoTests(doc) ? 'no_tests' : doc.status),
         [`started ${moment(doc.submitted_at)}`, doc.by && [' by ', isolated(doc.by)]],
         doc.by_staff === false && isolated(doc.owner),
         doc.formats?.join(', '),
         doc.rerun_of && link(address('run', id) + '?with=' + doc.rerun_of, 'what has changed'),
       ]),
     );
+    fill(headline, isSuite(doc) && totals(doc, rows), takeoverNote(doc));
     now.replaceChildren(...progress(doc, rows));
     marked.replaceChildren(...marks(doc, rows));
     const said = [...doc.remarks, ...doc.ignored];

@@ -1,8 +1,9 @@
 // The start page. It shows the running assignments, the form for a new run and the list of runs, as far as the user's
 // rights allow.
-import { address, fill, isolated, link, make, mark, moment, plain, plural, quiet, state, table } from './text.js';
+import { address, counts, fill, isolated, link, make, mark, moment, plain, plural, quiet, table } from './text.js';
 import { repeat } from './data.js';
 import { may, userName } from './account.js';
+import { runName, verdict } from './overview.js';
 import { submission } from './submit.js';
 import { assignmentTable } from './assignments.js';
 
@@ -13,8 +14,9 @@ const row = item =>
   make(
     'tr',
     {},
-    make('td', {}, state(item.status)),
-    make('th', { scope: 'row' }, link(address('run', item.id), isolated(item.name || item.id))),
+    make('td', {}, verdict(item)),
+    make('th', { scope: 'row' }, link(address('run', item.id), isolated(runName(item)))),
+    make('td', { className: 'counts' }, counts(item)),
     make('td', {}, plural(item.projects, 'project')),
     make('td', {}, item.status === 'done' ? mark(item.mean_nota, item.scale) : ''),
     make('td', {}, isolated(sender(item))),
@@ -58,7 +60,7 @@ export function runs(main) {
     const shown = items.filter(
       item =>
         (!open.checked || isOpen(item)) &&
-        [item.name ?? '', sender(item), item.id].some(text => plain(text).includes(wanted)),
+        [runName(item), sender(item), item.id].some(text => plain(text).includes(wanted)),
     );
     const focused = document.activeElement?.pathname;
     fill(body, shown.map(row));
@@ -89,7 +91,7 @@ export function runs(main) {
       make('label', {}, open, 'Only unfinished'),
       make('label', { className: 'find' }, 'Find ', find),
     ),
-    table(['State', 'Name', 'Projects', 'Mean mark', 'Started by', 'Started'], body),
+    table(['State', 'Name', 'Tests', 'Projects', 'Mean mark', 'Started by', 'Started'], body),
     count,
   );
   return repeat('/evaluation?limit=200&all=1', list => {

@@ -57,7 +57,7 @@ const looks = {
   passed: 'done passed same',
   failed: 'failed different dead',
   skipped: 'skipped xfailed xpassed cancelled no_tests left',
-  cluster: 'lost',
+  cluster: 'lost incomplete',
 };
 const phrases = {
   timeout: 'out of time',

@@ -3,15 +3,28 @@
 import { address, byName, duration, fill, isolated, joined, labels, make, phrase, plural, quiet } from './text.js';
 import { ask, Refusal } from './data.js';
 import { may } from './account.js';
+import { finished } from './attention.js';
 
 const WIDTH = 1000; // of the drawing, in its own units; a lane has the height 1
 const PAUSE_MS = 1000; // between two requests
+const isRunning = bar => bar.outcome === 'running';
 // Later looks cover earlier ones. `least` is the minimum width.
-const looks = [
-  { name: 'good', text: 'no failure', has: bar => !bar.failed, top: 0.08, height: 0.84, least: 1 },
-  { name: 'bad', text: 'failure', has: bar => bar.failed, top: 0.08, height: 0.84, least: 2 },
-  { name: 'again', text: 'repeated or moved', has: bar => bar.again, top: 0.38, height: 0.24, least: 2 },
+const solid = { top: 0.08, height: 0.84, least: 2 };
+const colours = [
+  { ...solid, name: 'good', text: 'no failure', has: bar => !bar.failed && !isRunning(bar), least: 1 },
+  { ...solid, name: 'running', text: 'running', has: isRunning },
+  { ...solid, name: 'bad', text: 'failure', has: bar => bar.failed },
 ];
+
+/** Earlier releases did not store whether a second attempt followed a loss or only a move. */
+const stripeLook = knowsRedone => ({
+  name: 'again',
+  text: knowsRedone ? 'run again after a fault' : 'repeated or moved',
+  has: bar => (knowsRedone ? bar.redone : bar.again),
+  top: 0.38,
+  height: 0.24,
+  least: 2,
+});
 
 function shape(tag, attributes, ...inside) {
   const element = document.createElementNS('http://www.w3.org/2000/svg', tag);
@@ -22,7 +35,7 @@ function shape(tag, attributes, ...inside) {
 const laneCount = bars => bars.reduce((most, bar) => Math.max(most, bar.lane + 1), 0);
 
 /** The lanes of one node. `point` is called with the bar under the pointer, if any. */
-function drawing(bars, total, laneHeight, point) {
+function drawing(bars, { looks, total, laneHeight, point }) {
   const lanes = laneCount(bars);
   const x = ms => (ms / (total || 1)) * WIDTH;
   const ends = new Map(); // a bar is cut off where the next one of its lane begins
@@ -33,7 +46,7 @@ function drawing(bars, total, laneHeight, point) {
       const width = Math.max(x(ends.get(bar) - bar.from_ms) - 2, least).toFixed(1);
       return `M${x(bar.from_ms).toFixed(1)} ${bar.lane + top}h${width}v${height}h-${width}z`;
     });
-  const [, failed, again] = looks.map(({ has }) => bars.filter(has).length);
+  const tally = looks.map(({ has, text }) => `${text}: ${bars.filter(has).length}`);
   const svg = shape(
     'svg',
     {
@@ -41,7 +54,7 @@ function drawing(bars, total, laneHeight, point) {
       preserveAspectRatio: 'none',
       height: lanes * laneHeight,
       role: 'img',
-      'aria-label': `${plural(bars.length, 'module')}, ${failed} failed, ${again} repeated or moved`,
+      'aria-label': `${plural(bars.length, 'module')}; ${tally.join(', ')}`,
     },
     looks.map(look => shape('path', { class: look.name, d: outline(look).join('') })),
   );
@@ -55,27 +68,47 @@ function drawing(bars, total, laneHeight, point) {
   return svg;
 }
 
-const describe = (bar, label) =>
+const describe = (bar, label, stripe) =>
   joined([
     isolated(label(bar.project)),
     [bar.part && 'a part of ', isolated(bar.module)],
     phrase(bar.outcome),
     duration((bar.to_ms - bar.from_ms) / 1000),
-    bar.again && 'repeated or moved',
+    stripe.has(bar) && stripe.text,
   ]);
 
-function chart({ nodes, total_ms: total, untimed, clocks_differ, bottleneck }, label) {
-  const rows = Object.entries(nodes).sort(([a], [b]) => byName(a, b));
+/** The time before the first module, as a `share` of the whole. Its label may be longer than the band. */
+function band(share) {
+  const element = make('p', { className: 'band' }, 'preparing and waiting');
+  element.style.backgroundSize = `${share * 100}% 100%`;
+  return element;
+}
+
+/** Returns a function from a node's address to its name. Namesakes and unknown nodes show their addresses. */
+function nodeLabels(names = {}) {
+  const uses = Map.groupBy(Object.values(names), name => name);
+  return node => (uses.get(names[node])?.length > 1 ? `${names[node]} (${node})` : names[node] || node);
+}
+
+function chart({ nodes, names, knows_redone, total_ms: total, untimed, clocks_differ, bottleneck }, label) {
+  const nameOf = nodeLabels(names);
+  const rows = Object.entries(nodes).sort(([a], [b]) => byName(nameOf(a), nameOf(b)));
+  const stripe = stripeLook(knows_redone);
+  const looks = [...colours, stripe].filter(({ has }) => rows.some(([, bars]) => bars.some(has)));
   const lanes = rows.reduce((sum, [, bars]) => sum + laneCount(bars), 0);
   const laneHeight = Math.max(4, Math.min(18, Math.floor(480 / lanes)));
   const pointed = make('span');
-  const point = bar => fill(pointed, bar && describe(bar, label));
+  const point = bar => fill(pointed, bar && describe(bar, label, stripe));
   return [
     make('h2', {}, 'Timeline'),
     make(
       'div',
       { className: 'lanes quiet' },
-      rows.map(([node, bars]) => [isolated(node), drawing(bars, total, laneHeight, point)]),
+      band(rows.reduce((first, [, bars]) => Math.min(first, bars[0].from_ms), total) / (total || 1)),
+      rows.map(([node, bars]) => [
+        make('bdi', { title: node }, nameOf(node)),
+        drawing(bars, { looks, total, laneHeight, point }),
+      ]),
       make(
         'p',
         { className: 'axis', ariaHidden: 'true' },
@@ -108,18 +141,17 @@ export function timeline(id) {
     });
     setTimeout(() => {
       isAsking = false;
-      if (mayRetry || doc !== asked) refresh();
+      if (mayRetry || doc !== asked || (data && !finished(doc) && !document.hidden)) refresh();
     }, PAUSE_MS);
     if (!data || data === shown) return;
     shown = data;
-    section.hidden = !Object.keys(data.nodes).length;
+    section.hidden = finished(doc) && !Object.keys(data.nodes).length;
     fill(section, chart(data, labels(doc.projects)));
   }
-  return [
-    section,
-    news => {
-      doc = news;
-      if (!isAsking && !doc.assignment && may('evaluate', 'read')) refresh();
-    },
-  ];
+  function update(news) {
+    doc = news;
+    if (!isAsking && !doc.assignment && may('evaluate', 'read')) refresh();
+  }
+  document.addEventListener('visibilitychange', () => doc && !finished(doc) && update(doc));
+  return [section, update];
 }

@@ -137,6 +137,16 @@ static int join_req(struct doc *self, const struct doc_req *req, unsigned *chang
     return 0;
 }
 
+static int compare_leaders(const struct doc_leader *a, const struct doc_leader *b)
+{
+    if (!a || !b)
+        return compare_u64(a != NULL, b != NULL);
+    int order = compare_u64(a->id, b->id);
+    if (!order)
+        order = strcmp(a->name, b->name);
+    return order ? order : strcmp(a->addr, b->addr);
+}
+
 int doc_compare_fences(const struct doc_fence *a, const struct doc_fence *b)
 {
     int order = ballot_compare(a->ballot, b->ballot);
@@ -146,7 +156,7 @@ int doc_compare_fences(const struct doc_fence *a, const struct doc_fence *b)
         order = compare_u64(a->rep_count, b->rep_count);
     if (!order && a->rep_count > 0)
         order = memcmp(a->reps, b->reps, a->rep_count * sizeof *a->reps);
-    return order;
+    return order ? order : compare_leaders(a->first, b->first);
 }
 
 static void join_fence(struct doc *self, const struct doc_fence *fence, unsigned *changed)

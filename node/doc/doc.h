@@ -224,11 +224,18 @@ uint8_t doc_python_minor(const char *version);
 /* The number of projects without the controls; 0 for NULL. */
 size_t doc_student_count(const struct doc_req *req);
 
+/* A leader, with the name and the host:port that it had at that time. */
+struct doc_leader {
+    uint64_t id; /* id_node_short() */
+    const char *name, *addr;
+};
+
 struct doc_fence {
     struct ballot ballot;
     uint64_t gen; /* the owner's generation: one process life; 0: handed to it by another */
     const struct id_node *reps;
     size_t rep_count;
+    const struct doc_leader *first; /* accepted the request; or NULL. Needs `doc_req.is_lasting` */
 };
 
 /* What a project's repository was found to hold: found by the owner after the request was
@@ -356,6 +363,7 @@ struct doc_rec {
     const char *const *late; /* names of those of which a test was over its time; a few at most */
     size_t late_count;
     const char *repeated;  /* why an earlier run did not count; or NULL. Needs `doc_req.rules` */
+    bool follows_loss;     /* an earlier attempt began and was lost. Needs `doc_req.is_lasting` */
     const char *disturbed; /* how the machine disturbed this run; likewise */
     const char *skips;     /* why tests were skipped; or NULL. Needs doc_has_recipes() */
     const char *broken; /* a syntax error in the instructor's files, which this module met; or NULL */
@@ -393,6 +401,9 @@ struct doc_seal {
     size_t plan_count;
     const struct doc_rec *vec; /* of these plans; one per (p, m) at most, in this order */
     size_t vec_count;
+    /* The first leader, and the one that first proposed this content. Both are NULL if they are the
+     * same node, or without `doc_fence.first`. */
+    const struct doc_leader *taken_from, *taken_by;
     uint64_t dig; /* computed */
 };
 

@@ -37,11 +37,21 @@ static void copy_replicas(void *self, struct arena *arena)
     fence->reps = fields_clone_bytes(fence->reps, fence->rep_count, sizeof *fence->reps, arena);
 }
 
+#define FIELD_STRUCT struct doc_leader
+static const struct field doc_leader_rows[] = {
+    {"node", FIELD_HEX(id)},
+    {"name", FIELD_TEXT(name, DOC_NAME_MAX), .flags = FIELD_ALWAYS},
+    {"addr", FIELD_TEXT(addr, DOC_ADDR_MAX), .flags = FIELD_ALWAYS},
+};
+static FIELD_TABLE(doc_leader);
+#undef FIELD_STRUCT
+
 #define FIELD_STRUCT struct doc_fence
 static const struct field doc_fence_rows[] = {
     {FIELD_INLINE(ballot, ballot)},
     {"gen", FIELD_UINT(gen, ID_EVAL_MAX), .flags = FIELD_ALWAYS | FIELD_CAPPED},
     {FIELD_CUSTOM(.write = write_replicas, .read = read_replicas, .copy = copy_replicas)},
+    {"first", FIELD_POINTER(first, doc_leader)},
 };
 FIELD_TABLE(doc_fence);
 #undef FIELD_STRUCT
@@ -79,6 +89,8 @@ static const struct field doc_seal_rows[] = {
     {"gen", FIELD_UINT(gen, ID_EVAL_MAX), .flags = FIELD_ALWAYS | FIELD_CAPPED},
     {"at_ms", FIELD_UINT(at_ms, ID_EVAL_MAX), .flags = FIELD_ALWAYS | FIELD_CAPPED},
     {"cancelled", FIELD_BOOL(cancelled)},
+    {"taken_from", FIELD_POINTER(taken_from, doc_leader)},
+    {"taken_by", FIELD_POINTER(taken_by, doc_leader)},
     {"sources", FIELD_ARRAY(sources, source_count, doc_source, DOC_PROJECTS_MAX)},
     {"plans", FIELD_ARRAY(plans, plan_count, doc_plan, DOC_PROJECTS_MAX)},
     {"vec", FIELD_ARRAY(vec, vec_count, doc_rec, DOC_RESULTS_MAX), .flags = FIELD_ALWAYS},

@@ -264,6 +264,7 @@ static const struct field doc_rec_rows[] = {
     {"coverage", FIELD_UINT(coverage, UINT32_MAX)},
     {"python", FIELD_TEXT(python, DOC_NAME_MAX)},
     {"repeated", FIELD_TEXT(repeated, DOC_TEXT_MAX)},
+    {"follows_loss", FIELD_BOOL(follows_loss)},
     {"disturbed", FIELD_TEXT(disturbed, DOC_TEXT_MAX)},
     {"skips", FIELD_TEXT(skips, DOC_TEXT_MAX)},
     {FIELD_CUSTOM(.write = write_slice_times, .read = read_slice_times, .copy = copy_slice_times)},

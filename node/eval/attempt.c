@@ -355,6 +355,7 @@ void attempt_over(struct attempt *attempt, struct job_result *result)
                                     ? skips_of_tests(&result->cases)
                                     : NULL;
         rec.skips = skips;
+        rec.follows_loss = work->follows_loss && doc->req->is_lasting;
         if (doc_installs_as_author(doc->req) && result->verdict.notes[0])
             rec.notes = result->verdict.notes;
         owned_mem char *why = add_disturbance(attempt, doc->req, result, &rec);

@@ -424,6 +424,14 @@ void project_cancel(struct project *project)
         prepare_cancel(project->busy);
 }
 
+static void on_step(void *arg, enum work_step step)
+{
+    const struct project *project = arg;
+    const struct executor_config *config = &project->owner->config;
+    if (config->events->prepares)
+        config->events->prepares(config->arg, &project->chore, step);
+}
+
 /* Its own tests run in the tree without what was sent along. */
 static void start(struct project *project, const struct doc *doc, bool is_own)
 {
@@ -451,6 +459,7 @@ static void start(struct project *project, const struct doc *doc, bool is_own)
                                .is_of_plan = !is_own,
                                .kept = source.kept ? &doc->req->kept[source.kept - 1] : NULL,
                                .secrets = &project->secrets,
+                               .on_step = on_step,
                                .search = doc->req->search,
                                .given = has_overlay && grading ? grading->modules : NULL,
                                .given_count = has_overlay && grading ? grading->module_count : 0},

@@ -179,6 +179,11 @@ static void on_starts(void *arg, const struct work *work, uint32_t start_ms)
                     (struct mesh_event){.kind = MESH_STARTS, .work = *work, .start_ms = start_ms});
 }
 
+static void on_prepares(void *arg, const struct work *work, enum work_step step)
+{
+    host_feed_later(arg, (struct mesh_event){.kind = MESH_PREPARES, .work = *work, .step = step});
+}
+
 static void on_health(void *arg, bool is_sound)
 {
     host_feed(arg, (struct mesh_event){.kind = MESH_HEALTH, .is_ok = is_sound});
@@ -209,6 +214,7 @@ static const struct executor_events executor_events = {.wants_slot = on_wants_sl
                                                        .waits = on_waits,
                                                        .progress = on_progress,
                                                        .extended = on_extended,
+                                                       .prepares = on_prepares,
                                                        .starts = on_starts,
                                                        .is_wanted = is_slot_wanted,
                                                        .health = on_health,
@@ -577,11 +583,13 @@ void host_live(const struct host *self, uint64_t id, struct host_live *out)
             (struct summary_running){.p = running[i].work.p,
                                      .m = running[i].work.m,
                                      .n = running[i].work.n,
+                                     .node = running[i].peer,
                                      .addr = address_of(self, running[i].peer),
                                      .start_ms = out->live.now_ms - (now_ms - running[i].since_ms),
                                      .tally = running[i].tally};
     out->live.running = out->running;
     out->live.preparing = mesh_is_preparing(self->mesh, id);
+    out->step = mesh_preparation_step(self->mesh, id);
     out->clone_count = mesh_cloning(self->mesh, id, &out->clones);
 }
 

@@ -136,6 +136,7 @@ struct host_live {
     struct summary_running *running;
     struct mesh_clone *clones; /* repositories that are being cloned */
     size_t clone_count;
+    enum work_step step; /* see mesh_preparation_step() */
     uint64_t revision; /* changes with every progress of this one: for ETags */
 };
 void host_live(const struct host *self, uint64_t id, struct host_live *out);

@@ -108,6 +108,14 @@ void leader_on_progress(struct mesh *self, uint64_t peer, const struct wire_prog
                               .failed = progress->failed,
                               .errors = progress->errors,
                               .skipped = progress->skipped};
+    if (progress->work.m == WORK_CHORE && led_find(self, progress->work.eval)) {
+        step_queue(self, (struct queue_event){.kind = QUEUE_PREPARES,
+                                              .peer = peer,
+                                              .work = progress->work,
+                                              .step = (enum work_step)progress->step});
+        step_effect(self, MESH_RUNNING)->eval = progress->work.eval;
+        return;
+    }
     if (!can_progress(self, &progress->work))
         return;
     if (progress->extra_ms > 0) {

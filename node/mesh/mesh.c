@@ -76,6 +76,8 @@ struct mesh *mesh_new(const struct mesh_config *config)
                                                 .now_ms = config->now_ms,
                                                 .faults = config->faults});
     self->own = own_new(&(struct own_config){.node = config->self.node,
+                                             .name = config->self.name,
+                                             .addr = config->self.address,
                                              .gen = config->self.gen,
                                              .docs = config->docs,
                                              .version = config->self.pv.max,
@@ -305,6 +307,9 @@ static void take(struct mesh *self, const struct mesh_event *event)
         break;
     case MESH_EXTENDED:
         progress_extend(self, &event->work, event->extra_ms);
+        break;
+    case MESH_PREPARES:
+        progress_report_step(self, &event->work, event->step);
         break;
     case MESH_STARTS:
         progress_report_startup(self, &event->work, event->start_ms);

@@ -123,6 +123,7 @@ enum mesh_event_kind {
     MESH_PROGRESS,   /* work, tally */
     MESH_EXTENDED,   /* work, extra_ms: in total, by which a module may outlast its deadline */
     MESH_STARTS,     /* work, start_ms: what the start of a module's session has cost so far */
+    MESH_PREPARES,   /* work, step: a chore has reached this step */
 
     MESH_SLOTS, /* slots: so many modules may run here from now on */
     MESH_ROOM,  /* is_ok: the disk has room for new work; else it takes none until it has */
@@ -184,6 +185,7 @@ struct mesh_event {
     struct doc_tally tally;
     uint32_t extra_ms;
     uint32_t start_ms;
+    enum work_step step;
     struct mesh_clone clone;
     unsigned slots;
     uint32_t free_mib, losses;
@@ -315,6 +317,9 @@ size_t mesh_cloning(const struct mesh *self, uint64_t eval, struct mesh_clone **
 
 /* Says whether somebody gets a project of an evaluation ready; known as mesh_running() is. */
 bool mesh_is_preparing(const struct mesh *self, uint64_t eval);
+
+/* Returns the earliest step that one of its projects is in; known as mesh_running() is. */
+enum work_step mesh_preparation_step(const struct mesh *self, uint64_t eval);
 
 /* How busy this node is, as leader and as executor. */
 struct mesh_load {

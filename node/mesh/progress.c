@@ -105,3 +105,11 @@ void progress_report_startup(struct mesh *self, const struct work *work, uint32_
         mesh_speaks(self, work->ballot.owner, DOC_VERSION_RULES))
         step_send(self, work->ballot.owner, &msg);
 }
+
+/* A leader of an earlier release ignores the PROGRESS of a preparation. */
+void progress_report_step(struct mesh *self, const struct work *work, enum work_step step)
+{
+    struct wire_msg msg = {.kind = WIRE_PROGRESS,
+                           .progress = {.work = *work, .step = (uint8_t)step}};
+    step_send(self, work->ballot.owner, &msg);
+}

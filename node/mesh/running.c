@@ -78,6 +78,15 @@ bool mesh_is_preparing(const struct mesh *self, uint64_t eval)
     return view && view->is_preparing;
 }
 
+enum work_step mesh_preparation_step(const struct mesh *self, uint64_t eval)
+{
+    if (led_find(self, eval))
+        return clone_list(self, eval, NULL, 0) > 0 ? WORK_CLONING
+                                                   : queue_preparation_step(self->queue, eval);
+    const struct view *view = view_find(self, eval);
+    return view ? view->step : WORK_NO_STEP;
+}
+
 /* ---- reports to other nodes ------------------------------------------------------------------ */
 
 /* Returns the progress of the clones as an owned array for a LIVE message. */
@@ -123,6 +132,7 @@ void running_send(struct mesh *self, uint64_t peer, uint64_t eval)
                            .live = {.eid = eval,
                                     .fence = led->ballot,
                                     .preparing = mesh_is_preparing(self, eval),
+                                    .step = (uint8_t)mesh_preparation_step(self, eval),
                                     .attempts = attempts,
                                     .attempt_count = count,
                                     .clones = clones,

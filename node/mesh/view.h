@@ -11,6 +11,7 @@ struct view {
     struct ballot ballot;
     uint64_t received_ms;
     bool is_preparing;
+    enum work_step step;
     struct mesh_running *running;
     size_t count;
     struct mesh_clone *clones;

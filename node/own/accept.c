@@ -53,7 +53,9 @@ void accept_submit(struct own *self, const struct own_event *event)
         refuse(self, delta->id, OWN_TOO_FEW);
         return;
     }
+    const struct doc_leader first = {self->self, self->config.name, self->config.addr};
     struct doc_fence fence = {.ballot = {.epoch = 1, .owner = self->self},
+                              .first = delta->req->is_lasting && first.name ? &first : NULL,
                               .gen = self->config.gen,
                               .reps = reps,
                               .rep_count = count};
@@ -183,6 +185,7 @@ static bool replace_silent(struct own *self, struct eval *eval, const struct doc
     if (!is_enough(self, count))
         return false;
     struct doc_fence fence = {.ballot = {.epoch = OWN_REPLACED_EPOCH, .owner = self->self},
+                              .first = doc->fence->first,
                               .gen = self->config.gen,
                               .reps = reps,
                               .rep_count = count};

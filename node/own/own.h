@@ -104,6 +104,7 @@ enum own_mutation {
 
 struct own_config {
     struct id_node node; /* this one */
+    const char *name, *addr; /* of this node, borrowed; NULL: documents name no leaders */
     uint64_t gen;        /* this process life's; larger than in any before */
     const struct docs *docs;
     uint64_t seed;

@@ -149,6 +149,7 @@ void relist_look(struct own *self, struct eval *eval, const struct doc *doc)
     number = number < OWN_RELISTED_FIRST ? OWN_RELISTED_FIRST : number;
     struct doc_fence fence = {
         .ballot = {.epoch = number * OWN_REPLACED_EPOCH, .owner = id_node_short(&list.reps[0])},
+        .first = doc->fence->first,
         .reps = list.reps,
         .rep_count = list.count};
     self->stats.relisted++;

@@ -1,6 +1,7 @@
 /* From "nothing is left to do" to the result that stands. */
 #include "node/own/own_inner.h"
 
+#include "node/doc/doc_copy.h"
 #include "proto/base/mem.h"
 
 /* Cheap, and false for nearly all that is not complete: each module that is over has a result. */
@@ -40,11 +41,25 @@ static void settle(struct own *self, struct eval *eval, const struct doc *doc,
         eval->mine;
 }
 
+/* Names both leaders in a new proposal, unless this node was the first. An adopted proposal keeps
+ * its names, because clients may have seen it as the result. */
+static void name_takeover(const struct own *self, const struct doc *doc, struct delta *proposal)
+{
+    const struct doc_leader *first = doc->fence->first;
+    if (doc->seal || !first || first->id == self->self)
+        return;
+    struct doc_seal seal = *proposal->seal;
+    seal.taken_from = first;
+    seal.taken_by = &(struct doc_leader){self->self, self->config.name, self->config.addr};
+    proposal->seal = doc_copy_seal(proposal->arena, &seal);
+}
+
 static void begin(struct own *self, struct eval *eval, const struct doc *doc)
 {
     owned_delta delta;
     self->stats.adopted += doc->seal != NULL;
     doc_make_seal(doc, eval->mine, self->config.gen, self->wall_ms, &delta);
+    name_takeover(self, doc, &delta);
     if (eval->is_solo) /* its fence has no majority: its seal can get none either */
         settle(self, eval, doc, delta.seal, DOC_PROVISIONAL);
     else

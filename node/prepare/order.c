@@ -102,3 +102,13 @@ bool order_may_repeat(const struct order *self)
     assert(self->row < ORDER_ROWS);
     return rules[self->row].remedy == ORDER_REMEDY_REPEAT && !self->was_repeated;
 }
+
+enum work_step order_step(const struct order *self)
+{
+    if (self->row < ORDER_ROW_python)
+        return WORK_NO_STEP;
+    if (self->row <= ORDER_ROW_build_packages)
+        return WORK_INSTALLING;
+    bool is_collecting = self->row >= ORDER_ROW_static && self->row <= ORDER_ROW_imports;
+    return is_collecting ? WORK_COLLECTING : WORK_BUILDING;
+}

@@ -8,6 +8,8 @@
 #ifndef NODE_PREPARE_ORDER_H
 #define NODE_PREPARE_ORDER_H
 
+#include "proto/wire/work.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -76,6 +78,9 @@ void order_begin_second_half(struct order *self, const struct order_items *items
 
 /* Returns the kind of slot that the current stage needs. */
 enum order_slot order_slot(const struct order *self);
+
+/* Returns the step that users see during the current stage. */
+enum work_step order_step(const struct order *self);
 
 /* Says whether the current item runs again if its job is lost. */
 bool order_may_repeat(const struct order *self);

@@ -53,6 +53,13 @@ static struct order_items count_items(const struct prepare_work *work)
     return items;
 }
 
+static void report_step(struct prepare_work *work, enum work_step step)
+{
+    if (work->on_step && step != work->reported_step)
+        work->on_step(work->arg, step);
+    work->reported_step = step;
+}
+
 /* ---- one item -------------------------------------------------------------------------------- */
 
 /* Returns false if the work has to wait for the slot of its stage. */
@@ -142,6 +149,7 @@ static void end_half(struct prepare_work *work)
         work->self.setup = (struct doc_setup){.outcome = OUTCOME_CANCELLED};
     work->state = PREPARE_IDLE;
     prepare_give_slot_back(work);
+    report_step(work, WORK_NO_STEP);
     work->done(work->arg, &work->self);
 }
 
@@ -228,6 +236,7 @@ static bool take_result(struct prepare_work *work, enum stage_result result)
     assert((result == STAGE_PENDING) == operation_is_pending(&work->operation));
     if (result == STAGE_PENDING) {
         work->state = PREPARE_PENDING;
+        report_step(work, order_step(&work->order));
         return false;
     }
     close_item(work);
@@ -383,6 +392,7 @@ struct prepared *prepare_start(struct prepare_host *host, const struct prepare_s
     work->self.work = work;
     work->host = host;
     work->describe_slot = -1;
+    work->on_step = spec->on_step;
     work->group = spec->group;
     keep_request(work, spec);
     work->is_search = spec->search != NULL;

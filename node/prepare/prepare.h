@@ -29,6 +29,7 @@
 #include "node/prepare/recipe.h"
 #include "node/prepare/variables.h"
 #include "proto/base/opt.h"
+#include "proto/wire/work.h"
 #include "runner/env/describe.h"
 #include "runner/env/env.h"
 #include "runner/job/engine.h"
@@ -106,6 +107,9 @@ struct prepare_spec {
     bool is_of_plan;                 /* and it binds the packages, too */
     const struct doc_kept *kept;     /* of a rerun: binds like a plan, and the versions; or NULL */
     const struct doc_search *search; /* the project is a search's programs; or NULL */
+    /* Called from the loop, with the `arg` of `done`, when the step changes. It must not call into
+     * the preparation. May be NULL. */
+    void (*on_step)(void *arg, enum work_step step);
 };
 
 struct prepared;

@@ -120,6 +120,8 @@ struct prepare_work {
     char *tree;                   /* the output that has replaced `src`; or NULL */
     struct opt_list below, above; /* the layers around the tree, bottom first */
     prepare_done_fn *done;
+    void (*on_step)(void *arg, enum work_step step); /* as in struct prepare_spec */
+    enum work_step reported_step;
     void *arg;
 
     /* Written by the driver and by stages. It outlasts the results of the stages. */

@@ -10,6 +10,7 @@
 #include "node/marks/mark.h"
 #include "node/score/as_of.h"
 #include "node/score/skips.h"
+#include "node/score/suite_verdict.h"
 #include "proto/base/clock.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
@@ -268,6 +269,19 @@ static uint64_t count_elsewhere(const struct view *view, const struct summary_pr
     return may_be_partial || results > options->collected ? 0 : options->collected - results;
 }
 
+/* A plan stores "[FOLDER/: ]SOURCES: EXPLANATION", which nodes of all releases compare. The
+ * explanation is left out if it names the first source again. */
+static void put_requirements(struct json_out *out, const char *stored)
+{
+    owned_mem char *text = str_dup_or_null(stored);
+    char *folder_end = text ? strstr(text, "/: ") : NULL;
+    char *sources = folder_end ? folder_end + strlen("/: ") : text;
+    char *sources_end = sources ? strstr(sources, ": ") : NULL;
+    if (sources_end && memmem(sources_end, strlen(sources_end), sources, strcspn(sources, " ,:")))
+        *sources_end = '\0';
+    json_out_key_str(out, "requirements", text);
+}
+
 static void put_project(struct json_out *out, const struct view *view,
                         const struct summary_project *project, const struct host_live *live,
                         size_t p)
@@ -276,6 +290,8 @@ static void put_project(struct json_out *out, const struct view *view,
     json_out_open_object(out);
     put_percentages(out, &project->marks);
     document_put_mark(out, "nota", mark_has_nota(project), project->marks.nota_e5);
+    if (!view->is_student)
+        suite_verdict_put(out, suite_verdict_of_project(view->doc->req, project));
     if (project->adjustment)
         adjustment_put(project->adjustment, project->is_outdated, view->is_student, out);
     if (project->has_score && mark_has_nota(project))
@@ -292,7 +308,7 @@ static void put_project(struct json_out *out, const struct view *view,
     put_seconds(out, "time", project->ms);
     document_put_student(out, project->name, &project->student);
     json_out_key_str(out, "source", project->source);
-    json_out_key_str(out, "requirements", project->requirements);
+    put_requirements(out, project->requirements);
     if (project->python)
         json_out_key_str(out, "python", project->python);
     put_optional(out, "recipe", project->recipe);
@@ -516,6 +532,37 @@ static void put_projects(struct json_out *out, const struct view *view,
     json_out_close_object(out);
 }
 
+static void put_leader(struct json_out *out, const char *key, const struct doc_leader *leader)
+{
+    json_out_key_object(out, key);
+    json_out_key_str(out, "name", leader->name);
+    json_out_key_str(out, "address", leader->addr);
+    json_out_close_object(out);
+}
+
+/* Writes "verdict", "repository", "step" and "takeover", each only where it applies. */
+static void put_overview(struct json_out *out, const struct view *view,
+                         const struct host_live *live)
+{
+    static const char *const steps[WORK_STEPS] = {
+        [WORK_CLONING] = "cloning",
+        [WORK_INSTALLING] = "installing",
+        [WORK_BUILDING] = "building",
+        [WORK_COLLECTING] = "collecting",
+    };
+    const struct doc_seal *seal = view->doc->seal;
+    suite_verdict_put(out, suite_verdict_of(view->doc->req, &view->summary));
+    put_optional(out, "repository", view->summary.repository);
+    if (!seal) {
+        put_optional(out, "step", steps[live->step]);
+    } else if (doc_is_final(view->doc) && seal->taken_from && seal->taken_by) {
+        json_out_key_object(out, "takeover");
+        put_leader(out, "from", seal->taken_from);
+        put_leader(out, "to", seal->taken_by);
+        json_out_close_object(out);
+    }
+}
+
 void document_put(struct buf *text, const struct view *view, const struct host_live *live,
                   uint64_t stale_ms, const struct changes *only)
 {
@@ -527,6 +574,8 @@ void document_put(struct buf *text, const struct view *view, const struct host_l
     json_out_key_str(&out, "id", id_eval_format(summary->id, id));
     json_out_key_str(&out, "name", summary->name);
     json_out_key_str(&out, "status", summary_status_name(summary->status));
+    if (!view->is_student)
+        put_overview(&out, view, live);
     document_put_time(&out, "submitted_at", summary->created_ms);
     document_put_origin(&out, summary->by, &summary->user, summary->rerun_of);
     if (summary->hand_in.assignment)
@@ -548,9 +597,9 @@ void document_put(struct buf *text, const struct view *view, const struct host_l
     json_out_key_uint(&out, "executed", summary->executed);
     json_out_key_uint(&out, "executing", summary->executing);
     json_out_key_uint(&out, "pending", summary->pending);
-    put_module_results(&out, summary, only);
     put_projects(&out, view, live, only);
     document_put_warnings(&out, view);
+    put_module_results(&out, summary, only);
     if (!only || only->rest) {
         put_all_rows(&out, view, false);
         put_all_rows(&out, view, true);

@@ -1,4 +1,5 @@
 /* listing: GET /evaluation, the evaluations that the viewer may read, the newest first. */
+#include "node/doc/put.h"
 #include "node/report/document.h"
 #include "node/report/report.h"
 #include "node/report/reviews.h"
@@ -25,6 +26,15 @@ struct listing {
     bool is_cut;
 };
 
+static void put_verdict(struct json_out *out, const struct store_entry *entry)
+{
+    suite_verdict_put(out, entry->verdict);
+    json_out_key_uint(out, "passed", summary_good(&entry->tally));
+    json_out_key_uint(out, "failed", entry->tally.failed);
+    json_out_key_uint(out, "errors", entry->tally.errors);
+    json_out_key_uint(out, "skipped", entry->tally.skipped);
+}
+
 static void put_entry(struct json_out *out, const struct store_entry *entry)
 {
     char id[ID_EVAL_TEXT];
@@ -32,6 +42,9 @@ static void put_entry(struct json_out *out, const struct store_entry *entry)
     json_out_key_str(out, "id", id_eval_format(entry->id, id));
     json_out_key_str(out, "name", entry->name);
     json_out_key_str(out, "status", summary_status_name(entry->status));
+    if (entry->verdict != SUITE_NO_VERDICT)
+        put_verdict(out, entry);
+    put_optional(out, "repository", entry->repository);
     document_put_time(out, "submitted_at", entry->created_ms);
     document_put_origin(out, entry->by, &entry->user, entry->rerun_of);
     json_out_key_uint(out, "projects", entry->projects);

@@ -1,6 +1,6 @@
 /* Finds the bottleneck in a timeline, which has one bar for each run of a test module. A sweep over
  * the bars' starts and ends measures idle time and concurrency. The first explanation that fits is
- * then chosen: one module or serial suite took two thirds of the run; nothing ran for half of it;
+ * then chosen: one module or serial suite took two thirds of the run;
  * modules queued for half of it; or the last module took a third. `p` is a project's index, and
  * `rec` a module's stored result. */
 #include "node/score/bottleneck.h"
@@ -137,14 +137,8 @@ static struct bottleneck diagnose_run(const struct timeline *timeline, struct bu
     if (3 * stats.serial_ms >= 2 * total_ms) {
         put_share(timeline, "A suite that runs in one process took",
                   u64_min(stats.serial_ms, total_ms), "; more nodes would not shorten that.", text);
-    } else if (timeline->is_skewed || timeline->untimed > 0) {
-        buf_printf(text, "The results do not show what limited the run, because %s.",
-                   timeline->is_skewed ? "the nodes' clocks differ" : "some have no start time");
-    } else if (2 * stats.idle_ms > total_ms) {
-        put_share(timeline, "The time outside of the modules was", stats.idle_ms,
-                  "; the results do not show whether preparation, start-up, repeats or waiting "
-                  "took it.",
-                  text);
+    } else if (timeline->is_skewed || timeline->untimed > 0 || 2 * stats.idle_ms > total_ms) {
+        return (struct bottleneck){0}; /* the bars do not show where the time went */
     } else if (2 * stats.queued_ms / stats.concurrency >= total_ms) {
         buf_printf(text, "Modules ran about %zu at a time,", stats.concurrency);
         put_share(timeline, " and the last waited for", stats.last_start_ms,
@@ -152,9 +146,6 @@ static struct bottleneck diagnose_run(const struct timeline *timeline, struct bu
         return (struct bottleneck){.help = BOTTLENECK_NODES};
     } else if (3 * length_ms(stats.last) >= total_ms) {
         return blame_module(timeline, stats.last, text);
-    } else {
-        buf_puts(text, "The results show no single limit: no module dominated the run, and the "
-                       "slots were not steadily busy with it.");
     }
     return (struct bottleneck){0};
 }
@@ -163,8 +154,5 @@ struct bottleneck bottleneck_find(const struct timeline *timeline, struct buf *t
 {
     if (timeline->count == 0 || summary_status_of(timeline->doc) != SUMMARY_DONE)
         return (struct bottleneck){0};
-    if (timeline->total_ms >= SHORT_MS)
-        return diagnose_run(timeline, text);
-    buf_printf(text, "The run took less than %d s, so there is little to gain.", SHORT_MS / 1000);
-    return (struct bottleneck){0};
+    return timeline->total_ms >= SHORT_MS ? diagnose_run(timeline, text) : (struct bottleneck){0};
 }

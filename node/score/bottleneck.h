@@ -16,8 +16,8 @@ struct bottleneck {
     const char *module; /* the path that begins the sentence, or NULL; borrowed from the document */
 };
 
-/* Appends the sentence to `text`. Appends nothing unless the evaluation is done and has a timed
- * module. */
+/* Appends the sentence to `text`. Appends nothing unless the evaluation is done, took at least 10
+ * s, and its bars show what limited it. */
 struct bottleneck bottleneck_find(const struct timeline *timeline, struct buf *text);
 
 #endif

@@ -85,6 +85,7 @@ struct summary_running {
     uint32_t p, m;
     uint32_t n;             /* the attempt */
     const char *addr;       /* where; or NULL */
+    uint64_t node;          /* id_node_short() of that node */
     uint64_t start_ms;      /* wall clock */
     struct doc_tally tally; /* so far */
 };
@@ -198,6 +199,7 @@ struct summary_rules {
 struct summary {
     uint64_t id;
     const char *name;
+    const char *repository; /* the name of its only project, if that is a repository; or NULL */
     const char *by;    /* who asked for it; or NULL */
     struct doc_user user;
     uint64_t rerun_of; /* the evaluation that it runs again; 0: none */

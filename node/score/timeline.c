@@ -20,7 +20,7 @@
 #define OVERLAP_MS    50
 #define OVERLAP_OF_MS 2000
 
-static void collect_bars(struct timeline *self)
+static void collect_results(struct timeline *self)
 {
     size_t capacity = 0;
     for (uint32_t p = 0; p < self->doc->req->project_count; p++) {
@@ -35,6 +35,31 @@ static void collect_bars(struct timeline *self)
             }
             array_append(self->bars, self->count, capacity, (struct timeline_bar){.rec = rec});
         }
+    }
+}
+
+static void collect_running(struct timeline *self, const struct summary_live *live)
+{
+    uint64_t now_ms = live->now_ms;
+    self->total_ms = now_ms - u64_min(self->doc->req->created_ms, now_ms);
+    self->running = mem_new_array(live->running_count + 1, sizeof *self->running);
+    self->bars = mem_resize(self->bars, self->count + live->running_count + 1, sizeof *self->bars);
+    for (size_t i = 0; i < live->running_count; i++) {
+        const struct summary_running *run = &live->running[i];
+        const struct doc_plan *plan =
+            run->p < self->doc->req->project_count ? doc_plan(self->doc, run->p) : NULL;
+        if (!run->addr || !plan || run->m >= plan->module_count ||
+            doc_counted(self->doc, run->p, run->m))
+            continue;
+        self->running[i] =
+            (struct doc_rec){.p = run->p,
+                             .m = run->m,
+                             .n = run->n,
+                             .node = run->node,
+                             .addr = run->addr,
+                             .start_ms = run->start_ms,
+                             .ms = (uint32_t)(now_ms - u64_min(run->start_ms, now_ms))};
+        self->bars[self->count++] = (struct timeline_bar){.rec = &self->running[i]};
     }
 }
 
@@ -87,12 +112,14 @@ static void assign_lanes(struct timeline_bar *bars, size_t count)
     }
 }
 
-void timeline_init(struct timeline *out, const struct doc *doc)
+void timeline_init(struct timeline *out, const struct doc *doc, const struct summary_live *live)
 {
     *out = (struct timeline){.doc = doc};
     if (!doc->req || doc->req->hand_in.assignment == doc->id)
         return;
-    collect_bars(out);
+    collect_results(out);
+    if (live && !doc->seal)
+        collect_running(out, live);
     if (out->count > 0)
         qsort(out->bars, out->count, sizeof *out->bars, compare_bars);
     uint64_t end_ms = UINT64_MAX;
@@ -105,7 +132,11 @@ void timeline_init(struct timeline *out, const struct doc *doc)
     }
 }
 
-void timeline_fini(struct timeline *self) { free(self->bars); }
+void timeline_fini(struct timeline *self)
+{
+    free(self->bars);
+    free(self->running);
+}
 
 size_t timeline_node_count(const struct timeline *self, size_t first)
 {

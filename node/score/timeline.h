@@ -1,12 +1,13 @@
 /* timeline: lays out when and on which node the test modules of an evaluation ran, as the bars of a
  * Gantt chart for the timing report. Does no I/O.
  *
- * Only results that count get a bar. Lost runs and results that a rerun has kept have none. Nor has
- * the combined view of an assignment, whose results come from many evaluations. */
+ * Running modules and the results that count get a bar. Lost runs and results that a rerun has kept
+ * have none. Nor has the combined view of an assignment, whose results come from many evaluations.
+ */
 #ifndef NODE_SCORE_TIMELINE_H
 #define NODE_SCORE_TIMELINE_H
 
-#include "node/doc/doc.h"
+#include "node/score/summary.h"
 
 /* One run of a module, or of a part of a divided module. */
 struct timeline_bar {
@@ -19,13 +20,15 @@ struct timeline {
     const struct doc *doc;
     struct timeline_bar *bars; /* ordered by the node's address, then by start */
     size_t count;
-    size_t untimed;    /* results without a start time, which earlier releases stored */
-    uint64_t total_ms; /* until the evaluation's end; before that, until the end of the last bar */
-    bool is_skewed;    /* a node's clock put bars outside of the evaluation, and they were moved */
+    struct doc_rec *running; /* stand-ins for the results of running modules, with OUTCOME_NONE */
+    size_t untimed;          /* results without a start time, which earlier releases stored */
+    uint64_t
+        total_ms;   /* until the evaluation's end; before that, until now or the last bar's end */
+    bool is_skewed; /* a node's clock put bars outside of the evaluation, and they were moved */
 };
 
-/* Borrows `doc`, which must not change until timeline_fini(). */
-void timeline_init(struct timeline *out, const struct doc *doc);
+/* Borrows `doc`, which must not change until timeline_fini(), and `live`, which may be NULL. */
+void timeline_init(struct timeline *out, const struct doc *doc, const struct summary_live *live);
 void timeline_fini(struct timeline *self);
 #define owned_timeline __attribute__((cleanup(timeline_fini))) struct timeline
 

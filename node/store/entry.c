@@ -3,6 +3,7 @@
 #include "node/doc/put.h"
 #include "proto/base/json.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -28,6 +29,7 @@ void entry_free(struct entry *self)
     free(self->name);
     free(self->by);
     free(self->user_name);
+    free(self->repository);
     free(self->file);
     free(self->stale);
     free(self);
@@ -63,6 +65,9 @@ static void show(struct entry *self, const struct summary *summary)
                                        .marking = marking_of(self->doc, summary),
                                        .digest = self->doc->digest};
     self->shown.user.name = self->user_name;
+    free(self->repository);
+    self->shown.repository = self->repository = str_dup_or_null(summary->repository);
+    self->shown.verdict = suite_verdict_of(self->doc->req, summary);
 }
 
 static void add_source(void *arg, const struct hash *blob)
@@ -119,6 +124,7 @@ static void derive_past(struct entry *self)
     mem_free_at(&self->name);
     mem_free_at(&self->by);
     mem_free_at(&self->user_name);
+    mem_free_at(&self->repository);
     self->shown = (struct store_entry){.id = self->doc->id,
                                        .name = "",
                                        .created_ms = created_ms,
@@ -243,6 +249,8 @@ void entry_encode(const struct entry *self, struct buf *out)
     if (shown.marks.scale != DOC_SCALE_DEFAULT)
         json_out_key_uint(&json, "scale", shown.marks.scale);
     json_out_key_bool(&json, "has_mean_nota", shown.has_mean_nota);
+    json_out_key_uint(&json, "verdict", shown.verdict);
+    put_optional(&json, "repository", shown.repository);
     json_out_key_bool(&json, "incomplete", shown.incomplete);
     json_out_key_uint(&json, "eval_ms", shown.eval_ms);
     json_out_key_uint(&json, "bytes", self->bytes);
@@ -310,6 +318,11 @@ static void take_shown(struct entry *self, const json_t *json)
     self->has_two_requests = json_in_bool(json, "two_requests", false);
     self->is_gone = json_object_get(json, "gone") != NULL;
     self->is_purged = strcmp(json_in_str(json, "gone", ""), "purged") == 0;
+    shown->repository = self->repository = str_dup_or_null(json_in_str(json, "repository", NULL));
+    uint64_t verdict = take(json, "verdict");
+    shown->verdict = verdict < SUITE_VERDICTS ? (enum suite_verdict)verdict : SUITE_NO_VERDICT;
+    self->lacks_verdict = !json_object_get(json, "verdict") && !self->is_gone &&
+                          !shown->is_search && !shown->marking.hand_in.assignment;
 }
 
 struct entry *entry_decode(const char *text, size_t len)

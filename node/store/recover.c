@@ -98,7 +98,8 @@ static void found_file(struct store *self, struct entries *indexed, const char *
     }
     struct entry *known = entries_find(indexed, id);
     entry = entry_new(id);
-    if (known && known->shown.digest == digest && strcmp(known->file, file) == 0) {
+    if (known && !known->lacks_verdict && known->shown.digest == digest &&
+        strcmp(known->file, file) == 0) {
         take_indexed(entry, known);
     } else {
         entry->file = mem_strdup(file);
@@ -212,7 +213,7 @@ static void recover_sealed(struct store *self)
         closedir(folder);
     keep_absent(self, &indexed);
     entries_fini(&indexed);
-    if (lines != self->entries.count)
+    if (lines != self->entries.count || self->read_count > 0)
         store_write_index(self);
 }
 

@@ -36,6 +36,7 @@
 #include "node/store/ext.h"
 #include "node/store/eviction.h"
 #include "node/score/marking.h"
+#include "node/score/suite_verdict.h"
 #include "node/score/summary.h"
 #include "node/score/totals.h"
 #include "proto/base/histogram.h"
@@ -120,6 +121,8 @@ struct store_entry {
     struct summary_marks marks;
     uint32_t mean_nota_e5;
     bool has_mean_nota;
+    enum suite_verdict verdict;
+    const char *repository; /* as in struct summary */
     bool incomplete;
     uint64_t eval_ms;
     struct marking marking;

@@ -136,6 +136,7 @@ struct wire_job_ref { /* one attempt to be started */
     uint16_t session; /* those with the same number share a slot, one after the other; 0: alone */
     uint8_t turn;     /* enum work_turn */
     uint8_t order;    /* enum work_order */
+    bool follows_loss; /* as in struct work */
 };
 
 struct wire_running { /* one attempt that a node has */
@@ -333,6 +334,7 @@ struct wire_progress {
     struct work work;
     uint32_t extra_ms; /* by which it may outlast its deadline; if not 0, the counts are not said */
     uint32_t start_ms; /* that the start of its session has cost so far; likewise */
+    uint8_t step;      /* of a chore, which has no counts: enum work_step or a later one */
     uint32_t passed;
     uint32_t failed;
     uint32_t errors;
@@ -354,6 +356,7 @@ struct wire_live {
     uint64_t eid;
     struct ballot fence;
     bool preparing; /* somebody gets a project ready */
+    uint8_t step;   /* enum work_step or a later one */
     const struct wire_attempt *attempts;
     size_t attempt_count;
     const struct wire_clone *clones;

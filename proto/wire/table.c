@@ -119,9 +119,9 @@ PART_SHAPE(member, wire_member, NODE(wire_member, node), U64(wire_member, gen),
 PART_SHAPE(ref, wire_ref, WORK_IDS(wire_ref));
 PART_SHAPE(done, wire_done, U32(wire_done, p), U32(wire_done, m), FENCE(wire_done),
            U16(wire_done, n));
-GROWN_SHAPE(job, wire_job_ref, 3, WORK_IDS(wire_job_ref), ID(wire_job_ref, plan),
+GROWN_SHAPE(job, wire_job_ref, 4, WORK_IDS(wire_job_ref), ID(wire_job_ref, plan),
             U32(wire_job_ref, est_ms), U16(wire_job_ref, session), U8(wire_job_ref, turn),
-            U8(wire_job_ref, order));
+            U8(wire_job_ref, order), BOOL(wire_job_ref, follows_loss));
 PART_SHAPE(running, wire_running, WORK_EVAL(wire_running, work), U32(wire_running, work.p),
            U32(wire_running, work.m), PART(wire_running, work.ballot, fence),
            U16(wire_running, work.n), U32(wire_running, elapsed_ms), U8(wire_running, phase));
@@ -176,13 +176,13 @@ FIELDS(cancel, EVAL(wire_cancel), FENCE(wire_cancel), BOOL(wire_cancel, all),
        LIST(wire_cancel, work, work_count, WIRE_WORK_MAX, ref));
 FIELDS(progress, WORK(wire_progress, work), U32(wire_progress, passed), U32(wire_progress, failed),
        U32(wire_progress, errors), U32(wire_progress, skipped), U32(wire_progress, extra_ms),
-       U32(wire_progress, start_ms));
+       U32(wire_progress, start_ms), U8(wire_progress, step));
 
 FIELDS(read, U32(wire_read, rid), EVAL(wire_read), BYTES(wire_read, sketch, WIRE_SKETCH_MAX),
        U8(wire_read, version));
 FIELDS(live, EVAL(wire_live), FENCE(wire_live), BOOL(wire_live, preparing),
        LIST(wire_live, attempts, attempt_count, WIRE_RUNNING_MAX, attempt),
-       LIST(wire_live, clones, clone_count, WIRE_CLONES_MAX, clone));
+       LIST(wire_live, clones, clone_count, WIRE_CLONES_MAX, clone), U8(wire_live, step));
 FIELDS(doc, U32(wire_doc, rid), EVAL(wire_doc), U32(wire_doc, seq), BOOL(wire_doc, more),
        BYTES(wire_doc, delta, WIRE_DELTA_MAX));
 FIELDS(put, U32(wire_put, rid), EVAL(wire_put), U8(wire_put, kind),

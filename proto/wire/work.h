@@ -40,13 +40,24 @@ enum work_order {
     WORK_FROM_START, /* this attempt is part of the ordered run */
 };
 
+/* The step of a preparation, as users see it. */
+enum work_step {
+    WORK_NO_STEP, /* the project is being read, or waits */
+    WORK_CLONING,
+    WORK_INSTALLING,
+    WORK_BUILDING,
+    WORK_COLLECTING,
+    WORK_STEPS
+};
+
 struct work {
     uint64_t eval;
-    uint32_t p;    /* project */
-    uint32_t m;    /* module, or WORK_CHORE */
-    uint16_t n;    /* the number of the attempt, from 1 under each ballot */
-    uint8_t turn;  /* enum work_turn; set only on the node that runs the attempt */
-    uint8_t order; /* enum work_order; set only on that node, too */
+    uint32_t p;        /* project */
+    uint32_t m;        /* module, or WORK_CHORE */
+    uint16_t n;        /* the number of the attempt, from 1 under each ballot */
+    uint8_t turn;      /* enum work_turn; set only on the node that runs the attempt */
+    uint8_t order;     /* enum work_order; set only on that node, too */
+    bool follows_loss; /* an earlier attempt began and was lost; set only on that node, too */
     struct ballot ballot;
 };
 

@@ -86,7 +86,7 @@ def describe_progress(document: dict[str, Any]) -> str:
     passed = sum(project.get("passed") or 0 for project in document["projects"].values())
     done, left = document.get("executed", 0), document.get("executing", 0) + document.get("pending", 0)
     if not done + left:
-        return "the environment is prepared"
+        return f"preparing: {document['step']}" if "step" in document else "preparing"
     bad = count_failures(document["projects"])
     return f"{done} of {done + left} modules, {passed} tests passed" + (f", {bad} failed" if bad else "")
 

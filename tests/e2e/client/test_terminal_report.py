@@ -50,3 +50,5 @@ def test_an_error_of_many_tests(node: Node) -> None:
     progress, summary = printed.split("Failures:")
     assert progress.count("no database") == 1 and "test_one" in progress and "test_two" in progress, printed
     assert summary.count("no database") == 1 and "30 tests: shop, OSError: no database" in summary, printed
+    titles, newest = on_a_terminal(node, "ls", "--limit", "1").splitlines()
+    assert (titles.split()[1], newest.split()[1]) == ("verdict", "failed") and len(newest) <= COLUMNS

@@ -89,6 +89,9 @@ def test_a_data_folder_opens_whole(past: Past) -> None:
         node.program = PROGRAM
         node.start()
         assert_kept({**past.said, "stats": {}}, read_all(node, past.done))
+        assert [row["verdict"] for row in node.get_json("/evaluation")["items"] if row["id"] == past.done] == ["failed"]
+        timeline = node.get_json(f"/evaluation/{past.done}/timeline")
+        assert not timeline["knows_redone"] and sum(map(len, timeline["nodes"].values())) + timeline["untimed"] == 4
         assert node.submit(past.body, headers={"Idempotency-Key": "half"}) == past.half
         document = node.wait_done(past.half)
         assert (document["status"], document["executed"]) == ("done", MODULES)

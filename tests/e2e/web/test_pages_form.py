@@ -64,6 +64,10 @@ def test_a_repository_runs_its_own_tests(chromium: Browser, tmp_path: pathlib.Pa
         press(page, "Run")
         page.wait_for_url("**/run/*/*")
         assert [project["passed"] for project in node.wait_done(page.url.split("/")[4])["projects"].values()] == [1]
+        page.get_by_role("heading", name="calc", exact=True).wait_for()
+        page.goto(f"http://{node.address}/")
+        page.get_by_role("link", name="calc", exact=True).wait_for()
+        assert node.get("/evaluation").json()["items"][0]["name"] == "repositories"
         chromium.check_quiet(422)
 
 

@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 import zips
 from browser import Browser, check_accessible, log_in
+from mesh import Mesh
 from node import PROGRAM, Node, environment
 
 HOSTILE = "test_<img src=x onerror=alert(1)>.py"
@@ -36,6 +37,9 @@ def test_the_page_grows_and_ends_with_the_sentence_of_the_client(chromium: Brows
     files |= {f"broken/{HOSTILE}": "def test(): assert False\n", "slow/test_slow.py": zips.sleeping(5, 2)}
     id = node.submit(zips.of_files(files))
     page = chromium.open(f"http://{node.address}/run/{id}")
+    page.locator(".lanes .running").wait_for()
+    assert node.wait_done(id)["verdict"] == "failed"
+    page.locator(".big .state.failed").wait_for()
     sentence = page.locator(".bottleneck").inner_text()
     assert (count_bars(page, "good"), count_bars(page, "bad")) == (21, 1)
     page.locator(".lanes .bad").hover(force=True)
@@ -46,6 +50,60 @@ def test_the_page_grows_and_ends_with_the_sentence_of_the_client(chromium: Brows
         done = subprocess.run([PROGRAM, command, "--node", node.address, id], env=environment(), capture_output=True,
                               text=True, check=False)
         assert sentence in done.stdout.splitlines(), done
+    page.set_viewport_size({"width": 375, "height": 900})
+    failure = page.locator(".list .tests a").bounding_box()
+    assert failure["x"] + failure["width"] <= 375
+    page.get_by_role("link", name="broken").click()
+    assert "costs" not in page.locator(".failures").inner_text()
+    assert page.get_by_text("Adjust the mark").is_hidden()
+    page.get_by_text("Marks and feedback").click()
+    page.get_by_text("Adjust the mark").wait_for()
+    page.goto(f"http://{node.address}/")
+    row = page.locator(f"tr:has([href='/run/{id}'])")
+    assert row.locator(".state.failed").inner_text() == "failed" and "22 passed · 1 failed" in row.inner_text()
+
+
+@pytest.mark.soak
+def test_faults_are_visible_and_only_faults(chromium: Browser, tmp_path: pathlib.Path) -> None:
+    files = {f"waits/test_part{number}.py": zips.sleeping(number % 4 + 2) for number in range(24)}
+    files["waits/testmesh.ini"] = "setup = sleep 3\n"
+    with Mesh(tmp_path, 4, ["--slots", "2"]) as mesh:
+        first, reader = mesh[0], mesh[1]
+        names = {member["address"]: member["name"] for member in reader.get("/nodes").json()["nodes"]}
+
+        def watch(id: str) -> Any:
+            return chromium.open(f"http://{reader.address}/run/{id}/waits", width=1200)
+
+        def wait_for_all_nodes(page: Any) -> None:
+            page.locator(".lanes .running[d^=M]").nth(3).wait_for()
+
+        id = first.submit(zips.of_files(files))
+        page = watch(id)
+        page.get_by_text("building ·").wait_for()
+        page.get_by_text("preparing and waiting").wait_for()
+        wait_for_all_nodes(page)
+        page.get_by_text("of 24 modules ·").wait_for()
+        assert page.locator(".lanes bdi").all_inner_texts() == sorted(names.values())
+        assert "takeover" not in reader.wait_done(id)
+        page.locator(".legend .running").wait_for(state="detached")
+        assert (count_bars(page, "good"), count_bars(page, "again")) == (24, 0)
+
+        page = watch(first.submit(zips.of_files(files)))
+        wait_for_all_nodes(page)
+        mesh[3].kill()
+        page.get_by_text("run again after a fault").wait_for()
+        page.locator(".big .state.passed").wait_for()
+
+        id = first.submit(zips.of_files({"waits/test_slow.py": zips.sleeping(3)}))
+        first.kill()
+        new = reader.wait_done(id)["takeover"]["to"]["address"]
+        sentence = f"{names[new]} ({new}) took over as leader from {names[first.address]} ({first.address})."
+        page = watch(id)
+        assert page.locator(".takeover").inner_text() == sentence
+        check_accessible(page)
+        shown = subprocess.check_output([PROGRAM, "show", "--node", mesh[2].address, id], env=environment(), text=True)
+        assert sentence in shown.splitlines()
+        chromium.check_quiet()
 
 
 @pytest.mark.ci
@@ -61,7 +119,7 @@ def test_only_staff_get_the_timeline(chromium: Browser, tmp_path: pathlib.Path) 
         for token, page in pages.items():
             log_in(page, token)
             page.get_by_text("1 passed").first.wait_for()
-        pages[staff].locator(".bottleneck").wait_for()
+        pages[staff].locator(".lanes .good").wait_for()
         assert pages[student].locator(".timeline").is_hidden()
         chromium.check_quiet()
 

@@ -126,12 +126,47 @@ static void a_long_list_says_how_much_is_left_out(void **unused)
     assert_string_equal(json_in_str(last, "why", ""), more);
 }
 
+static void the_source_of_requirements_is_named_once(void **unused)
+{
+    (void)unused;
+    static const char *const texts[][2] = {
+        {"requirements.txt: requirements.txt in the project", "requirements.txt"},
+        {"app/: a.txt, b.txt: a.txt and b.txt in the project", "app/: a.txt, b.txt"},
+        {"setup.py dependencies: setup.py: setup.py dependencies", "setup.py dependencies"},
+        {"tox.ini: the tox environment py", "tox.ini: the tox environment py"},
+        {"none: no file lists required packages", "none: no file lists required packages"},
+    };
+    cloned(0, 0, 0);
+    for (uint32_t i = 0; i < countof(texts); i++) {
+        const struct doc_plan plan = {.ballot = {i + 1, 1}, .requirements = texts[i][0]};
+        hear((struct delta){.plans = &plan, .plan_count = 1});
+        owned_json *json = shown();
+        assert_string_equal(of_project(json, "a", "requirements"), texts[i][1]);
+    }
+}
+
+static void students_see_no_verdict_and_no_step(void **unused)
+{
+    (void)unused;
+    static const enum audience audiences[] = {AUDIENCE_STAFF, AUDIENCE_STUDENT};
+    for (size_t i = 0; i < countof(audiences); i++) {
+        owned_buf text = BUF_INIT;
+        owned_view view;
+        view_init(&view, doc, NULL, NULL, (struct gaps){0}, audiences[i]);
+        document_put(&text, &view, &(struct host_live){.step = WORK_CLONING}, 0, NULL);
+        assert_int_equal(strstr(buf_str(&text), "\"verdict\":null") == NULL, view.is_student);
+        assert_int_equal(strstr(buf_str(&text), "\"step\":\"cloning\"") == NULL, view.is_student);
+    }
+}
+
 int main(void)
 {
 #define STORY(f) cmocka_unit_test_setup_teardown(f, submitted, tear_down)
     const struct CMUnitTest tests[] = {
         STORY(a_project_shows_its_commit_when_it_is_known),
         STORY(rows_of_the_request_and_of_all_sources_are_one_list),
+        STORY(the_source_of_requirements_is_named_once),
+        STORY(students_see_no_verdict_and_no_step),
         STORY(a_long_list_says_how_much_is_left_out),
     };
     return cmocka_run_group_tests_name("document", tests, NULL, NULL);

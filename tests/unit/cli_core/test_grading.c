@@ -54,6 +54,25 @@ static void withheld_marks_are_no_fault_of_the_mesh(void **unused)
         "all          0       0       0        0        -    0.00 s  no marks: see above\n");
 }
 
+static void only_a_terminal_has_the_column_of_verdicts(void **unused)
+{
+    (void)unused;
+    struct err err = ERR_INIT;
+    owned_result result = {0};
+    owned_buf out = BUF_INIT;
+    owned_json *document =
+        json("{'id':'7','status':'preparing','verdict':null,'step':'installing',"
+             "'executed':0,'executing':0,'pending':0,'_run_info':{'nota':0,'%passed':0},"
+             "'projects':{'shop':{'nota':20,'time':1,'verdict':'failed'}},'module_results':{}}");
+    assert_int_equal(result_read(&result, document, &err), 0);
+    report_table(&result, 0, false, &out);
+    assert_null(strstr(buf_str(&out), "verdict"));
+    report_table(&result, 80, false, &out);
+    assert_non_null(strstr(buf_str(&out), "\nshop     failed  "));
+    report_status(&result, 1, -1, 0, 80, &out);
+    assert_non_null(strstr(buf_str(&out), "] installing, "));
+}
+
 static void namesakes_keep_their_project_names(void **unused)
 {
     (void)unused;
@@ -115,6 +134,7 @@ static void the_key_is_read_as_people_write_it(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(withheld_marks_are_no_fault_of_the_mesh),
+                                       cmocka_unit_test(only_a_terminal_has_the_column_of_verdicts),
                                        cmocka_unit_test(namesakes_keep_their_project_names),
                                        cmocka_unit_test(a_report_lists_every_test),
                                        cmocka_unit_test(the_key_is_read_as_people_write_it)};

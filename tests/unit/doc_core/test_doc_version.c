@@ -129,6 +129,10 @@ static const struct {
     {"sources", "lacks_submodule", 6},
     {"req", "order_ms", 6},
     {"seal", "state", 6},
+    {"seal", "taken_from", 6},
+    {"seal", "taken_by", 6},
+    {"fence", "first", 6},
+    {"res", "follows_loss", 6},
     {"", "conflicts", 6},
 };
 

@@ -263,6 +263,42 @@ static void a_project_waits_a_minute_for_a_sound_node(void **unused)
     assert_int_equal(queue_stats(queue).given_up, 1);
 }
 
+static void only_a_module_that_had_begun_follows_a_loss(void **unused)
+{
+    (void)unused;
+    peer_with_sessions(A, 1);
+    given_modules((uint32_t[]){10, 10}, 2);
+    claim(A, 1, 1);
+    assert_int_equal(assigned_count(), 2);
+    struct work first = assigned(0), second = assigned(1);
+    refuses(A, first);
+    refuses(A, second);
+    claim(A, 1, 1);
+    assert_false(said(WIRE_ASSIGN)->msg.assign.work[0].follows_loss);
+    begins(A, assigned(0));
+    lost(A, QUEUE_DIED);
+    peer_with_sessions(B, 2);
+    claim(B, 1, 2);
+    assert_int_equal(assigned_count(), 2);
+    for (size_t i = 0; i < 2; i++)
+        assert_int_equal(said(WIRE_ASSIGN)->msg.assign.work[i].follows_loss,
+                         assigned(i).m == first.m);
+}
+
+static void the_step_of_a_preparation_ends_with_its_node(void **unused)
+{
+    (void)unused;
+    peer_with(A, 11);
+    given_a_project(11);
+    claim_chore(A, 1, NULL, 0);
+    step((struct queue_event){
+        .kind = QUEUE_PREPARES, .peer = A, .work = assigned(0), .step = WORK_BUILDING});
+    assert_int_equal(queue_preparation_step(queue, 1), WORK_BUILDING);
+    assert_int_equal(queue_preparation_step(queue, 2), WORK_NO_STEP);
+    lost(A, QUEUE_DIED);
+    assert_int_equal(queue_preparation_step(queue, 1), WORK_NO_STEP);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -276,6 +312,8 @@ int main(void)
         TOLD(it_stays_if_no_other_node_may_prepare_the_project),
         TOLD(it_goes_back_if_the_other_node_never_asks),
         TOLD(a_chore_that_was_passed_on_goes_to_another_node),
+        TOLD(only_a_module_that_had_begun_follows_a_loss),
+        TOLD(the_step_of_a_preparation_ends_with_its_node),
         TOLD(forgiven_time_moves_the_deadline),
         TOLD(a_lost_module_goes_to_another_node_while_there_is_one),
         TOLD(a_lost_undivided_suite_moves_as_one_session),

@@ -83,7 +83,7 @@ static void end_at(uint64_t seconds)
         seal.com = plan.ballot;
         hear(seal);
     }
-    timeline_init(&timeline, doc);
+    timeline_init(&timeline, doc, NULL);
 }
 
 /* Each bar as node, lane and seconds. */
@@ -119,7 +119,7 @@ static void bars_are_packed_into_the_lanes_of_their_node(void **unused)
     expect(0, BOTTLENECK_NOTHING, "");
     expect_bars("a0:0-5 a1:1-3 a1:3-4 a0:6-7 b0:1-2");
     assert_int_equal(timeline.total_ms, 7000);
-    expect(9, BOTTLENECK_NOTHING, "little to gain");
+    expect(9, BOTTLENECK_NOTHING, "");
     assert_int_equal(timeline.total_ms, 9000);
 }
 
@@ -130,7 +130,7 @@ static void only_timed_runs_of_this_evaluation_have_bars(void **unused)
     ran("a", 1, 1)->real = false;
     ran("a", 1, 2)->start_ms = 0;
     ran("a", 3, 4);
-    expect(20, BOTTLENECK_NOTHING, "no start time");
+    expect(20, BOTTLENECK_NOTHING, "");
     expect_bars("a0:3-4");
     assert_int_equal(timeline.untimed, 1);
     req.hand_in.assignment = doc->id;
@@ -145,7 +145,7 @@ static void a_wrong_clock_moves_bars_and_brings_no_advice(void **unused)
     ran("a", -55, -50);
     ran("b", 300, 305);
     ran("b", 305, 310);
-    expect(20, BOTTLENECK_NOTHING, "clocks differ");
+    expect(20, BOTTLENECK_NOTHING, "");
     expect_bars("a0:0-5 a0:5-10 b0:10-15 b0:15-20");
 }
 
@@ -176,7 +176,7 @@ static void a_queue_asks_for_nodes_unless_it_is_one_process(void **unused)
     expect(31, BOTTLENECK_NODES, "about 1 at a time, and the last waited for 25 s");
     plan.is_undivided = true;
     expect(31, BOTTLENECK_NOTHING, "one process took 31 s");
-    expect(49, BOTTLENECK_NOTHING, "no single limit");
+    expect(49, BOTTLENECK_NOTHING, "");
 }
 
 static void a_late_start_beside_idle_slots_is_no_queue(void **unused)
@@ -188,7 +188,7 @@ static void a_late_start_beside_idle_slots_is_no_queue(void **unused)
     expect(38, BOTTLENECK_DIVIDE, "first.py took 18 s");
     late->start_ms += 10000;
     late->ms = 8000;
-    expect(38, BOTTLENECK_NOTHING, "no single limit");
+    expect(38, BOTTLENECK_NOTHING, "");
 }
 
 static void time_without_modules_gets_no_cause(void **unused)
@@ -197,7 +197,7 @@ static void time_without_modules_gets_no_cause(void **unused)
     ran("a", 30, 35);
     ran("a", 35, 35);
     ran("a", 35, 39);
-    expect(40, BOTTLENECK_NOTHING, "was 31 s of the run's 40 s; the results do not show");
+    expect(40, BOTTLENECK_NOTHING, "");
 }
 
 static void each_finding_begins_at_its_share_of_the_run(void **unused)
@@ -209,23 +209,23 @@ static void each_finding_begins_at_its_share_of_the_run(void **unused)
     ran("c", 20, 21);
     ran("c", 0, 0)->start_ms = 0;
     expect(30, BOTTLENECK_DIVIDE, "first.py took 20 s");
-    expect(31, BOTTLENECK_NOTHING, "no start time");
+    expect(31, BOTTLENECK_NOTHING, "");
     begin(NULL);
     for (int i = 3; i >= 0; i--)
         ran("a", 5 * i, 5 * i + 5);
     expect(10, BOTTLENECK_NODES, "about 1 at a time");
     expect(30, BOTTLENECK_NODES, "waited for 15 s");
-    expect(31, BOTTLENECK_NOTHING, "no single limit");
-    expect(40, BOTTLENECK_NOTHING, "no single limit");
-    expect(41, BOTTLENECK_NOTHING, "outside of the modules was 21 s");
+    expect(31, BOTTLENECK_NOTHING, "");
+    expect(40, BOTTLENECK_NOTHING, "");
+    expect(41, BOTTLENECK_NOTHING, "");
     plan.is_undivided = true;
     expect(30, BOTTLENECK_NOTHING, "one process took 20 s");
-    expect(31, BOTTLENECK_NOTHING, "no single limit");
+    expect(31, BOTTLENECK_NOTHING, "");
     begin(NULL);
     ran("a", 0, 10);
     ran("a", 10, 20);
     expect(30, BOTTLENECK_DIVIDE, "other.py took 10 s");
-    expect(31, BOTTLENECK_NOTHING, "no single limit");
+    expect(31, BOTTLENECK_NOTHING, "");
     req.grading = &(struct doc_grading){.scale = 10};
     expect(30, BOTTLENECK_DIVIDE, "other.py took 10 s");
     req.grading = &(struct doc_grading){.modules = (const char *[]){"first.py"}, .module_count = 1};
@@ -256,7 +256,7 @@ static void suites_in_one_process_wait_from_their_first_module(void **unused)
     seal.com = plan.ballot;
     hear(seal);
     timeline_fini(&timeline);
-    timeline_init(&timeline, doc);
+    timeline_init(&timeline, doc, NULL);
     assert_int_equal(bottleneck_find(&timeline, &text).help, BOTTLENECK_NODES);
     assert_non_null(strstr(buf_str(&text), "waited for 10 s"));
 }
@@ -308,6 +308,26 @@ static void bars_that_start_together_keep_the_order_of_the_plan(void **unused)
     expect_bars("a0:0-4 a1:0-1 a2:0-2 a0:4-6");
 }
 
+static void running_modules_have_bars_until_now(void **unused)
+{
+    (void)unused;
+    const struct summary_running running[] = {
+        {.m = 0, .addr = "a", .start_ms = CREATED_MS + 1000}, /* has a result already */
+        {.m = 1, .addr = "b", .start_ms = CREATED_MS + 3000},
+        {.m = 2, .addr = "b"},
+        {.p = 1, .addr = "b"},
+    };
+    const struct summary_live live = {
+        .now_ms = CREATED_MS + 12000, .running = running, .running_count = countof(running)};
+    ran("a", 1, 2);
+    ran("a", 1, 2)->m = 0; /* the plan's second module gets no result */
+    end_at(0);
+    timeline_fini(&timeline);
+    timeline_init(&timeline, doc, &live);
+    expect_bars("a0:1-2 b0:3-12");
+    assert_int_equal(timeline.total_ms, 12000);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, forget)
 
 int main(void)
@@ -324,6 +344,7 @@ int main(void)
         TEST(the_width_is_held_for_a_tenth_of_the_run),
         TEST(small_differences_of_time_are_tolerated),
         TEST(bars_that_start_together_keep_the_order_of_the_plan),
+        TEST(running_modules_have_bars_until_now),
         TEST(time_without_modules_gets_no_cause),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

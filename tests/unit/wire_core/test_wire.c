@@ -152,7 +152,7 @@ static void the_bytes_are_those_of_the_protocol(void **unused)
         (&(struct wire_msg){.kind = WIRE_ASSIGN,
                             .assign = {.eid = 1, .fence = {1, 1}, .work = &work, .work_count = 1}}),
         "\x94\x34\xcf\0\0\0\0\0\0\0\x01\x92\x01\xcf\0\0\0\0\0\0\0\x01"
-        "\x91\x98\x01\xce\xff\xff\xff\xff\x03\xcf\0\0\0\0\0\0\0\x04\x05\x06\x01\x02");
+        "\x91\x99\x01\xce\xff\xff\xff\xff\x03\xcf\0\0\0\0\0\0\0\x04\x05\x06\x01\x02\xc2");
     /* In the place of a number that version 1 reads there is a 0. */
     const struct wire_load load = {2,           .gen32 = 3, .lseq = 4, .free_slots = 5,
                                    .eta_ms = 6, .queued = 7};

@@ -1,0 +1,58 @@
+// The first lines about a run (an evaluation): whether it passed, how far it is, and which node took it over.
+import { duration, fill, isolated, joined, make, plural, quiet, state } from './text.js';
+import { finished } from './attention.js';
+
+/** Whether a run or a project has its own tests, and so a verdict. With an instructor's tests it has only marks. */
+export const isSuite = subject => 'verdict' in subject;
+
+/** The verdict of a run or a project, or its status while it has none. */
+export const verdict = subject => state(subject.verdict ?? subject.status);
+
+/** The node calls a run of repositories "repositories" if the user gave it no name. */
+export const runName = ({ id, name, repository }) => (name === 'repositories' && repository) || name || id;
+
+const leader = ({ name, address }) => [make('b', {}, isolated(name)), ' (', isolated(address), ')'];
+
+export const takeoverNote = ({ takeover }) =>
+  takeover &&
+  make('p', { className: 'takeover' }, leader(takeover.to), ' took over as leader from ', leader(takeover.from), '.');
+
+/** `shares` maps each look (a CSS class) to its part of `total`. */
+export const progressBar = (shares, total, ariaLabel) =>
+  make(
+    'div',
+    { className: 'progress', role: 'img', ariaLabel },
+    Object.entries(shares).map(([className, count]) => {
+      const part = make('i', { className, hidden: !count });
+      part.style.width = (count / (total || 1)) * 100 + '%';
+      return part;
+    }),
+  );
+
+/** The time of a run. The node sends no event when only the time changes, so the element counts on by itself. */
+export function elapsed(doc) {
+  if (finished(doc)) return `took ${duration(doc._run_info.eval_time)}`;
+  const element = make('span');
+  const zeroMs = performance.now() - doc._run_info.eval_time * 1000;
+  const tick = () => {
+    fill(element, `${duration((performance.now() - zeroMs) / 1000)} so far`);
+    setTimeout(() => element.isConnected && tick(), 1000);
+  };
+  tick();
+  return element;
+}
+
+/** The progress of a run of one project, in modules. */
+export function moduleProgress(doc) {
+  const modules = Object.values(doc.module_results).flatMap(Object.values);
+  if (finished(doc)) return quiet(joined([plural(modules.length, 'module'), elapsed(doc)]));
+  const countDone = has => modules.filter(module => module.status === 'done' && has(module)).length;
+  const failed = countDone(module => module.failed + module.errors > 0);
+  const error = countDone(module => module.blame === 'cluster');
+  const shares = { passed: doc.executed - failed - error, failed, error, running: doc.executing };
+  const text = `${doc.executed} of ${plural(modules.length, 'module')}`;
+  return [
+    progressBar(shares, modules.length, text),
+    make('p', {}, joined([doc.step, modules.length && text, elapsed(doc)])),
+  ];
+}
