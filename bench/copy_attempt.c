@@ -1,21 +1,24 @@
 /* copy-attempt: fills the store of a stopped node with copies of one marked attempt, so that a
  * large class needs no hour of tests. Each student gets the same number. The copies differ from the
  * original in their id, student, time and bundle, which is a filler that cannot be unpacked. They
- * go through the store as a node's own do, so its log, files and index are real; only the syncs are
- * left out. */
+ * are joined and written by the store, so its files and indexes are real; only the syncs and their
+ * records in the log are left out. A second call adds earlier attempts. */
 #include "node/apps/assignments/assignment.h"
 #include "node/store/disk_ops.h"
-#include "node/store/store.h"
+#include "node/store/store_inner.h"
 #include "proto/base/mem.h"
 
 #include <event2/event.h>
 #include <stdio.h>
 #include <stdlib.h>
 
+#define COPIES_PER_FLUSH 64
+
 struct copy {
     struct store *store;
     uint64_t id;
     struct doc_req req;
+    struct entry *entry;
 };
 
 static int skip_sync(void *self, int fd)
@@ -34,11 +37,13 @@ static int skip_sync_dir(void *self, const char *path)
 
 static void store_piece(void *arg, const struct delta *piece)
 {
-    const struct copy *self = arg;
+    struct copy *self = arg;
+    unsigned changed;
     struct delta delta = *piece;
     delta.id = self->id;
     delta.req = piece->req ? &self->req : NULL;
-    store_apply(self->store, &delta, NULL, NULL);
+    if (store_join(self->store, &delta, &changed, &self->entry, NULL))
+        abort();
 }
 
 static void copy_for(struct store *store, const struct doc *original,
@@ -59,7 +64,10 @@ static void copy_for(struct store *store, const struct doc *original,
     copy.req.hand_in.student = student->id;
     copy.req.hand_in.at_ms = copy.req.created_ms = at_ms;
     doc_split(original, store_piece, &copy);
-    store_flush(store);
+    store_seal(store, copy.entry);
+    store_compact(store);
+    if (at_ms % COPIES_PER_FLUSH == 0)
+        store_flush(store);
 }
 
 static int fill(struct store *store, const struct doc *original, uint64_t each, struct err *err)
@@ -68,7 +76,7 @@ static int fill(struct store *store, const struct doc *original, uint64_t each, 
     if (!assignment_read(&assignment, store_find(store, original->req->hand_in.assignment, err)))
         return err_set(err, ERR_NOT_FOUND, "the store lacks the assignment");
     uint64_t count = each * assignment.student_count,
-             first_ms = original->req->hand_in.at_ms - count;
+             first_ms = original->req->hand_in.at_ms - store_count(store) - count;
     for (uint64_t i = 0; i < count; i++)
         copy_for(store, original, &assignment.students[i % assignment.student_count], first_ms + i);
     return 0;

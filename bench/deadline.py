@@ -121,6 +121,14 @@ def require_copy_attempt() -> None:
         sys.exit(f"first: cmake --build {COPY_ATTEMPT.parent} --target copy-attempt")
 
 
+def link_or_copy(source: str, target: str) -> None:
+    """Results and bundles are never changed in place, so the nodes may share them."""
+    if source.endswith((".json", ".zst")):
+        os.link(source, target)
+    else:
+        shutil.copy2(source, target)
+
+
 def copy_attempts(mesh: Mesh, evaluation: str, each: int) -> None:
     """Stops the nodes, gives each student copies of one attempt in all stores, and starts the nodes again."""
     first = Path(mesh[0].data)
@@ -132,7 +140,7 @@ def copy_attempts(mesh: Mesh, evaluation: str, each: int) -> None:
         shutil.copy(first / "log.end", node.data)
         for name in ("log", "snap", "evals", "blobs"):
             shutil.rmtree(Path(node.data, name))
-            shutil.copytree(first / name, Path(node.data, name))
+            shutil.copytree(first / name, Path(node.data, name), copy_function=link_or_copy)
     for node in mesh.nodes:
         began = time.monotonic()
         node.start_waiting()

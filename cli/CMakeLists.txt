@@ -56,7 +56,7 @@ testmesh_room(cli
         ls.c
         matrix.c
         mesh.c
-        operator.c
+        leave.c operator.c
         pack.c
         repositories.c
         repro.c

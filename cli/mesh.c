@@ -11,6 +11,7 @@
 
 #define PATH_SHOWN  200
 #define FIELD_SHOWN 300
+#define NEARLY_FULL 0.8 /* of the most documents; as the alert TestmeshHistoryLong */
 #define CLOCK_OFF_S 2 /* well above the error of the measurement */
 
 struct mesh_options {
@@ -134,6 +135,17 @@ static void warn_of_copies(json_t *warnings, const json_t *node)
     warn(warnings, name_of(node), buf_str(&text));
 }
 
+static void warn_of_history(json_t *warnings, const json_t *node)
+{
+    int64_t count = json_in_int(node, "documents", 0), max = json_in_int(node, "documents_max", 0);
+    owned_mem char *text =
+        mem_printf(" stores %" PRId64 " evaluations, deleted ones included: beyond %" PRId64
+                   ", nodes may not catch up, so start a new mesh for new work",
+                   count, max);
+    if (max > 0 && (double)count >= NEARLY_FULL * (double)max)
+        warn(warnings, name_of(node), text);
+}
+
 static void put_loss(const json_t *loss, struct buf *out)
 {
     static const struct {
@@ -226,6 +238,7 @@ static json_t *find_warnings(const json_t *nodes)
         warn_of_node(warnings, node);
         warn_of_clock(warnings, node);
         warn_of_copies(warnings, node);
+        warn_of_history(warnings, node);
         warn_of_losses(warnings, node);
         warn_of_conflicts(warnings, node);
         if (json_object_get(node, "counters"))

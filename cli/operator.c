@@ -1,6 +1,7 @@
 /* operator: what only who runs a node may ask of it: to join a mesh, to take no more work, to
  * leave. The node's data folder has the token that proves it. */
 #include "cli/client.h"
+#include "cli/leave.h"
 #include "cli/text.h"
 #include "cli/verb.h"
 #include "proto/base/file.h"
@@ -61,7 +62,9 @@ static const struct opt_table leave_table = {
     .program = "testmesh leave",
     .usage = "[options]",
     .examples = "--data my-node\n",
-    .about = "Drains the node, makes it leave the mesh and stops it.",
+    .about = "Drains the node, makes it leave the mesh and stops it. Waits until the other nodes "
+             "have hashed their copies of all its files, and shows the progress. Use it before you "
+             "delete a data folder: after a signal, they hash for only five seconds.",
     .rows = rows,
     .row_count = countof(rows),
 };
@@ -170,10 +173,11 @@ static int run_leave(const void *options, const struct opt_list *operands,
                      const struct cli_parts *parts)
 {
     (void)operands;
-    int code = post(options, parts, "/kill", NULL);
-    if (code == CLI_PASSED)
-        puts("the node leaves the mesh and stops when its running modules have finished");
-    return code;
+    const struct operator_options *self = options;
+    struct err err = ERR_INIT;
+    owned_http *http = http_open(self->shared.node, &err);
+    owned_mem char *token = http != NULL ? read_token(self, http, parts, &err) : NULL;
+    return token != NULL ? leave_follow(http, token) : verb_fail(&err);
 }
 
 static int run_acknowledge(const void *options, const struct opt_list *operands,

@@ -34,6 +34,11 @@ static void on_left(void *arg)
     if (scarce > 0)
         log_warn("too_few_copies", "evaluations=%u keep the data folder until the mesh is whole",
                  (unsigned)scarce);
+    struct mesh_hand_over hand_over = host_hand_over(self->host);
+    if (hand_over.stage == MESH_UNVERIFIED)
+        log_info("copies_not_hashed",
+                 "evaluations=%zu use `testmesh leave` before you delete the data folder",
+                 hand_over.remaining);
     log_info("node_drained", "all modules have finished");
     http_server_drain(self->server, on_server_drained, self);
 }
@@ -50,6 +55,24 @@ static void on_drain_timeout(evutil_socket_t fd, short what, void *arg)
     stop_loop(arg);
 }
 
+static void start_drain_timer(struct node *self)
+{
+    uint64_t ms = self->options.drain_timeout_ms;
+    struct timeval timeout = {.tv_sec = (time_t)(ms / 1000),
+                              .tv_usec = (suseconds_t)(ms % 1000) * 1000};
+    event_add(self->drain_timer, &timeout);
+}
+
+/* Hashing a large store takes any time, so --drain-timeout counts from the last progress. */
+static void extend_drain(struct node *self)
+{
+    struct mesh_hand_over now = host_hand_over(self->host);
+    if (now.stage == self->hand_over.stage && now.remaining >= self->hand_over.remaining)
+        return;
+    self->hand_over = now;
+    start_drain_timer(self);
+}
+
 static void drain(struct node *self, const char *why)
 {
     if (self->is_draining) {
@@ -59,17 +82,22 @@ static void drain(struct node *self, const char *why)
     self->is_draining = true;
     log_info("node_draining", "why=%s", why);
     api_drain(self->api);
-    uint64_t ms = self->options.drain_timeout_ms;
-    struct timeval timeout = {.tv_sec = (time_t)(ms / 1000),
-                              .tv_usec = (suseconds_t)(ms % 1000) * 1000};
-    event_add(self->drain_timer, &timeout);
+    start_drain_timer(self);
     if (self->has_abandoned)
         http_server_drain(self->server, on_server_drained, self);
     else
-        host_leave(self->host, on_left, self);
+        host_leave(self->host, self->must_verify, on_left, self);
 }
 
-void node_on_leave_wanted(void *arg) { drain(arg, "operator"); }
+void node_on_leave_wanted(void *arg, bool must_verify)
+{
+    struct node *self = arg;
+    if (must_verify && self->is_draining) /* A repeated `testmesh leave` only watches. */
+        return;
+    self->must_verify = must_verify;
+    drain(self, "operator");
+    self->hand_over = host_hand_over(self->host);
+}
 
 /* The modules that run here are finished first. */
 static void refuse_older_node(struct node *self)
@@ -130,6 +158,8 @@ static void on_store_check(evutil_socket_t fd, short what, void *arg)
     (void)what;
     struct node *self = arg;
     const char *why = NULL;
+    if (self->must_verify)
+        extend_drain(self);
     if (self->options.worker) {
         refuse_older_node(self);
         leave_if_idle(self);

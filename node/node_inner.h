@@ -62,6 +62,8 @@ struct node {
     bool has_joined;  /* it has seen a full node */
     bool is_short; /* of room on the disk */
     bool is_draining;
+    bool must_verify;                /* it leaves when all copies are hashed */
+    struct mesh_hand_over hand_over; /* the furthest point that it has reached with that */
     bool has_abandoned; /* the mesh, for a store that failed */
     int exit_code;
 };
@@ -76,6 +78,6 @@ void node_dismantle(struct node *self);
 /* What the parts call: the mesh says that this process must end, the operator that it shall leave.
  */
 void node_on_exit_wanted(void *node, const char *why);
-void node_on_leave_wanted(void *node);
+void node_on_leave_wanted(void *node, bool must_verify);
 
 #endif

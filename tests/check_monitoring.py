@@ -200,6 +200,8 @@ CASES = {
                              [series("testmesh_store_writable", "1x60")]),
     "TestmeshDataLost": ([series("testmesh_store_losses", "1x60")],
                          [series("testmesh_store_losses", "1x30 0x30")]),
+    "TestmeshHistoryLong": tuple([series("testmesh_store_documents", f"{count}x60"),
+                                  series("testmesh_store_documents_max", "900000x60")] for count in (720000, 719999)),
     "TestmeshStoreRepairing": ([series("testmesh_store_repairing", "1x60")],
                                [series("testmesh_store_repairing", "0x30 1x30")]),
     "TestmeshStoresDiffer": ([series("testmesh_mesh_store_differs_seconds", "0+60x60")],

@@ -101,6 +101,13 @@ groups:
           summary: "{{ $labels.instance }} has lost stored data"
           description: "`testmesh mesh` lists the losses. Restore a backup, or acknowledge them."
 
+      - alert: TestmeshHistoryLong
+        expr: testmesh_store_documents / testmesh_store_documents_max >= 0.8
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} stores {{ $value | humanizePercentage }} of the evaluations that a mesh can have"
+          description: "Beyond the limit, nodes may not catch up. Deleted evaluations count too, so start a new mesh for new work."
+
       - alert: TestmeshStoresDiffer
         expr: testmesh_mesh_store_differs_seconds > 300
         for: 1m

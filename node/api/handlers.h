@@ -12,6 +12,7 @@ request_doc_fn cancel_or_purge;
 
 /* operator.c: the routes that need the operator's token. */
 http_handler_fn operator_join, operator_drain, operator_kill, operator_acknowledge;
+http_handler_fn leave_and_report;
 
 /* network.c: the state of the node and the mesh, health checks, and the API's own description. */
 http_handler_fn network_stats, network_network, network_peers, network_nodes, network_load;

@@ -242,6 +242,8 @@ static void put_self(struct json_out *out, const struct backend *self)
     json_out_open_object(out);
     put_load(out, self);
     json_out_close_object(out);
+    json_out_key_uint(out, "documents", store_count(self->config.store));
+    json_out_key_uint(out, "documents_max", DOCS_MAX);
     put_counters(out, self);
     put_conflicts(out, self->config.store);
 }

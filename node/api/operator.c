@@ -69,6 +69,14 @@ void operator_drain(struct http_exchange *x, void *arg)
 void operator_kill(struct http_exchange *x, void *arg)
 {
     const struct backend *self = arg;
-    answer(x, 202, "leaving");
-    self->config.leave(self->config.leave_arg);
+    struct err err = ERR_INIT;
+    int64_t must_verify;
+    if (http_query_int(x, "verify", 0, 0, 1, &must_verify, &err)) {
+        http_reply_problem(x, &err);
+    } else if (must_verify && !self->config.is_worker) {
+        leave_and_report(x, arg);
+    } else {
+        answer(x, 202, "leaving");
+        self->config.leave(self->config.leave_arg, false);
+    }
 }

@@ -14,6 +14,12 @@
 
 #define DOCS_BUCKETS 256
 
+/* The most documents of a mesh, deleted ones included. With many more, the digests of one bucket
+ * no longer fit in a message, and a comparison of two stores never ends. */
+#define DOCS_MAX 900000
+
+struct inventory;
+
 /* What is known of a document without reading its file. */
 struct docs_info {
     uint64_t id;
@@ -57,6 +63,13 @@ struct docs {
     const uint64_t *(*buckets)(void *arg, unsigned version);
 
     bool (*has_blob)(void *arg, const struct hash *blob);
+
+    /* A shortcut for has_blob(), which tries only one extension. May be NULL. */
+    bool (*has_blob_as)(void *arg, const struct hash *blob, const char *ext);
+
+    /* A shortcut for find() and inventory_init(), which the caller uses if this returns false. `out`
+     * must be zeroed. May be NULL. */
+    bool (*inventory)(void *arg, uint64_t id, struct inventory *out);
 
     /* This node has evicted files of evaluations that were created before this time of the wall
      * clock; 0: of none. May be NULL. */

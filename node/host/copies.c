@@ -174,6 +174,8 @@ size_t host_unconfirmed(const struct host *self) { return mesh_unconfirmed(self-
 
 size_t host_unverified(const struct host *self) { return mesh_unverified(self->mesh); }
 
+struct mesh_hand_over host_hand_over(const struct host *self) { return mesh_hand_over(self->mesh); }
+
 void host_copy_blobs(void *arg, const struct doc *doc, unsigned changed)
 {
     struct host *self = arg;

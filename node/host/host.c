@@ -549,12 +549,15 @@ void host_set_room(struct host *self, bool has_room)
 
 void host_drain(struct host *self) { host_feed(self, (struct mesh_event){.kind = MESH_DRAIN}); }
 
-void host_leave(struct host *self, void (*done)(void *arg), void *arg)
+void host_leave(struct host *self, bool must_verify, void (*done)(void *arg), void *arg)
 {
     self->on_left = done;
     self->on_left_arg = arg;
     executor_hurry(self->executor);
-    host_feed(self, (struct mesh_event){.kind = self->is_drained ? MESH_LEAVE : MESH_DRAIN});
+    if (must_verify)
+        host_feed(self, (struct mesh_event){.kind = MESH_VERIFY});
+    else
+        host_feed(self, (struct mesh_event){.kind = self->is_drained ? MESH_LEAVE : MESH_DRAIN});
 }
 
 void host_abandon(struct host *self) { host_feed(self, (struct mesh_event){.kind = MESH_LEAVE}); }

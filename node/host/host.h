@@ -212,10 +212,11 @@ int host_send(struct host *self, uint64_t peer, const struct wire_msg *msg) ERR_
 
 struct mesh_load host_load(const struct host *self);
 
-/* See mesh_scarce(), mesh_unconfirmed() and mesh_unverified(). */
+/* See mesh_scarce(), mesh_unconfirmed(), mesh_unverified() and mesh_hand_over(). */
 struct mesh_scarce host_scarce(const struct host *self, uint64_t node);
 size_t host_unconfirmed(const struct host *self);
 size_t host_unverified(const struct host *self);
+struct mesh_hand_over host_hand_over(const struct host *self);
 struct clones_stats host_clones_stats(const struct host *self);
 const struct swim *host_members(const struct host *self);
 bool host_is_cut(const struct host *self, uint64_t peer); /* mesh_is_cut() */
@@ -252,8 +253,8 @@ bool host_is_sick(const struct host *self);
 void host_drain(struct host *self);
 
 /* The same, and then leaves; calls `done` when nothing runs here any more and
- * all others know that this node is gone. */
-void host_leave(struct host *self, void (*done)(void *arg), void *arg);
+ * all others know that this node is gone. `must_verify`: see MESH_VERIFY. */
+void host_leave(struct host *self, bool must_verify, void (*done)(void *arg), void *arg);
 
 /* Leaves at once, with all that it owns, so that the others claim it: for a node that cannot write
  * any more, and so can neither hand over nor end what it leads. Reads go on. */

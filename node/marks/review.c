@@ -17,13 +17,6 @@
 #define FACT_NAME "name"
 #define E5        100000
 
-uint64_t review_id(uint64_t subject)
-{
-    owned_mem char *text = mem_printf("review of %" PRIu64, subject);
-    uint64_t id = hash_u64(text, strlen(text)) & ID_EVAL_MAX;
-    return id ? id : 1;
-}
-
 /* Returns an owned key. It has a hash, because a project's name may be too long for a key. */
 static char *make_mark_key(const char *project)
 {

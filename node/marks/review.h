@@ -12,6 +12,7 @@
 #ifndef NODE_MARKS_REVIEW_H
 #define NODE_MARKS_REVIEW_H
 
+#include "node/doc/review_id.h"
 #include "node/score/summary.h"
 #include "proto/base/json.h"
 
@@ -19,9 +20,6 @@
 #define REVIEW_COMMENT_MAX 2000 /* bytes */
 
 #define REVIEW_OUTDATED "adjustment-outdated" /* the kind of a warning */
-
-/* The id of the subject's review. */
-uint64_t review_id(uint64_t subject);
 
 /* ---- one adjustment -------------------------------------------------------------------------- */
 

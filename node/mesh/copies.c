@@ -34,13 +34,11 @@
 #define REPORT_MS    500
 #define QUICK_MS     100 /* A batch that takes longer makes the next one smaller. */
 
-#define OFFERS_MAX       64 /* Evaluations in one batch. */
-#define CACHED_FILES_MAX 12 /* Longer lists of files are not cached. */
+#define OFFERS_MAX 64 /* Evaluations in one batch. */
 
 /* A bundle (a project's sources) counts as this many files of a KEEP, because bundles are large and
  * uploads wait behind them. */
 #define BUNDLE_WEIGHT 16
-#define REPLICAS_MAX  (COPIES_WANTED + 1)
 
 enum peer_state { PEER_GONE /* or draining */, PEER_DEAD, PEER_DISK_FULL, PEER_READY };
 
@@ -57,7 +55,7 @@ struct peer {
 };
 
 struct nodes {
-    uint64_t ids[REPLICAS_MAX];
+    uint64_t ids[INVENTORY_REPLICAS_MAX];
     size_t count;
 };
 
@@ -65,11 +63,8 @@ struct nodes {
 struct holding {
     uint64_t id; /* The document's id. Must be first: the key for byid_find(). */
     struct nodes replicas;
-    struct wire_file *files; /* The cached list of files (owned), or NULL. */
-    size_t file_count;
-    uint64_t listed_digest; /* The document's digest when `files` was listed. */
-    struct nodes kept;      /* The keepers that have confirmed. */
-    struct nodes fresh;     /* The subset of `kept` whose confirmation has not expired. */
+    struct nodes kept;  /* The keepers that have confirmed. */
+    struct nodes fresh; /* The subset of `kept` whose confirmation has not expired. */
     bool is_final;
     bool is_read; /* The document was read, so `replicas` and `has_files` are valid. */
     bool has_files;
@@ -104,7 +99,10 @@ struct copies {
     uint64_t cursor;  /* The id at which the sweep continues. */
     bool has_failed;  /* An offer of this sweep has remained unconfirmed. */
     bool is_finishing;
-    bool is_verifying; /* The last stage of a drain, in which the keepers hash their copies. */
+    enum mesh_hand_over_stage stage; /* From MESH_HASHING on, the keepers hash their copies. */
+    bool must_hash_all;
+    uint64_t hash_until_ms;
+    size_t unhashed_count; /* The holdings that were due at `hash_until_ms`. */
     uint32_t retry_ms;
     uint32_t last_rid;
     uint64_t next_ms; /* When the next batch starts, or when the current batch times out. */
@@ -122,7 +120,7 @@ static bool nodes_has(const struct nodes *nodes, uint64_t id)
 
 static void nodes_add(struct nodes *nodes, uint64_t id)
 {
-    if (nodes->count < REPLICAS_MAX && !nodes_has(nodes, id))
+    if (nodes->count < INVENTORY_REPLICAS_MAX && !nodes_has(nodes, id))
         nodes->ids[nodes->count++] = id;
 }
 
@@ -188,18 +186,18 @@ static struct nodes choose_keepers(const struct mesh *self, const struct holding
     return keepers;
 }
 
-static struct nodes list_replicas(const struct doc *doc)
+static struct nodes list_replicas(const struct inventory *inventory)
 {
     struct nodes replicas = {0};
-    for (size_t i = 0; doc && doc->fence && i < doc->fence->rep_count; i++)
-        nodes_add(&replicas, id_node_short(&doc->fence->reps[i]));
+    for (size_t i = 0; i < INVENTORY_REPLICAS_MAX && inventory->replicas[i]; i++)
+        nodes_add(&replicas, inventory->replicas[i]);
     return replicas;
 }
 
-bool copies_is_keeper(const struct mesh *self, const struct doc *doc)
+bool copies_is_keeper(const struct mesh *self, const struct inventory *inventory)
 {
     assert(self->copies);
-    struct holding holding = {.id = doc->id, .replicas = list_replicas(doc)};
+    struct holding holding = {.id = inventory->id, .replicas = list_replicas(inventory)};
     struct nodes keepers = choose_keepers(self, &holding);
     return nodes_has(&keepers, self->self);
 }
@@ -380,10 +378,10 @@ static void send_keep(struct mesh *self, struct offer *offer)
                                     .eid = offer->holding->id,
                                     .is_final = offer->holding->is_final,
                                     .files = files,
-                                    .must_hash = copies->is_verifying}};
+                                    .must_hash = copies->stage >= MESH_HASHING}};
     for (size_t weight = 0; weight < WIRE_KEEP_MAX && offer->next < offer->count; weight++) {
         const struct wire_file *file = &offer->files[offer->next++];
-        if (!mesh_has_blob(self, &file->hash))
+        if (!keeper_has_file(self, file))
             continue;
         files[msg.keep.file_count++] = *file;
         weight += file->kind == WIRE_FILE_BUNDLE ? BUNDLE_WEIGHT - 1 : 0;
@@ -397,37 +395,15 @@ static void send_keep(struct mesh *self, struct offer *offer)
     try_end_offer(self, offer);
 }
 
-/* Fills `offer->files`. Returns false if the document is damaged or empty. Decoding it is most of
- * an offer's cost, and every restart of a peer repeats the offer, so short lists are cached. */
-static bool list_files(struct mesh *self, struct offer *offer)
-{
-    struct holding *holding = offer->holding;
-    struct docs_info info;
-    if (holding->files && self->config.docs->info(self->config.docs->arg, holding->id, &info) &&
-        !info.is_gone && info.digest == holding->listed_digest) {
-        offer->count = holding->file_count;
-        offer->files = mem_dup(holding->files, offer->count * sizeof *offer->files);
-        return true;
-    }
-    const struct doc *doc = mesh_doc(self, holding->id);
-    holding->replicas = list_replicas(doc);
-    mem_free_at(&holding->files);
-    if (!doc || doc->digest == 0)
-        return false;
-    offer->count = keeper_list_files(doc, &offer->files);
-    if (offer->count > 0 && offer->count <= CACHED_FILES_MAX) {
-        holding->files = mem_dup(offer->files, offer->count * sizeof *offer->files);
-        holding->file_count = offer->count;
-        holding->listed_digest = doc->digest;
-    }
-    return true;
-}
-
 static void begin_offer(struct mesh *self, struct offer *offer, struct holding *holding)
 {
-    *offer = (struct offer){.holding = holding};
+    struct inventory inventory = {0};
+    bool is_readable = keeper_find_inventory(self, holding->id, &inventory);
+    holding->replicas = list_replicas(&inventory);
+    *offer =
+        (struct offer){.holding = holding, .files = inventory.files, .count = inventory.file_count};
     /* Without a readable document there is nothing to offer, so the holding counts as confirmed. */
-    if (!list_files(self, offer))
+    if (!is_readable)
         holding->fresh = choose_keepers(self, holding);
     struct nodes missing = assess_holding(self, holding);
     for (size_t i = 0; i < missing.count; i++)
@@ -481,7 +457,7 @@ static void send_batch(struct mesh *self)
     size_t sent = 0;
     assert(copies->awaited == 0);
     /* While verifying, every KEEP occupies one of the keeper's limited fetches. */
-    if (copies->is_verifying)
+    if (copies->stage >= MESH_HASHING)
         copies->batch_size = clamp(copies->batch_size, 1, KEEPER_FETCHES_MAX / 2);
     copies->sent_ms = self->now_ms;
     copies->next_ms = self->now_ms + RESPONSE_TIMEOUT_MS;
@@ -553,6 +529,17 @@ size_t mesh_unconfirmed(const struct mesh *self)
     return self->copies ? self->copies->due_count : 0;
 }
 
+struct mesh_hand_over mesh_hand_over(const struct mesh *self)
+{
+    const struct copies *copies = self->copies;
+    if (!copies)
+        return (struct mesh_hand_over){.stage = MESH_TOO_FEW_COPIES};
+    return (struct mesh_hand_over){
+        .stage = copies->stage,
+        .remaining = copies->stage == MESH_UNVERIFIED ? copies->unhashed_count : copies->due_count,
+        .total = copies->count};
+}
+
 size_t mesh_unverified(const struct mesh *self)
 {
     size_t count = 0;
@@ -600,6 +587,7 @@ void copies_init(struct mesh *self)
                               .last_rid = (uint32_t)self->config.boot,
                               .next_ms = NEVER,
                               .report_ms = NEVER,
+                              .hash_until_ms = NEVER,
                               .renew_ms = self->now_ms + COPIES_RENEW_MS};
     self->config.docs->each(self->config.docs->arg, add_stored, copies);
     if (copies->count > 0)
@@ -611,10 +599,8 @@ void copies_free(struct mesh *self)
     struct copies *copies = self->copies;
     if (!copies)
         return;
-    for (size_t i = 0; i < copies->count; i++) {
-        free(copies->holdings[i]->files);
+    for (size_t i = 0; i < copies->count; i++)
         free(copies->holdings[i]);
-    }
     for (size_t i = 0; i < copies->peer_count; i++)
         free(copies->peers[i]);
     for (size_t i = 0; i < OFFERS_MAX; i++)
@@ -685,8 +671,11 @@ static void watch_links(struct mesh *self)
 static void expire_peer_confirmations(struct mesh *self, uint64_t peer)
 {
     withdraw_offers(self, peer);
-    for (size_t i = 0; i < self->copies->count && !OWN_BREAKS(self, OWN_TRUST_RESTARTED); i++)
+    for (size_t i = 0; i < self->copies->count && !OWN_BREAKS(self, OWN_TRUST_RESTARTED); i++) {
         nodes_remove(&self->copies->holdings[i]->fresh, peer);
+        if (self->copies->hash_until_ms != NEVER) /* stop_hashing() would renew it. */
+            nodes_remove(&self->copies->holdings[i]->kept, peer);
+    }
 }
 
 void copies_member(struct mesh *self, const struct swim_view *view)
@@ -763,6 +752,31 @@ void copies_drain(struct mesh *self)
         assess_all_holdings(self);
 }
 
+void copies_verify(struct mesh *self)
+{
+    if (!self->copies)
+        return;
+    self->copies->must_hash_all = true;
+    self->copies->stage = MESH_HANDING_OVER;
+    self->copies->hash_until_ms = NEVER;
+}
+
+/* Lets the earlier confirmations count again. A copy that has failed its check has lost its
+ * confirmation, so the drain still waits for its repair. */
+static void stop_hashing(struct mesh *self)
+{
+    struct copies *copies = self->copies;
+    copies->stage = MESH_UNVERIFIED;
+    copies->hash_until_ms = NEVER;
+    for (size_t i = 0; i < OFFERS_MAX; i++)
+        drop_offer(self, &copies->offers[i]);
+    copies->unhashed_count = copies->due_count;
+    for (size_t i = 0; i < copies->count; i++) {
+        copies->holdings[i]->fresh = copies->holdings[i]->kept;
+        (void)assess_holding(self, copies->holdings[i]);
+    }
+}
+
 bool copies_finish(struct mesh *self)
 {
     struct copies *copies = self->copies;
@@ -771,9 +785,15 @@ bool copies_finish(struct mesh *self)
     if (!copies->is_finishing)
         assess_all_holdings(self);
     copies->is_finishing = true;
-    if (copies->due_count == 0 && !copies->is_verifying) {
-        copies->is_verifying = true;
+    if (copies->due_count == 0 && copies->stage == MESH_HANDING_OVER) {
+        copies->stage = MESH_HASHING;
+        copies->hash_until_ms = copies->must_hash_all ? NEVER : self->now_ms + COPIES_HASH_MS;
         expire_confirmations(self);
+    }
+    if (copies->due_count == 0 && copies->stage == MESH_HASHING) {
+        bool has_copies = copies->scarce_count == 0 && reaches_any_peer(copies);
+        copies->stage = has_copies ? MESH_VERIFIED : MESH_TOO_FEW_COPIES;
+        copies->hash_until_ms = NEVER;
     }
     return copies->due_count == 0;
 }
@@ -787,6 +807,8 @@ void copies_tick(struct mesh *self)
     if (copies->renew_ms <= self->now_ms && !OWN_BREAKS(self, OWN_TRUST_FOR_EVER))
         expire_confirmations(
             self); /* This needs no deadline: a node with peers ticks every second. */
+    if (copies->hash_until_ms <= self->now_ms)
+        stop_hashing(self);
     if (copies->report_ms <= self->now_ms)
         send_reports(self);
     if (copies->next_ms > self->now_ms)
@@ -805,5 +827,5 @@ uint64_t copies_deadline(const struct mesh *self)
     const struct copies *copies = self->copies;
     if (!copies)
         return NEVER;
-    return u64_min(copies->next_ms, copies->report_ms);
+    return u64_min(copies->hash_until_ms, u64_min(copies->next_ms, copies->report_ms));
 }

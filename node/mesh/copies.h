@@ -16,6 +16,7 @@
 #include "node/mesh/state.h"
 
 #define COPIES_WANTED   3
+#define COPIES_HASH_MS  5000
 #define COPIES_RENEW_MS (UINT64_C(24) * 3600 * 1000)
 
 /* Sets self->copies, which stays NULL on a node that takes no part. */
@@ -23,7 +24,7 @@ void copies_init(struct mesh *self);
 void copies_free(struct mesh *self);
 
 /* Says whether this node, which must take part, is now a keeper of the evaluation. */
-bool copies_is_keeper(const struct mesh *self, const struct doc *doc);
+bool copies_is_keeper(const struct mesh *self, const struct inventory *inventory);
 
 /* Call when a full node other than this one has come, gone or changed. */
 void copies_member(struct mesh *self, const struct swim_view *view);
@@ -50,9 +51,12 @@ void copies_on_scarce(struct mesh *self, uint64_t peer, const struct wire_scarce
 /* Call when this node has begun to drain, and so has stopped being a keeper. */
 void copies_drain(struct mesh *self);
 
+/* Lifts the limit of COPIES_HASH_MS. Hashing that has begun or ended begins again. */
+void copies_verify(struct mesh *self);
+
 /* For a draining node that will store no more results. The first call offers the unfinished
- * evaluations once more. When no copy is missing, the keepers hash all their copies of this node's
- * files. Returns whether they have confirmed that, too. */
+ * evaluations once more. When no copy is missing, the keepers hash their copies of this node's
+ * files, for at most COPIES_HASH_MS. Returns whether that has ended, too. */
 bool copies_finish(struct mesh *self);
 
 /* The tick sends the batches and reports that are due; it runs in every step. The deadline is the

@@ -5,11 +5,8 @@
 
 #include "node/mesh/step.h"
 #include "node/store/ext.h"
-#include "proto/base/array.h"
-#include "proto/base/mem.h"
 
 #include <assert.h>
-#include <stdlib.h>
 
 static const char *const exts[WIRE_FILE_KINDS] = {[WIRE_FILE_BUNDLE] = STORE_EXT_BUNDLE,
                                                   [WIRE_FILE_CASES] = STORE_EXT_CASES,
@@ -19,61 +16,24 @@ static const char *const exts[WIRE_FILE_KINDS] = {[WIRE_FILE_BUNDLE] = STORE_EXT
 
 /* ---- listing the files of an evaluation ------------------------------------------------------ */
 
-struct files {
-    struct wire_file *list;
-    size_t count, capacity;
-};
-
-static void add_file(struct files *files, enum wire_file_kind kind, const struct hash *blob)
+bool keeper_find_inventory(const struct mesh *self, uint64_t eval, struct inventory *out)
 {
-    if (!doc_hash_is_set(blob))
-        return;
-    array_append(files->list, files->count, files->capacity,
-                 (struct wire_file){.kind = (uint8_t)kind, .hash = *blob});
+    const struct docs *docs = self->config.docs;
+    if (docs->inventory && docs->inventory(docs->arg, eval, out))
+        return true;
+    const struct doc *doc = mesh_doc(self, eval);
+    if (!doc || doc->digest == 0)
+        return false;
+    inventory_init(out, doc);
+    return true;
 }
 
-static void add_project(struct files *files, const struct doc *doc, uint32_t p)
+bool keeper_has_file(const struct mesh *self, const struct wire_file *file)
 {
-    struct doc_project project;
-    const struct doc_plan *plan = doc_plan(doc, p);
-    doc_project(doc, p, &project);
-    add_file(files, WIRE_FILE_BUNDLE, &project.bundle);
-    add_file(files, WIRE_FILE_BUNDLE, &project.base.bundle);
-    if (!plan)
-        return;
-    add_file(files, WIRE_FILE_SET_UP, &plan->setup.log);
-    add_file(files, WIRE_FILE_SET_UP, &plan->recipe.ini);
-    for (uint32_t m = 0; m < plan->module_count; m++) {
-        const struct doc_rec *rec = doc_counted(doc, p, m);
-        if (!rec)
-            continue;
-        add_file(files, WIRE_FILE_CASES, &rec->cases);
-        add_file(files, WIRE_FILE_OUTPUT, &rec->out);
-        add_file(files, WIRE_FILE_RETURNED, &rec->files);
-    }
-}
-
-static int compare_files(const void *a, const void *b)
-{
-    const struct wire_file *x = a, *y = b;
-    return x->kind != y->kind ? x->kind - y->kind : memcmp(&x->hash, &y->hash, sizeof x->hash);
-}
-
-size_t keeper_list_files(const struct doc *doc, struct wire_file **out_owned)
-{
-    struct files files = {0};
-    size_t count = 0;
-    if (doc->req)
-        add_file(&files, WIRE_FILE_BUNDLE, &doc->req->overlay);
-    for (uint32_t p = 0; doc->req && p < doc->req->project_count; p++)
-        add_project(&files, doc, p);
-    if (files.count > 0)
-        qsort(files.list, files.count, sizeof *files.list, compare_files);
-    for (size_t i = 0; i < files.count; i++)
-        if (count == 0 || compare_files(&files.list[count - 1], &files.list[i]) != 0)
-            files.list[count++] = files.list[i];
-    *out_owned = files.list;
-    return count;
+    const struct docs *docs = self->config.docs;
+    assert(file->kind < WIRE_FILE_KINDS);
+    return (docs->has_blob_as && docs->has_blob_as(docs->arg, &file->hash, exts[file->kind])) ||
+           mesh_has_blob(self, &file->hash);
 }
 
 struct pending_blobs keeper_blobs(struct mesh *self, uint64_t eval, const struct wire_file *files,
@@ -137,7 +97,7 @@ void keeper_on_keep(struct mesh *self, uint64_t peer, const struct wire_keep *ke
         const struct wire_file *file = &keep->files[i];
         if (file->kind >= WIRE_FILE_KINDS)
             continue;
-        bool is_absent = !mesh_has_blob(self, &file->hash);
+        bool is_absent = !keeper_has_file(self, file);
         absent += is_absent;
         if (is_absent || keep->must_hash)
             files[count++] = *file;

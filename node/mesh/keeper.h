@@ -1,9 +1,10 @@
 /* keeper: the receiving side of the replication of files. A keeper is one of the three nodes that
  * should have an evaluation's files. Other nodes offer them with KEEP (copies.h), and the keeper
- * fetches the missing ones. Both sides list the files with keeper_list_files(). */
+ * fetches the missing ones. */
 #ifndef NODE_MESH_KEEPER_H
 #define NODE_MESH_KEEPER_H
 
+#include "node/doc/inventory.h"
 #include "node/mesh/pending.h"
 
 /* Offers that are fetched at a time. Further offers are refused, and their senders retry. */
@@ -11,10 +12,12 @@
 /* A step that has listed this many files reads no more documents. */
 #define KEEPER_STEP_FILES 1024
 
-/* Lists the sources of a document and the files of its counted results, each once, sources first.
- * The access token of repositories is never listed. Returns the count; the caller frees
- * `*out_owned`. */
-size_t keeper_list_files(const struct doc *doc, struct wire_file **out_owned);
+/* Fills `out` (inventory_fini), which must be zeroed. Returns false if the document is absent,
+ * damaged or empty. */
+bool keeper_find_inventory(const struct mesh *self, uint64_t eval, struct inventory *out);
+
+/* Says whether this node has the file, without verifying it. */
+bool keeper_has_file(const struct mesh *self, const struct wire_file *file);
 
 /* Describes files of an evaluation for pending_fetch(). The result lives until the next step. */
 struct pending_blobs keeper_blobs(struct mesh *self, uint64_t eval, const struct wire_file *files,

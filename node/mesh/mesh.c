@@ -332,6 +332,11 @@ static void take(struct mesh *self, const struct mesh_event *event)
     case MESH_DRAIN:
         drain(self);
         break;
+    case MESH_VERIFY:
+        self->is_drained = false;
+        copies_verify(self);
+        drain(self);
+        break;
     case MESH_LEAVE:
         step_swim(self, (struct swim_event){.kind = SWIM_LEAVE});
         break;

@@ -131,6 +131,7 @@ enum mesh_event_kind {
     MESH_FREE,  /* free_mib: the free space of the disk has been measured */
     MESH_LOSSES, /* losses: the losses of the store have been counted */
     MESH_DRAIN, /* takes no new work; hands over what it owns */
+    MESH_VERIFY, /* as MESH_DRAIN, also after one; MESH_DRAINED waits until all copies are hashed */
     MESH_LEAVE, /* after MESH_DRAIN has come to its end, or instead */
 };
 
@@ -356,6 +357,22 @@ size_t mesh_unconfirmed(const struct mesh *self);
 
 /* The part of that number whose copies were confirmed before, and only are to be checked again. */
 size_t mesh_unverified(const struct mesh *self);
+
+/* How far a draining node has come with its files. The last three are outcomes. */
+enum mesh_hand_over_stage {
+    MESH_HANDING_OVER,
+    MESH_HASHING,
+    MESH_VERIFIED,       /* enough other nodes have hashed their copies */
+    MESH_TOO_FEW_COPIES, /* the live ones have, but they are too few, or none */
+    MESH_UNVERIFIED,     /* the time for hashing has run out */
+};
+
+struct mesh_hand_over {
+    enum mesh_hand_over_stage stage;
+    size_t remaining, total; /* documents, in this stage */
+};
+
+struct mesh_hand_over mesh_hand_over(const struct mesh *self);
 
 /* Should the session in a slot end, so that others can have it? See agent_is_slot_wanted(). */
 bool mesh_is_slot_wanted(const struct mesh *self, unsigned slot);

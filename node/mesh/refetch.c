@@ -1,7 +1,7 @@
 /* Restores damaged and missing files from peers.
  *
- * A damaged file is known only by its hash, so a pass reads the stored documents to find the
- * evaluations that name it. Each step reads a few documents and then pauses, to keep the event loop
+ * A damaged file is known only by its hash, so a pass reads the inventories to find the
+ * evaluations that name it. Each step reads a few of them and then pauses, to keep the event loop
  * responsive. An evaluation with absent files starts a fetch and is put on the list of the next
  * pass, which checks whether they have arrived. Passes repeat with exponential backoff until that
  * list is empty. */
@@ -89,16 +89,16 @@ static size_t repair_evaluation(struct mesh *self, uint64_t eval)
     const struct docs *docs = self->config.docs;
     struct docs_info info;
     bool is_wanted = docs->info(docs->arg, eval, &info) && !keeper_is_unwanted(self, &info);
-    const struct doc *doc = is_wanted ? mesh_doc(self, eval) : NULL;
-    if (!doc)
+    owned_inventory inventory = {0};
+    if (!is_wanted || !keeper_find_inventory(self, eval, &inventory))
         return 0;
-    owned_mem struct wire_file *files = NULL;
-    size_t count = keeper_list_files(doc, &files), absent = 0;
-    bool needs_all = info.is_kept && info.is_final && copies_is_keeper(self, doc);
+    struct wire_file *files = inventory.files;
+    size_t count = inventory.file_count, absent = 0;
+    bool needs_all = info.is_kept && info.is_final && copies_is_keeper(self, &inventory);
     for (size_t i = 0; i < count; i++) {
         const struct hash *blob = &files[i].hash;
         uint64_t *sought = find_sought(refetch, blob);
-        if ((needs_all || sought) && !mesh_has_blob(self, blob)) {
+        if ((needs_all || sought) && !keeper_has_file(self, &files[i])) {
             add_sought(refetch, blob);
             files[absent++] = files[i];
         } else if (sought) {

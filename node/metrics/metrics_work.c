@@ -31,6 +31,12 @@ static void put_store(struct exposition *out, const struct store *store,
                      store_writable(store, NULL));
     exposition_gauge(out, "testmesh_store_repairing", "Whether the store is being repaired.",
                      store_repairing(store));
+    exposition_gauge(
+        out, "testmesh_store_documents",
+        "Stored evaluations, deleted ones included, and accounts, assignments and reviews.",
+        (double)store_count(store));
+    exposition_gauge(out, "testmesh_store_documents_max",
+                     "The most documents with which a node can still catch up.", DOCS_MAX);
     size_t losses;
     (void)store_losses(store, &losses);
     exposition_gauge(out, "testmesh_store_losses",

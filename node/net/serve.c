@@ -45,8 +45,11 @@ static struct upload *open_upload(struct blobs *self, uint64_t nid, const struct
     size_t i = 0;
     while (i < countof(exts) && !store_has_blob(self->config.store, hash, exts[i]))
         i++;
-    if (i == countof(exts))
+    if (i == countof(exts)) {
+        /* This node may have offered the file. The failed check tells the store that it is gone. */
+        blob_check_start(self->config.store, hash, exts[0], BLOB_INSPECT, NULL, NULL);
         return NULL;
+    }
     struct upload *upload = mem_new(sizeof *upload);
     upload->nid = nid;
     upload->hash = *hash;

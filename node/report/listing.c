@@ -3,6 +3,7 @@
 #include "node/report/document.h"
 #include "node/report/report.h"
 #include "node/report/reviews.h"
+#include "node/store/lists.h"
 #include "proto/base/mem.h"
 
 #include <inttypes.h>
@@ -90,6 +91,59 @@ static bool list_entry(void *arg, const struct store_entry *stored)
     return true;
 }
 
+struct renamed_search {
+    const char *name;
+    struct list_union *found;
+};
+
+static bool add_if_renamed(void *arg, const struct doc *facts)
+{
+    const struct renamed_search *self = arg;
+    const char *name = review_name(facts, NULL);
+    if (name && strcmp(name, self->name) == 0)
+        list_union_add(self->found, LIST_REVIEW, facts->id);
+    return true;
+}
+
+/* Replaces `best` with the union of `other` and one more list, if that is shorter. Empties `other`.
+ */
+static void keep_shorter(struct list_union *best, struct list_union *other, enum list_facet facet,
+                         uint64_t value)
+{
+    list_union_add(other, facet, value);
+    if (other->length < best->length) {
+        struct list_union longer = *best;
+        *best = *other;
+        *other = longer;
+    }
+    list_union_fini(other);
+}
+
+/* Returns the lists (owned) for the narrowest condition of is_listed(). */
+static struct list_union find_candidates(const struct listing *self)
+{
+    const struct viewer *viewer = &self->request.viewer;
+    struct list_union best = {.store = self->request.backend->config.store}, other = best;
+    list_union_add(&best, LIST_LIMITED, false);
+    if (self->has_all)
+        list_union_add(&best, LIST_LIMITED, true);
+    else
+        list_union_add(&best, LIST_USER, viewer->id);
+    if (!access_allows(viewer, ACCESS_READ, &(struct access_subject){0})) /* only its own */
+        keep_shorter(&best, &other, LIST_USER, viewer->id);
+    if (self->has_status)
+        keep_shorter(&best, &other, LIST_STATUS, self->status);
+    if (self->by)
+        keep_shorter(&best, &other, LIST_BY, list_hash_text(self->by));
+    if (self->name) {
+        store_each_with_facts(best.store, add_if_renamed,
+                              &(struct renamed_search){self->name, &other});
+        keep_shorter(&best, &other, LIST_NAME, list_hash_text(self->name));
+    }
+    list_union_add(&best, LIST_OPEN, 0);
+    return best;
+}
+
 /* The cursor is "<order_ms>-<id>" of the last entry that was shown. */
 static int read_listing(const struct http_exchange *x, struct listing *listing, uint64_t before[2],
                         struct err *err)
@@ -147,7 +201,8 @@ void listing_show(struct http_exchange *x, void *arg)
     json_out_init(&listing.items, &items);
     json_out_open_array(&listing.ids);
     json_out_open_array(&listing.items);
-    store_each(listing.request.backend->config.store, before[0], before[1], list_entry, &listing);
+    owned_list_union candidates = find_candidates(&listing);
+    list_union_each(&candidates, before[0], before[1], list_entry, &listing);
     json_out_close_array(&listing.ids);
     json_out_close_array(&listing.items);
     send_list(x, &listing);

@@ -60,7 +60,8 @@ struct backend_config {
     unsigned slot_first;                /* the first of the surveys' BACKEND_SLOTS slots */
     struct space *space;
     const struct auth *auth;
-    void (*leave)(void *arg); /* shuts the node down cleanly, at once or later from the loop */
+    /* Shuts the node down cleanly, at once or later from the loop. `must_verify`: MESH_VERIFY. */
+    void (*leave)(void *arg, bool must_verify);
     void *leave_arg;
     const char *address; /* host:port, as advertised */
     const char *program; /* this executable, for starting --helper processes */

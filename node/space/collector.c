@@ -31,6 +31,7 @@
 #define OFFERS_MAX   65536
 #define RETRY_MIN_MS 1000
 #define RETRY_MAX_MS 60000
+#define AT_STOP_MS   2000
 #define UNLINKS_MAX  64 /* in one step, because the log's thread removes the files */
 #define TREE_UNLINKS 32 /* the estimated cost of removing a tree */
 
@@ -390,17 +391,22 @@ struct collector *collector_new(const struct sweep_config *config, struct pool *
 }
 
 /* Finishes pending deletions first, because `testmesh rm` may start a node for one deletion and
- * stop it at once. */
+ * stop it at once. That reads every result, so a member of a mesh leaves the rest to its next
+ * start. */
 void collector_free(struct collector *self_owned)
 {
     struct collector *self = self_owned;
+    bool is_alone = swim_count(host_members(self->config->host)) <= 1;
+    uint64_t until_ms = is_alone ? UINT64_MAX : clock_mono_ms() + AT_STOP_MS;
     do {
         if (self->repack)
             repack_go_offline(self->repack);
         pool_flush(self->pool);
         store_flush(self->config->store);
         self->retry_ms = UINT64_MAX;
-    } while ((self->repack || self->is_deleting || is_round_due(self)) && run_step(self));
+    } while ((self->repack ||
+              (clock_mono_ms() < until_ms && (self->is_deleting || is_round_due(self)))) &&
+             run_step(self));
     event_free(self->timer);
     id_set_fini(&self->unread);
     free(self->queue.files);

@@ -185,6 +185,7 @@ static void finish_entry(struct store *store, struct entry *entry, struct seal_j
     }
     entry->final = true;
     entry_derive(entry);
+    store_relist(store, entry);
     store_cache(store, entry);
 }
 
@@ -230,5 +231,6 @@ void store_seal(struct store *self, struct entry *entry)
     entry->file = file;
     line_encode(json.data, json.len, &job->job.line);
     entry->sealing = true;
+    store_save_inventory(self, entry);
     disk_submit(self->disk, &job->job);
 }

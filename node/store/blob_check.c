@@ -149,6 +149,8 @@ static void on_moved(struct disk_job *job)
 static void on_read(struct pool_job *job)
 {
     struct blob_check *self = (struct blob_check *)job;
+    if (self->result.err.code != ERR_NONE)
+        store_doubt_blob(self->store, &self->hash);
     if (self->result.err.code != ERR_CORRUPT) {
         finish_check(self);
         return;

@@ -6,6 +6,7 @@
 #include "proto/base/mem.h"
 
 #include <assert.h>
+#include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -24,8 +25,14 @@ char *store_blob_path(const struct store *self, const struct hash *hash, const c
 
 bool store_has_blob(const struct store *self, const struct hash *hash, const char *ext)
 {
-    owned_mem char *path = store_blob_path(self, hash, ext);
-    return !store_is_going(self, hash) && file_exists(path);
+    /* A start asks for every file several times, so the path is short and not allocated. */
+    char path[sizeof "blobs/ab/" + HASH_HEX + STORE_EXT_MAX] = "blobs/ab/";
+    char *name = hash_hex(hash, path + strlen(path));
+    assert(strlen(ext) <= STORE_EXT_MAX);
+    memcpy(name - strlen("ab/"), name, 2);
+    name[HASH_HEX - 1] = *ext ? '.' : '\0';
+    memcpy(name + HASH_HEX, ext, strlen(ext) + 1);
+    return !store_is_going(self, hash) && faccessat(self->dir_fd, path, F_OK, 0) == 0;
 }
 
 int store_open_blob(const struct store *self, const struct hash *hash, const char *ext,

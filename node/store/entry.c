@@ -1,9 +1,11 @@
 #include "node/store/entry.h"
 
 #include "node/doc/put.h"
+#include "node/store/id_set.h"
 #include "proto/base/json.h"
 #include "proto/base/mem.h"
 #include "proto/base/str.h"
+#include "proto/base/u64.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -70,14 +72,6 @@ static void show(struct entry *self, const struct summary *summary)
     self->shown.verdict = suite_verdict_of(self->doc->req, summary);
 }
 
-static void add_source(void *arg, const struct hash *blob)
-{
-    struct entry *self = arg;
-    uint64_t name = hash_short(blob);
-    self->sources = mem_resize(self->sources, self->source_count + 1, sizeof *self->sources);
-    self->sources[self->source_count++] = name;
-}
-
 static void find_sources(struct entry *self)
 {
     const struct doc_req *req = self->doc->req;
@@ -85,7 +79,12 @@ static void find_sources(struct entry *self)
     self->sources = mem_resize(self->sources, 2 * count + 1, sizeof *self->sources);
     self->source_count = 0;
     if (entry_is_kept(self)) {
-        doc_each_blob(self->doc, add_source, self);
+        struct id_set blobs = {0};
+        doc_each_blob(self->doc, id_set_add_hash, &blobs);
+        id_set_sort(&blobs); /* A document names most of its blobs several times. */
+        free(self->sources);
+        self->sources = blobs.ids;
+        self->source_count = blobs.count;
         return;
     }
     if (req && doc_hash_is_set(&req->overlay))
@@ -244,7 +243,7 @@ void entry_encode(const struct entry *self, struct buf *out)
     json_out_key_uint(&json, "project_count", shown.projects);
     json_out_key_uint(&json, "modules", shown.modules);
     for (size_t i = 0; i < countof(tally_keys); i++)
-        json_out_key_uint(&json, tally_keys[i], *tally_at(&shown.tally, i));
+        put_count(&json, tally_keys[i], *tally_at(&shown.tally, i));
     json_out_key_uint(&json, "mean_nota_e5", shown.mean_nota_e5);
     if (shown.marks.scale != DOC_SCALE_DEFAULT)
         json_out_key_uint(&json, "scale", shown.marks.scale);
@@ -393,7 +392,8 @@ size_t entries_place(const struct entries *self, uint64_t order_ms, uint64_t id)
 static void put_in_order(struct entries *self, struct entry *entry)
 {
     self->order = mem_grow(self->order, &self->order_room, self->count + 1, sizeof *self->order);
-    size_t at = entries_place(self, entry->shown.order_ms, entry->shown.id);
+    size_t at = self->is_unsorted ? self->count
+                                  : entries_place(self, entry->shown.order_ms, entry->shown.id);
     memmove(&self->order[at + 1], &self->order[at], (self->count - at) * sizeof *self->order);
     self->order[at] = entry;
     self->count++;
@@ -410,6 +410,21 @@ void entries_add(struct entries *self, struct entry *entry)
     }
     self->slots[slot_of(self, entry->shown.id)] = entry;
     put_in_order(self, entry);
+}
+
+static int compare_entries(const void *a, const void *b)
+{
+    const struct store_entry *x = &(*(struct entry *const *)a)->shown;
+    const struct store_entry *y = &(*(struct entry *const *)b)->shown;
+    return x->order_ms != y->order_ms ? u64_compare(x->order_ms, y->order_ms)
+                                      : u64_compare(x->id, y->id);
+}
+
+void entries_sort(struct entries *self)
+{
+    if (self->count > 0)
+        qsort(self->order, self->count, sizeof(struct entry *), compare_entries);
+    self->is_unsorted = false;
 }
 
 static void take_from_order(struct entries *self, const struct entry *entry)

@@ -2,6 +2,7 @@
 #ifndef NODE_STORE_ENTRY_H
 #define NODE_STORE_ENTRY_H
 
+#include "node/store/lists.h"
 #include "node/store/store.h"
 #include "proto/base/buf.h"
 
@@ -25,12 +26,17 @@ struct entry {
     bool is_gone;             /* only its past is here (doc_past.h): it is shown nowhere, */
     bool is_purged;           /* and counts nowhere */
     bool is_summed;           /* its share is in the store's totals */
+    bool is_unseen;           /* at the start: the index has it, and no file was found yet */
     bool sealing;             /* the file is being written */
     bool lost;                /* the file did not check */
     bool has_two_requests;    /* DOC_TWO_REQUESTS; derived */
     unsigned version;         /* doc_version(); derived */
     uint64_t counted;         /* its digest, as it is in the store's buckets, */
     unsigned counted_version; /* of that version */
+    struct list *lists[LIST_FACETS]; /* those that it is in, or NULL */
+    uint64_t listed_ms;              /* its order_ms in them */
+    uint64_t inventory_offset;       /* of its record (inventories.c) */
+    size_t inventory_bytes;          /* 0: it has none */
 };
 
 struct entry *entry_new(uint64_t id);
@@ -85,6 +91,7 @@ struct entries {
     struct entry **order; /* by (order_ms, id), ascending; owns */
     size_t order_room;
     size_t count;
+    bool is_unsorted; /* entries_add() appends, until entries_sort() */
 };
 
 void entries_fini(struct entries *self);
@@ -92,6 +99,9 @@ struct entry *entries_find(const struct entries *self, uint64_t id);
 
 /* Takes an entry whose id is new. */
 void entries_add(struct entries *self, struct entry *entry_owned);
+
+/* Restores the order after many entries were added with `is_unsorted`. */
+void entries_sort(struct entries *self);
 
 /* Takes an entry out of the table, and frees it. */
 void entries_remove(struct entries *self, struct entry *entry);

@@ -40,6 +40,7 @@ static void done_forget(struct disk_job *job)
 void store_remove_blob(struct store *self, const struct hash *hash, const char *ext)
 {
     struct forget_job *job = mem_new(sizeof *job);
+    store_doubt_blob(self, hash);
     job->job.run = run_forget;
     job->job.done = done_forget;
     job->path = store_blob_path(self, hash, ext);

@@ -345,6 +345,7 @@ int store_acknowledge(struct store *self, uint64_t id, struct err *err)
         if (loss->kind == LOSS_OF_EVALUATION && entry && entry->lost) {
             store_uncount(self, entry);
             store_uncache(self, entry);
+            store_unlist(entry);
             entries_remove(&self->entries, entry);
         }
     }

@@ -10,6 +10,7 @@
 #include "proto/base/mem.h"
 
 #include <dirent.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
@@ -76,50 +77,52 @@ static void tell_progress(struct store *self)
         self->progress(self->progress_arg, self->read_count);
 }
 
-/* Moves an entry of the index into an empty one. */
-static void take_indexed(struct entry *entry, struct entry *known)
+/* Adds an entry, or puts it in the place of the one with its id. */
+static void put_entry(struct store *self, struct entry *entry_owned)
 {
-    struct entry empty = *entry;
-    *entry = *known;
-    *known = empty;
-    known->shown = entry->shown; /* stays in its place in the order */
-    known->shown.name = "";
+    struct entry *old = entries_find(&self->entries, entry_owned->shown.id);
+    if (!old) {
+        entries_add(&self->entries, entry_owned);
+        return;
+    }
+    struct entry replaced = *old;
+    *old = *entry_owned;
+    *entry_owned = replaced;
+    entry_free(entry_owned);
 }
 
-static void found_file(struct store *self, struct entries *indexed, const char *file)
+static void found_file(struct store *self, const char *file)
 {
     uint64_t id, digest;
     if (!entry_file_parse(file + 8, &id, &digest))
         return;
     struct entry *entry = entries_find(&self->entries, id);
-    if (entry) {
+    if (entry && !entry->is_unseen) {
         join_files(self, entry, file);
         return;
     }
-    struct entry *known = entries_find(indexed, id);
-    entry = entry_new(id);
-    if (known && !known->lacks_verdict && known->shown.digest == digest &&
-        strcmp(known->file, file) == 0) {
-        take_indexed(entry, known);
-    } else {
-        entry->file = mem_strdup(file);
-        entry->final = true;
-        struct err err = ERR_INIT;
-        if (!store_load(self, entry, &err)) {
-            self->has_unread_results |= err.code != ERR_CORRUPT;
-            entry_free(entry);
-            return;
-        }
-        entry_derive(entry);
-        entry->bytes = size_of(self, file);
-        tell_progress(self);
-        doc_free(entry->doc);
-        entry->doc = NULL;
+    if (entry && !entry->lacks_verdict && strcmp(entry->file, file) == 0) {
+        entry->is_unseen = false;
+        return;
     }
-    entries_add(&self->entries, entry);
+    entry = entry_new(id);
+    entry->file = mem_strdup(file);
+    entry->final = true;
+    struct err err = ERR_INIT;
+    if (!store_load(self, entry, &err)) {
+        self->has_unread_results |= err.code != ERR_CORRUPT;
+        entry_free(entry);
+        return;
+    }
+    entry_derive(entry);
+    entry->bytes = size_of(self, file);
+    tell_progress(self);
+    doc_free(entry->doc);
+    entry->doc = NULL;
+    put_entry(self, entry);
 }
 
-static void found_month(struct store *self, struct entries *indexed, const char *month)
+static void found_month(struct store *self, const char *month)
 {
     owned_mem char *path = mem_printf("%s/evals/%s", self->dir, month);
     DIR *folder = opendir(path);
@@ -130,7 +133,7 @@ static void found_month(struct store *self, struct entries *indexed, const char 
             owned_mem char *half = mem_printf("%s/%s", path, at->d_name);
             (void)self->ops->unlink(self->ops->self, half);
         } else if (!is_dot(at->d_name)) {
-            found_file(self, indexed, file);
+            found_file(self, file);
         }
     }
     if (folder)
@@ -138,33 +141,27 @@ static void found_month(struct store *self, struct entries *indexed, const char 
 }
 
 /* Returns how many lines there were. */
-static size_t read_index(const struct store *self, struct entries *indexed)
+static size_t read_index(struct store *self)
 {
     owned_mem char *path = mem_printf("%s/evals/index.jsonl", self->dir);
-    owned_buf text = BUF_INIT;
-    struct err err = ERR_INIT;
-    if (file_read(path, LOG_FILE_MAX_BYTES, &text, &err))
+    owned_mem char *line = NULL;
+    size_t room = 0, count = 0;
+    FILE *file = fopen(path, "re");
+    if (!file)
         return 0;
-    struct line_scan scan;
-    const char *json;
-    size_t len;
-    line_scan_init(&scan, text.data, text.len);
-    while (line_scan_next(&scan, &json, &len)) {
-        struct entry *entry = entry_decode(json, len);
-        struct entry *old = entry ? entries_find(indexed, entry->shown.id) : NULL;
-        if (old) {
-            struct entry was = *old;
-            uint64_t order_ms = entry->shown.order_ms;
-            *old = *entry; /* a later line is about a later file */
-            *entry = was;
-            old->shown.order_ms = was.shown.order_ms;
-            entries_move(indexed, old, order_ms);
-            entry_free(entry);
-        } else if (entry) {
-            entries_add(indexed, entry);
-        }
+    for (ssize_t bytes; (bytes = getline(&line, &room, file)) > 0; count++) {
+        struct line_scan scan;
+        const char *json;
+        size_t len;
+        line_scan_init(&scan, line, (size_t)bytes);
+        struct entry *entry = line_scan_next(&scan, &json, &len) ? entry_decode(json, len) : NULL;
+        if (!entry)
+            continue;
+        entry->is_unseen = true;
+        put_entry(self, entry); /* a later line is about a later file */
     }
-    return scan.good_count;
+    (void)fclose(file);
+    return count;
 }
 
 void store_write_index(struct store *self)
@@ -186,33 +183,29 @@ void store_write_index(struct store *self)
 }
 
 /* A line without its file keeps its entry, so that lists and totals do not change in silence. */
-static void keep_absent(struct store *self, const struct entries *indexed)
+static void keep_absent(struct store *self)
 {
-    for (size_t i = 0; i < indexed->count; i++) {
-        uint64_t id = indexed->order[i]->shown.id;
-        if (entries_find(&self->entries, id))
-            continue;
-        struct entry *entry = entry_new(id);
-        take_indexed(entry, indexed->order[i]);
-        entries_add(&self->entries, entry);
-        store_load(self, entry, NULL);
-    }
+    for (size_t i = 0; i < self->entries.count; i++)
+        if (self->entries.order[i]->is_unseen)
+            store_load(self, self->entries.order[i], NULL);
 }
 
 static void recover_sealed(struct store *self)
 {
-    struct entries indexed = {0};
-    size_t lines = read_index(self, &indexed);
+    self->entries.is_unsorted = true;
+    size_t lines = read_index(self);
     owned_mem char *path = mem_printf("%s/evals", self->dir);
     DIR *folder = opendir(path);
     const struct dirent *at;
     while (folder && (at = readdir(folder)) != NULL)
         if (strlen(at->d_name) == 7 && at->d_name[4] == '-')
-            found_month(self, &indexed, at->d_name);
+            found_month(self, at->d_name);
     if (folder)
         closedir(folder);
-    keep_absent(self, &indexed);
-    entries_fini(&indexed);
+    entries_sort(&self->entries);
+    keep_absent(self);
+    for (size_t i = 0; i < self->entries.count; i++)
+        store_relist(self, self->entries.order[i]);
     if (lines != self->entries.count || self->read_count > 0)
         store_write_index(self);
 }
@@ -266,6 +259,7 @@ int store_join(struct store *self, const struct delta *delta, unsigned *changed,
     if (req && entry->shown.order_ms != entry_order_ms(req))
         entries_move(&self->entries, entry, entry_order_ms(req));
     store_count_digest(self, entry);
+    store_relist(self, entry);
     return rc;
 }
 

@@ -2,6 +2,7 @@
 
 #include "node/doc/doc_copy.h"
 #include "node/doc/doc_json.h"
+#include "node/store/id_set.h"
 #include "node/store/line.h"
 #include "node/store/nodefile.h"
 #include "node/store/store_inner.h"
@@ -53,6 +54,9 @@ static int make_blob_dirs(struct store *self, struct err *err)
 static int make_layout(struct store *self, struct err *err)
 {
     static const char *const names[] = {"log", "snap", "evals", "deleted", "quarantine"};
+    self->dir_fd = open(self->dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
+    if (self->dir_fd < 0)
+        return err_set(err, ERR_IO, "open %s: %m", self->dir);
     if (file_remove_tree(self->tmp_dir, err))
         return err->code;
     for (size_t i = 0; i < countof(names); i++) {
@@ -105,6 +109,8 @@ static int open_store(struct store *self, const struct store_options *options, s
     self->log.has_blobs = self->has_replayed_blobs;
     if (compact)
         compact_at_start(self);
+    store_open_inventories(self);
+    store_take_roll(self);
     durations_load(self);
     self->evicted_s = store_read_evicted(self->dir);
     self->disk = disk_start(options->base, &self->log, err);
@@ -119,6 +125,10 @@ static void free_store(struct store *self)
     if (self->log.ops)
         segments_fini(&self->log);
     totals_fini(&self->totals);
+    store_free_lists(self);
+    id_set_fini(&self->roll);
+    mem_close_at(&self->inventories_fd);
+    mem_close_at(&self->dir_fd);
     entries_fini(&self->entries);
     durations_fini(&self->durations);
     free(self->losses.open.items);
@@ -146,7 +156,7 @@ struct store *store_open(const struct store_options *options, struct err *err)
     self->tmp_dir = mem_printf("%s/blobs/tmp", options->dir);
     self->ops = options->ops ? options->ops : &disk_ops_system;
     self->compact_bytes = options->compact_bytes ? options->compact_bytes : 16u << 20;
-    self->lock_fd = -1;
+    self->lock_fd = self->dir_fd = self->inventories_fd = -1;
     self->keeps_bases = options->keeps_bases;
     self->progress = options->progress;
     self->progress_arg = options->progress_arg;
@@ -372,18 +382,19 @@ size_t store_count(const struct store *self) { return self->entries.count; }
 
 void store_each_unsealed(struct store *self, store_doc_fn *fn, void *arg)
 {
-    for (size_t i = 0; i < self->entries.count; i++) {
-        const struct entry *entry = self->entries.order[i];
-        if (entry->doc && !doc_is_final(entry->doc) && !entry_has_facts(entry) &&
-            !fn(arg, entry->doc))
+    const struct list *open = self->lists[LIST_OPEN];
+    for (size_t i = 0; i < open->count; i++) {
+        const struct entry *entry = open->entries[i];
+        if (!doc_is_final(entry->doc) && !fn(arg, entry->doc))
             return;
     }
 }
 
 void store_each_with_facts(struct store *self, store_doc_fn *fn, void *arg)
 {
-    for (size_t i = 0; i < self->entries.count; i++)
-        if (entry_has_facts(self->entries.order[i]) && !fn(arg, self->entries.order[i]->doc))
+    const struct list *facts = self->lists[LIST_FACTS];
+    for (size_t i = 0; i < facts->count; i++)
+        if (!fn(arg, facts->entries[i]->doc))
             return;
 }
 
@@ -391,12 +402,17 @@ void store_each_with_facts(struct store *self, store_doc_fn *fn, void *arg)
  * and is taken out again. */
 void store_totals(struct store *self, store_totals_fn *fn, void *arg)
 {
-    owned_mem struct entry **open = mem_new_array(self->entries.count + 1, sizeof *open);
-    size_t count = 0;
+    owned_id_set ids = {0};
     for (size_t i = 0; i < self->entries.count; i++) {
-        struct entry *entry = self->entries.order[i];
-        if (entry->is_summed || entry_has_facts(entry))
-            continue;
+        const struct entry *entry = self->entries.order[i];
+        if (!entry->is_summed && !entry_has_facts(entry) && !entry->is_purged)
+            id_set_add(&ids, entry->shown.id);
+    }
+    id_set_sort(&ids); /* The totals have sorted ids, so any other order takes quadratic time. */
+    owned_mem struct entry **open = mem_new_array(ids.count + 1, sizeof *open);
+    size_t count = 0;
+    for (size_t i = 0; i < ids.count; i++) {
+        struct entry *entry = entries_find(&self->entries, ids.ids[i]);
         entry_derive(entry);
         if (entry->shown.is_search || entry->is_purged)
             continue;

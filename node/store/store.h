@@ -6,6 +6,7 @@
  *   DIR/snap/000016.jsonl             the unsealed documents when segments up to 16 were dropped
  *   DIR/evals/2026-11/<id>.<digest>.json   one document per finished evaluation, plain JSON
  *   DIR/evals/index.jsonl             a line for each of those; rebuilt when it is lost
+ *   DIR/evals/inventories.bin         the files that each of those names; likewise
  *   DIR/blobs/ab/<hash>[.ext]         bundles, cases, output, logs; blobs/tmp for partial ones;
  *                                     .sealed: a repository's token, only while it is needed
  *   DIR/deleted/<id>                  an unfinished deletion (store_sweep.h)

@@ -65,9 +65,10 @@ static bool info(void *arg, uint64_t id, struct docs_info *out)
 static void each_open(void *arg, docs_doc_fn *fn, void *fn_arg)
 {
     const struct store *self = arg;
-    for (size_t i = 0; i < self->entries.count; i++) {
-        const struct entry *entry = self->entries.order[i];
-        if (entry->doc && !doc_is_final(entry->doc) && !entry_has_facts(entry))
+    const struct list *open = self->lists[LIST_OPEN];
+    for (size_t i = 0; i < open->count; i++) {
+        const struct entry *entry = open->entries[i];
+        if (!doc_is_final(entry->doc))
             fn(fn_arg, entry->doc);
     }
 }
@@ -97,6 +98,11 @@ bool store_has_any_blob(const struct store *self, const struct hash *blob)
 
 static bool has_blob(void *arg, const struct hash *blob) { return store_has_any_blob(arg, blob); }
 
+static bool has_blob_as(void *arg, const struct hash *blob, const char *ext)
+{
+    return store_is_on_roll(arg, blob) || store_has_blob(arg, blob, ext);
+}
+
 static uint64_t evicted_ms(void *arg)
 {
     return store_evicted_before_ms(((const struct store *)arg)->evicted_s);
@@ -120,6 +126,8 @@ void store_docs(struct store *self, struct docs *out)
                          .each = each,
                          .buckets = buckets,
                          .has_blob = has_blob,
+                         .has_blob_as = has_blob_as,
+                         .inventory = store_find_inventory,
                          .evicted_ms = evicted_ms,
                          .loss = loss,
                          .arg = self};

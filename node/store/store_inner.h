@@ -6,6 +6,7 @@
 #include "node/store/disk.h"
 #include "node/doc/docs.h"
 #include "node/store/entry.h"
+#include "node/store/id_set.h"
 #include "node/store/losses.h"
 #include "node/store/store.h"
 #include "node/store/store_sweep.h"
@@ -45,17 +46,30 @@ struct losses {
     bool is_saving;
 };
 
+#define LISTS_PER_FACET 1021
+
+struct list {
+    struct entry **entries; /* by (listed_ms, id), ascending; the array is owned */
+    size_t count, capacity;
+};
+
 struct store {
     char *dir;
     char *tmp_dir;
     bool keeps_bases;
     const struct disk_ops *ops;
     int lock_fd;
+    int dir_fd;
     struct store_identity identity;
     struct segments log; /* the disk thread's */
     struct disk *disk;   /* NULL while opening */
     struct blob_checks *checks;
     struct entries entries;
+    struct list lists[LIST_FACETS][LISTS_PER_FACET];
+    int inventories_fd;         /* or -1 */
+    uint64_t inventories_bytes; /* with the records that wait for the disk */
+    struct id_set roll;         /* see roll.c */
+    uint64_t roll_until_ms;
     struct docs_digests digests;
     struct entry *cached[STORE_CACHED]; /* most recent first */
     struct totals totals;               /* of the entries that are summed */
@@ -179,6 +193,26 @@ void store_begin_deletion(struct store *self, const struct doc *doc);
 /* Call it when the document has a new base. Begins a deletion of each replaced one that is here. */
 void store_retire_bases(struct store *self, const struct doc *doc);
 void store_free_deletions(struct store *self);
+
+/* lists.c: call store_relist() when an entry's document has changed or has got its file, and
+ * store_unlist() before an entry is freed. */
+void store_relist(struct store *self, struct entry *entry);
+void store_unlist(struct entry *entry);
+void store_free_lists(struct store *self);
+
+/* inventories.c: the first blocks, after the recovery. The second needs the entry's final document
+ * in memory. The third is `docs.inventory`. */
+void store_open_inventories(struct store *self);
+void store_save_inventory(struct store *self, struct entry *entry);
+bool store_find_inventory(void *store, uint64_t id, struct inventory *out);
+
+/* roll.c: the first blocks. Call the last when a blob is about to be removed, or has failed a check. */
+void store_take_roll(struct store *self);
+bool store_is_on_roll(struct store *self, const struct hash *blob);
+void store_doubt_blob(struct store *self, const struct hash *blob);
+
+/* survey.c: reads the name of a blob's file. False for any other name. */
+bool store_parse_blob_name(const char *name, struct hash *out);
 
 /* durations.c */
 void durations_load(struct store *self);

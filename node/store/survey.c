@@ -56,6 +56,12 @@ static bool parse_hash(const char *name, struct hash *out)
     return hash_from_hex(out, hex) == 0;
 }
 
+bool store_parse_blob_name(const char *name, struct hash *out)
+{
+    return strlen(name) > HASH_HEX && name[HASH_HEX - 1] == '.' && parse_extension(name) &&
+           parse_hash(name, out);
+}
+
 /* Adds a blob or tree to `found`. Entries with foreign names are ignored, and so never deleted. */
 static void add_entry(struct survey *self, int folder, const char *name, enum eviction_group group)
 {
@@ -323,6 +329,7 @@ void store_drop_blobs(struct store *self, const struct store_found *found, size_
         if (!found[i].thing.is_chosen || !found[i].ext)
             continue;
         job->paths[job->count++] = store_blob_path(self, &found[i].hash, found[i].ext);
+        store_doubt_blob(self, &found[i].hash);
         job->bytes += found[i].thing.bytes;
         id_set_add_hash(&job->names, &found[i].hash);
         if (found[i].thing.used_s > self->evicted_s && strcmp(found[i].ext, STORE_EXT_PARCEL) != 0)

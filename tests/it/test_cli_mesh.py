@@ -55,6 +55,7 @@ def test_a_table_of_nodes():
     (node("n2", "repairing"), "n2 is repairing its store"),
     (node("n2", clock_ahead_s=-89.9), ":2001 has a clock that is 90 s behind"),
     (node("n2", clock_ahead_s=3), ":2001 has a clock that is 3 s ahead"),
+    (me(documents=720000, documents_max=900000), "n1 stores 720000 evaluations, deleted ones included: beyond 900000"),
     (node("n2", "full"), "n2 has a full disk"),
     (me({"net": {"datagrams_keyless": 2, "datagrams_forged": 1}}), "3 refused packets or links have another key"),
     (me({"net": {"links_mismatched": 4}}), "4 refused packets or links belong to another node"),
@@ -108,6 +109,11 @@ def test_the_operators_verbs(data, words, path):
         assert len(requests) == 1 and (method, asked) == ("POST", path)
         assert token == "Bearer the-token-of-the-operator"
         assert kind == "application/json" or path != "/join"
+
+
+def test_leave_fails_without_an_outcome(data):
+    done, _ = ask("leave", "--data", data, status=200)
+    assert done.returncode != 0 and "keep its data folder" in done.stderr
 
 
 def test_the_default_folder_is_the_nodes(tmp_path):

@@ -41,7 +41,7 @@ static bool has_enough_copies(const struct sim *self, const struct doc *final,
 static bool are_copied(const struct sim *self, const struct sim_node *node, const struct doc *doc)
 {
     owned_mem struct wire_file *files = NULL;
-    size_t count = doc_is_final(doc) ? keeper_list_files(doc, &files) : 0;
+    size_t count = doc_is_final(doc) ? inventory_list_files(doc, &files) : 0;
     for (size_t i = 0; i < count; i++)
         if (disk_has_blob(&node->disk, &files[i].hash) &&
             !has_enough_copies(self, doc, &files[i].hash))

@@ -102,7 +102,7 @@ void damage_strike(struct sim *self)
         return;
     const struct doc *doc = spared->disk.docs[rand_below(rand, spared->disk.doc_count)];
     owned_mem struct wire_file *files = NULL;
-    size_t count = doc_is_final(doc) ? keeper_list_files(doc, &files) : 0;
+    size_t count = doc_is_final(doc) ? inventory_list_files(doc, &files) : 0;
     const struct hash *blob = count > 0 ? &files[rand_below(rand, count)].hash : NULL;
     if (blob && (!disk_has_blob(&spared->disk, blob) || sim_chance(rand, 150000)))
         blob = NULL;
@@ -124,7 +124,7 @@ static bool is_offered(const struct sim_node *node, const struct check_loss *los
 {
     const struct doc *doc = disk_find(&node->disk, loss->eval);
     owned_mem struct wire_file *files = NULL;
-    size_t count = doc ? keeper_list_files(doc, &files) : 0;
+    size_t count = doc ? inventory_list_files(doc, &files) : 0;
     for (size_t i = 0; i < count; i++)
         if (mesh_is_same_hash(&files[i].hash, &loss->blob))
             return disk_has_blob(&node->disk, &loss->blob);
@@ -137,8 +137,10 @@ static bool is_loss_repaired(const struct sim *self, const struct check_loss *lo
     const struct doc *doc = disk_find(&node->disk, loss->eval);
     if (!node->is_up || !doc || !doc_is_final(doc))
         return false;
+    owned_inventory inventory = {0};
+    inventory_init(&inventory, doc);
     if (doc_is_gone(doc) || disk_has_blob(&node->disk, &loss->blob) ||
-        !copies_is_keeper(node->mesh, doc))
+        !copies_is_keeper(node->mesh, &inventory))
         return true;
     for (unsigned i = 0; i < self->node_count; i++)
         if (is_offered(&self->nodes[i], loss))

@@ -298,7 +298,7 @@ void node_leave(struct sim *self, unsigned index)
     node->is_leaving = true;
     push_leave(self, node, false, LEAVE_MAX_US);
     push_leave(self, node, true, LEAVE_MAX_US + 3 * SIM_S);
-    node_step(self, node, &(struct mesh_event){.kind = MESH_DRAIN});
+    node_step(self, node, &(struct mesh_event){.kind = (index + node->life) % 2 ? MESH_VERIFY : MESH_DRAIN});
 }
 
 static void leave(struct sim *self, struct sim_node *node, bool is_gone)

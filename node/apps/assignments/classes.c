@@ -4,6 +4,7 @@
 #include "node/apps/assignments/classes.h"
 
 #include "node/apps/assignments/state.h"
+#include "node/store/id_set.h"
 #include "proto/base/array.h"
 #include "proto/base/byid.h"
 #include "proto/base/mem.h"
@@ -74,18 +75,19 @@ static bool learn_facts(void *arg, const struct doc *doc)
     return true;
 }
 
-static bool learn_entry(void *arg, const struct store_entry *entry)
+static bool collect_id(void *ids, const struct store_entry *entry)
 {
     if (entry->marking.hand_in.assignment)
-        add_evaluation(invalidate_class(arg, entry->marking.hand_in.assignment), entry->id);
+        id_set_add(ids, entry->id);
     return true;
 }
 
 void classes_notice(const struct backend *backend, uint64_t evaluation)
 {
     struct store_entry entry;
-    if (store_entry(backend->config.store, evaluation, &entry))
-        (void)learn_entry(classes_of(backend), &entry);
+    if (store_entry(backend->config.store, evaluation, &entry) && entry.marking.hand_in.assignment)
+        add_evaluation(invalidate_class(classes_of(backend), entry.marking.hand_in.assignment),
+                       entry.id);
 }
 
 void classes_refresh(const struct backend *backend)
@@ -101,7 +103,11 @@ void classes_open(struct backend *backend)
     if (config->is_worker)
         return;
     store_each_with_facts(config->store, learn_facts, self);
-    store_each(config->store, UINT64_MAX, UINT64_MAX, learn_entry, self);
+    owned_id_set ids = {0};
+    store_each(config->store, UINT64_MAX, UINT64_MAX, collect_id, &ids);
+    id_set_sort(&ids); /* In this order, add_evaluation() only appends. */
+    for (size_t i = 0; i < ids.count; i++)
+        classes_notice(backend, ids.ids[i]);
     host_on_change(config->host, on_change, self);
 }
 

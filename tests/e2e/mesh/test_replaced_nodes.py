@@ -126,10 +126,14 @@ def test_the_copies_of_a_leaving_node_are_hashed(tmp_path: Path) -> None:
         for path, way in zip(sound, damage.WAYS.values(), strict=True):
             way(path)
         for node in leaving:
-            assert cli(node, "leave", "--data", node.data).returncode == 0
+            done = cli(node, "leave", "--data", node.data)
+            assert done.returncode == 0 and "have verified their copies" in done.stdout, done
+            assert " of 1 evaluations" in done.stderr
         for node in leaving:
             node.process.expect_end(WAIT_S)
         assert sources(last) == sound
+        assert "keep its data folder" in cli(last, "leave", "--data", last.data).stdout
+        last.process.expect_end(WAIT_S)
 
 
 def test_a_released_node_takes_batches(tmp_path: Path) -> None:

@@ -16,7 +16,7 @@ pytestmark = pytest.mark.harmless
 
 KINDS = {
     "result": "evals/2*/*.json",
-    "index": "evals/index.jsonl",
+    "index": "evals/in*",  # index.jsonl and inventories.bin
     "snapshot": "snap/*.jsonl",
     "log": "log/*.jsonl",
     "blobs": "blobs/??/*",  # test_damaged_blobs.py has each kind of blob with each of its readers

@@ -386,7 +386,7 @@ static void a_late_statement_about_a_sealed_evaluation_is_sealed_again(void **un
         assert_true(store_entry(store, 4, &entry));
         assert_true(entry.final);
         assert_int_equal(entry.tally.passed, 8);
-        assert_int_equal(files_in("evals"), 2);
+        assert_int_equal(files_in("evals"), 3);
         struct err err = ERR_INIT;
         assert_int_equal(doc_result(store_find(store, 4, &err), 0, 0)->tally.passed, 100);
         reopened();

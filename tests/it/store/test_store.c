@@ -102,7 +102,7 @@ static void a_final_evaluation_becomes_a_file_and_its_marks_stay(void **unused)
     assert_true(before.final);
     assert_int_equal(before.status, SUMMARY_DONE);
     assert_int_equal(before.tally.passed, 8);
-    assert_int_equal(files_in("evals"), 2); /* with the index */
+    assert_int_equal(files_in("evals"), 3); /* with the index and the inventories */
     struct sums sums_before = sums_now();
     reopened();
     struct sums sums_after = sums_now();
@@ -195,7 +195,7 @@ static void a_small_log_is_compacted_while_it_is_written(void **unused)
     for (uint64_t id = 1; id <= 12; id++)
         for (unsigned step = 0; step < (id % 3 ? WORLD_STEPS : 4); step++)
             assert_true(knows(id, step));
-    assert_int_equal(files_in("evals"), 9);
+    assert_int_equal(files_in("evals"), 10);
 }
 
 /* ---- blobs ----------------------------------------------------------------------------------- */

@@ -60,6 +60,7 @@ struct node {
     unsigned modules;        /* of the plan that its runner makes; 0: the test is the runner */
     bool is_idle;            /* its runner gets projects ready, and ends no module */
     bool is_worker;
+    bool keeps_copies;
     unsigned lives;          /* before this one */
     struct wire_versions pv; /* none: those of this release */
 };
@@ -394,6 +395,7 @@ static inline void start(struct node *self, unsigned slots)
                                                 .http = 5001,
                                                 .pv = self->pv.max ? self->pv : WIRE_VERSIONS,
                                                 .flags = self->is_worker ? WIRE_FLAG_WORKER : 0,
+                                                .feat = self->keeps_copies ? WIRE_FEATURE_COPIES : 0,
                                                 .caps = {.slots = (uint16_t)slots},
                                                 .name = "n",
                                                 .address = "n:5001"},
