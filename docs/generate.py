@@ -97,7 +97,8 @@ def type_of(schema: Json) -> str:
 
 
 def field(name: str, schema: Json, is_required: bool) -> list[str]:
-    notes = ["required"] * is_required + [text.format(schema[key]) for key, text in LIMITS.items() if schema.get(key)]
+    notes = ["required"] if is_required else []
+    notes += [text.format(schema[key]) for key, text in LIMITS.items() if schema.get(key)]
     if "default" in schema:
         notes.append(f"default `{json.dumps(schema['default'])}`")
     meaning, limits = schema.get("description", "").rstrip("."), ", ".join(notes)

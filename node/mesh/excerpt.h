@@ -12,9 +12,10 @@
 
 #include "node/mesh/state.h"
 
-#define EXCERPT_POLL_MS 15000 /* The interval at which a worker rereads its unfinished documents.  \
-                               */
-#define EXCERPT_SOON_MS 2000  /* The interval while one of its results is unconfirmed. */
+#define EXCERPT_POLL_MS                                                                            \
+    15000                    /* The interval at which a worker rereads its unfinished documents.   \
+                              */
+#define EXCERPT_SOON_MS 2000 /* The interval while one of its results is unconfirmed. */
 
 /* On a full node: responds to a worker's READ. */
 void excerpt_send(struct mesh *self, uint64_t worker, const struct wire_read *read);

@@ -22,8 +22,8 @@ struct timeline {
     size_t count;
     struct doc_rec *running; /* stand-ins for the results of running modules, with OUTCOME_NONE */
     size_t untimed;          /* results without a start time, which earlier releases stored */
-    uint64_t
-        total_ms;   /* until the evaluation's end; before that, until now or the last bar's end */
+    /* The time until the evaluation's end; before that, until now or the last bar's end. */
+    uint64_t total_ms;
     bool is_skewed; /* a node's clock put bars outside of the evaluation, and they were moved */
 };
 

@@ -10,9 +10,8 @@
 #include "proto/base/byid.h"
 #include "proto/base/u64.h"
 
-#define MERGED_MAX                                                                                 \
-    256 /* A message takes no further delta when it has so many plans and results.                 \
-         */
+/* A message takes no further delta when it has so many plans and results. */
+#define MERGED_MAX 256
 
 /* The unsent changes of one document. */
 struct news {
