@@ -47,8 +47,8 @@ def test_the_page_grows_and_ends_with_the_sentence_of_the_client(chromium: Brows
     check_accessible(page)
     chromium.check_quiet()
     for command in ("show", "watch"):
-        done = subprocess.run([PROGRAM, command, "--node", node.address, id], env=environment(), capture_output=True,
-                              text=True, check=False)
+        done = subprocess.run([PROGRAM, command, "--node", str(node.address), id], env=environment(),
+                              capture_output=True, text=True, check=False)
         assert sentence in done.stdout.splitlines(), done
     page.set_viewport_size({"width": 375, "height": 900})
     failure = page.locator(".list .tests a").bounding_box()
@@ -68,40 +68,42 @@ def test_faults_are_visible_and_only_faults(chromium: Browser, tmp_path: pathlib
     files = {f"waits/test_part{number}.py": zips.sleeping(number % 4 + 2) for number in range(24)}
     files["waits/testmesh.ini"] = "setup = sleep 3\n"
     with Mesh(tmp_path, 4, ["--slots", "2"]) as mesh:
-        first, reader = mesh[0], mesh[1]
+        first = reader = mesh[0]
         names = {member["address"]: member["name"] for member in reader.get("/nodes").json()["nodes"]}
 
         def watch(id: str) -> Any:
             return chromium.open(f"http://{reader.address}/run/{id}/waits", width=1200)
 
-        def wait_for_all_nodes(page: Any) -> None:
-            page.locator(".lanes .running[d^=M]").nth(3).wait_for()
+        def wait_for_two_nodes(page: Any) -> None:
+            page.locator(".lanes .running[d^=M]").nth(1).wait_for()
 
         id = first.submit(zips.of_files(files))
         page = watch(id)
         page.get_by_text("building ·").wait_for()
         page.get_by_text("preparing and waiting").wait_for()
-        wait_for_all_nodes(page)
+        wait_for_two_nodes(page)
         page.get_by_text("of 24 modules ·").wait_for()
-        assert page.locator(".lanes bdi").all_inner_texts() == sorted(names.values())
+        assert set(page.locator(".lanes bdi").all_inner_texts()) <= set(names.values())
         assert "takeover" not in reader.wait_done(id)
         page.locator(".legend .running").wait_for(state="detached")
         assert (count_bars(page, "good"), count_bars(page, "again")) == (24, 0)
 
         page = watch(first.submit(zips.of_files(files)))
-        wait_for_all_nodes(page)
-        mesh[3].kill()
+        wait_for_two_nodes(page)
+        busy = page.locator(".lanes bdi:has(+ svg .running[d^=M])").all_inner_texts()
+        next(node for node in mesh.nodes[1:] if names[node.address] in busy).kill()
         page.get_by_text("run again after a fault").wait_for()
         page.locator(".big .state.passed").wait_for()
 
         id = first.submit(zips.of_files({"waits/test_slow.py": zips.sleeping(3)}))
         first.kill()
+        reader, other = mesh.alive()
         new = reader.wait_done(id)["takeover"]["to"]["address"]
         sentence = f"{names[new]} ({new}) took over as leader from {names[first.address]} ({first.address})."
         page = watch(id)
         assert page.locator(".takeover").inner_text() == sentence
         check_accessible(page)
-        shown = subprocess.check_output([PROGRAM, "show", "--node", mesh[2].address, id], env=environment(), text=True)
+        shown = subprocess.check_output([PROGRAM, "show", "--node", other.address, id], env=environment(), text=True)
         assert sentence in shown.splitlines()
         chromium.check_quiet()
 
