@@ -32,8 +32,8 @@ bool keeper_has_file(const struct mesh *self, const struct wire_file *file)
 {
     const struct docs *docs = self->config.docs;
     assert(file->kind < WIRE_FILE_KINDS);
-    return (docs->has_blob_as && docs->has_blob_as(docs->arg, &file->hash, exts[file->kind])) ||
-           mesh_has_blob(self, &file->hash);
+    return docs->has_blob_as ? docs->has_blob_as(docs->arg, &file->hash, exts[file->kind])
+                             : mesh_has_blob(self, &file->hash);
 }
 
 struct pending_blobs keeper_blobs(struct mesh *self, uint64_t eval, const struct wire_file *files,
