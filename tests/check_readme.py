@@ -40,7 +40,7 @@ def code():
 def test_every_verb_of_the_client_is_one():
     known = set(re.findall(r"^  ([a-z-]+) +\S", run(PROGRAM, "help").stdout, re.M))
     known |= {"options-markdown", "help"}
-    used = set(re.findall(r"(?:^|[/`$])testmesh ([a-z][a-z-]*)\b", code(), re.M))
+    used = set(re.findall(r"(?:^|release/|bin/|[`$] ?)testmesh ([a-z][a-z-]*)\b", code(), re.M))
     assert used and used <= known, used - known
 
 
