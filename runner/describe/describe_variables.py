@@ -19,6 +19,7 @@ from describe_workflow import find_test_jobs
 VALUE_MAX = 8192
 NAMES_MAX = 300  # variables that are read from one source
 NOTE_NAMES = 10
+# These variables configure pytest, Python or the sandbox, and are never guessed.
 RESERVED = re.compile(r"PYTEST_|PYTHON|LD_|(PATH|HOME)$")
 KINDS = r"(?:(tests?|testing|ci)|example|sample|template|dist|default)"
 EXAMPLE = re.compile(r"(?i)\.?env(?:[._-](?:local|dev))?[._-]%s(?:\.txt)?|\.?%s\.env" % (KINDS, KINDS))

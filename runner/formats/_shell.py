@@ -43,6 +43,7 @@ STUBS = {
     "sudo": '#!/bin/sh\nwhile [ "${1#-}" != "$1" ]; do shift; done\nexec env "$@"\n',
     "pipx": '#!/bin/sh\n[ "$1" = run ] || exit 0\nshift\nexec "$@"\n',
     "modules/pip.py": "import sys\nif 'install' not in sys.argv:\n    print('pip is off', file=sys.stderr)\n",
+    # A folder that `python -m venv` makes uses the environment of the tests.
     "modules/venv.py": "import os, sys\nfolder = [word for word in sys.argv if word[0] != '-'][-1]\n"
                       "tools = os.path.dirname(os.path.dirname(__file__))\n"
                       "if not os.path.lexists(folder):\n    os.mkdir(folder)\n    os.symlink(tools, folder + '/bin')\n",

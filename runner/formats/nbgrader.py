@@ -84,7 +84,7 @@ def remove_region(path: str, cell: Cell, region: str, stub: str = "") -> Cell:
 
 
 def student_version(path: str, cell: Cell) -> Cell:
-    """Returns the cell without solutions and hidden tests, as `nbgrader generate_assignment` writes it."""
+    """Returns the cell without solutions, hidden tests and mark schemes, like `nbgrader generate_assignment`."""
     stub = "# YOUR CODE HERE\nraise NotImplementedError()" if cell.kind == "code" else "YOUR ANSWER HERE"
     if metadata_of(cell).get("solution") and "BEGIN SOLUTION" not in cell.source:
         return cell._replace(source=stub)

@@ -5,6 +5,14 @@ plugins, path and variables are then in force, so none of them has to be predict
 are heavy, the process asks the node for a new start on their server (runner/job/job_preload.c). There the process
 reaches the same line and decides again. Any doubt sends the job back to the ordinary server for good.
 
+A process does its own imports if:
+* a file of the project has the name of a standard module, or of one that the packages look for, or is a matplotlibrc;
+* a leading import fails or names a private module, or a plugin has imported one of the packages;
+* coverage is measured, services run, or the process continues a module after a crash or a timeout;
+* the packages read a variable of the run that VARIABLE does not match;
+* their import warns, prints or leaves a thread running;
+* a package of the environment came from a URL or was compiled on the node.
+
 A request is a list of words: "NAME=value" for each variable, then the imports as leading.py lists them.
 """
 from __future__ import annotations

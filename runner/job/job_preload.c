@@ -80,7 +80,7 @@ void job_preload_give_up(struct job *self)
 }
 
 /* Charges the preloaded packages to the job's memory limit. Returns false if the job cannot use
- * this server. */
+ * this server: it is unfit, or its packages take more than half of the limit. */
 bool job_preload_charge(struct job *self)
 {
     assert(self->preload.words && server_is_ready(self->server));

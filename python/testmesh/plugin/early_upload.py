@@ -2,6 +2,7 @@
 
 A child process sends the request, because the collection runs the project's code, which may patch sockets, or fork. The
 request stays incomplete until finish() adds the remaining files and the options, so an abandoned one stores nothing.
+The upload is repeated if the collection changes one of its files, or outlasts the node's timeout for a silent request.
 The child reads two lines of JSON, [URL, files] and [files, fields], and prints [response, bytes sent].
 """
 

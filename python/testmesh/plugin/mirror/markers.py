@@ -13,6 +13,7 @@ from packaging.markers import Marker
 
 from testmesh.plugin.mode import normalise
 
+# Markers are evaluated for x86-64, whatever the architecture of the nodes.
 LINUX = {"os_name": "posix", "sys_platform": "linux", "platform_system": "Linux", "platform_machine": "x86_64",
          "platform_release": "6.0", "platform_version": ""}
 REQUIREMENT = re.compile(r"\s*([\w.-]+)\s*(?:\[(.*?)\])?([^;]*);?(.*)")  # packaging's parser is too slow for thousands
