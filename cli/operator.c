@@ -20,7 +20,13 @@ struct operator_options {
 };
 
 static const struct opt_row rows[] = {
-    VERB_NODE_ROW(struct operator_options),
+    {.flag = "node",
+     .short_flag = 'n',
+     .env = "TESTMESH_NODE",
+     .type = OPT_STRING,
+     .metavar = "URL",
+     .help = "The node to act on; the default is " DEFAULT_NODE_URL,
+     .offset = offsetof(struct operator_options, shared.node)},
     {.flag = "data",
      .short_flag = 'd',
      .env = "TESTMESH_DATA",

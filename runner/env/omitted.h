@@ -50,7 +50,8 @@ bool omitted_is_expired(const struct omitted *self, uint64_t now_ms);
 void omitted_put(const struct omitted *self, struct json_out *out);
 
 /* Reads the fields of omitted_put() into an empty `self`; `object` may be NULL. An object with
- * notes but no lines gives an expired record that matches no list. */
+ * notes but no lines gives an expired record that matches no list. One without a date is expired
+ * too. */
 void omitted_read(struct omitted *self, const json_t *object);
 
 /* Replaces the content of `self`. */
