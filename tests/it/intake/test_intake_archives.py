@@ -7,7 +7,7 @@ import tarfile
 import pytest
 
 import zips
-from intake import CONTENT, Entry, P, TEST, files_below, make_zip, plain, raw_zip
+from intake import CONTENT, Entry, P, TEST, call, files_below, make_zip, plain, raw_zip, tree  # noqa: F401
 
 pytestmark = pytest.mark.ci
 

@@ -7,7 +7,7 @@ import zlib
 
 import pytest
 
-from intake import CONTENT, Entry, P, TEST, files_below, make_zip, plain, raw_zip
+from intake import CONTENT, Entry, P, TEST, call, files_below, make_zip, plain, raw_zip, tree  # noqa: F401
 
 
 def test_a_folders_icon_on_macos_is_metadata(call):

@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 
-from intake import PROGRAM, files_below, make_zip
+from intake import PROGRAM, call, files_below, make_zip  # noqa: F401
 
 pytestmark = pytest.mark.ci
 

@@ -53,8 +53,8 @@ def test_a_name_that_may_change_on_its_way_has_a_rank(rest: str, is_plain: bool)
 
 
 def describe(root: Path, data: bytes) -> Any:
-    (root / listed.LIST).parent.mkdir(parents=True, exist_ok=True)
-    (root / listed.LIST).write_bytes(data)
+    (root / listed.LIST_PATH).parent.mkdir(parents=True, exist_ok=True)
+    (root / listed.LIST_PATH).write_bytes(data)
     for name in ("a.py", "b.py", "../a.py"):
         (root / name).touch()
     return listed.describe_listed(str(root))
