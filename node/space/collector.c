@@ -396,7 +396,8 @@ struct collector *collector_new(const struct sweep_config *config, struct pool *
 void collector_free(struct collector *self_owned)
 {
     struct collector *self = self_owned;
-    bool is_alone = swim_count(host_members(self->config->host)) <= 1;
+    const struct host *host = self->config->host; /* after a failed start, it has no members */
+    bool is_alone = host_has_caught_up(host) && swim_count(host_members(host)) <= 1;
     uint64_t until_ms = is_alone ? UINT64_MAX : clock_mono_ms() + AT_STOP_MS;
     do {
         if (self->repack)
