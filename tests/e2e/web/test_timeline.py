@@ -87,6 +87,7 @@ def test_faults_are_visible_and_only_faults(chromium: Browser, tmp_path: pathlib
         assert "takeover" not in reader.wait_done(id)
         page.locator(".legend .running").wait_for(state="detached")
         assert (count_bars(page, "good"), count_bars(page, "again")) == (24, 0)
+        page.close()  # an open page would go on asking the node that is killed below
 
         page = watch(first.submit(zips.of_files(files)))
         wait_for_two_nodes(page)
@@ -94,6 +95,7 @@ def test_faults_are_visible_and_only_faults(chromium: Browser, tmp_path: pathlib
         next(node for node in mesh.nodes[1:] if names[node.address] in busy).kill()
         page.get_by_text("run again after a fault").wait_for()
         page.locator(".big .state.passed").wait_for()
+        page.close()
 
         id = first.submit(zips.of_files({"waits/test_slow.py": zips.sleeping(3)}))
         first.kill()
