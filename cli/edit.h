@@ -13,7 +13,7 @@
     }
 
 /* Sends `request` as a dry run, and prints the changes and notes. The request's path is relative to
- * the assignment `id`. Errors: those that the real edit would have; ERR_INVALID if the node is too
+ * the assignment `id`. Errors: the same as for the real edit; ERR_INVALID if the node is too
  * old for dry runs. */
 int edit_preview(struct http_client *http, const char *id, struct http_request request,
                  struct err *err) ERR_CHECKED;

@@ -15,8 +15,8 @@ typedef int link_list_fn(void *arg, const char *link, struct err *err);
 
 /* Calls `fn` for each link in a file's bytes, which may be UTF-8, UTF-16 or Windows-1252. `name` is
  * the file's name, for errors. Blank lines, comments and a title in the first line are skipped.
- * Errors: those of `fn`; ERR_INVALID with the line number if a line has no link, two links, or text
- * after the link in its cell. */
+ * Errors: any error of `fn`; ERR_INVALID with the line number if a line has no link, two links, or
+ * text after the link in its cell. */
 int link_list_read(const char *name, const void *bytes, size_t len, link_list_fn *fn, void *arg,
                    struct err *err) ERR_CHECKED;
 

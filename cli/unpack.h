@@ -25,8 +25,8 @@ struct unpack_spec {
 
 /* Finds the projects in a zip, or in a folder as it would be uploaded. On success `self->found` has
  * the fields "projects", "remarks" and "ignored" (runner/intake/manifest.h). Call unpack_fini()
- * even after an error. Errors: those of zipping; ERR_UNPROCESSABLE with the reason for which a node
- * would refuse the upload. */
+ * even after an error. Errors: any error from zipping the folder; ERR_UNPROCESSABLE with the reason
+ * for which a node would refuse the upload. */
 int unpack_find(struct unpack *self, const char *path, const struct unpack_spec *spec,
                 struct err *err) ERR_CHECKED;
 

@@ -64,7 +64,7 @@ struct docs {
 
     bool (*has_blob)(void *arg, const struct hash *blob);
 
-    /* A shortcut for has_blob(), which tries only one extension. May be NULL. */
+    /* Like has_blob(), but looks only for the extension `ext`. May be NULL. */
     bool (*has_blob_as)(void *arg, const struct hash *blob, const char *ext);
 
     /* A shortcut for find() and inventory_init(), which the caller uses if this returns false. `out`

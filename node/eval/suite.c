@@ -2,8 +2,9 @@
  * rules into those of a job. "Given" modules are the instructor's.
  *
  * A suite's number is group * SUITE_KINDS + kind. Group 0 has the ordinary modules, and group 1
- * those that are not Python files. Then comes a group for the hidden part (DOC_HIDDEN_PREFIX) of
- * each module, and from FIRST_RUN_GROUP on, one for each set of modules that must run together. */
+ * the modules that are not Python files. Then comes a group for the hidden part (DOC_HIDDEN_PREFIX)
+ * of each module, and from FIRST_RUN_GROUP on, one for each set of modules that must run together.
+ */
 #include "node/eval/suite.h"
 
 #include "node/doc/doc_runs.h"

@@ -95,7 +95,7 @@ static bool is_visible(const struct rule *rule, const struct viewer *viewer,
 }
 
 /* Evaluations in an assignment are changed only through the assignment. An attempt is the record of
- * what a student handed in, and marks are adjusted for the class. */
+ * a student's submission, and marks are adjusted for the class. */
 static int check_assignment_rules(enum access_action action, const struct access_subject *subject,
                                   struct err *err)
 {

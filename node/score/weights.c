@@ -4,7 +4,7 @@
  *      so that those of one function are adjacent.
  *   2. Count each function's tests in the reference: the model solution, else the median of the
  *      class. Tests that the reference skips are excused, and count for nobody.
- *   3. Give each function its own points. Those that report points as they run form a pool.
+ *   3. Give each function its own points. Functions that report points as they run form a pool.
  *   4. Scale the functions to their module's points: first those of the format (another
  *      grader's files), then those of testmesh.ini, which therefore win.
  *   5. Add up each module.

@@ -197,7 +197,8 @@ static const char *const quotes[] = {"\"",
                                      "\xe2\x80\x9c",
                                      "\xe2\x80\x9d",
                                      "\xe2\x80\x9e"};
-/* The first three quotes are closed only by themselves. Any two typographic quotes make a pair. */
+/* Each of the first three quotes is closed by the same character. Any two typographic quotes make a
+ * pair. */
 #define STRAIGHT_QUOTES 3
 
 /* Returns the index of the quote at the text's start, or at its end with `at_end`; countof(quotes)

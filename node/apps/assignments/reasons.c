@@ -1,5 +1,6 @@
 /* Describes how an edit affects a student's attempts. Only attempts that can decide the mark are
- * mentioned: those that count before and after, or all of them while the best is still unknown. */
+ * mentioned: the counted attempt before and after, or all attempts while the best is still unknown.
+ */
 #include "node/apps/assignments/reasons.h"
 
 #include <assert.h>
