@@ -60,6 +60,8 @@ static int get_counts(const json_t *object, const struct json_path *location,
         rc = get_count(object, "errors", location, &out->errors, err);
     if (rc == 0)
         rc = get_count(object, "skipped", location, &out->skipped, err);
+    if (rc == 0 && json_object_get(object, "xfailed") != NULL)
+        rc = get_count(object, "xfailed", location, &out->xfailed, err);
     return rc;
 }
 
@@ -100,6 +102,7 @@ static void add_counts(struct result_counts *sum, const struct result_counts *mo
     sum->failed += more->failed;
     sum->errors += more->errors;
     sum->skipped += more->skipped;
+    sum->xfailed += more->xfailed;
 }
 
 static int read_modules(struct result *self, size_t project, const json_t *modules, struct err *err)
@@ -405,7 +408,8 @@ static bool has_project_without_tests(const struct result *self)
 {
     for (size_t i = 0; i < self->project_count; i++) {
         const struct result_counts *c = &self->projects[i].counts;
-        if (self->projects[i].has_nota && c->passed + c->failed + c->errors + c->skipped == 0)
+        if (self->projects[i].has_nota &&
+            c->passed + c->failed + c->errors + c->skipped + c->xfailed == 0)
             return true;
     }
     return false;

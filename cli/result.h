@@ -14,7 +14,7 @@
 enum result_state { RESULT_PENDING, RESULT_RUNNING, RESULT_DONE };
 
 struct result_counts {
-    uint64_t passed, failed, errors, skipped;
+    uint64_t passed, failed, errors, skipped, xfailed;
 };
 
 struct result_module {

@@ -218,7 +218,7 @@ static const struct opt_table table = {
         "  0 all tests passed\n"
         "  1 some tests failed, or there is an error outside of the tests\n"
         "  2 the evaluation was cancelled\n"
-        "  3 the node failed\n"
+        "  3 the node failed, or no project could be run\n"
         "  4 wrong usage, or tests that give nobody a mark\n"
         "  5 no tests were found\n"
         "  7 requirements could not be installed\n"

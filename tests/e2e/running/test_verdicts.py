@@ -211,6 +211,11 @@ def test_extras_and_groups(node: Node, tmp_path: pathlib.Path) -> None:
     assert unknown.code == 7 and 'no extra "slow"; it has: fast' in unknown.text, unknown.text
 
 
+def test_a_suite_of_expected_failures_passes_as_in_pytest(node: Node, tmp_path: pathlib.Path) -> None:
+    ran = run(node, write(tmp_path, {"test_a.py": "import pytest\n@pytest.mark.xfail\ndef test_a(): assert 0\n"}))
+    assert (ran.code, ran.document["verdict"]) == (0, "passed"), ran.text
+
+
 def test_the_python_that_is_asked_for(node: Node, tmp_path: pathlib.Path) -> None:
     _, document = evaluate(node, {"test_a.py": PASSES}, prefer_python="3.99")
     version = document["module_results"]["shop"]["test_a.py"]["python"]
