@@ -26,6 +26,13 @@ struct doc_hand_in {
     bool by_staff;      /* the staff uploaded it, in a download from a course platform */
 };
 
+/* Whether the result of a single attempt's evaluation gives the student's mark. One byte. */
+enum __attribute__((packed)) doc_counting {
+    DOC_COUNTED, /* or the viewer may not know */
+    DOC_UNCOUNTED,
+    DOC_OUTDATED, /* the assignment's tests have been replaced since this evaluation */
+};
+
 /* A student's mark after the assignment's rules, such as deductions for lateness, are applied. It
  * is attached to a project for reports, and never stored. "Nota" is the API's word for a mark, and
  * the suffix _e5 means times 100,000. */
@@ -33,9 +40,9 @@ struct doc_standing {
     bool is_set;
     bool has_nota;
     bool is_provisional;
-    bool is_pending;   /* the attempt waits for a run */
-    bool is_uncounted; /* the attempt does not count; set only in a single attempt's evaluation */
-    uint32_t nota_e5;  /* the mark after the deduction */
+    bool is_pending;            /* the attempt waits for a run */
+    enum doc_counting counting; /* set only in a single attempt's evaluation */
+    uint32_t nota_e5;           /* the mark after the deduction */
     uint32_t deducted_e5;
     uint32_t late_days;
 };

@@ -26,7 +26,7 @@ struct gaps_attempt {
     uint32_t deduction_e5; /* for lateness, in 1/100,000 of a mark; may exceed the mark */
     bool is_withheld;      /* the marks of the whole class are withheld */
     bool is_pending;
-    bool is_uncounted;
+    enum doc_counting counting;
     bool has_review; /* the assignment's adjustments apply */
 };
 

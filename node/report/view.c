@@ -230,7 +230,7 @@ static void apply_attempt_standing(struct summary *summary, struct gaps_attempt 
     uint32_t most_e5 = mark_has_nota(project) ? project->marks.nota_e5 : 0;
     uint32_t deducted_e5 = attempt.deduction_e5 < most_e5 ? attempt.deduction_e5 : most_e5;
     project->standing = (struct doc_standing){.is_pending = attempt.is_pending,
-                                              .is_uncounted = attempt.is_uncounted,
+                                              .counting = attempt.counting,
                                               .deducted_e5 = deducted_e5,
                                               .late_days = attempt.late_days};
     project->marks.nota_e5 -= deducted_e5;

@@ -44,8 +44,11 @@ struct gaps_attempt standing_of_run(const struct ledger *ledger, const struct do
     self.late_days = attempt->late_days;
     self.deduction_e5 = deduction_e5 < UINT32_MAX ? (uint32_t)deduction_e5 : UINT32_MAX;
     self.is_pending = standing_of_attempt(attempt, false).is_pending;
+    if (hand_in->tests != ledger->assignment->tests.id)
+        self.counting = DOC_OUTDATED;
     /* The choice of the best attempt would reveal hidden results. */
-    self.is_uncounted = !counts && !(is_early && row->has_hidden);
+    else if (!counts && !(is_early && row->has_hidden))
+        self.counting = DOC_UNCOUNTED;
     self.has_review = counts && !is_early;
     return self;
 }

@@ -84,8 +84,11 @@ static void put_head(const struct feedback *self, const struct summary_project *
     } else {
         buf_puts(to, "No mark yet.\n");
     }
+    if (project->standing.counting == DOC_OUTDATED)
+        buf_puts(to, "The tests have changed since this result. The student's link shows the "
+                     "current one.\n");
     if (!is_masked(self)) {
-        if (project->standing.is_uncounted)
+        if (project->standing.counting == DOC_UNCOUNTED)
             buf_puts(to, "This result does not count for the assignment.\n");
         result_put_changes(project, self->out_of, "", "\n", to);
         result_put_count(project, "", ".\n", to);

@@ -49,6 +49,19 @@ def feedback(course: Course, evaluation: str, student: str = "Ana") -> str:
     return answer.body.decode()
 
 
+def test_the_feedback_of_a_receipt_says_that_the_tests_have_changed(school: Node) -> None:
+    course = Course.create(school, STAFF, TESTS, "Ana\n")
+    receipt = course.hand_in("Ana", HALF)["evaluation"]
+    assert course.wait_marked() == {"Ana": 10} and "have changed" not in feedback(course, receipt)
+    easier = zips.of_files({"test_calc.py": "import calc\ndef test_a(): assert calc.a\n"})
+    assert course.ask("POST", course.path + "/tests", [("tests", "tests.zip", easier)]).status == 200
+    assert course.wait_marked() == {"Ana": 20}
+    (attempt,) = course.get("/attempts", "Ana")["history"]
+    old, current = feedback(course, receipt), feedback(course, attempt["evaluation"])
+    assert "Mark: 10.00 of 20\nThe tests have changed" in old and "does not count" not in old
+    assert "Mark: 20.00" in current and "have changed" not in current
+
+
 def test_every_output_has_the_mark_of_the_row(school: Node) -> None:
     deadline = datetime.datetime.now(datetime.timezone.utc) - datetime.timedelta(hours=1)
     course = Course.create(school, STAFF, TESTS, "Ana\n", late=10, deadline=deadline.isoformat(timespec="seconds"))
