@@ -1,10 +1,12 @@
 """The `testmesh` command of the Python package: replaces this process with the compiled program in bin/.
 
-An installation without that program prints how to get it. The pytest plugin in plugin/ works either way.
+An installation without that program runs one from PATH, which this command would otherwise hide, or prints how to get
+one. The pytest plugin in plugin/ works either way.
 """
 
 from __future__ import annotations
 
+import contextlib
 import os
 import pathlib
 import sys
@@ -12,6 +14,7 @@ import sysconfig
 import typing
 
 PROGRAM = pathlib.Path(__file__).parent / "bin" / "testmesh"
+ELF_MAGIC = b"\x7fELF"
 EXIT_USAGE = 4  # the program's exit code for a command that it does not have
 
 WITHOUT_PROGRAM = """\
@@ -29,8 +32,18 @@ ADVICE_ELSEWHERE = {"why": "the program needs Linux",
                     "how": "use Linux, for example in Docker, a virtual machine or WSL 2"}
 
 
+def find_program() -> pathlib.Path | None:
+    """Returns the compiled program. A script of its name is skipped, because it may be this command."""
+    for path in (PROGRAM, *(pathlib.Path(folder, "testmesh") for folder in os.get_exec_path())):
+        with contextlib.suppress(OSError), path.open("rb") as file:
+            if file.read(len(ELF_MAGIC)) == ELF_MAGIC and os.access(path, os.X_OK):
+                return path
+    return None
+
+
 def main() -> typing.NoReturn:
-    if not PROGRAM.exists():
+    program = find_program()
+    if not program:
         print(WITHOUT_PROGRAM.format_map(ADVICE_ON_LINUX if sys.platform == "linux" else ADVICE_ELSEWHERE),
               file=sys.stderr)
         sys.exit(EXIT_USAGE)
@@ -38,4 +51,4 @@ def main() -> typing.NoReturn:
     uv = pathlib.Path(sysconfig.get_path("scripts"), "uv")  # uv is a dependency of this package
     if uv.exists():
         environment.setdefault("TESTMESH_UV", str(uv))
-    os.execve(PROGRAM, ["testmesh", *sys.argv[1:]], environment)
+    os.execve(program, ["testmesh", *sys.argv[1:]], environment)

@@ -1,6 +1,7 @@
 """The wheel without the program, for macOS and Windows."""
 
 import http.server
+import os
 import pathlib
 import shutil
 import ssl
@@ -12,7 +13,7 @@ import plugin_runs
 import pytest
 from authority import Authority
 from callers import Caller
-from node import ROOT, Node, environment
+from node import PROGRAM, ROOT, Node, environment
 
 pytestmark = pytest.mark.ci
 
@@ -35,9 +36,9 @@ def pip(*words: object, **variables: str) -> None:
                    env={**environment(), "PIP_COMPILE": "0", "PIP_CONSTRAINT": PINS, **variables}, check=True)
 
 
-def python(site: pathlib.Path, folder: pathlib.Path, *words: str,
-           program: str = sys.executable) -> subprocess.CompletedProcess[str]:
-    return subprocess.run([program, *words], cwd=folder, env={**environment(), "PYTHONPATH": str(site)},
+def python(site: pathlib.Path, folder: pathlib.Path, *words: str, program: str = sys.executable,
+           **variables: str) -> subprocess.CompletedProcess[str]:
+    return subprocess.run([program, *words], cwd=folder, env={**environment(), "PYTHONPATH": str(site), **variables},
                           capture_output=True, text=True, timeout=300, check=False)
 
 
@@ -62,8 +63,14 @@ def site(wheel: pathlib.Path, tmp_path_factory: pytest.TempPathFactory) -> pathl
 def test_it_installs_for_macos_and_says_what_it_can_do(wheel: pathlib.Path, tmp_path: pathlib.Path) -> None:
     site = install(wheel, "macosx_14_0_arm64", tmp_path)
     for words in (("-m", "testmesh", "run", "."), (str(site / "bin/testmesh"),)):
-        done = python(site, tmp_path, *words)
+        done = python(site, tmp_path, *words, PATH=str(site / "bin"))
         assert done.returncode == 4 and "pytest --mesh URL" in done.stderr and "Traceback" not in done.stderr
+
+
+def test_its_command_does_not_hide_a_program_on_the_path(site: pathlib.Path) -> None:
+    path = os.pathsep.join([str(site / "bin"), os.path.dirname(PROGRAM)])
+    done = python(site, site, str(site / "bin/testmesh"), "--version", PATH=path)
+    assert done.returncode == 0 and done.stdout.startswith("testmesh "), done
 
 
 def test_it_runs_tests_on_a_mesh(site: pathlib.Path, node: Node, tmp_path: pathlib.Path) -> None:
