@@ -3,14 +3,16 @@
  *   project/      the project's files, with the instructor's tests laid over them
  *   packages.txt  the versions of the packages that the node installed
  *   formats.zip   testmesh's runner, if the instructor's tests need more than pytest
- *   run.sh        installs the packages and runs the module */
+ *   run.sh        installs the packages, and runs the module with the variables of [env] */
 #include "cli/client.h"
 #include "cli/resolve.h"
 #include "cli/text.h"
 #include "cli/unpack.h"
 #include "cli/verb.h"
 #include "proto/base/file.h"
+#include "proto/base/ini.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -54,6 +56,7 @@ struct repro {
      * project's pytest plugins are loaded. NULL if the module is not run under that rule. */
     const char *own_plugins;
     bool keeps_own_tests;
+    char *placement; /* the rules that move and rename the project's files; owned, or NULL */
     const struct cli_parts *parts;
 };
 
@@ -82,6 +85,14 @@ static int fetch_body(const struct repro *self, const char *path, bool is_option
     return rc;
 }
 
+/* Prints a note on something that run.sh lacks. `detail` comes from the node. */
+static void print_note(const char *lack, const char *detail)
+{
+    owned_buf text = BUF_INIT;
+    text_safe(detail, 1000, &text);
+    fprintf(stderr, "testmesh: note: run.sh %s%s\n", lack, buf_str(&text));
+}
+
 /* Warns that run.sh does not start the project's services, such as a database. Their names are in
  * the project's notes. */
 static void warn_of_services(const json_t *project)
@@ -89,11 +100,8 @@ static void warn_of_services(const json_t *project)
     const json_t *notes = json_object_get(project, "notes");
     for (size_t i = 0; i < json_array_size(notes); i++) {
         const char *note = json_string_value(json_array_get(notes, i));
-        if (note == NULL || strstr(note, "the service ") != note)
-            continue;
-        owned_buf line = BUF_INIT;
-        text_safe(note, 1000, &line);
-        fprintf(stderr, "testmesh: note: run.sh starts no server. On the mesh, %s\n", line.data);
+        if (note != NULL && str_starts_with(note, "the service "))
+            print_note("starts no server. On the mesh, ", note);
     }
 }
 
@@ -120,6 +128,7 @@ static int find_module(struct repro *self, bool *is_instructors, struct err *err
     const json_t *module = json_object_get(modules, self->module);
     *is_instructors = json_in_bool(module, "given", false);
     self->keeps_own_tests = json_in_bool(document, "keeps_own_tests", false);
+    self->placement = str_dup_or_null(json_in_str(document, "placement", NULL));
     if (*is_instructors && json_in_int(document, "marking_rules", 0) > 0)
         self->own_plugins = json_in_bool(document, "own_plugins", false) ? "yes" : "no";
     if (modules == NULL)
@@ -149,8 +158,12 @@ static int write_sources(const struct repro *self, bool is_instructors, struct e
     if (fetch_body(self, sources, false, &project_bundle, err) != 0 ||
         fetch_body(self, tests, true, &tests_bundle, err) != 0)
         return err->code;
-    return unpack_bundle(folder, &project_bundle, tests_bundle.len > 0 ? &tests_bundle : NULL,
-                         is_instructors && !self->keeps_own_tests, self->own_plugins != NULL, err);
+    const struct unpack_overlay overlay = {.tests = tests_bundle.len > 0 ? &tests_bundle : NULL,
+                                           .placement = self->placement,
+                                           .replaces_tests =
+                                               is_instructors && !self->keeps_own_tests,
+                                           .reserves_names = self->own_plugins != NULL};
+    return unpack_bundle(folder, &project_bundle, overlay, err);
 }
 
 /* Writes packages.txt from the node's list, and takes the Python version from its first line, such
@@ -187,6 +200,37 @@ static void put_quoted(const char *text, struct buf *out)
     buf_putc(out, '\'');
 }
 
+static int take_recipe_row(void *arg, const struct ini_row *row, struct err *err)
+{
+    (void)err;
+    if (row->kind == INI_SETUP && *row->value != '\0')
+        print_note("does not run the set-up step: ", row->value);
+    if (row->kind != INI_ENV)
+        return 0;
+    owned_mem char *assignment = mem_printf("%s=%s", row->key, row->value);
+    put_quoted(assignment, arg);
+    buf_putc(arg, ' ');
+    return 0;
+}
+
+/* Appends the variables of the project's recipe as arguments for env(1). The comments of its last
+ * section, [env], name the variables that it cannot set, such as secrets. */
+static int put_variables(const struct repro *self, struct buf *out, struct err *err)
+{
+    owned_mem char *path = project_route(self, "recipes", "");
+    owned_buf recipe = BUF_INIT;
+    if (fetch_body(self, path, true, &recipe, err) != 0)
+        return err->code;
+    ini_read_all(buf_str(&recipe), take_recipe_row, out);
+    const char *at = strstr(buf_str(&recipe), "\n[env]\n");
+    while (at != NULL && (at = strstr(at, "\n# ")) != NULL) {
+        at += strlen("\n# ");
+        owned_mem char *comment = mem_strndup(at, strcspn(at, "\n"));
+        print_note("lacks a variable that you can export. ", comment);
+    }
+    return 0;
+}
+
 /* Returns whether plain pytest is not enough. Tests in another grader's format, and the setting
  * own_plugins, need testmesh's runner (runner/formats/__main__.py). */
 static bool needs_format_runner(const struct repro *self)
@@ -209,7 +253,10 @@ static int write_script(const struct repro *self, bool is_instructors, struct er
     bool is_known = self->python[0] != '\0';
     bool has_format_runner = is_instructors && needs_format_runner(self);
     const char *flags = is_known ? "--quiet --no-deps" : "--quiet";
+    owned_buf variables = BUF_INIT;
     owned_buf text = BUF_INIT;
+    if (put_variables(self, &variables, err) != 0)
+        return err->code;
     buf_puts(&text,
              "#!/bin/sh\n"
              "# Installs the packages into env, once, and runs the module. Options for pytest "
@@ -231,9 +278,10 @@ static int write_script(const struct repro *self, bool is_instructors, struct er
                "fi\n"
                "cd project\n"
                "%s"
-               "PYTHONPATH=\"$PWD:$PWD/src\" exec ../env/bin/python %s ",
+               "PYTHONPATH=\"$PWD:$PWD/src\" exec env -- %s../env/bin/python %s ",
                is_known ? self->python : "3", flags,
                is_instructors ? "export PYTHONHASHSEED=\"${PYTHONHASHSEED:-0}\"\n" : "",
+               buf_str(&variables),
                has_format_runner ? "../formats.zip/testmesh_formats" : "-m pytest");
     if (has_format_runner && self->own_plugins != NULL)
         buf_printf(&text, "--own-plugins=%s ", self->own_plugins);
@@ -281,7 +329,9 @@ static int run(const void *options, const struct opt_list *operands, const struc
                           .module = target[1],
                           .folder = folder,
                           .parts = parts};
-    if (project == NULL || create_folder(&repro, &err) != 0)
+    bool is_created = project != NULL && create_folder(&repro, &err) == 0;
+    free(repro.placement);
+    if (!is_created)
         return verb_fail(&err);
     owned_buf line = BUF_INIT;
     buf_puts(&line, "to run it: ");

@@ -139,19 +139,27 @@ static int write_layer(struct layer *self, const struct buf *bytes, struct err *
     return self->path != NULL ? 0 : err->code;
 }
 
-int unpack_bundle(const char *folder, const struct buf *bundle, const struct buf *tests,
-                  bool replaces_tests, bool reserves_names, struct err *err)
+int unpack_bundle(const char *folder, const struct buf *bundle, struct unpack_overlay overlay,
+                  struct err *err)
 {
     __attribute__((cleanup(layer_fini))) struct layer project_layer = {0};
     __attribute__((cleanup(layer_fini))) struct layer tests_layer = {0};
     if (write_layer(&project_layer, bundle, err) != 0 ||
-        (tests != NULL && write_layer(&tests_layer, tests, err) != 0))
+        (overlay.tests != NULL && write_layer(&tests_layer, overlay.tests, err) != 0))
         return err->code;
-    const char *reserve = reserves_names ? "--reserve" : "--no-reserve";
-    const char *replace = replaces_tests ? "--replace-tests" : "--";
-    const char *const argv[] = {
-        "/proc/self/exe",   "--helper",         "materialise",    reserve,          replace, folder,
-        project_layer.path, project_layer.hash, tests_layer.path, tests_layer.hash, NULL};
+    const char *const argv[] = {"/proc/self/exe",
+                                "--helper",
+                                "materialise",
+                                "--placement",
+                                overlay.placement != NULL ? overlay.placement : "",
+                                overlay.reserves_names ? "--reserve" : "--no-reserve",
+                                overlay.replaces_tests ? "--replace-tests" : "--",
+                                folder,
+                                project_layer.path,
+                                project_layer.hash,
+                                tests_layer.path,
+                                tests_layer.hash,
+                                NULL};
     owned_json *done = run_helper(argv, err);
     return done != NULL ? 0 : err->code;
 }

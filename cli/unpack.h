@@ -33,12 +33,17 @@ int unpack_find(struct unpack *self, const char *path, const struct unpack_spec 
 /* Unpacks one of the found projects into `self->tree`, after deleting the previous one. */
 int unpack_project(struct unpack *self, const json_t *project, struct err *err) ERR_CHECKED;
 
-/* Unpacks a bundle into `folder`, which must not exist, and lays an instructor's `tests` (may be
- * NULL) over it. With `replaces_tests`, they replace the project's own folder of tests. With
- * `reserves_names`, no upload may fill the folders that the test harness trusts
- * (runner/intake/reserved.h). Errors: ERR_UNPROCESSABLE, ERR_IO. */
-int unpack_bundle(const char *folder, const struct buf *bundle, const struct buf *tests,
-                  bool replaces_tests, bool reserves_names, struct err *err) ERR_CHECKED;
+/* An instructor's tests, and how they are laid over a project. A zeroed one has no tests. */
+struct unpack_overlay {
+    const struct buf *tests; /* a bundle, or NULL */
+    const char *placement;   /* the rules of runner/intake/placement.h, or NULL */
+    bool replaces_tests;     /* the project's own folder of tests is deleted */
+    bool reserves_names;     /* see runner/intake/reserved.h */
+};
+
+/* Unpacks a bundle into `folder`, which must not exist. Errors: ERR_UNPROCESSABLE, ERR_IO. */
+int unpack_bundle(const char *folder, const struct buf *bundle, struct unpack_overlay overlay,
+                  struct err *err) ERR_CHECKED;
 
 void unpack_fini(struct unpack *self);
 

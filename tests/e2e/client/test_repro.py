@@ -2,6 +2,7 @@
 
 import os
 import subprocess
+from pathlib import Path
 
 import zips
 from node import PROGRAM, Node, environment
@@ -33,6 +34,23 @@ def test_it_fails_the_same_way(node: Node, tmp_path) -> None:
     again = subprocess.run([os.path.join(folder, "run.sh"), "-q"], capture_output=True, text=True, env=environment())
     assert again.returncode == 1, again.stdout + again.stderr
     assert said.splitlines()[0] in again.stdout and "1 failed" in again.stdout
+
+
+def test_it_has_the_variables_and_the_placement_and_names_what_it_lacks(node: Node, tmp_path: Path) -> None:
+    tests = {"testmesh.ini": "[testmesh]\naccept = calc.py\nsubmission = shop/\nsetup = touch made\n"
+                             "[env]\nGREETING = it's $HOME\n",
+             "test_shop.py": "import os\nfrom shop import calc\n"
+                             "def test_shop(): assert os.environ['GREETING'] == calc.GREETING\n"}
+    fields = [("options", None, "application/json", b'{"layout": "class"}'),
+              ("env", None, "application/json", b'{"API_KEY": "not-for-scripts"}'),
+              ("tests", "tests.zip", "application/zip", zips.of_files(tests))]
+    id = node.submit(zips.of_files({"ana/Calc.py": "GREETING = \"it's $HOME\"\n"}), fields=fields)
+    (module,) = node.wait_done(id)["module_results"]["ana"]
+    assert "placement" not in node.get_json(f"/evaluation/{id}?for=students")
+    code, text = repro(node, str(tmp_path / "r"), id, "ana", module)
+    assert code == 0 and "secret: API_KEY" in text and "set-up step: touch made" in text, text
+    again = subprocess.run([tmp_path / "r/run.sh", "-q"], capture_output=True, text=True, env=environment())
+    assert again.returncode == 0 and "1 passed" in again.stdout, again
 
 
 def test_what_is_not_there_is_said(node: Node, examples: dict, tmp_path) -> None:
