@@ -69,11 +69,14 @@ void query_put_unknown(const struct query *self, const char *known, struct buf *
     size_t count = 0;
     for (size_t i = 0; i < self->count; i++) {
         const char *name = self->text.data + self->names[i];
-        if (is_listed(name, known) || ++count > UNKNOWN_SHOWN)
+        bool is_known = is_listed(name, known);
+        bool is_first = query_value(self, name) == self->text.data + self->values[i];
+        if ((is_known && is_first) || ++count > UNKNOWN_SHOWN)
             continue;
         buf_puts(out, count > 1 ? ", " : "");
         for (size_t j = 0; name[j] && j < NAME_SHOWN; j++)
             buf_putc(out, name[j] > ' ' && name[j] <= '~' ? name[j] : '?');
+        buf_puts(out, is_known ? " (repeated)" : "");
     }
     if (count > UNKNOWN_SHOWN)
         buf_printf(out, " and %zu more", count - UNKNOWN_SHOWN);

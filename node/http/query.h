@@ -25,7 +25,8 @@ void query_fini(struct query *self);
 /* The first value of that name, borrowed; NULL for none. */
 const char *query_value(const struct query *self, const char *name);
 
-/* Appends "a, b; known: c, d" if the query has names that are not in the list `known` ("c, d").
+/* Appends "a, c (repeated); known: c, d" if the query has parameters that are ignored: those that
+ * are not in the list `known` ("c, d"), and repetitions.
  * The names are shortened, and reduced to printable ASCII, so that they fit into a header. */
 void query_put_unknown(const struct query *self, const char *known, struct buf *out);
 

@@ -38,7 +38,7 @@ struct page {
     const struct summary_project *project;
     const char *module;
     const char *test;
-    const char *outcome;
+    unsigned outcomes; /* bits of outcome_bit(); 0 matches everything */
     bool has_detail;
     bool has_reports;
     size_t left; /* items that still fit */
@@ -79,19 +79,42 @@ static const struct summary_project *project_of(const struct reader *reader,
 
 /* ---- the query ------------------------------------------------------------------------------- */
 
-/* Returns the counter in `tally` for the name of an outcome, or NULL if the name is unknown. */
-static const uint32_t *count_of(const struct doc_tally *tally, const char *outcome)
+/* Returns the bit that stands for the outcome `name` of `len` bytes, or 0 for an unknown name. */
+static unsigned outcome_bit(const char *name, size_t len)
 {
-    const struct {
-        const char *name;
-        const uint32_t *count;
-    } counts[] = {{"passed", &tally->passed},   {"failed", &tally->failed},
-                  {"error", &tally->errors},    {"skipped", &tally->skipped},
-                  {"xfailed", &tally->xfailed}, {"xpassed", &tally->xpassed}};
+    static const char *const names[] = {"passed",  "failed",  "error",
+                                        "skipped", "xfailed", "xpassed"};
+    for (size_t i = 0; i < countof(names); i++)
+        if (strncmp(name, names[i], len) == 0 && names[i][len] == '\0')
+            return 1u << i;
+    return 0;
+}
+
+/* Returns the bits of the outcomes that occur in `tally`, in the order of outcome_bit(). */
+static unsigned outcomes_in(const struct doc_tally *tally)
+{
+    const uint32_t counts[] = {tally->passed,  tally->failed,  tally->errors,
+                               tally->skipped, tally->xfailed, tally->xpassed};
+    unsigned bits = 0;
     for (size_t i = 0; i < countof(counts); i++)
-        if (strcmp(outcome, counts[i].name) == 0)
-            return counts[i].count;
-    return NULL;
+        bits |= counts[i] > 0 ? 1u << i : 0;
+    return bits;
+}
+
+/* `list` has names with commas between them, or is NULL. */
+static int read_outcomes(struct page *self, const char *list, struct err *err)
+{
+    while (list) {
+        size_t len = strcspn(list, ",");
+        unsigned bit = outcome_bit(list, len);
+        if (!bit)
+            return err_refuse(err, ERR_INVALID, "bad-query",
+                              "outcome: \"%.*s\" is not an outcome of a test",
+                              len < 40 ? (int)len : 40, list);
+        self->outcomes |= bit;
+        list = list[len] ? list + len + 1 : NULL;
+    }
+    return 0;
 }
 
 /* The cursor is "<index of a module>-<line in its list>". */
@@ -111,10 +134,8 @@ static int read_query(struct page *self, const struct http_exchange *x, uint64_t
     self->has_reports = reports != 0;
     self->test = http_query(x, "test");
     self->test = self->test ? visibility_plain_id(self->test) : NULL;
-    self->outcome = http_query(x, "outcome");
-    if (self->outcome && !count_of(&(struct doc_tally){0}, self->outcome))
-        return err_refuse(err, ERR_INVALID, "bad-query",
-                          "outcome: \"%.40s\" is not an outcome of a test", self->outcome);
+    if (read_outcomes(self, http_query(x, "outcome"), err))
+        return err->code;
     int rc = request_cursor(&self->reader.pending.request, cursor, err);
     *from_module = cursor[0];
     self->reader.from_line = cursor[1];
@@ -145,8 +166,8 @@ static bool is_selected_module(const struct page *self, const struct summary_mod
     return module->phase == SUMMARY_FINISHED && (!self->project || self->project->p == module->p) &&
            (!self->module || strcmp(self->module, module->path) == 0) &&
            (!self->test || str_starts_with(self->test, path)) &&
-           (!self->outcome || !view_tests_blob(module) || module->is_masked ||
-            *count_of(&module->rec->tally, self->outcome) > 0);
+           (!self->outcomes || !view_tests_blob(module) || module->is_masked ||
+            (outcomes_in(&module->rec->tally) & self->outcomes));
 }
 
 /* Applies ?outcome= and ?test=. If a project did not run one of the instructor's test functions, a
@@ -157,7 +178,7 @@ static bool is_selected_test(const struct page *self, const struct summary_modul
     const char *name = visibility_plain_id(json_in_str(test->record, "test", module->path));
     const char *outcome = json_in_str(test->record, "outcome", "error");
     size_t len = strlen(name);
-    if (self->outcome && strcmp(self->outcome, outcome) != 0)
+    if (self->outcomes && !(self->outcomes & outcome_bit(outcome, strlen(outcome))))
         return false;
     if (!self->test)
         return true;
@@ -309,7 +330,7 @@ static void take_warning(struct reader *reader, const struct summary_module *mod
 {
     static const char *const texts[] = {"test", "category", "message", "path"};
     struct page *self = (struct page *)reader;
-    if (!self->has_detail || self->outcome || self->test)
+    if (!self->has_detail || self->outcomes || self->test)
         return;
     struct json_out *out = list_add(&self->warnings);
     json_out_key_str(out, "project", project_of(reader, module)->name);

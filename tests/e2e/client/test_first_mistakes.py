@@ -54,6 +54,16 @@ def test_unknown_parameters_are_named_and_not_refused(node: Node) -> None:
     listed = node.get(path + "?status=failed")
     assert listed.status == 200 and re.match(r"status; known: .*outcome", listed.headers["unknown-parameters"])
     assert "unknown-parameters" not in node.get(path + "?outcome=failed").headers
+    assert node.get(path + "?outcome=failed&outcome=error").headers["unknown-parameters"].startswith("outcome (rep")
+
+
+def test_several_outcomes_in_one_request(node: Node) -> None:
+    id = node.submit(zips.of_files({"test_a.py": "def test_a(): pass\ndef test_b(): assert 0\n",
+                                    "test_b.py": "def test_c(absent): pass\n"}))
+    node.wait_done(id)
+    assert [test["outcome"] for test in node.tests(id, outcome="failed,error")] == ["failed", "error"]
+    for wrong in ("failed,", "failed,err", ""):
+        assert node.get(f"/evaluation/{id}/tests?outcome={wrong}").json()["code"] == "bad-query"
 
 
 def test_the_home_page_has_the_address_that_the_client_used(node: Node) -> None:

@@ -108,6 +108,7 @@ static void unknown_parameters_are_named(void **unused)
     static const char *const cases[][3] = {
         {"wait=1&for", "wait, for", ""},
         {"wai&for&waits=1", "wait, for", "wai, waits; known: wait, for"},
+        {"wait=1&for&wait=2", "wait, for", "wait (repeated); known: wait, for"},
         {"a%0D%0A%FF=1", "", "a???; known: none"},
         {"a&b&c&d&e&f&g&h&i&j", "z", "a, b, c, d, e, f, g, h and 2 more; known: z"},
     };
