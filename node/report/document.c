@@ -259,7 +259,8 @@ static void put_mirror_comparison(struct json_out *out, const char *text)
  * count is 0 if results may be missing for another reason, such as --maxfail in one process. */
 static uint64_t count_elsewhere(const struct view *view, const struct summary_project *project)
 {
-    if (view->summary.status != SUMMARY_DONE || !view->doc->req || project->fault_count > 0)
+    if (view->summary.status != SUMMARY_DONE || !view->doc->req || project->fault_count > 0 ||
+        project->outcome == OUTCOME_SETUP_FAILED)
         return 0;
     const struct doc_options *options = &view->doc->req->options;
     const struct summary_tally *tally = &project->tally;

@@ -123,4 +123,9 @@ def test_private_packages_and_pytest_are_sent_after_one_rejection(caller: Caller
             for evaluations in (2, 3):
                 done = caller.run(top, f"--mesh={node.address}", "--mesh-mode=mirror")
                 expect(done, 1, "'private' == 'public'", "1 ran on 1 node", "has no equal wheel: ")
-                assert len(node.get("/evaluation").json()["evaluations"]) == evaluations
+                listed = node.get("/evaluation").json()["evaluations"]
+                assert len(listed) == evaluations
+                (rejected,) = (document for document in map(node.evaluation, listed)
+                               if document["projects"]["project"]["outcome"] == "setup_failed")
+                assert (f"evaluation {rejected['id']} only found out" in done.stdout) == (evaluations == 2)
+                assert "elsewhere" not in rejected["projects"]["project"]

@@ -6,8 +6,6 @@ reports the results. Then it runs here the tests that have no result. The hooks 
 
 from __future__ import annotations
 
-import contextlib
-
 import pytest
 
 from testmesh.plugin import verdict
@@ -73,9 +71,12 @@ class Mirror:
         while True:
             if not self._describe(session, remote, upload, packages):
                 return
-            with contextlib.suppress(NewPlan):
+            try:
                 document = remote.evaluate().document
                 break
+            except NewPlan:  # it is not deleted, because the next evaluation shares its files
+                remote.summary.details.append(f"evaluation {remote.evaluation.id} only found out which packages the "
+                                              "mesh lacks; it stays in the list as failed")
         self.totals.equal = packages.count_equal(document)
         remote.summary.details += packages.notes(document)
 
