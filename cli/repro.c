@@ -19,6 +19,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#define PROJECT_PATH "$PWD:$PWD/src" /* the import path in run.sh */
+
 struct repro_options {
     struct verb_shared shared;
     char *to;
@@ -209,7 +211,8 @@ static int take_recipe_row(void *arg, const struct ini_row *row, struct err *err
         return 0;
     owned_mem char *assignment = mem_printf("%s=%s", row->key, row->value);
     put_quoted(assignment, arg);
-    buf_putc(arg, ' ');
+    /* As on a node, the project's folders follow its own PYTHONPATH. */
+    buf_puts(arg, strcmp(row->key, "PYTHONPATH") == 0 ? ":\"" PROJECT_PATH "\" " : " ");
     return 0;
 }
 
@@ -278,7 +281,7 @@ static int write_script(const struct repro *self, bool is_instructors, struct er
                "fi\n"
                "cd project\n"
                "%s"
-               "PYTHONPATH=\"$PWD:$PWD/src\" exec env -- %s../env/bin/python %s ",
+               "PYTHONPATH=\"" PROJECT_PATH "\" exec env -- %s../env/bin/python %s ",
                is_known ? self->python : "3", flags,
                is_instructors ? "export PYTHONHASHSEED=\"${PYTHONHASHSEED:-0}\"\n" : "",
                buf_str(&variables),

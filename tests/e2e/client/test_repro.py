@@ -53,6 +53,15 @@ def test_it_has_the_variables_and_the_placement_and_names_what_it_lacks(node: No
     assert again.returncode == 0 and "1 passed" in again.stdout, again
 
 
+def test_its_own_import_path_adds_to_the_projects_folders(node: Node, tmp_path: Path) -> None:
+    id = node.submit(zips.of_files({"p/testmesh.ini": "[env]\nPYTHONPATH = lib\n", "p/src/own.py": "",
+                                    "p/lib/other.py": "", "p/test_a.py": "import own, other\ndef test_a(): pass\n"}))
+    assert node.wait_done(id)["projects"]["p"]["passed"] == 1
+    assert repro(node, str(tmp_path / "r"), id, "p", "test_a.py")[0] == 0
+    again = subprocess.run([tmp_path / "r/run.sh", "-q"], capture_output=True, text=True, env=environment())
+    assert again.returncode == 0 and "1 passed" in again.stdout, again
+
+
 def test_what_is_not_there_is_said(node: Node, examples: dict, tmp_path) -> None:
     folder = str(tmp_path / "x")
     for words in (("nobody", "tests/test_account.py"), ("bank-failing", "tests/test_nothing.py")):
