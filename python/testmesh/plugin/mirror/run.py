@@ -74,7 +74,7 @@ class Mirror:
             try:
                 document = remote.evaluate().document
                 break
-            except NewPlan:  # it is not deleted, because the next evaluation shares its files
+            except NewPlan:  # the failed evaluation is kept, because the next one shares its files
                 remote.summary.details.append(f"evaluation {remote.evaluation.id} only found out which packages the "
                                               "mesh lacks; it stays in the list as failed")
         self.totals.equal = packages.count_equal(document)
