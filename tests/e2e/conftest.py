@@ -32,9 +32,9 @@ def node(tmp_path_factory):
 
 @pytest.fixture(scope="session")
 def old_program() -> str:
-    """The program of the latest release."""
+    """The program of the first release with assignments."""
     try:
-        return released.program(released.LATEST)
+        return released.program(released.ASSIGNMENTS)
     except released.NoHistory as why:
         pytest.skip(str(why))
 

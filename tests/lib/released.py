@@ -9,8 +9,9 @@ from node import ROOT
 
 COMMIT = "e463c74d35e7a0f5ff452d78557295a4e1300930"  # the first release
 PREVIOUS = "a4f71426544a131dc41569024e842714177f0d95"  # the last one without strict mode
-LATEST = "3fc932f707e5a7375ee983cf9b6604f1ab076130"  # the first one with assignments and adjusted marks
+ASSIGNMENTS = "3fc932f707e5a7375ee983cf9b6604f1ab076130"  # the first one with assignments and adjusted marks
 RECIPES = "cb011e49beca099683087b7c7132c4ca39a19f9b"  # the first one with recipes, and the last 0.2.0
+LATEST = "130d947043e7f46e428973723e258436ff897216"  # 0.3.0
 FOLDER = os.path.join(ROOT, "build", "released")
 BUILD_S = 600
 
@@ -55,5 +56,5 @@ def build(commit: str, folder: str) -> None:
 
 if __name__ == "__main__":
     with contextlib.suppress(NoHistory):  # the tests are skipped with that reason
-        for release in COMMIT, PREVIOUS, LATEST, RECIPES:
+        for release in COMMIT, PREVIOUS, ASSIGNMENTS, RECIPES, LATEST:
             program(release)

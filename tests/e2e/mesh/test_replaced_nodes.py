@@ -141,7 +141,7 @@ def test_a_released_node_takes_batches(tmp_path: Path) -> None:
     with Mesh(tmp_path, 2, ["--slots", "1", "--allow-single"], start=False) as mesh:
         current, old = mesh.nodes
         try:
-            current.program = old.program = released.program(released.LATEST)
+            current.program = old.program = released.program(released.ASSIGNMENTS)
         except released.NoHistory as why:
             pytest.skip(str(why))
         mesh.start(current)

@@ -137,7 +137,7 @@ def test_no_node_has_the_python(caller, node, tmp_path):
 
 def test_a_node_of_the_last_release_and_its_peer(caller, tmp_path):
     try:
-        program = released.program(released.LATEST)
+        program = released.program(released.ASSIGNMENTS)
     except released.NoHistory as why:
         pytest.skip(str(why))
     folder = write(tmp_path / "project", {**SKIPPED, "test_a.py": FINE})

@@ -165,7 +165,7 @@ def test_a_node_that_missed_the_results_learns_from_the_final_one(tmp_path: path
 def test_nothing_is_dealt_beside_a_node_that_cannot_deal(tmp_path: pathlib.Path) -> None:
     with Mesh(tmp_path, 2, ["--slots", "4"], start=False) as mesh:
         try:
-            mesh[1].program = released.program(released.LATEST)
+            mesh[1].program = released.program(released.ASSIGNMENTS)
         except released.NoHistory as why:
             pytest.skip(str(why))
         mesh.start()

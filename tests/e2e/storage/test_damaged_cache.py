@@ -127,7 +127,7 @@ def test_a_copied_environment_is_sound(tmp_path: Path) -> None:
 @pytest.mark.ci
 def test_an_environment_of_the_last_release_is_adopted(tmp_path: Path) -> None:
     try:
-        program = released.program(released.LATEST)
+        program = released.program(released.ASSIGNMENTS)
     except released.NoHistory as why:
         pytest.skip(str(why))
     with Node(tmp_path, program=program) as old:

@@ -213,9 +213,9 @@ def test_a_new_runner_sends_only_the_difference(node: Node, tmp_path: Path) -> N
 
 @pytest.mark.soak
 def test_plugins_and_nodes_of_the_last_release_still_work(node: Node, tmp_path: Path) -> None:
-    with Node(tmp_path / "older", program=released.program(released.LATEST)) as older:
+    with Node(tmp_path / "older", program=released.program(released.ASSIGNMENTS)) as older:
         assert run_edit(older, tmp_path / "new-plugin", True, "--mesh-mode=detect") > LARGE
-    plugin = subprocess.check_output(["git", "-C", ROOT, "archive", released.LATEST, "python"])
+    plugin = subprocess.check_output(["git", "-C", ROOT, "archive", released.ASSIGNMENTS, "python"])
     subprocess.run(["tar", "-xC", tmp_path], input=plugin, check=True)
     assert run_edit(node, tmp_path / "old-plugin", False, PYTHONPATH=str(tmp_path / "python")) < LARGE
 
@@ -413,7 +413,7 @@ def test_a_worker_fetches_a_base_once_and_lets_it_expire(tmp_path: Path) -> None
 
 @pytest.mark.soak
 def test_an_older_node_never_meets_a_patch(tmp_path: Path) -> None:
-    older = released.program(released.LATEST)
+    older = released.program(released.ASSIGNMENTS)
     with Mesh(tmp_path / "mesh", 3, start=False) as mesh:
         mesh.start(mesh[0], mesh[1])
         first = send(mesh[0], project(""))

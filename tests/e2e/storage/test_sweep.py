@@ -121,7 +121,7 @@ def test_a_damaged_backup_is_named_and_repaired(data: Path, backup: Path, tmp_pa
 @pytest.mark.ci
 def test_a_backup_of_the_last_release(tmp_path: Path) -> None:
     try:
-        old = released.program(released.LATEST)
+        old = released.program(released.ASSIGNMENTS)
     except released.NoHistory as why:
         pytest.skip(str(why))
     backup = tmp_path / "backup"

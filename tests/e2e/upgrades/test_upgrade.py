@@ -24,10 +24,16 @@ MIXED = {
 }
 
 
-@pytest.fixture(scope="module", params=[released.COMMIT, released.PREVIOUS], ids=["first", "previous"])
-def old_program(request: pytest.FixtureRequest) -> str:
+@pytest.fixture(scope="module", params=[released.COMMIT, released.PREVIOUS, released.LATEST],
+                ids=["first", "previous", "latest"])
+def release(request: pytest.FixtureRequest) -> str:
+    return request.param
+
+
+@pytest.fixture(scope="module")
+def old_program(release: str) -> str:
     try:
-        made = released.program(request.param)
+        made = released.program(release)
     except released.NoHistory as why:
         pytest.skip(str(why))
     return made
@@ -83,7 +89,7 @@ def assert_kept(before: object, now: object, where: str = "") -> None:
         assert before == now, where
 
 
-def test_a_data_folder_opens_whole(past: Past) -> None:
+def test_a_data_folder_opens_whole(release: str, past: Past) -> None:
     """What was finished reads the same; what was not is finished."""
     with past.node as node:
         node.program = PROGRAM
@@ -91,7 +97,8 @@ def test_a_data_folder_opens_whole(past: Past) -> None:
         assert_kept({**past.said, "stats": {}}, read_all(node, past.done))
         assert [row["verdict"] for row in node.get_json("/evaluation")["items"] if row["id"] == past.done] == ["failed"]
         timeline = node.get_json(f"/evaluation/{past.done}/timeline")
-        assert not timeline["knows_redone"] and sum(map(len, timeline["nodes"].values())) + timeline["untimed"] == 4
+        assert timeline["knows_redone"] == (release == released.LATEST)
+        assert sum(map(len, timeline["nodes"].values())) + timeline["untimed"] == 4
         assert node.submit(past.body, headers={"Idempotency-Key": "half"}) == past.half
         document = node.wait_done(past.half)
         assert (document["status"], document["executed"]) == ("done", MODULES)
@@ -153,7 +160,19 @@ def test_an_old_leader_gives_work_to_a_new_node(old_program: str, past: Past, tm
         assert [row["outcome"] for row in rows] == ["passed"] * 4 and new.address in [row["node"] for row in rows]
 
 
-def test_a_mesh_is_upgraded_node_by_node(old_program: str, past: Past, tmp_path: str) -> None:
+def check_newer_features(mesh: Mesh, old: list[Member], new: list[Member], steady_id: str) -> str:
+    """Beside releases without strict mode and adjusted marks. Returns an evaluation that only the new nodes have."""
+    assert b"runs an earlier release" in new[0].get(f"/evaluation/{steady_id}").body
+    only_new = graded(new[0])
+    document = mesh.wait_same(only_new, among=new)
+    assert document["projects"]["ana"]["nota"] == 20
+    assert [node.get(f"/evaluation/{only_new}").status for node in old] == [404, 404]
+    refused = new[0].request("PUT", f"/evaluation/{only_new}/marks/ana", b'{"mark": 18, "comment": "why"}')
+    assert refused.status == 503 and any(node.address in refused.json()["detail"] for node in old), refused
+    return only_new
+
+
+def test_a_mesh_is_upgraded_node_by_node(release: str, old_program: str, past: Past, tmp_path: str) -> None:
     """Two nodes of each release share their work while each of the four is killed once; then the old
     ones are replaced, and everything is everywhere."""
     with Mesh(tmp_path, 4, ["--slots", "2"], start=False) as mesh:
@@ -165,18 +184,17 @@ def test_a_mesh_is_upgraded_node_by_node(old_program: str, past: Past, tmp_path:
         for id in ids:
             check_steady(mesh, id)
         mesh.wait_agree()
-        assert b"runs an earlier release" in new[0].get(f"/evaluation/{ids[2]}").body
-        only_new = graded(new[0])
-        document = mesh.wait_same(only_new, among=new)
-        assert document["projects"]["ana"]["nota"] == 20
-        assert [node.get(f"/evaluation/{only_new}").status for node in old] == [404, 404]
-        refused = new[0].request("PUT", f"/evaluation/{only_new}/marks/ana", b'{"mark": 18, "comment": "why"}')
-        assert refused.status == 503 and any(node.address in refused.json()["detail"] for node in old), refused
+        if release == released.LATEST:
+            of_class = graded(new[0])
+            assert [node.wait_done(of_class)["projects"]["ana"]["nota"] for node in new] == [20, 20]
+            mesh.wait(lambda: all(results(node.try_json(f"/evaluation/{of_class}")) for node in old), "the class", 60)
+        else:
+            of_class = check_newer_features(mesh, old, new, ids[2])
         for node in old:
             node.stop()
             node.program = new[0].program
             node.restart()
-        for id in [*ids, only_new]:
+        for id in [*ids, of_class]:
             mesh.wait_same(id)
         for id in ids:
             check_steady(mesh, id)

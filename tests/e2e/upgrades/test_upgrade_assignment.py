@@ -1,4 +1,4 @@
-"""The latest release and this one: an assignment with an adjusted mark, in one data folder and in one mesh."""
+"""Earlier releases and this one: an assignment with an adjusted mark, in one data folder and in one mesh."""
 from __future__ import annotations
 
 from datetime import datetime, timedelta, timezone
@@ -7,6 +7,7 @@ from typing import Any
 
 import calculators
 import pytest
+import released
 import zips
 from course import STAFF, Course, ask, mesh_with_tokens, token_options
 from gate import Gate
@@ -142,3 +143,29 @@ def test_both_releases_work_in_one_mesh(old_program: str, tmp_path: Path) -> Non
         mesh.wait(lambda: here.ask("PUT", here.path + "/preview", {"closes": "now"}).status == 200, "the upgrade", 60)
         check_switching(here)
         wait_for_marks(mesh, here.id, {"Ana": 50, "Rui": 87.5, "Zoé": 100})
+
+
+def test_an_assignment_of_the_latest_release_goes_on_during_the_upgrade(tmp_path: Path) -> None:
+    try:
+        program = released.program(released.LATEST)
+    except released.NoHistory as why:
+        pytest.skip(str(why))
+    with mesh_with_tokens(tmp_path, 2, "--slots", "1") as mesh:
+        first, second = mesh.nodes
+        first.program = second.program = program
+        mesh.start()
+        here = start_course(first)
+        marks = {"Ana": 50, "Rui": 87.5, "Zoé": None}
+        for node, code, mark in (first, calculators.SUM, 80), (second, calculators.GOOD, 100):
+            wait_for_marks(mesh, here.id, marks)
+            course = Course(node, STAFF, here.id)
+            before = read_results(course)
+            node.stop()
+            node.program = PROGRAM
+            node.start()
+            wait_for_marks(mesh, here.id, marks)
+            assert read_results(course) == before
+            course.hand_in("Zoé", {"calc.py": code})
+            marks["Zoé"] = mark
+        wait_for_marks(mesh, here.id, marks)
+        assert read_results(here) == read_results(course)
