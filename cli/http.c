@@ -461,7 +461,8 @@ int http_expect(struct http_client *self, const struct http_request *request,
     if (rc != 0)
         return rc;
     const char *target = NULL;
-    curl_easy_getinfo(self->curl, CURLINFO_REDIRECT_URL, &target);
+    if (out->status / 100 == 3) /* libcurl 8.17 and later also report the Location of a 202 */
+        curl_easy_getinfo(self->curl, CURLINFO_REDIRECT_URL, &target);
     if (target != NULL) /* it is not followed: the token is for the URL that the user named */
         return err_set(err, ERR_INVALID, "%.200s redirects to another URL%s", self->url,
                        strncmp(self->url, "http:", 5) == 0 && strncmp(target, "https:", 6) == 0
