@@ -67,7 +67,7 @@ static void kill_peer(struct peer_node *self)
     blobs_free(self->blobs);
     self->blobs = NULL;
     if (self->node.net)
-        stop(&self->node);
+        stop_node(&self->node);
 }
 
 static void stop_peer(struct peer_node *self)

@@ -17,8 +17,8 @@ static void a_datagram_arrives_both_ways(void **unused)
     assert_int_equal(net_send(b.net, &b.from.addr, "ack", 3), 0);
     until(a.datagrams == 1);
     assert_true(a.from.nid == b.id);
-    stop(&a);
-    stop(&b);
+    stop_node(&a);
+    stop_node(&b);
 }
 
 static void over_ipv6_too(void **unused)
@@ -38,8 +38,8 @@ static void over_ipv6_too(void **unused)
     assert_int_equal(net_send(a.net, &b.addr, "six", 3), 0);
     until(b.datagrams == 1);
     link_up(&a, &b);
-    stop(&a);
-    stop(&b);
+    stop_node(&a);
+    stop_node(&b);
 }
 
 static void the_largest_body_fits_and_one_byte_more_does_not(void **unused)
@@ -53,8 +53,8 @@ static void the_largest_body_fits_and_one_byte_more_does_not(void **unused)
     assert_int_equal(net_send(a.net, &b.addr, body, sizeof body - 1), 0);
     until(b.datagrams == 1);
     assert_int_equal(b.datagram_len, WIRE_PACKET_BODY);
-    stop(&a);
-    stop(&b);
+    stop_node(&a);
+    stop_node(&b);
 }
 
 /* ---- strangers ------------------------------------------------------------------------------- */
@@ -132,7 +132,7 @@ static void strangers_get_no_answer(void **unused)
     seal_free(other_cluster);
     seal_free(other_key);
     close(fd);
-    stop(&a);
+    stop_node(&a);
 }
 
 static void a_flood_does_not_keep_the_loop(void **unused)
@@ -149,7 +149,7 @@ static void a_flood_does_not_keep_the_loop(void **unused)
     assert_int_equal(net_stats(a.net).datagrams_in, 64); /* a turn's share */
     until(net_stats(a.net).datagrams_in == 100);
     close(fd);
-    stop(&a);
+    stop_node(&a);
 }
 
 static void nobody_there_is_noticed(void **unused)
@@ -165,8 +165,8 @@ static void nobody_there_is_noticed(void **unused)
     assert_int_equal(net_send(a.net, &b.addr, "ping", 4), 0);
     until(a.unreachables == 1 && b.datagrams == 1);
     assert_int_equal(net_stats(a.net).datagrams_unsent, 0);
-    stop(&a);
-    stop(&b);
+    stop_node(&a);
+    stop_node(&b);
 }
 
 /* ---- the key --------------------------------------------------------------------------------- */
@@ -235,8 +235,8 @@ static void keys_rotate(void **unused)
     until(b.datagrams == 1 && net_stats(a.net).datagrams_keyless == 1);
     assert_int_equal(a.datagrams, 0);
     link_up(&a, &b); /* the caller chooses the key */
-    stop(&a);
-    stop(&b);
+    stop_node(&a);
+    stop_node(&b);
 }
 
 static void without_a_key_it_stays_on_this_machine(void **unused)
@@ -265,7 +265,7 @@ static void without_a_key_it_stays_on_this_machine(void **unused)
     assert_int_equal(net_stats(a.net).datagrams_in, 1);
     assert_true(recv(fd, &byte, 1, MSG_DONTWAIT) < 0);
     close(fd);
-    stop(&a);
+    stop_node(&a);
 }
 
 static void a_port_that_is_taken_is_said(void **unused)
@@ -279,8 +279,8 @@ static void a_port_that_is_taken_is_said(void **unused)
     owned_mem char *taken = mem_printf("127.0.0.1:%u", a.addr.port);
     assert_int_equal(net_listen(b.net, taken, true, &port, &err), ERR_CONFLICT);
     assert_int_equal(net_listen(b.net, taken, false, &port, &err), ERR_CONFLICT);
-    stop(&a);
-    stop(&b);
+    stop_node(&a);
+    stop_node(&b);
 }
 
 int main(void)

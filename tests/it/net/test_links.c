@@ -24,8 +24,8 @@ static void frames_arrive_in_order_over_one_link(void **unused)
     assert_int_equal(say(&b, &a, 7, 4), 0); /* the same link, back */
     until(a.frames == 1);
     assert_int_equal(net_stats(b.net).links_opened, 0);
-    stop(&a);
-    stop(&b);
+    stop_node(&a);
+    stop_node(&b);
 }
 
 static void a_frame_may_be_large_but_not_larger(void **unused)
@@ -41,8 +41,8 @@ static void a_frame_may_be_large_but_not_larger(void **unused)
     assert_int_equal(say(&a, &b, 1, 4), 0);
     until(b.frames == 2);
     assert_int_equal(b.frame_bytes, LINK_BODY_MAX + 4);
-    stop(&a);
-    stop(&b);
+    stop_node(&a);
+    stop_node(&b);
 }
 
 /* Both open at once, in every order of ids, often: one link each time, and nothing is lost. */
@@ -66,8 +66,8 @@ static void simultaneous_opens_become_one_link(void **unused)
         assert_true(net_stats(a.net).links == 1 && net_stats(b.net).links == 1);
         assert_true(a.ups == 1 && b.ups == 1 && a.downs == 0 && b.downs == 0);
         assert_true(net_stats(a.net).frames_lost == 0 && net_stats(b.net).frames_lost == 0);
-        stop(&a);
-        stop(&b);
+        stop_node(&a);
+        stop_node(&b);
     }
 }
 
@@ -87,8 +87,8 @@ static void an_idle_link_says_bye_and_opens_again(void **unused)
     assert_int_equal(say(&b, &a, 5, 4), 0);
     until(a.frames == 1);
     assert_int_equal(net_stats(b.net).frames_lost, 0);
-    stop(&a);
-    stop(&b);
+    stop_node(&a);
+    stop_node(&b);
 }
 
 /* Frames go out all the time while one side keeps saying goodbye: none is lost, none out of order.
@@ -113,8 +113,8 @@ static void goodbyes_lose_nothing(void **unused)
         assert_true(a.numbers[i] == i && b.numbers[i] == i);
     assert_true(a.downs > 0);
     assert_true(net_stats(a.net).links_lost == 0 && net_stats(b.net).links_lost == 0);
-    stop(&a);
-    stop(&b);
+    stop_node(&a);
+    stop_node(&b);
 }
 
 static bool has_left;
@@ -143,9 +143,9 @@ static void leaving_says_goodbye_to_all(void **unused)
     until(b.downs == 1 && c.downs == 1);
     assert_true(b.down == NET_DOWN_BYE && c.down == NET_DOWN_BYE);
     assert_int_equal(b.frame_bytes, 4 + (1 << 20));
-    stop(&a);
-    stop(&b);
-    stop(&c);
+    stop_node(&a);
+    stop_node(&b);
+    stop_node(&c);
 }
 
 static void a_restarted_node_is_a_new_link(void **unused)
@@ -155,7 +155,7 @@ static void a_restarted_node_is_a_new_link(void **unused)
     start(&a, 1);
     start(&b, 2);
     link_up(&a, &b);
-    stop(&b);
+    stop_node(&b);
     until(a.downs == 1);
     assert_int_equal(a.down, NET_DOWN_LOST);
     assert_int_equal(say(&a, &b, 1, 4), 0);
@@ -165,8 +165,8 @@ static void a_restarted_node_is_a_new_link(void **unused)
     start(&b, 2);
     assert_int_equal(say(&b, &a, 2, 4), 0);
     until(a.frames == 1 && a.ups == 2);
-    stop(&a);
-    stop(&b);
+    stop_node(&a);
+    stop_node(&b);
 }
 
 /* The same id and another life arrives while the old link still seems to be there. */
@@ -182,9 +182,9 @@ static void a_new_life_replaces_the_old_link(void **unused)
     until(a.frames == 1 && a.ups == 2);
     assert_true(a.downs == 1 && a.down == NET_DOWN_LOST);
     assert_int_equal(net_stats(a.net).links, 1);
-    stop(&a);
-    stop(&b);
-    stop(&again);
+    stop_node(&a);
+    stop_node(&b);
+    stop_node(&again);
 }
 
 static void another_node_at_the_address_is_not_that_node(void **unused)
@@ -199,8 +199,8 @@ static void another_node_at_the_address_is_not_that_node(void **unused)
     assert_int_equal(net_send_frame(a.net, 78, &a.addr, "frame", 5), 0); /* itself */
     until(a.downs == 2);
     assert_int_equal(b.frames, 0);
-    stop(&a);
-    stop(&b);
+    stop_node(&a);
+    stop_node(&b);
 }
 
 static void other_versions_and_clusters_part(void **unused)
@@ -220,9 +220,9 @@ static void other_versions_and_clusters_part(void **unused)
     until(a.downs == 2);
     assert_true(a.down == NET_DOWN_UNREACHED || a.down == NET_DOWN_VERSION);
     assert_true(b.ups == 0 && c.ups == 0 && b.frames == 0 && c.frames == 0);
-    stop(&a);
-    stop(&b);
-    stop(&c);
+    stop_node(&a);
+    stop_node(&b);
+    stop_node(&c);
 }
 
 static void probes_say_whether_somebody_listens(void **unused)
@@ -249,8 +249,8 @@ static void probes_say_whether_somebody_listens(void **unused)
     until(net_stats(b.net).strangers == 0);
     assert_int_equal(net_stats(b.net).links_garbage, 0); /* a probe is no offence */
     net_probe(a.net, &b.addr, 8);
-    stop(&a); /* with one under way */
-    stop(&b);
+    stop_node(&a); /* with one under way */
+    stop_node(&b);
 }
 
 /* As when the port is HTTP's too: some bytes were read before it was known whose they are. */
@@ -273,8 +273,8 @@ static void a_connection_is_taken_over(void **unused)
         until(b.frames == 1 && b.numbers[0] == 42);
         assert_int_equal(net_stats(b.net).links_accepted, 1);
         close(listener);
-        stop(&a);
-        stop(&b);
+        stop_node(&a);
+        stop_node(&b);
     }
 }
 
@@ -328,7 +328,7 @@ static void garbage_ends_the_connection(void **unused)
     assert_int_equal(stats.links_oversized, 1);
     assert_int_equal(stats.strangers, 0);
     assert_true(a.ups == 0 && a.downs == 0);
-    stop(&a);
+    stop_node(&a);
 }
 
 static void who_says_nothing_is_not_waited_for(void **unused)
@@ -345,7 +345,7 @@ static void who_says_nothing_is_not_waited_for(void **unused)
     assert_int_equal(net_stats(a.net).strangers, 0);
     close(silent);
     close(half);
-    stop(&a);
+    stop_node(&a);
 }
 
 static void a_crowd_of_strangers_is_bounded(void **unused)
@@ -365,8 +365,8 @@ static void a_crowd_of_strangers_is_bounded(void **unused)
     link_up(&b, &a); /* who has the key still gets in */
     for (size_t i = 0; i < countof(fds); i++)
         close(fds[i]);
-    stop(&a);
-    stop(&b);
+    stop_node(&a);
+    stop_node(&b);
 }
 
 int main(void)

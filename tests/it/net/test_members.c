@@ -40,7 +40,7 @@ static void a_hello_that_does_not_fit_is_told_why(void **unused)
     until(net_stats(a.net).strangers == 0);
     assert_int_equal(net_stats(a.net).links_mismatched, 3);
     assert_true(a.ups == 0 && a.downs == 0 && a.frames == 0);
-    stop(&a);
+    stop_node(&a);
 }
 
 static void an_end_without_bye_is_a_loss(void **unused)
@@ -53,7 +53,7 @@ static void an_end_without_bye_is_a_loss(void **unused)
     hand_free(&hand);
     until(a.downs == 1);
     assert_true(a.down == NET_DOWN_LOST && a.frames == 1);
-    stop(&a);
+    stop_node(&a);
 }
 
 static void a_reset_is_a_loss(void **unused)
@@ -67,7 +67,7 @@ static void a_reset_is_a_loss(void **unused)
     hand_free(&hand);
     until(a.downs == 1);
     assert_int_equal(a.down, NET_DOWN_LOST);
-    stop(&a);
+    stop_node(&a);
 }
 
 static void a_bye_is_answered(void **unused)
@@ -83,7 +83,7 @@ static void a_bye_is_answered(void **unused)
     until(a.downs == 1);
     assert_int_equal(a.down, NET_DOWN_BYE);
     hand_free(&hand);
-    stop(&a);
+    stop_node(&a);
 }
 
 /* Says BYE and then keeps the connection: it is not waited for long. */
@@ -99,7 +99,7 @@ static void who_does_not_end_after_bye_is_cut(void **unused)
     until(a.downs == 1);
     assert_int_equal(a.down, NET_DOWN_BYE);
     hand_free(&hand);
-    stop(&a);
+    stop_node(&a);
 }
 
 /* A flipped bit in any byte of a frame ends the link, and none of it is acted upon. */
@@ -123,7 +123,7 @@ static void a_changed_frame_ends_the_link(void **unused)
         a.ups = a.downs = 0;
         hand_free(&hand);
     }
-    stop(&a);
+    stop_node(&a);
 }
 
 static void a_slow_reader_is_bounded_and_then_closed(void **unused)
@@ -159,7 +159,7 @@ static void a_slow_reader_is_bounded_and_then_closed(void **unused)
     assert_true(net_stats(a.net).links_stalled <= 1); /* the kernel may notice first */
     assert_int_equal(net_queued(a.net, nine.id), 0);
     hand_free(&hand);
-    stop(&a);
+    stop_node(&a);
 }
 
 /* ---- the other side does not answer ---------------------------------------------------------- */
@@ -179,7 +179,7 @@ static void half_open_is_given_up(void **unused)
     assert_true(a.down == NET_DOWN_UNREACHED && a.ups == 0);
     assert_int_equal(net_stats(a.net).frames_lost, 1);
     close(listener);
-    stop(&a);
+    stop_node(&a);
 }
 
 static void no_connection_in_time_is_given_up(void **unused)
@@ -206,7 +206,7 @@ static void no_connection_in_time_is_given_up(void **unused)
     for (size_t i = 0; i < countof(fillers); i++)
         close(fillers[i]);
     close(listener);
-    stop(&a);
+    stop_node(&a);
 }
 
 static void a_queue_without_a_link_is_bounded(void **unused)
@@ -228,7 +228,7 @@ static void a_queue_without_a_link_is_bounded(void **unused)
     assert_int_equal(net_stats(a.net).queued_bytes, 0);
     assert_int_equal(a.downs, 0);
     close(listener);
-    stop(&a);
+    stop_node(&a);
 }
 
 /* Ours was turned away for the sake of theirs, which never comes: then ours is tried again. */
@@ -262,7 +262,7 @@ static void turned_away_it_asks_again(void **unused)
     }
     assert_int_equal(net_stats(a.net).frames_lost, 0);
     close(listener);
-    stop(&a);
+    stop_node(&a);
 }
 
 /* ---- meetings -------------------------------------------------------------------------------- */
@@ -296,7 +296,7 @@ static void a_new_link_waits_for_the_old_ones_end(void **unused)
     until(hand_read(&third) && third.last == WIRE_HELLO);
     hand_free(&next);
     hand_free(&third);
-    stop(&a);
+    stop_node(&a);
 }
 
 static void who_lost_the_link_gets_another(void **unused)
@@ -312,7 +312,7 @@ static void who_lost_the_link_gets_another(void **unused)
     until(hand_read(&old) && old.ended);
     hand_free(&old);
     hand_free(&next);
-    stop(&a);
+    stop_node(&a);
 }
 
 /* Ours is the smaller id, so theirs is turned away; but ours comes to nothing. Then theirs it is.
@@ -342,7 +342,7 @@ static void what_waits_goes_out_on_their_link(void **unused)
     assert_true(a.downs == 0 && net_stats(a.net).frames_lost == 0);
     hand_free(&hand);
     close(silent);
-    stop(&a);
+    stop_node(&a);
 }
 
 static void too_many_links_are_told_so(void **unused)
@@ -361,8 +361,8 @@ static void too_many_links_are_told_so(void **unused)
     assert_int_equal(b.down, NET_DOWN_UNREACHED);
     assert_int_equal(net_stats(a.net).links_crowded, 1);
     hand_free(&hand);
-    stop(&a);
-    stop(&b);
+    stop_node(&a);
+    stop_node(&b);
 }
 
 static void a_link_may_be_dropped(void **unused)
@@ -378,7 +378,7 @@ static void a_link_may_be_dropped(void **unused)
     assert_int_equal(a.downs, 0);
     net_drop_link(a.net, NINE);
     hand_free(&hand);
-    stop(&a);
+    stop_node(&a);
 }
 
 static bool has_left;
@@ -406,7 +406,7 @@ static void leaving_does_not_wait_for_ever(void **unused)
     assert_true(hand.last == WIRE_BYE && hand.reason == WIRE_BYE_LEAVING);
     hand_free(&hand);
     hand_free(&stranger);
-    stop(&a);
+    stop_node(&a);
 }
 
 int main(void)

@@ -49,7 +49,7 @@ static void start_names(struct node *self)
 
 static void stop_names(struct node *self)
 {
-    stop(self);
+    stop_node(self);
     evdns_close_server_port(server);
 }
 
@@ -162,7 +162,7 @@ static void a_question_may_be_left_behind(void **unused)
     assert_int_equal(net_resolve(a.net, "192.0.2.1", 5001, on_resolved, &a, &err), 0);
     until(asked > 0 && a.resolved_times == 1);
     assert_int_equal(net_resolve(a.net, "192.0.2.1", 5001, on_resolved, &a, &err), 0);
-    stop(&a);
+    stop_node(&a);
     turn();
     assert_int_equal(a.resolved_times, 1);
     evdns_close_server_port(server);

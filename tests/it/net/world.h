@@ -223,7 +223,7 @@ static inline void start(struct node *self, uint8_t number)
     start_with(self, &config, "127.0.0.1:0");
 }
 
-static inline void stop(struct node *self)
+static inline void stop_node(struct node *self)
 {
     net_free(self->net);
     self->net = NULL;

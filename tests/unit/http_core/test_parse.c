@@ -36,7 +36,7 @@ static void understand(const char *bytes, size_t len)
 static const char *refusal_of(const char *bytes, size_t len)
 {
     understand(bytes, len);
-    char *bad = strstr(buf_str(&understood), "\nbad ");
+    char *bad = understood.data ? strstr(understood.data, "\nbad ") : NULL;
     if (!bad)
         return NULL;
     bad += 5;

@@ -335,7 +335,7 @@ static inline void start(struct swim_timing timing, uint64_t seed, uint32_t faul
     step((struct swim_event){.kind = SWIM_TICK});
 }
 
-static inline void stop(void)
+static inline void stop_solo(void)
 {
     swim_free(swim);
     swim = NULL;
@@ -366,7 +366,7 @@ static inline void given_members(uint32_t count) { given_members_timed(count, SW
 static inline int ends(void **unused)
 {
     (void)unused;
-    stop();
+    stop_solo();
     return 0;
 }
 

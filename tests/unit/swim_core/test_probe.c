@@ -40,7 +40,7 @@ static uint64_t life_of_suspect(uint32_t count, size_t accusers)
     accuse(2, 10, accusers);
     wait_ms(60000);
     uint64_t died_ms = time_of(2, SWIM_DEAD);
-    stop();
+    stop_solo();
     return died_ms == UINT64_MAX ? died_ms : died_ms - start_ms;
 }
 
@@ -206,7 +206,7 @@ static void an_unreachable_port_is_tried_by_stream_at_once(void **unused)
                                  .seq = last.seq});
         assert_int_equal(count_changes(2, SWIM_SUSPECT), is_refused);
         assert_int_equal(swim_health(swim), 0);
-        stop();
+        stop_solo();
     }
     given_members(3);
 }
@@ -315,7 +315,7 @@ static uint32_t health_after(uint32_t members, size_t nacks)
     while (count_changes(2, SWIM_SUSPECT) == 0)
         wait_ms(1);
     uint32_t health = swim_health(swim);
-    stop();
+    stop_solo();
     return health;
 }
 

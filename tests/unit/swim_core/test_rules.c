@@ -351,7 +351,7 @@ static void news_of_our_own_death_are_refuted(void **unused)
                 assert_int_equal(said[at].ver, 7);
         tell_bad(1, kinds_of_news[i], 0, 100, 6, 3); /* old by now */
         assert_int_equal(swim_stats(swim)->refutations, 1);
-        stop();
+        stop_solo();
     }
     given_members(4);
     tell_table(1, record_of(0, 100, 2), WIRE_STATE_DEAD);
@@ -500,7 +500,7 @@ static void of_two_equal_copies_one_ends(void **unused)
         }
         tell(1, (struct wire_msg){.kind = WIRE_ALIVE, .alive = copy});
         assert_int_equal(kinds[SWIM_EXIT], other == 0);
-        stop();
+        stop_solo();
     }
     given_members(3);
 }

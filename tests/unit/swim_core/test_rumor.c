@@ -43,7 +43,7 @@ static void a_rumor_is_told_as_often_as_the_mesh_is_large(void **unused)
         step((struct swim_event){.kind = SWIM_NEWS, .msg = &news});
         wait_ms(10000);
         assert_int_equal(count_eid(WIRE_WORK, 7), rows[i].times);
-        stop();
+        stop_solo();
     }
     start(SWIM_TIMING, 1, 0);
 }
@@ -69,7 +69,7 @@ static size_t least_told(uint32_t faults)
         least = count < least ? count : least;
     }
     assert_in_range(longest, 1000, WIRE_PACKET_BODY);
-    stop();
+    stop_solo();
     return least;
 }
 

@@ -214,7 +214,7 @@ static void whatever_is_said_the_table_is_in_order(void **unused)
                 forget();
         }
         assert_true(longest <= WIRE_PACKET_BODY);
-        stop();
+        stop_solo();
     }
 }
 
