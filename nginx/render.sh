@@ -14,10 +14,10 @@ die() {
     exit 1
 }
 
-# In nginx's configuration, these characters would be more than a path.
-check_path() {
-    [[ $1 == /* && $1 != *[[:space:]\;\{\}\"\'\\\$#]* ]] ||
-        die "$1: must be absolute, without spaces, quotes, braces, ; # \$ or \\"
+# quote_path PATH: as one word of nginx's configuration. A $ would begin a variable even there.
+quote_path() {
+    [[ $1 == /* && $1 != *\$* ]] || die "$1: must be absolute, and without a \$"
+    printf '"%s"' "$(sed 's/["\\]/\\&/g' <<<"$1")"
 }
 
 # print_proxy LISTEN ACCESS_LOG UPLOAD_MAX NODE…: the part for the http block.
@@ -35,6 +35,7 @@ print_proxy() {
     text=${text//@ACCESS_LOG@/"$access_log"}
     text=${text//@UPLOAD_MAX@/"$upload_max"}
     text=${text//@NODES@/"$#"}
+    text=${text//@BACKUPS@/"$(printf '    server %s backup max_fails=0;\n' "$@")"}
     printf '%s\n' "${text//@SERVERS@/"$(printf '    server %s max_fails=2 fail_timeout=5s;\n' "$@")"}"
 }
 
@@ -49,13 +50,13 @@ print_site() {
     shift 3
     [[ $name =~ ^[A-Za-z0-9.-]+$ ]] || die "$name is not a host name: write for example grader.example.edu"
     for file in "$certificate" "$key"; do
-        check_path "$file"
+        quote_path "$file" >/dev/null
         [[ -f $file ]] || die "$file: no such file"
     done
     print_proxy "$(print_listen '443 ssl')
     server_name $name;
-    ssl_certificate $certificate;
-    ssl_certificate_key $key;
+    ssl_certificate $(quote_path "$certificate");
+    ssl_certificate_key $(quote_path "$key");
     ssl_protocols TLSv1.2 TLSv1.3;" /var/log/nginx/testmesh.log "$@"
     cat <<END
 
@@ -71,8 +72,8 @@ print_whole() {
     local folder=$1 listen=$2 proxy
     shift 2
     [[ $listen == *:* ]] || listen=127.0.0.1:$listen
-    check_path "$folder"
-    proxy=$(print_proxy "    listen $listen default_server;" "$folder/access.log" "$@")
+    quote_path "$folder" >/dev/null
+    proxy=$(print_proxy "    listen $listen default_server;" "$(quote_path "$folder/access.log")" "$@")
     mkdir -p "$folder/tmp"
 
     # As root, nginx's workers take another user, if that one can reach the folder at all.
@@ -89,8 +90,8 @@ print_whole() {
     cat <<END
 $user
 worker_processes 1;
-pid $folder/nginx.pid;
-error_log $folder/error.log notice;
+pid $(quote_path "$folder/nginx.pid");
+error_log $(quote_path "$folder/error.log") notice;
 worker_rlimit_nofile 8192;
 
 events {
@@ -99,11 +100,11 @@ events {
 
 http {
 access_log off;
-client_body_temp_path $folder/tmp/body;
-proxy_temp_path       $folder/tmp/proxy;
-fastcgi_temp_path     $folder/tmp/fastcgi;
-uwsgi_temp_path       $folder/tmp/uwsgi;
-scgi_temp_path        $folder/tmp/scgi;
+client_body_temp_path $(quote_path "$folder/tmp/body");
+proxy_temp_path       $(quote_path "$folder/tmp/proxy");
+fastcgi_temp_path     $(quote_path "$folder/tmp/fastcgi");
+uwsgi_temp_path       $(quote_path "$folder/tmp/uwsgi");
+scgi_temp_path        $(quote_path "$folder/tmp/scgi");
 
 $proxy
 }

@@ -121,11 +121,18 @@ def test_nginx_takes_the_configuration(tmp_path):
     assert ok and "warn" not in said and "emerg" not in said, said
 
 
-@pytest.mark.parametrize("folder", ["relative", "/tmp/a b", "/tmp/a;b", "/tmp/$a", "/tmp/{a}"])
+@pytest.mark.parametrize("folder", ["relative", "/tmp/$a"])
 def test_a_folder_that_nginx_would_misread_is_refused(folder):
     made = subprocess.run([os.path.join(ROOT, "nginx", "render.sh"), folder, "1", "1M", "a:1"],
                           stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
     assert made.returncode == 1 and not made.stdout and b"must be absolute" in made.stderr
+
+
+@pytest.mark.parametrize("name", ["a b", "a;b", "{a}", 'a"b', "a\\nb#&", "é'"])
+def test_any_other_folder_is_used_as_it_is(tmp_path, name):
+    with Front(tmp_path / name, ["127.0.0.1:1"]):
+        assert {"access.log", "nginx.pid"} <= set(os.listdir(tmp_path / name))
+    assert os.listdir(tmp_path) == [name]
 
 
 def render_site(*words):
@@ -333,6 +340,26 @@ def test_nonsense_gets_a_problem_too(front):
 def test_a_node_s_own_refusals_are_left_alone(front):
     answer = front.get("/evaluation/12345")
     assert answer.status == 404 and answer.json()["code"] == "evaluation-not-found"
+
+
+def refuse_posts(connection):
+    status = b"503 No" if read_request(connection).startswith(b"POST") else b"200 OK"
+    connection.sendall(b"HTTP/1.1 %s\r\nContent-Length: 4\r\nConnection: close\r\n\r\nnode" % status)
+
+
+@pytest.mark.parametrize("path", ["/stress", "/attempts"])
+@pytest.mark.parametrize("live, dead", [(4, 0), (2, 0), (1, 0), (3, 1), (2, 1)])
+def test_a_refusal_of_all_nodes_takes_none_out_of_service(tmp_path, live, dead, path):
+    nodes = [Upstream(refuse_posts) for _ in range(live)]
+    try:
+        with Front(tmp_path, [node.address for node in nodes] + [f"127.0.0.1:{n}" for n in free_ports(dead)]) as front:
+            for number in range(8):
+                refusal = front.request("POST", path, b"{}", {"Idempotency-Key": str(number)})
+                assert dead or (refusal.status, refusal.body) == (503, b"node")
+                assert [front.get("/stats").status for _ in range(4)] == [200] * 4
+    finally:
+        for node in nodes:
+            node.close()
 
 
 def test_when_no_node_answers(tmp_path):
