@@ -31,6 +31,8 @@ struct cli_parts {
                          bool needs_pip, struct buf *found, struct buf *skipped);
     /* A line for each service that is installed, and for each other one; for `doctor`. */
     void (*list_services)(struct buf *found, struct buf *missing);
+    /* build_tools_check(); for `doctor`. */
+    char *(*check_build_tools)(const char *python);
     /* jail_try() and jail_put_apparmor() for this program; for `doctor`. */
     int (*try_sandbox)(const char *folder, const char *bwrap, struct buf *advice, struct err *err);
     void (*put_apparmor)(struct buf *out);

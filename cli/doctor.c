@@ -46,9 +46,8 @@ static const struct opt_row rows[] = {
     {.flag = "uv",
      .type = OPT_STRING,
      .env = "TESTMESH_UV",
-     .fallback = "uv",
      .metavar = "PATH",
-     .help = "The path of uv",
+     .help = "The path of uv; by default beside this program, or on PATH",
      .offset = offsetof(struct doctor_options, uv)},
     {.flag = "bwrap",
      .type = OPT_STRING,
@@ -125,6 +124,12 @@ static const char *python_of(const struct doctor_options *self)
     return self->python != NULL ? self->python : "python3";
 }
 
+/* Returns the uv that a node would use, owned; or NULL. */
+static char *find_uv(const struct doctor_options *self)
+{
+    return self->uv != NULL ? file_find_program(self->uv, NULL) : file_find_companion("uv");
+}
+
 static void check_python(const struct doctor_options *self, struct finding *out)
 {
     static const char script[] =
@@ -146,7 +151,7 @@ static void check_versions(const struct doctor_options *self, struct finding *ou
         return;
     }
     owned_buf skipped = BUF_INIT;
-    owned_mem char *uv = file_find_program(self->uv, NULL);
+    owned_mem char *uv = find_uv(self);
     self->parts->list_pythons(self->data != NULL ? self->data : self->parts->data_dir,
                               self->key_file, self->token_file, uv == NULL, &out->found, &skipped);
     if (out->found.len == 0) {
@@ -163,9 +168,10 @@ static void check_versions(const struct doctor_options *self, struct finding *ou
 
 static void check_installer(const struct doctor_options *self, struct finding *out)
 {
-    const char *const uv[] = {self->uv, "--version", NULL};
+    owned_mem char *program = find_uv(self);
+    const char *const uv[] = {program, "--version", NULL};
     const char *const pip[] = {python_of(self), "-m", "pip", "--version", NULL};
-    if (ask(uv, &out->found)) {
+    if (program != NULL && ask(uv, &out->found)) {
         bool is_old = uv_version_is_old(buf_str(&out->found));
         find(out, is_old ? POOR : GOOD, is_old ? UV_VERSION_WARNING : NULL);
     } else if (buf_clear(&out->found), ask(pip, &out->found)) {
@@ -175,6 +181,19 @@ static void check_installer(const struct doctor_options *self, struct finding *o
         buf_puts(&out->found, "neither uv nor pip");
         find(out, BAD, "pip install uv, or apt install python3-pip");
     }
+}
+
+static void check_compilers(const struct doctor_options *self, struct finding *out)
+{
+    owned_mem char *missing =
+        self->parts->check_build_tools ? self->parts->check_build_tools(self->python) : NULL;
+    if (missing == NULL) {
+        buf_puts(&out->found, "gcc, g++ and Python's headers");
+        return;
+    }
+    buf_puts(&out->found, "this machine lacks ");
+    text_safe(missing, 600, &out->found);
+    find(out, POOR, "optional: C extensions and packages without a wheel need them");
 }
 
 static void check_services(const struct doctor_options *self, struct finding *out)
@@ -301,6 +320,7 @@ static const struct check checks[] = {
     {"python", check_python},
     {"versions", check_versions},
     {"installer", check_installer},
+    {"compilers", check_compilers},
     {"services", check_services},
     {"bubblewrap", check_bwrap},
     {"sandbox", check_sandbox},

@@ -12,6 +12,7 @@
 #include "runner/cache/cache_share.h"
 #include "runner/child/forkserver.h"
 #include "runner/env/describe.h"
+#include "runner/env/build_tools.h"
 #include "runner/env/env.h"
 #include "runner/env/python_installed.h"
 #include "runner/git/fetch.h"
@@ -102,6 +103,7 @@ int main(int argc, char **argv)
         .verify = verify_folder,
         .list_pythons = python_list_installed,
         .list_services = service_list_installed,
+        .check_build_tools = build_tools_check,
         .try_sandbox = try_sandbox,
         .put_apparmor = put_apparmor,
         .node = &node_option_table,

@@ -88,7 +88,7 @@ static const struct opt_row rows[] = {
      .help = "Python interpreter for projects; by default python3 from PATH, and the other versions "
              "that are installed"},
     {ROW("uv", "UV", OPT_STRING, uv), .metavar = "PATH",
-     .help = "Path of uv; by default uv from PATH, or pip if there is none"},
+     .help = "Path of uv; by default uv beside this program or on PATH, or pip if there is none"},
     {ROW("services", "SERVICES", OPT_STRING, services), .metavar = "NAMES",
      .help = "Servers that tests may use, such as postgresql,redis, or none; by default all that "
              "are installed"},

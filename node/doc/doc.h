@@ -182,6 +182,9 @@ struct doc_req {
     uint64_t created_ms; /* wall clock of the accepting node */
     uint64_t order_ms;   /* replaces `created_ms` in the order of lists; or 0. Needs `is_lasting` */
     bool is_lasting;     /* its leader commits with `doc_seal.state`, and never with `com` */
+    /* The protocol version that all live nodes had when it was accepted, which decides the keys
+     * that its document may get; 0 before DOC_VERSION_TOOLS. */
+    uint32_t version;
     enum doc_kind kind;
     const char *name; /* given by the user, or the file's name */
     struct doc_options options;
@@ -302,6 +305,9 @@ struct doc_plan {
     /* A sign that the instructor's files were written for another place, and its remedy
      * (runner/intake/misplaced.h); or NULL. Both need `doc_grading.has_evidence`. */
     const char *misplaced, *remedy;
+    /* A build has failed on a node without compilers or headers, so failed tests give no mark: the
+     * message; or NULL. Needs DOC_VERSION_TOOLS in `doc_req.version`. */
+    const char *lacks_tools;
     const struct doc_module *modules; /* in the order of pytest */
     const struct slices *slices; /* of each (parts.h); NULL: no file is divided. Needs `doc_req.rules` */
     size_t module_count;
@@ -605,7 +611,7 @@ void delta_each_blob(const struct delta *self, doc_blob_fn *fn, void *arg);
  * a key that only such documents have: then who may know it never changes. Those with facts have no
  * request, and are new as a whole. */
 
-#define DOC_VERSION        6 /* the newest that this release knows: WIRE_VERSION_MAX */
+#define DOC_VERSION        7 /* the newest that this release knows: WIRE_VERSION_MAX */
 #define DOC_VERSION_SEARCH 3 /* the first that knows searches */
 #define DOC_VERSION_FACTS  3 /* and facts */
 #define DOC_VERSION_RERUN  3 /* the first that knows who asked, and what was run again */
@@ -620,6 +626,7 @@ void delta_each_blob(const struct delta *self, doc_blob_fn *fn, void *arg);
 #define DOC_VERSION_ATTEMPTS 5 /* and attempt rules 2, `closes` and discarded attempts */
 #define DOC_VERSION_LASTING 6 /* the first that knows `is_lasting` and `order_ms` */
 #define DOC_VERSION_BUILDS  6 /* and DOC_RULES_BUILDS */
+#define DOC_VERSION_TOOLS   7 /* the first that knows `doc_req.version` and `doc_plan.lacks_tools` */
 
 /* The values of `doc_req.rules`. Each includes the one before. */
 #define DOC_RULES         1

@@ -214,6 +214,7 @@ static const struct field doc_plan_rows[] = {
     {"replaced", FIELD_WORDS(replaced)},
     {"misplaced", FIELD_TEXT(misplaced, DOC_TEXT_MAX)},
     {"remedy", FIELD_TEXT(remedy, DOC_TEXT_MAX)},
+    {"lacks_tools", FIELD_TEXT(lacks_tools, DOC_TEXT_MAX)},
     {FIELD_CUSTOM(.write = write_modules, .read = read_modules, .copy = copy_modules)},
 };
 FIELD_TABLE(doc_plan, .after_read = check_plan, .after_copy = finish_plan);

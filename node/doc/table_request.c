@@ -176,6 +176,7 @@ static const struct field doc_req_rows[] = {
     {FIELD_INLINE(user, doc_user)},
     {"rules", FIELD_UINT(rules, UINT32_MAX)},
     {"lasting", FIELD_BOOL(is_lasting)},
+    {"version", FIELD_UINT(version, DOC_VERSION)},
     {"order_ms", FIELD_UINT(order_ms, ID_EVAL_MAX)},
     {"env", FIELD_WORDS(env)},
     {"given_variables", FIELD_WORDS(given_variables)},

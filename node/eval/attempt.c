@@ -5,6 +5,7 @@
 #include "node/eval/divide.h"
 #include "node/score/lacking.h"
 #include "node/score/skips.h"
+#include "node/score/summary.h"
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
@@ -185,6 +186,20 @@ static char *add_disturbance(const struct attempt *attempt, const struct doc_req
     return why;
 }
 
+/* After a build that lacked its tools, a test may fail only because of that. A skipped test costs
+ * points too if it is the instructor's, or if no test has passed. */
+static void excuse_missing_tools(const struct doc_req *req, const struct doc_plan *plan,
+                                 struct doc_rec *rec)
+{
+    bool is_given = req->grading && req->grading->module_count > 0;
+    bool costs_points = summary_is_bad(rec->outcome) || rec->outcome == OUTCOME_SKIPPED ||
+                        (is_given && rec->tally.skipped > 0);
+    if (plan->lacks_tools && costs_points) {
+        rec->blame = BLAME_CLUSTER;
+        rec->message = plan->lacks_tools;
+    }
+}
+
 /* The record borrows from `functions`, which is filled. */
 static struct doc_rec judge(const struct attempt *attempt, const struct doc_plan *plan,
                             const struct job_result *result, struct functions *functions)
@@ -359,6 +374,7 @@ void attempt_over(struct attempt *attempt, struct job_result *result)
         if (doc_installs_as_author(doc->req) && result->verdict.notes[0])
             rec.notes = result->verdict.notes;
         owned_mem char *why = add_disturbance(attempt, doc->req, result, &rec);
+        excuse_missing_tools(doc->req, plan, &rec);
         if (doc->req->grading && doc->req->grading->seed)
             add_details(&functions, result, doc->req, plan->modules[work->m].path, &rec);
         attempt_end(attempt, WORK_DONE, BLAME_NONE,

@@ -235,6 +235,12 @@ static void add_recipe(const struct project *project, const struct prepared *pre
     keep_log(project->owner->config.store, &ini, &plan->recipe.ini);
 }
 
+static const char *find_lack_of_tools(const struct project *project)
+{
+    const char *of_own = project->own ? project->own->lacks_tools : NULL;
+    return of_own ? of_own : project->prepared->lacks_tools;
+}
+
 /* `prepared`: the one that failed, else the project's first. */
 static void tell_plan(struct project *project, const struct prepared *prepared, enum work_end end,
                       enum blame blame)
@@ -259,6 +265,7 @@ static void tell_plan(struct project *project, const struct prepared *prepared, 
                             .recipe = {.choices = prepare_choices(prepared),
                                        .is_built = prepare_is_built(prepared),
                                        .compared = prepared->compared.data},
+                            .lacks_tools = find_lack_of_tools(project),
                             .modules = modules,
                             .module_count = module_count};
     if (grading_of(project) && grading_of(project)->has_evidence) {

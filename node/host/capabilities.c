@@ -8,7 +8,6 @@
 
 #include <stdlib.h>
 #include <sys/statvfs.h>
-#include <unistd.h>
 
 static uint8_t get_architecture(void)
 {
@@ -59,11 +58,9 @@ struct wire_caps host_own_caps(const struct host *self)
         caps.python = i == 0 ? minor : caps.python;
     }
     const struct language *languages = language_all(&count);
-    for (size_t i = 0; i < count; i++) {
-        owned_mem char *compiler = language_compiler(&languages[i]);
-        if (compiler && access(compiler, X_OK) == 0)
+    for (size_t i = 0; i < count; i++)
+        if (language_is_installed(&languages[i]))
             caps.compilers |= 1u << i;
-    }
     return caps;
 }
 

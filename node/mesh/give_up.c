@@ -32,6 +32,8 @@ static const char *why_unmet(struct mesh *self, const struct doc *doc, uint32_t 
     }
     if (has_sick)
         return "every node that could run the project has failed its self-check (see their logs)";
+    if (needs.services & SERVICE_BUILD_TOOLS) /* the last failure names them */
+        return NULL;
     owned_mem char *names = service_name_set(needs.services);
     owned_mem char *why =
         mem_printf("the project runs on Python 3.%u%s%s, and no node has had %s for %d s", minor,

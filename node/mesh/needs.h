@@ -4,7 +4,8 @@
  * A request lists the versions and services that the mesh had when it was accepted. Every node
  * chooses from this list by the same rule while it prepares the project, whatever it has installed.
  * A node that lacks a chosen item fails, and reports the choice with its failure. Once the
- * project's plan is stored in the document, the choice in it is final. */
+ * project's plan is stored in the document, the choice in it is final. A build that fails on a node
+ * without compilers or headers adds SERVICE_BUILD_TOOLS in the same way. */
 #ifndef NODE_MESH_NEEDS_H
 #define NODE_MESH_NEEDS_H
 

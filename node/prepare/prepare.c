@@ -19,6 +19,7 @@
 #include "proto/base/file.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
+#include "runner/services/services.h"
 
 #include <assert.h>
 #include <event2/event.h>
@@ -139,12 +140,29 @@ static void close_item(struct prepare_work *work)
 
 /* ---- how a half ends ------------------------------------------------------------------------- */
 
+/* After a build has failed for which this node lacks the tools: leaves the project to a node that
+ * has them (node/mesh/needs.h). If there is none, the tests run, but no failure is the project's. */
+static void blame_missing_tools(struct prepare_work *work)
+{
+    struct prepared *self = &work->self;
+    uint32_t tools_of_mesh = work->req->services & SERVICE_BUILD_TOOLS;
+    bool has_failed = self->setup.outcome != OUTCOME_NONE;
+    if (has_failed && self->setup.blame != BLAME_PROJECT)
+        return;
+    if (has_failed || tools_of_mesh || work->was_planned_with_tools)
+        self->setup = (struct doc_setup){
+            .outcome = OUTCOME_SETUP_FAILED, .blame = BLAME_CLUSTER, .message = self->lacks_tools};
+    self->services |= tools_of_mesh;
+}
+
 /* The caller's `done` may free `work`. A plan or a failure that was derived from damaged files says
  * nothing about the project; the leader repeats a cancelled preparation. */
 static void end_half(struct prepare_work *work)
 {
     assert(work->state == PREPARE_RUNNING || work->state == PREPARE_CANCELLING);
     assert(!operation_is_pending(&work->operation) && !work->is_waiting);
+    if (work->self.lacks_tools)
+        blame_missing_tools(work);
     if (prepare_is_damaged(&work->self))
         work->self.setup = (struct doc_setup){.outcome = OUTCOME_CANCELLED};
     work->state = PREPARE_IDLE;
@@ -334,6 +352,7 @@ static void keep_request(struct prepare_work *work, const struct prepare_spec *s
     if (spec->req)
         req = (struct doc_req){.options = spec->req->options,
                                .kind = spec->req->kind,
+                               .version = spec->req->version,
                                .rules = spec->req->rules,
                                .services = spec->req->services,
                                .given_services = spec->req->given_services,
@@ -362,6 +381,7 @@ static void keep_request(struct prepare_work *work, const struct prepare_spec *s
         work->plan.unanswered =
             arena_text(work->arena, spec->plan->recipe.choices.unanswered, DOC_TEXT_MAX);
     }
+    work->was_planned_with_tools = spec->plan && !spec->plan->lacks_tools;
     work->has_given_tests = spec->req && spec->req->grading && spec->req->grading->module_count > 0;
     work->has_real_runners = spec->req && doc_has_real_runners(spec->req->grading);
     work->is_as_author = spec->req && doc_installs_as_author(spec->req);
@@ -451,6 +471,7 @@ bool prepare_fits_plan(const struct prepared *self, const struct doc_plan *plan)
             doc_choice_is_equal(plan->recipe.choices.tox, self->recipe.tox) &&
             doc_choice_is_equal(plan->recipe.choices.as_of, self->recipe.packages.as_of) &&
             plan->recipe.is_built == prepare_is_built(self) &&
+            (plan->lacks_tools || !self->lacks_tools) &&
             answers_agree(&self->work->answers, plan->recipe.choices.unanswered) &&
             strcmp(plan->left_out ? plan->left_out : "", self->env->missing) == 0);
 }
@@ -498,6 +519,7 @@ void prepare_free(struct prepared *self_owned)
     prepare_give_slot_back(work);
     forget_results(work);
     units_release(work);
+    free(work->self.lacks_tools);
     free(work->project);
     free(work->bundle_path);
     free(work->overlay_path);

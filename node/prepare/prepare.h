@@ -78,7 +78,7 @@ bool prepare_host_check(struct prepare_host *self, const struct hash *tree, cach
 /* As env_store_pythons(). */
 const struct python *prepare_host_pythons(const struct prepare_host *self, size_t *count);
 
-/* As `prepare_config.services`. */
+/* Returns `prepare_config.services`, with SERVICE_BUILD_TOOLS if this node has those. */
 uint32_t prepare_host_services(const struct prepare_host *self);
 
 /* The interpreter without packages, whose server runs what belongs to no project. Borrowed. */
@@ -136,6 +136,7 @@ struct prepared {
     char *misplaced, *remedy;  /* as in struct doc_plan */
     struct opt_list placed;    /* notes about files that are taken for others (placement.h) */
     char *lost_tests;          /* its folder of tests, if the instructor's replaced it; or NULL */
+    char *lacks_tools;         /* as in struct doc_plan; it outlasts a restart */
     struct prepare_work *work; /* private */
 };
 

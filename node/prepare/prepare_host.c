@@ -6,6 +6,8 @@
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
 #include "proto/base/rand.h"
+#include "runner/env/build_tools.h"
+#include "runner/services/services.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -29,7 +31,13 @@ static void set_bare_environment(struct prepare_host *self)
                                           .bind_count = python->bind_count};
 }
 
-uint32_t prepare_host_services(const struct prepare_host *self) { return self->config.services; }
+uint32_t prepare_host_services(const struct prepare_host *self)
+{
+    size_t count;
+    const struct python *pythons = prepare_host_pythons(self, &count);
+    owned_mem char *missing_tools = build_tools_find_missing(pythons, count);
+    return self->config.services | (missing_tools ? 0 : SERVICE_BUILD_TOOLS);
+}
 
 const struct python *prepare_host_pythons(const struct prepare_host *self, size_t *count)
 {

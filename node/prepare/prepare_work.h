@@ -96,6 +96,7 @@ struct prepare_work {
     bool is_as_author;     /* doc_installs_as_author() */
     const char *tags;      /* as in struct doc_project; in `arena` */
     bool is_search;
+    bool was_planned_with_tools; /* it has a plan, and that has no `lacks_tools` */
     const char *placement; /* the rules of placement.h; or NULL */
     char *unit;            /* DIR/<unit> */
     char *src;

@@ -13,6 +13,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/rand.h"
 #include "runner/cache/cache_manifest.h"
+#include "runner/env/build_tools.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -62,6 +63,19 @@ void stage_note(struct prepare_work *work, char *text_owned)
     describe->notes =
         mem_resize(describe->notes, describe->note_count + 1, sizeof *describe->notes);
     describe->notes[describe->note_count++] = text_owned;
+}
+
+void stage_note_failed_build(struct prepare_work *work, const char *python)
+{
+    size_t count;
+    const struct python *all = prepare_host_pythons(work->host, &count);
+    owned_mem char *missing = build_tools_find_missing(python_find(all, count, python), 1);
+    if (!missing)
+        return;
+    owned_mem char *message = mem_printf("a build failed, and the node lacks %s", missing);
+    stage_note(work, mem_strdup(message));
+    if (work->req->version >= DOC_VERSION_TOOLS && !work->self.lacks_tools)
+        work->self.lacks_tools = steal_ptr(&message);
 }
 
 void stage_set_modules(struct prepare_work *work, char *const *paths, const uint64_t *sizes,

@@ -60,6 +60,11 @@ enum stage_result stage_fail_modules(struct prepare_work *work, enum blame blame
 /* Adds a note for the user, unless it is there already. */
 void stage_note(struct prepare_work *work, char *text_owned);
 
+/* Called after a build for this Python has failed; NULL is the first. If this node lacks a
+ * compiler or the headers, the failure may not be the project's, and the driver decides what
+ * follows at the end of the half. */
+void stage_note_failed_build(struct prepare_work *work, const char *python);
+
 /* Replaces the project's list of test modules. Copies `paths`. `sizes` are in bytes, and may be
  * NULL. */
 void stage_set_modules(struct prepare_work *work, char *const *paths, const uint64_t *sizes,

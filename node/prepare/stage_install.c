@@ -9,6 +9,7 @@
 #include "node/prepare/stage.h"
 
 #include "proto/base/mem.h"
+#include "runner/env/transcript.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -104,6 +105,8 @@ static enum stage_result finish_packages(struct prepare_work *work, const struct
     if (end->env)
         return STAGE_DONE;
     buf_puts(&work->self.setup_log, failure->log ? failure->log : "");
+    if (strcmp(failure->reason, ENV_FAILED_BUILD) == 0)
+        stage_note_failed_build(work, work->python);
     return fail(work, failure->blame, failure->message);
 }
 
@@ -136,6 +139,16 @@ static enum stage_result start_build(struct prepare_work *work)
     return STAGE_PENDING;
 }
 
+/* A backend's own error often names only the command that has failed. */
+static enum stage_result fail_build(struct prepare_work *work, const struct job_result *result,
+                                    const char *error)
+{
+    owned_mem char *cause = transcript_find_compiler_error(buf_str(&result->output.kept));
+    owned_mem char *both = cause ? mem_printf("%.300s; %s", cause, error) : NULL;
+    stage_note_failed_build(work, work->python);
+    return fail(work, BLAME_PROJECT, both ? both : error);
+}
+
 /* A backend may ask for more packages once, when it has seen the project. */
 static enum stage_result take_report(struct prepare_work *work, const struct job_result *result)
 {
@@ -148,8 +161,7 @@ static enum stage_result take_report(struct prepare_work *work, const struct job
     if (more)
         return ask_for_build_env(work, more);
     if (json_in_int(report, "installed", 0) <= 0)
-        return fail(work, BLAME_PROJECT,
-                    json_in_str(report, "error", "its build returned nothing"));
+        return fail_build(work, result, json_in_str(report, "error", "its build returned nothing"));
     if (stage_keep_output(work, &err))
         return fail(work, BLAME_CLUSTER, err.text);
     work->is_installed = true;

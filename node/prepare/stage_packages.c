@@ -82,6 +82,12 @@ static enum stage_result end_trial(struct prepare_work *work, const char *why)
     return result == STAGE_FAILED ? STAGE_REJECTED : result;
 }
 
+/* Returns the Python of the current attempt. */
+static const char *get_python(const struct prepare_work *work)
+{
+    return work->order.attempt > 0 ? work->other_python : work->python;
+}
+
 static enum stage_result start(struct prepare_work *work)
 {
     const struct recipe_packages *packages = &work->self.recipe.packages;
@@ -106,8 +112,7 @@ static enum stage_result start(struct prepare_work *work)
                                   .overrides = list->overrides,
                                   .is_resolved = list->is_resolved,
                                   .mirror = list->mirror,
-                                  .python =
-                                      position->attempt > 0 ? work->other_python : work->python,
+                                  .python = get_python(work),
                                   .name = work->project,
                                   .versions = packages->versions,
                                   .is_strict = packages->is_strict || is_trial(work),
@@ -180,6 +185,8 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
     const struct env *env = end->env;
     const struct env_failure *failure = end->env_failure;
     bool lacks_packages = env ? *env->left_out != '\0' : failure->blame == BLAME_PROJECT;
+    if (env ? env->has_failed_build : strcmp(failure->reason, ENV_FAILED_BUILD) == 0)
+        stage_note_failed_build(work, get_python(work));
     if (!env && lacks_packages && is_trial(work))
         return end_trial(work, failure->message);
     if (work->order.attempt > 0) {

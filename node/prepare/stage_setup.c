@@ -148,8 +148,10 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
     owned_json *report = stage_read_report(job);
     const char *error = json_in_str(report, "error", NULL);
     const char *fault = json_in_str(report, "fault", report ? NULL : "the set-up gave no response");
-    if (error)
+    if (error) {
+        stage_note_failed_build(work, work->python); /* such as `make` */
         return fail_setup(work, error, &job->output.kept);
+    }
     if (fault)
         return stage_fail_modules(work, BLAME_CLUSTER, fault);
     return work->base.src ? link_unchanged_files(work) : keep_tree(work);

@@ -388,6 +388,8 @@ static void fill_project(struct summary *self, const struct doc *doc, uint32_t p
     for (size_t i = 0; i < project->module_count; i++)
         summary_count_module(project, &self->modules[project->first_module + i], self->scale);
     end_project(project, doc, &from, plan, awaits_second(self, project));
+    if (plan && !project->has_nota && !project->message)
+        project->message = plan->lacks_tools;
     check_lacks(project, from.lacks, doc->req->options.has_strict_verdicts);
     as_of_fill(project, &self->modules[project->first_module], doc);
     project->marks = summary_marks_of(&project->tally, self->scale);

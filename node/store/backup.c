@@ -24,7 +24,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define FORMAT        3 /* Format 1 has documents up to version 4, and format 2 up to version 5. */
+#define FORMAT        4 /* Format N has documents up to version N + 3. */
 #define NODE_FILE_MAX 65536
 
 struct copy {

@@ -100,7 +100,7 @@ static int check_compilers(const struct stress_request *request, struct err *err
     for (size_t i = 0; i < SEARCH_PROGRAMS; i++) {
         const struct language *language = request->programs[i].language;
         owned_mem char *compiler = language ? language_compiler(language) : NULL;
-        if (compiler && !file_exists(compiler))
+        if (compiler && !language_is_installed(language))
             return err_refuse(err, ERR_UNAVAILABLE, "no-compiler",
                               "%s: this node has no compiler for %s (%s)", search_programs[i],
                               language->name, compiler);

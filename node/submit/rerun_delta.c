@@ -240,7 +240,8 @@ static void keep_results(const struct rerun *self, uint32_t p, const struct doc_
 }
 
 /* Copies the reusable results of project `p` to `out`, with its plan. If all modules run again, the
- * plan is dropped, so that the project is prepared again. */
+ * plan is dropped, so that the project is prepared again. The same holds after a build that lacked
+ * its tools, which may be installed by now. */
 static void keep_plan_and_results(const struct rerun *self, uint32_t p, struct doc_plan *plans,
                                   struct doc_rec *recs, struct delta *out)
 {
@@ -250,7 +251,7 @@ static void keep_plan_and_results(const struct rerun *self, uint32_t p, struct d
     /* A control project runs again only if its setup failed. */
     bool wanted =
         p < self->count ? is_wanted(self, entry) : plan && plan->setup.outcome != OUTCOME_NONE;
-    if (!plan || self->request->options || entry->is_changed ||
+    if (!plan || plan->lacks_tools || self->request->options || entry->is_changed ||
         (wanted && (!self->request->is_failed || plan->fault.text)))
         return;
     size_t before = out->res_count;

@@ -8,7 +8,7 @@
 
 bool rerun_can_keep(const struct doc_plan *plan)
 {
-    return plan && plan->recipe.line && plan->python && !plan->left_out &&
+    return plan && plan->recipe.line && plan->python && !plan->left_out && !plan->lacks_tools &&
            plan->setup.outcome == OUTCOME_NONE && doc_hash_is_set(&plan->setup.log);
 }
 

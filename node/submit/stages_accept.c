@@ -197,6 +197,7 @@ static int announce_evaluation(struct submit *self, const struct submit_facts *f
     self->outcome.id = self->input.key ? id_of_key(self) : facts->free_id;
     self->announced_req = *self->delta.req;
     self->announced_req.secret = self->sealed;
+    self->announced_req.version = facts->version >= DOC_VERSION_TOOLS ? facts->version : 0;
     choose_order(self, facts);
     self->announced_req.order_ms = place_in_lists(&self->announced_req, facts);
     self->announced = self->delta;

@@ -157,6 +157,15 @@ static char *plain_path(const char *path)
     return path[0] == '/' && !strstr(path, "/../") ? mem_strdup(path) : realpath(path, NULL);
 }
 
+char *file_find_companion(const char *name)
+{
+    owned_mem char *folder = realpath("/proc/self/exe", NULL);
+    if (folder)
+        *strrchr(folder, '/') = '\0';
+    char *beside = folder ? file_find_program(name, folder) : NULL;
+    return beside ? beside : file_find_program(name, NULL);
+}
+
 char *file_find_program(const char *name, const char *path)
 {
     if (strchr(name, '/'))

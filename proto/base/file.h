@@ -41,4 +41,7 @@ bool file_exists(const char *path);
 /* Finds a program on a PATH-like list (NULL: the process's). Returns owned, NULL when absent. */
 char *file_find_program(const char *name, const char *path);
 
+/* Likewise, but looks beside the running program first, and then on the process's PATH. */
+char *file_find_companion(const char *name);
+
 #endif

@@ -37,6 +37,7 @@ function(bundle_library module package)
         list(APPEND bundle_commands COMMAND ${CMAKE_COMMAND} -E make_directory ${staged}/${module}/${part}
                                     COMMAND ${CMAKE_COMMAND} -E copy ${files} ${staged}/${module}/${part})
     endforeach()
+    set(bundled_folders ${bundled_folders} ${folder} PARENT_SCOPE)
     set(bundled_files ${bundled_files} PARENT_SCOPE)
     set(bundle_commands ${bundle_commands} PARENT_SCOPE)
 endfunction()
@@ -49,15 +50,14 @@ file(GLOB modules CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/runner/describe/*.py)
 file(GLOB formats CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/runner/formats/*.py)
 set(grades ${PROJECT_SOURCE_DIR}/runner/harness/grades.py) # formats need it without the harness, too
 set(own_plugins ${PROJECT_SOURCE_DIR}/runner/harness/own_plugins.py) # likewise
+set(older_pythons ${PROJECT_SOURCE_DIR}/cmake/older_pythons.py)
 add_custom_command(OUTPUT ${describe_zip}
     COMMAND ${CMAKE_COMMAND} -E rm -rf ${staged}
     ${bundle_commands}
     # Empty, so that poetry-core uses the one `packaging`, and an installed Poetry cannot take its place.
     COMMAND ${CMAKE_COMMAND} -E touch ${staged}/poetry/__init__.py ${staged}/poetry/core/__init__.py
             ${staged}/poetry/core/constraints/__init__.py
-    # Debian 13's poetry-core 2.1 needs Python 3.9 only for a decorator and a type alias.
-    COMMAND find ${staged}/poetry -name *.py -exec sed -i -e "s/@functools.cache$/@functools.lru_cache(maxsize=None)/"
-            -e "s/^LocalSegmentType = .*/LocalSegmentType = object/" {} +
+    COMMAND python3 ${older_pythons} ${staged} ${bundled_folders}
     COMMAND ${CMAKE_COMMAND} -E copy ${modules} ${staged}
     COMMAND ${CMAKE_COMMAND} -E make_directory ${staged}/testmesh_formats
     COMMAND ${CMAKE_COMMAND} -E copy ${formats} ${staged}/testmesh_formats
@@ -67,14 +67,14 @@ add_custom_command(OUTPUT ${describe_zip}
     COMMAND python3 -m compileall -q -b --invalidation-mode unchecked-hash -s ${staged} -p describe.zip ${staged}
     COMMAND ${CMAKE_COMMAND} -E chdir ${staged} ${CMAKE_COMMAND} -E tar cf ${describe_zip} --format=zip
             --mtime=2000-01-01 .
-    DEPENDS ${modules} ${formats} ${grades} ${own_plugins} ${bundled_files} VERBATIM)
+    DEPENDS ${modules} ${formats} ${grades} ${own_plugins} ${bundled_files} ${older_pythons} VERBATIM)
 add_custom_target(describe_zip DEPENDS ${describe_zip})
 testmesh_embed(env_core describe_zip ${describe_zip})
 add_dependencies(env_core describe_zip)
 
 # The edge: interpreters, builds in their jails, and the store of what was built.
-testmesh_room(env SOURCES env.c env_store.c env_disk.c env_same.c build.c build_command.c build_egress.c build_sift.c build_step.c build_watch.c python.c python_installed.c probe.c helper.c
-    pyc.c lend.c size.c packages.c parcel.c env_peers.c env_restrictions.c env_check.c USES env_core cache egress intake jail)
+testmesh_room(env SOURCES env.c env_store.c env_disk.c env_same.c build.c build_command.c build_egress.c build_sift.c build_step.c build_tools.c build_watch.c python.c python_installed.c probe.c helper.c
+    pyc.c lend.c size.c packages.c parcel.c env_peers.c env_restrictions.c env_check.c USES env_core cache egress intake jail languages)
 testmesh_embed(env pyc_py pyc.py)
 testmesh_embed(env plugins_py plugins.py)
 testmesh_embed(env pip_hook_py pip_hook.py)

@@ -192,6 +192,11 @@ static void sift(struct build *self, const char *output)
         next(self, BUILD_SIFT);
 }
 
+static void note_failed_build(struct build *self, const struct diagnosis *blame)
+{
+    self->result.omitted.has_failed_build |= strcmp(blame->reason, ENV_FAILED_BUILD) == 0;
+}
+
 static void fail_by_words(struct build *self, const char *output)
 {
     owned_buf words = BUF_INIT;
@@ -215,6 +220,7 @@ static void fail_by_words(struct build *self, const char *output)
         return;
     }
     if (build_may_sift(self, &blame)) {
+        note_failed_build(self, &blame);
         sift(self, output);
         return;
     }
@@ -390,6 +396,7 @@ static void take_sift(struct build *self, const struct buf *text, const char *ou
         fail_or_repeat(self, &blame);
         return;
     }
+    note_failed_build(self, &blame);
     buf_clear(&self->message);
     owned_buf pins = BUF_INIT;
     if (build_sift_take(self, text, &pins, &err) != 0)

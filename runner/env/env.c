@@ -4,6 +4,7 @@
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
 #include "runner/env/blame.h"
+#include "runner/env/build_tools.h"
 #include "runner/env/env_inner.h"
 #include "runner/env/indexes.h"
 #include "runner/env/list_policy.h"
@@ -282,6 +283,10 @@ static void make_key(const struct env_store *self, const struct wish *wanted,
         buf_printf(&text, "leave out:\n%s", wanted->leave_out);
     if (wanted->as_of != NULL)
         buf_printf(&text, "as of %s\n", wanted->as_of);
+    /* Once the tools are installed, a build that failed without them is tried again. */
+    owned_mem char *missing_tools = build_tools_find_missing(python, 1);
+    if (missing_tools != NULL)
+        buf_printf(&text, "without %s\n", missing_tools);
     struct hash hash = hash_of(text.data, text.len);
     hash_hex(&hash, hex);
 }

@@ -89,7 +89,9 @@
 #define ENV_LOG_BYTES ((size_t)64 << 10)
 #define ENV_MISSING_MAX ((size_t)64 << 10)
 
-#define ENV_NO_DATES "no-dates" /* a reason in struct env_failure */
+/* Reasons in struct env_failure. */
+#define ENV_NO_DATES     "no-dates"
+#define ENV_FAILED_BUILD "package-build"
 
 struct egress;
 struct opt_list;
@@ -125,7 +127,7 @@ struct env_config {
      * are added behind python3 (python_installed.h). */
     const struct python_private *private_paths;
     enum env_installer installer;
-    const char *uv;              /* the program; NULL: uv on PATH */
+    const char *uv;              /* the program; NULL: uv beside this one, or on PATH */
     const char *const *settings; /* the node's environment; NULL: environ. Only the names in
                                     settings.h are ever taken from it */
     const char *self;            /* this program, absolute, for `--helper` */
@@ -179,6 +181,7 @@ struct env {
      * defines them, at most ENV_MISSING_MAX bytes; "" for a complete environment */
     const char *missing;
     bool has_missing_from_index; /* the index lacks one of them: no failed build, no conflict */
+    bool has_failed_build;       /* a package was left out or replaced after its build had failed */
     uint64_t bytes;
     bool hit; /* existed when it was asked for */
     bool is_damaged; /* becomes true when a check finds damage; ask for the environment again */

@@ -79,6 +79,7 @@ void env_entry_fill(struct env_store *self, struct entry *entry, const struct py
         .left_out = buf_str(&entry->omitted.notes),
         .missing = buf_str(&entry->omitted.lines),
         .has_missing_from_index = entry->omitted.is_from_index,
+        .has_failed_build = entry->omitted.has_failed_build,
         .bytes = home->bytes,
     };
     entry->env.binds[entry->env.bind_count++] = (struct env_bind){home->dir, root};

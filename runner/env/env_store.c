@@ -77,7 +77,7 @@ static void add_warning(struct env_store *self, const char *text)
 static int find_installer(struct env_store *self, const struct env_config *config, struct err *err)
 {
     if (config->installer != ENV_INSTALLER_PIP) {
-        self->uv = file_find_program(config->uv != NULL ? config->uv : "uv", NULL);
+        self->uv = config->uv != NULL ? file_find_program(config->uv, NULL) : file_find_companion("uv");
         const char *const argv[] = {self->uv, "--version", NULL};
         self->installer = self->uv != NULL ? ask_version(argv, err) : NULL;
         if (self->installer != NULL && uv_version_is_old(self->installer))

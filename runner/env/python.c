@@ -28,6 +28,7 @@ static const char question[] =
     "    'implementation': sys.implementation.name, 'version': '%d.%d.%d' % sys.version_info[:3],\n"
     "    'abi': sysconfig.get_config_var('SOABI') or sys.implementation.cache_tag or '',\n"
     "    'platform': sysconfig.get_platform(), 'tag': sys.implementation.cache_tag or '',\n"
+    "    'header': sysconfig.get_path('include', 'posix_prefix') + '/Python.h',\n"
     "    'flags': getattr(sys, 'abiflags', ''), 'lacks': lacks}\n"
     "print('{%s}' % ','.join(quote(key) + ':' + quote(facts[key]) for key in facts))\n";
 
@@ -84,6 +85,7 @@ static int take_answer(struct python *self, const json_t *answer, struct err *er
     self->abi = mem_strdup(json_in_str(answer, "abi", ""));
     self->platform = mem_strdup(json_in_str(answer, "platform", ""));
     self->tag = mem_strdup(json_in_str(answer, "tag", ""));
+    self->header = mem_strdup(json_in_str(answer, "header", ""));
     if (self->executable[0] != '/' || self->base_prefix[0] != '/' || *self->version == '\0')
         return err_set(err, ERR_INTERNAL, "%s does not report the path of its executable",
                        self->asked);
@@ -218,6 +220,7 @@ void python_fini(struct python *self)
     free(self->abi);
     free(self->platform);
     free(self->tag);
+    free(self->header);
     for (size_t i = 0; i < self->bind_count; i++)
         free(self->binds[i]);
     *self = (struct python){.bind_count = 0};

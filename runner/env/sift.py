@@ -123,11 +123,12 @@ def without_log(error: str) -> str:
 
 
 def script_reason(block: str) -> str:
-    """The last line that names an error, or else the last line."""
+    """The first error of a compiler, else the last line that names an error, else the last line."""
     lines = [line for line in map(str.strip, block.split("\n"))
              if line not in ("", "[stdout]", "[stderr]", "[end of output]")]
     errors = [line for line in lines if re.match(r"(?i)(?!error: command ).*(error|exception): ", line)]
-    return textwrap.shorten((errors or lines or [""])[-1], REASON_MAX)
+    of_compiler = [line for line in lines if re.search(r":\d+: error: |: fatal error: |ld: cannot find ", line)]
+    return textwrap.shorten((of_compiler[:1] or errors or lines or [""])[-1], REASON_MAX)
 
 
 def without_scripts(error: str) -> Tuple[str, Dict[str, str]]:

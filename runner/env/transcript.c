@@ -68,6 +68,11 @@ void transcript_init(struct transcript *self, const char *output)
             add_script_line(self, &reader, line + indent);
         reader.is_after_gap = is_gap;
     }
+    owned_mem char *of_compiler = transcript_find_compiler_error(buf_str(&self->scripts));
+    if (of_compiler != NULL) {
+        buf_clear(&self->reason);
+        buf_puts(&self->reason, of_compiler);
+    }
 }
 
 void transcript_fini(struct transcript *self)
@@ -75,4 +80,16 @@ void transcript_fini(struct transcript *self)
     buf_fini(&self->installer);
     buf_fini(&self->scripts);
     buf_fini(&self->reason);
+}
+
+char *transcript_find_compiler_error(const char *output)
+{
+    owned_mem char *lines = mem_strdup(output);
+    for (char *rest = lines; rest != NULL;) {
+        const char *line = strsep(&rest, "\r\n");
+        if (matches(line, "*:[0-9]*: error: *") || matches(line, "*: fatal error: *") ||
+            matches(line, "*ld: cannot find *"))
+            return mem_strdup(line + strspn(line, " "));
+    }
+    return NULL;
 }

@@ -12,12 +12,18 @@
 struct transcript {
     struct buf installer; /* its own lines, and those of a nested pip for build requirements */
     struct buf scripts;   /* the lines of build scripts, without indentation */
-    struct buf reason; /* the last line of `scripts` that names an error, or else its last line */
+    /* Of `scripts`: the first error of a compiler, else the last line that names an error, else the
+     * last line. */
+    struct buf reason;
 };
 
 /* Splits a copy of `output`. It may be any text, even with a "[... N bytes left out ...]" gap. */
 void transcript_init(struct transcript *self, const char *output);
 void transcript_fini(struct transcript *self);
 #define owned_transcript __attribute__((cleanup(transcript_fini))) struct transcript
+
+/* Returns the first line of `output` in which a compiler or linker reports an error, owned; or
+ * NULL. */
+char *transcript_find_compiler_error(const char *output);
 
 #endif

@@ -4,6 +4,7 @@
 #include "proto/base/mem.h"
 
 #include <strings.h>
+#include <unistd.h>
 
 /* Without shared libraries a program starts in half the time. */
 #define FLAGS "-O2", "-static", "-s", "-o", LANGUAGE_PROGRAM
@@ -31,6 +32,12 @@ const struct language *language_all(size_t *count)
 char *language_compiler(const struct language *self)
 {
     return self->compiler ? mem_printf("/usr/bin/%s", self->compiler[0]) : NULL;
+}
+
+bool language_is_installed(const struct language *self)
+{
+    owned_mem char *compiler = language_compiler(self);
+    return compiler && access(compiler, X_OK) == 0;
 }
 
 const struct language *language_find(const char *name)

@@ -3,6 +3,7 @@
 #ifndef RUNNER_LANGUAGES_H
 #define RUNNER_LANGUAGES_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 /* Stands for the output file in a compiler's arguments. The source file and then `libraries` are
@@ -23,6 +24,9 @@ const struct language *language_find(const char *name);
 /* Returns the path at which the compiler is expected, without checking that it exists. The caller
  * frees it. Returns NULL for an interpreted language. */
 char *language_compiler(const struct language *self);
+
+/* Whether this machine has the language's compiler. False for an interpreted language. */
+bool language_is_installed(const struct language *self);
 
 /* Returns the static table, and sets `count` to its length. */
 const struct language *language_all(size_t *count);

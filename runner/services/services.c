@@ -13,7 +13,7 @@ static const struct service services[] = {
 #include <services.inc>
 };
 
-static_assert(countof(services) <= 32, "a set has 32 bits");
+static_assert(countof(services) <= 31, "a set has 32 bits, and the last is SERVICE_BUILD_TOOLS");
 
 const struct service *service_all(size_t *count)
 {

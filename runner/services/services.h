@@ -11,6 +11,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* No server, but a member of the same sets, so that the mesh has one way to find a fitting node:
+ * the tools for extension modules, for all Pythons of a node (runner/env/build_tools.h). */
+#define SERVICE_BUILD_TOOLS (UINT32_C(1) << 31)
+
 struct service {
     const char *name;
     const char *const *aliases;  /* NULL-ended */

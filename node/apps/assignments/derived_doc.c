@@ -97,7 +97,7 @@ static bool has_usable_controls(const struct doc *check)
     owned_delta work = {0};
     doc_work(check, &work);
     for (size_t i = 0; i < work.plan_count; i++)
-        if (work.plans[i].setup.outcome != OUTCOME_NONE)
+        if (work.plans[i].setup.outcome != OUTCOME_NONE || work.plans[i].lacks_tools)
             return false;
     for (size_t i = 0; i < work.res_count; i++)
         if (work.res[i].blame == BLAME_CLUSTER)

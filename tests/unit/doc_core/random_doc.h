@@ -94,6 +94,7 @@ static const struct doc_req random_req = {
     .rerun_of = ID_EVAL_MAX,
     .origin = ID_EVAL_MAX - 1,
     .who = 77,
+    .version = DOC_VERSION,
     .rules = DOC_RULES_RECIPES,
     .env = {random_words, 2},
     .given_variables = {random_variables, 2},

@@ -134,6 +134,8 @@ static const struct {
     {"fence", "first", 6},
     {"res", "follows_loss", 6},
     {"", "conflicts", 6},
+    {"req", "version", 7},
+    {"plans", "lacks_tools", 7},
 };
 
 static unsigned version_of(const char *under, const char *key)
@@ -208,6 +210,7 @@ static void expect_version(const struct doc_req *req, unsigned version)
 static struct doc_req first_req(void)
 {
     struct doc_req req = random_req;
+    req.version = 0;
     req.grading = NULL;
     req.search = NULL;
     req.options = (struct doc_options){.timeout_s = 30,

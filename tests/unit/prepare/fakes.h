@@ -7,6 +7,7 @@
 #include "node/prepare/prepare.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
+#include "runner/env/build_tools.h"
 #include "runner/env/env_uv.h"
 #include "runner/intake/helper.h"
 #include "runner/intake/materialise.h"
@@ -28,6 +29,7 @@ static struct fake {
     char python[16];
     char requirements[64];
     const char *uv; /* the program; or NULL */
+    bool lacks_tools;
     bool is_job_cancelled;
     bool refuses_jobs;
     int envs_held;
@@ -89,6 +91,12 @@ const char *env_store_installer(const struct env_store *self)
     return fake.uv ? "uv" : "pip";
 }
 
+char *build_tools_find_missing(const struct python *pythons, size_t count)
+{
+    (void)pythons, (void)count;
+    return fake.lacks_tools ? mem_strdup("gcc") : NULL;
+}
+
 void env_store_expect(struct env_store *self) { (void)self; }
 
 int env_store_read(const struct env_store *self, const struct describe_list *list, bool is_strict,
@@ -129,7 +137,8 @@ static inline void fake_end_env(enum blame blame, const char *left_out)
     env_done_fn *done = steal_ptr(&fake.env_done);
     if (blame) {
         done(fake.arg, NULL,
-             &(struct env_failure){.blame = blame, .message = "injected", .log = "log\n"});
+             &(struct env_failure){
+                 .blame = blame, .reason = ENV_FAILED_BUILD, .message = "injected", .log = "log\n"});
         return;
     }
     const char *version = mem_strdup(fake.python);

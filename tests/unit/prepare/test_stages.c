@@ -768,6 +768,39 @@ static void test_a_plan_binds_nodes_with_and_without_uv(void **state)
     close_world();
 }
 
+static void test_a_failed_build_without_tools(void **state)
+{
+    (void)state;
+    static const struct doc_plan with = {0}, without = {.lacks_tools = "gcc"};
+    static const struct {
+        uint32_t version, tools_of_mesh;
+        const struct doc_plan *plan;
+        enum blame blame;
+    } rows[] = {{DOC_VERSION_TOOLS, 0, NULL, BLAME_NONE},
+                {DOC_VERSION_TOOLS, 0, &without, BLAME_NONE},
+                {DOC_VERSION_TOOLS, 0, &with, BLAME_CLUSTER},
+                {DOC_VERSION_TOOLS, SERVICE_BUILD_TOOLS, NULL, BLAME_CLUSTER},
+                {0, SERVICE_BUILD_TOOLS, NULL, BLAME_NONE}};
+    for (size_t i = 0; i < countof(rows); i++) {
+        open_world(PROJECT(""), false);
+        assert_false(run_to(ORDER_ROWS));
+        fake.lacks_tools = true;
+        world.req.version = rows[i].version;
+        world.req.services |= rows[i].tools_of_mesh;
+        world.plan = rows[i].plan;
+        restart_node();
+        assert_true(run_to(ORDER_ROW_packages));
+        fake_end_env(BLAME_PROJECT, "");
+        assert_false(run_to(ORDER_ROWS));
+        assert_int_equal(world.prepared->setup.blame, rows[i].blame);
+        assert_true(has_note("the node lacks gcc"));
+        assert_int_equal(world.prepared->lacks_tools != NULL, rows[i].version != 0);
+        assert_int_equal(world.prepared->services & SERVICE_BUILD_TOOLS,
+                         rows[i].version ? rows[i].tools_of_mesh : 0);
+        close_world();
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -794,6 +827,7 @@ int main(void)
         cmocka_unit_test(test_the_set_up_tree_replaces_the_earlier_layers),
         cmocka_unit_test(test_only_the_projects_fault_gives_up_tox),
         cmocka_unit_test(test_a_plan_binds_the_choice_of_tox),
+        cmocka_unit_test(test_a_failed_build_without_tools),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
