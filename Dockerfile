@@ -1,4 +1,4 @@
-# The image of a node: built in the first stages, run from the last, which has no compiler.
+# The image of a node: built in the first stages, run from the last.
 #
 #     docker build -t testmesh .
 #
@@ -67,10 +67,11 @@ FROM debian:bookworm-slim
 
 ARG DEBIAN_FRONTEND=noninteractive
 COPY --from=build /out/packages /tmp/packages
-# tini is process 1: of a sandbox that ends something may be left for it to reap.
+# tini is process 1: of a sandbox that ends something may be left for it to reap. The compilers and headers are
+# for C extensions and stress tests.
 RUN apt-get update -q \
     && xargs apt-get install -y -q --no-install-recommends \
-        bubblewrap ca-certificates python3 python3-venv tini </tmp/packages \
+        bubblewrap ca-certificates g++ gcc make python3 python3-dev python3-venv tini </tmp/packages \
     && { apt-get install -y -q --no-install-recommends python3-tk || echo "tkinter could not be installed" >&2; } \
     && rm -rf /var/lib/apt/lists/* /tmp/packages \
     && useradd --uid 1000 --user-group --no-create-home --home-dir /var/lib/testmesh --shell /usr/sbin/nologin testmesh \

@@ -1,9 +1,9 @@
 # Four nodes, and nginx before them, on one machine:
 #
-#     docker-compose up -d        (or `docker compose`; from this folder, which the paths below hang on)
-#     docker-compose up -d --scale worker=2
-#     docker-compose --profile monitoring up -d
-#     docker-compose down         (with -v the data, too)
+#     docker compose up -d --build    (or docker-compose; from this folder, which the paths below hang on)
+#     docker compose up -d --scale worker=2
+#     docker compose --profile monitoring up -d
+#     docker compose down             (with -v the data, too)
 #
 # `./boot.sh docker` does the same and chooses what depends on the machine. Variables, from the environment
 # or a file .env: HTTP_PORT (80), NODE_1_PORT … NODE_4_PORT (5001 … 5004), TESTMESH_BIND (127.0.0.1: where the
@@ -13,18 +13,7 @@
 
 x-node: &node
   image: ${TESTMESH_IMAGE:-testmesh}
-  build:
-    context: .
-    args:
-      JOBS: ${TESTMESH_JOBS:-}
-      VERSION: ${TESTMESH_VERSION:-}
-      REVISION: ${TESTMESH_REVISION:-}
-      TESTMESH_PYTHON_VERSIONS: ${TESTMESH_PYTHON_VERSIONS:-}
-      UV_PYTHON_INSTALL_MIRROR: ${UV_PYTHON_INSTALL_MIRROR:-}
-      PIP_INDEX_URL: ${PIP_INDEX_URL:-}
-      HTTP_PROXY: ${HTTP_PROXY:-}
-      HTTPS_PROXY: ${HTTPS_PROXY:-}
-      NO_PROXY: ${NO_PROXY:-}
+  pull_policy: never # node-1 builds it
   restart: unless-stopped
   # Nobody's rights, and the calls that the sandbox of the tests is made of (deploy/seccomp/reasons.txt).
   # The engine's AppArmor profile, where a machine has one, forbids every mount, those of a sandbox too.
@@ -72,6 +61,20 @@ x-environment: &environment
 services:
   node-1:
     <<: *node
+    # For all nodes: several builds of one tag at the same time can fail.
+    pull_policy: if_not_present
+    build:
+      context: .
+      args:
+        JOBS: ${TESTMESH_JOBS:-}
+        VERSION: ${TESTMESH_VERSION:-}
+        REVISION: ${TESTMESH_REVISION:-}
+        TESTMESH_PYTHON_VERSIONS: ${TESTMESH_PYTHON_VERSIONS:-}
+        UV_PYTHON_INSTALL_MIRROR: ${UV_PYTHON_INSTALL_MIRROR:-}
+        PIP_INDEX_URL: ${PIP_INDEX_URL:-}
+        HTTP_PROXY: ${HTTP_PROXY:-}
+        HTTPS_PROXY: ${HTTPS_PROXY:-}
+        NO_PROXY: ${NO_PROXY:-}
     environment:
       <<: *environment
       HOST_REAL_IP: ${HOST_REAL_IP:-}

@@ -8,6 +8,7 @@ import subprocess
 import sys
 
 import pytest
+import yaml
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 SECCOMP = os.path.join(ROOT, "deploy", "seccomp")
@@ -114,6 +115,19 @@ def test_compose_gives_no_right_away():
     assert len(ports) == 4 * 2 + 1 + 2
     assert all("${TESTMESH_BIND:-127.0.0.1}:" in line or '"127.0.0.1:' in line for line in ports), ports
     assert len([line for line in ports if "/udp" in line]) == len([line for line in ports if "/tcp" in line]) == 4
+
+
+def test_each_image_is_built_once():
+    services = yaml.safe_load(text_of("docker-compose.yml"))["services"].values()
+    built = [service["image"] for service in services if "build" in service]
+    assert len(built) == len(set(built)) == 2
+
+
+@pytest.mark.skipif(not os.path.exists(os.path.join(ROOT, ".git")), reason="this is no clone")
+def test_a_clone_on_windows_keeps_the_line_ends():
+    checked_out = subprocess.check_output(["git", "-c", "core.autocrlf=true", "cat-file", "--filters", "HEAD:boot.sh"],
+                                          cwd=ROOT)
+    assert b"\n" in checked_out and b"\r" not in checked_out
 
 
 def test_what_a_node_is_given_is_an_option_of_its():

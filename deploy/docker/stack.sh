@@ -11,14 +11,36 @@ stack_key=$state/docker.key
 node_label=testmesh.mesh=$COMPOSE_PROJECT_NAME
 compose=()
 
+# These commands need Linux, and Compose alone does not. The bash 3.2 of macOS must get this far.
+refer_to_compose() {
+    die "$1. Use Compose instead:
+    docker compose up -d --build             start four nodes and nginx at http://127.0.0.1
+    docker compose up -d --scale worker=2    run two more nodes
+    docker compose down                      remove the containers; with --volumes also their data"
+}
+
 find_engine() {
+    local tool
+    [[ $OSTYPE == linux* ]] || refer_to_compose "./boot.sh $verb needs Linux"
+    for tool in curl ip python3; do
+        command -v "$tool" >/dev/null ||
+            refer_to_compose "./boot.sh $verb needs Linux with $tool (on Debian: apt-get install curl iproute2 python3)"
+    done
     command -v docker >/dev/null || die "docker is not installed (on Debian: apt-get install docker.io docker-compose)"
     docker info >/dev/null 2>"$state/docker.log" ||
         die "no Docker engine answers: $(tail -n 1 "$state/docker.log")"
-    local tool
-    for tool in curl ip python3; do
-        command -v "$tool" >/dev/null || die "$tool is not installed (on Debian: apt-get install curl iproute2 python3)"
-    done
+}
+
+# Ubuntu's restriction applies to exactly the processes that have no AppArmor profile, as our containers.
+# Docker Desktop runs them on a kernel of its own.
+check_user_namespaces() {
+    local setting=kernel.apparmor_restrict_unprivileged_userns
+    [[ $(cat "/proc/sys/${setting/.//}" 2>/dev/null) == 1 && ${TESTMESH_APPARMOR:-unconfined} == unconfined ]] || return 0
+    [[ $(docker info --format '{{.OperatingSystem}}') != 'Docker Desktop'* ]] || return 0
+    die "AppArmor restricts user namespaces on this host, so the containers could create no sandbox.
+Lift the restriction for all programs of the host; the second command keeps that after a reboot:
+    sudo sysctl $setting=0
+    echo $setting=0 | sudo tee /etc/sysctl.d/60-testmesh.conf"
 }
 
 # A plugin that is new enough can do more: see whole-proc.yml.
@@ -100,6 +122,7 @@ choose_settings() {
 
 build_images() {
     local log=$state/docker-build.log
+    check_user_namespaces
     step "building the images: $*"
     "${compose[@]}" build "$@" </dev/null >"$log" 2>&1 || {
         tail -n 20 "$log" >&2

@@ -23,7 +23,11 @@
     "This remedy is untested. Use a copy of bubblewrap at another path:\n"                         \
     "  sudo install -D /usr/bin/bwrap /usr/local/lib/testmesh/bwrap\n"                             \
     "  export PATH=/usr/local/lib/testmesh:$PATH\n"
-#define RESTRICTED "AppArmor restricts user namespaces, as it does on Ubuntu 24.04 and later.\n"
+#define RESTRICTED                                                                                 \
+    "AppArmor restricts user namespaces, as it does on Ubuntu 24.04 and later.\n"                  \
+    "For a container, lift the restriction on the host, for all its programs:\n"                   \
+    "  sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0\n"                               \
+    "Without a container, an exception is enough.\n"
 
 static void put_profile_name(const char *program, struct buf *out)
 {

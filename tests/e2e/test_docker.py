@@ -10,8 +10,10 @@ import threading
 import time
 
 import engine
+import extensions
 import journey
 import pytest
+import wrong
 import zips
 from attacks import project_of, read
 from node import ROOT, SANITIZED, Node, environment
@@ -158,6 +160,12 @@ def test_marks_are_right_through_nginx(stack):
     assert document["_run_info"]["mean_nota"] == pytest.approx(expected["mean_nota"], abs=0.01)
 
 
+def test_the_image_compiles_extensions_and_stress_tests(stack):
+    projects = stack.wait_done(stack.submit(zips.of_files(extensions.BOTH)))["projects"]
+    assert [project["nota"] for project in projects.values()] == [20, 20], projects
+    assert stack.stress(wrong.WRONG[0].request("cpp", rounds=10))["status"] == "done"
+
+
 def test_suites_with_the_same_ports_run_side_by_side(stack):
     files = {}
     for name in ("one", "two", "three", "four"):
@@ -272,7 +280,8 @@ def test_compose_alone_forms_a_mesh_with_the_address_of_the_machine(stack):
            **{f"NODE_{n + 1}_PORT": str(stack.first + n) for n in range(4)},
            "HOST_REAL_IP": subprocess.check_output(["hostname", "-I"], text=True).split()[0]}
     compose = ["docker", "compose"] if stack.engine.run("compose", "version")[0] == 0 else ["docker-compose"]
-    subprocess.run([*compose, "up", "-d"], stdin=subprocess.DEVNULL, env=env, cwd=ROOT, check=True, timeout=UP_S)
+    stack.engine.run("image", "rm", "--no-prune", PROJECT, PROJECT + "-front")
+    subprocess.run([*compose, "up", "-d", "--build"], stdin=subprocess.DEVNULL, env=env, cwd=ROOT, check=True, timeout=UP_S)
     stack.wait_healthy("front", 300)
     stack.wait_members(4, 300)
     for service in ("node-1", "front"):

@@ -35,6 +35,8 @@ true
 
 
 class Words:
+    prefix = ()  # what boot.sh is run through
+
     def __init__(self, folder):
         self.folder = str(folder)
         self.log = os.path.join(self.folder, "calls")
@@ -51,8 +53,8 @@ class Words:
         env.update(PATH=f"{self.folder}:{env['PATH']}", FAKE_LOG=self.log, FAKE_KEY=KEY, FAKE_CONTAINER="c0ffee",
                    TESTMESH_STATE=os.path.join(self.folder, "state"), TESTMESH_PORT=str(self.first),
                    HTTP_PORT=str(self.first + 4), **more)
-        done = subprocess.run([os.path.join(ROOT, "boot.sh"), *words], stdin=subprocess.DEVNULL, env=env, text=True,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=60, cwd="/")
+        done = subprocess.run([*self.prefix, os.path.join(ROOT, "boot.sh"), *words], stdin=subprocess.DEVNULL, env=env,
+                              text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=60, cwd="/")
         with open(self.log) as file:
             return done.returncode, done.stdout, file.read().splitlines()
 
@@ -65,6 +67,21 @@ def words(tmp_path):
 def test_without_an_engine(words):
     code, said, calls = words.run("docker", FAKE_DOWN="1")
     assert code == 1 and "no Docker engine answers: Cannot connect" in said and not calls
+
+
+@pytest.mark.parametrize("verb", ["docker", "docker-stop"])
+def test_macos_gets_the_commands_of_compose(words, verb):
+    code, said, calls = words.run(verb, OSTYPE="darwin24")
+    assert code == 1 and "needs Linux" in said and "docker compose up -d --build" in said and not calls
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can imitate the setting")
+@pytest.mark.parametrize("verb", [["docker"], ["docker-node", "5009"]])
+def test_a_host_that_restricts_namespaces_is_named_before_the_build(words, verb):
+    words.prefix = ("unshare", "--mount", "sh", "-ec", "mount -t tmpfs none /proc/sys/kernel;"
+                    'echo 1 >/proc/sys/kernel/apparmor_restrict_unprivileged_userns; exec "$@"', "sh")
+    code, said, calls = words.run(*verb)
+    assert code == 1 and "sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0" in said and not calls
 
 
 @pytest.mark.parametrize("verb", [["docker"], ["docker-node", "5009"]])

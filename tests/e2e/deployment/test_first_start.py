@@ -47,6 +47,7 @@ def test_the_message_of_ubuntu_gets_a_command_that_prints_the_profile(public: pa
                                                                       words: tuple[str, ...]) -> None:
     code, said = say(PROGRAM, *words, **failing_bwrap(public, UBUNTU))
     assert code != 0 and said.count(UBUNTU) == 1 and "AppArmor" in said and "docs/" not in said, said
+    assert "on the host" in said and "sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0" in said
     found = re.search(r"^ +(.*) \| sudo tee /etc/apparmor.d/(\S+)\n +sudo apparmor_parser -r /etc/apparmor.d/\2$", said,
                       re.M)
     assert found, said
