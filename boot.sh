@@ -9,6 +9,7 @@ caller_dir=$PWD
 cd "$root"
 
 state=${TESTMESH_STATE:-$root/.testmesh} # what boot.sh keeps: tools, the nodes' data, logs
+[[ $state == /* ]] || state=$caller_dir/$state
 node_count=${TESTMESH_NODES:-4}
 first_port=${TESTMESH_PORT:-5001}
 address=${TESTMESH_ADDRESS:-127.0.0.1} # of the nodes
@@ -24,6 +25,7 @@ nodes_home=$state              # has the data folders of the nodes
 demo_tokens=$state/demo.tokens # exists while the nodes are a demonstration without a sandbox
 demo_header=$state/demo.header # the same token, for curl -H @FILE
 demo_options=()
+launched=() # the processes of a start that is not complete yet
 # Not in $state: that may be below /tmp or /work, which sandboxes cannot see.
 pythons=${XDG_DATA_HOME:-${HOME:-$state}/.local/share}/testmesh-pythons
 columns=100   # the width of the output
@@ -54,13 +56,10 @@ shorten_lines() {
 
 # ---- set-up -------------------------------------------------------------------------------------
 
-missing_packages() { # FILE
-    local package
-    while read -r package; do
-        [[ -z $package || $package == \#* ]] && continue
-        [[ $(dpkg-query -W -f='${db:Status-Status}' "$package" 2>/dev/null) == installed ]] ||
-            printf '%s\n' "$package"
-    done <"$1"
+# missing_packages LIST…: a package also counts as installed if its successor provides its name.
+missing_packages() {
+    grep -hvxF -f <(dpkg-query -W -f='${db:Status-Status} ${Package},${Provides}\n' 2>/dev/null |
+        sed -n 's/^installed //p' | tr ',' '\n' | awk '{ print $1 }') "$@" | grep -v '^#\|^$' || true
 }
 
 as_root() {
@@ -102,16 +101,17 @@ check_tools() {
     [[ -z $missing ]] || die "this system has no apt. Install the following, then run this again:"$'\n'"$missing"
 }
 
+has_apt() { command -v dpkg-query >/dev/null && command -v apt-get >/dev/null; }
+
 # install_packages LIST…: what is missing of the packages in these files.
 install_packages() {
     local -a missing
-    local list
-    if ! command -v dpkg-query >/dev/null || ! command -v apt-get >/dev/null; then
+    if ! has_apt; then
         check_tools
         [[ $* == deps/debian.txt ]] || say "Without apt, install the equivalents of the packages in these files: $*"
         return 0
     fi
-    mapfile -t missing < <(for list in "$@"; do missing_packages "$list"; done)
+    mapfile -t missing < <(missing_packages "$@")
     [[ ${#missing[@]} -eq 0 ]] && return 0
     local line="apt-get install -y --no-install-recommends ${missing[*]}"
     if ! can_be_root; then
@@ -126,31 +126,40 @@ install_packages() {
     }
 }
 
-# What the large tests alone use. Without it they are skipped, and say so.
-install_for_full() {
+# do_without TEXT: names packages that only some tests need. CI must skip none of those tests.
+do_without() {
+    [[ -z ${CI:-} ]] || die "CI needs these packages, which could not be installed: $1"
+    say "    (not installed, so the tests that need them are skipped: $1)"
+}
+
+# install_optional LIST: packages that only some tests need. Ubuntu has no Chromium, for example.
+install_optional() {
     local -a missing
-    mapfile -t missing < <(missing_packages deps/debian-full.txt)
+    has_apt || return 0
+    mapfile -t missing < <(missing_packages "$1")
     [[ ${#missing[@]} -eq 0 ]] && return 0
-    step "installing for the large tests: ${missing[*]}"
-    if ! command -v dpkg-query >/dev/null || ! can_be_root ||
-        ! as_root "$root/deps/install.sh" "$state/apt-full.log" "${missing[@]}"; then
-        say "    (not installed; tests that need it are skipped)"
+    if can_be_root; then
+        step "installing for some tests: ${missing[*]}"
+        as_root "$root/deps/install.sh" "$state/apt-test.log" "${missing[@]/%/?}" ||
+            say "    (apt-get failed; see $state/apt-test.log)"
+        mapfile -t missing < <(missing_packages "$1")
     fi
+    [[ ${#missing[@]} -eq 0 ]] || do_without "${missing[*]}"
 }
 
 # install_from_conda LIST: programs for tests that Debian does not have. Each line is a package of
-# conda-forge and a program in it. Without them the tests are skipped, and say so.
+# conda-forge and a program in it, or - for a library. Without them the tests are skipped.
 install_from_conda() {
     local folder package name installer
     local -a missing=()
     folder=$state/$(basename "$1" .txt)
     export PATH=$PATH:$folder/bin
     while read -r package name; do
-        PATH=${PATH%:*} command -v "$name" >/dev/null || missing+=("$package")
+        PATH=${PATH%:*} command -v -- "$name" >/dev/null || missing+=("$package")
     done <"$1"
     [[ ${#missing[@]} -eq 0 || $(cat "$folder/pins" 2>/dev/null) == "${missing[*]}" ]] && return 0
     if ! installer=$(command -v micromamba || command -v mamba || command -v conda); then
-        say "    (without micromamba, mamba or conda, tests that need these are skipped: ${missing[*]})"
+        do_without "${missing[*]}; needs micromamba, mamba or conda"
         return 0
     fi
     step "installing from conda-forge: ${missing[*]}"
@@ -159,7 +168,7 @@ install_from_conda() {
         "${missing[@]}" </dev/null >"$folder.log" 2>&1; then
         printf '%s\n' "${missing[*]}" >"$folder/pins"
     else
-        say "    (not installed, see $folder.log; tests that need it are skipped)"
+        do_without "${missing[*]}; see $folder.log"
     fi
 }
 
@@ -205,6 +214,8 @@ set_up() {
     local uv
     if uv=$(find_uv); then
         export TESTMESH_UV=$uv
+        # There the program finds it without the variable, as for `testmesh doctor`.
+        mkdir -p build/release && ln -sfr "$uv" build/release/uv
     fi
 }
 
@@ -242,11 +253,27 @@ build() {
         printf 'boot.sh: building %s failed; the full output is in %s\n' "$preset" "$log" >&2
         return 1
     fi
+    grep '^warning: ' "$log" || true # those of cmake/older_pythons.py; a compiler names a file first
+}
+
+# Nodes refuse a key that others can read, and nginx takes a $ in a path for a variable.
+check_state() {
+    local probe mode advice="choose another folder for the data: TESTMESH_STATE=~/testmesh-state ./boot.sh"
+    [[ $state != *\$* ]] || die "nginx cannot use $state, because it has a \$; $advice"
+    mkdir -p "$state"
+    probe=$(mktemp "$state/probe.XXXXXX")
+    chmod 600 "$probe" || true
+    mode=$(stat -c %a "$probe")
+    rm -f "$probe"
+    [[ $mode == 600 ]] || die "chmod has no effect in $state, as on a Windows drive in WSL; $advice"
+    [[ ! -e $key_file || $(stat -c %a "$key_file") == ?00 ]] ||
+        die "others can read $key_file; run chmod 600 on it, or $advice"
 }
 
 # For the commands that start nodes. The Pythons are downloaded while the compiler runs.
 build_with_pythons() {
     local installing code=0
+    [[ $OSTYPE != linux* ]] || check_state # elsewhere set_up refuses
     set_up
     (
         trap - INT # a background job would ignore Ctrl-C
@@ -340,6 +367,15 @@ make_key() {
     )
 }
 
+# A start that fails leaves nothing of its own running.
+end_launched() {
+    local name
+    for name in "${launched[@]}"; do
+        end "$name" TERM &
+    done
+    wait
+}
+
 # launch NAME OPTION…: starts a node in the background, or leaves the same one that runs alone.
 launch() {
     local name=$1 start_mark
@@ -351,6 +387,7 @@ launch() {
         end "$name" TERM
     fi
     rotate "$state/$name.log"
+    launched+=("$name")
     setsid nohup "$program" node --data "$nodes_home/$name" "$@" </dev/null >>"$state/$name.log" 2>&1 &
     printf '%s\n' "$!" >"$state/$name.pid"
     printf '%s\n' "$start_mark" >"$state/$name.start"
@@ -448,6 +485,7 @@ start_front() {
         die "nginx did not start; the lines above are from $front/error.log"
     }
     ln -sf front/nginx.pid "$state/front.pid"
+    launched+=(front)
     for ((i = 0; i < 100; i++)); do
         answers "$url/readyz" >/dev/null && return 0
         sleep 0.1
@@ -571,8 +609,10 @@ prepare_start() {
 start_all() {
     check_ports
     make_key
+    trap end_launched EXIT
     start_nodes
     start_front
+    trap - EXIT
 }
 
 use_own_token() {
@@ -601,11 +641,22 @@ print_table() {
     fi | sed -n '\|mark/20|,/all together/p' | shorten_lines
 } 3>&1 # inside the pipeline, descriptor 1 is never a terminal
 
+# The program's path for an alias. The shell splits an alias into words again, so it is quoted twice.
+alias_value() {
+    if [[ $(printf %q "$program") != "$program" ]]; then
+        say "\"$(printf %q "$program")\""
+    elif [[ $program == "$caller_dir"/* ]]; then
+        say "\$PWD/$(short_path "$program")"
+    else
+        say "$program"
+    fi
+}
+
 verb_boot() {
     build_and_start
     use_own_token
     step "running the projects in examples/, some of which fail on purpose; this may take a minute"
-    local code=0 folder shown_program log=$state/examples.log
+    local code=0 folder log=$state/examples.log
     local -a samples=(examples)
     if [[ -n $no_sandbox ]]; then
         say "    p2p-sudoku is left out: its servers need the private network of a sandbox"
@@ -621,11 +672,9 @@ verb_boot() {
     *) die "the examples could not be run (exit code $code); see $log, $front/error.log and $state/node-*.log" ;;
     esac
     print_table "$log"
-    shown_program=$(printf %q "$(short_path "$program")")
-    [[ $shown_program == /* ]] || shown_program=\$PWD/$shown_program
     say $'\n'"Open $url in a browser, or try:"
     say "    export TESTMESH_NODE=$url"
-    say "    alias testmesh=$shown_program"
+    say "    alias testmesh=$(alias_value)"
     [[ ! -s $demo_tokens ]] ||
         say "    export TESTMESH_TOKEN=\$(cut -d ' ' -f 1 $(printf %q "$(short_path "$demo_tokens")"))"
     say "    testmesh tests --failed    show the failed tests with their messages"
@@ -656,7 +705,8 @@ verb_assignment() {
 
 As a student, open a link of $state/links.csv, and hand in a bank.py of examples/class/submissions.
 As the instructor, open $url and log in with the first word of $own_tokens, or:
-    export TESTMESH_NODE=$url TESTMESH_TOKEN=\$(cut -d ' ' -f 1 $own_tokens); alias testmesh=$program
+    export TESTMESH_NODE=$url TESTMESH_TOKEN=\$(cut -d ' ' -f 1 $(printf %q "$own_tokens"))
+    alias testmesh=$(alias_value)
     testmesh assignment show example
     testmesh assignment publish example
 The nodes want a token until you delete $own_tokens and run ./boot.sh start.
@@ -665,10 +715,11 @@ END
 }
 
 verb_test() {
-    TESTMESH_PROGRAM='' set_up deps/debian-test.txt # what is tested is built in any case
+    TESTMESH_PROGRAM='' set_up deps/debian-test-base.txt # what is tested is built in any case
+    install_optional deps/debian-test.txt
     install_from_conda deps/conda-test.txt
     if [[ " $* " == *' --full '* ]]; then
-        install_for_full
+        install_optional deps/debian-full.txt
         install_from_conda deps/conda-full.txt
     fi
     [[ " $* " != *' --full '* ]] || python=python3
@@ -677,7 +728,7 @@ verb_test() {
 
 # Files that were added after data format 1 keep the rules; clang-tidy reads how each file is compiled.
 verb_lint() {
-    TESTMESH_PROGRAM='' set_up deps/debian-test.txt deps/debian-lint.txt
+    TESTMESH_PROGRAM='' set_up deps/debian-test-base.txt deps/debian-lint.txt
     # Node.js from elsewhere brings its own npm, and conflicts with Debian's.
     command -v npm >/dev/null || install_packages deps/debian-npm.txt
     cmake --preset debug </dev/null >"$state/lint.log" 2>&1 || {
@@ -801,9 +852,11 @@ verb_join() {
     It serves HTTP and the mesh at $advertise (TCP and UDP: both must get through firewalls).
     The mesh's key is kept in $state/member.key, readable only by its owner.
 END
+    trap end_launched EXIT
     launch member "${options[@]}" --advertise "$advertise" \
         --join "$target" --key-file "$state/member.key" --upload-max "$upload_max"
     wait_ready member "http://127.0.0.1:$first_port" 2
+    trap - EXIT
     say "    it sees $(members member "http://127.0.0.1:$first_port") nodes. ./boot.sh stop makes it leave."
 }
 
@@ -911,7 +964,7 @@ HOST_REAL_IP            address of this machine for nodes on other machines, wit
 TESTMESH_CA_BUNDLE      certificate authorities for package indexes and git hosts, with docker
 TESTMESH_WORKERS        number of nodes beside the four, with docker (0)
 TESTMESH_PYTHON_VERSIONS
-                        Pythons to install for the nodes, or none ("3.9 3.12 3.13 3.14")
+                        Pythons to install for the nodes, or none ("3.9 3.11 3.12 3.13 3.14")
 TESTMESH_STATE          folder for data, logs and tools (.testmesh)
 TESTMESH_PROGRAM        program to use instead of building one
 TESTMESH_JOBS           number of parallel compilers (number of cores)

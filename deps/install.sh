@@ -2,6 +2,7 @@
 # Installs Debian packages without letting any of them start a service: nginx would serve its default
 # site on port 80, now and after every reboot. While apt works, a policy-rc.d says no to all starts;
 # it goes away again however apt ends. Run as root, by boot.sh: deps/install.sh LOG PACKAGE…
+# A package whose name ends in ? is left out if apt does not have it.
 #
 # TESTMESH_POLICY_RC names another policy-rc.d, and TESTMESH_INIT_D another /etc/init.d, for the tests.
 set -euo pipefail
@@ -44,6 +45,18 @@ fi
 printf '#!/bin/sh\n%s\nexit 101\n' "$mark" >"$policy"
 chmod 755 "$policy"
 
+export DEBIAN_FRONTEND=noninteractive
+apt-get update -q </dev/null >"$log" 2>&1 ||
+    printf '    (apt-get update failed; see %s)\n' "$log"
+
+packages=()
+for package in "$@"; do
+    if [[ $package != *\? ]] || apt-get --simulate install "${package%\?}" </dev/null >/dev/null 2>&1; then
+        packages+=("${package%\?}")
+    fi
+done
+set -- "${packages[@]}"
+
 # Their units would start at the next boot. A server that the machine already has stays as it is.
 new=()
 for service in nginx prometheus postgresql redis-server valkey-server; do
@@ -52,9 +65,6 @@ for service in nginx prometheus postgresql redis-server valkey-server; do
     fi
 done
 
-export DEBIAN_FRONTEND=noninteractive
-apt-get update -q </dev/null >"$log" 2>&1 ||
-    printf '    (apt-get update failed; see %s)\n' "$log"
 # In the background, so that a signal is not kept waiting for apt's end.
 apt-get install -y --no-install-recommends "$@" </dev/null >>"$log" 2>&1 &
 apt=$!

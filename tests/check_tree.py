@@ -64,7 +64,7 @@ def test_shell_scripts_are_valid_and_strict():
 
 def test_packages_are_one_a_line_sorted_and_once():
     seen = []
-    for list_name in ("debian.txt", "debian-test.txt", "debian-full.txt"):
+    for list_name in ("debian.txt", "debian-test-base.txt", "debian-test.txt", "debian-full.txt"):
         with open(os.path.join(ROOT, "deps", list_name), encoding="utf-8") as file:
             names = [line.strip() for line in file if line.strip() and not line.startswith("#")]
         assert names == sorted(names), list_name

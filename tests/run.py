@@ -94,11 +94,11 @@ class Result:
         self.skips.append((test, reason))
 
 
-def skipped_job(name, part, count=1):
-    """Stands in for `count` tests that need the sandbox."""
+def skipped_job(name, part, count=1, reason=""):
+    """Stands in for `count` tests that cannot run; by default, because they need the sandbox."""
     result = Result(name)
     for _ in range(count):
-        result.skip(name, sandbox_probe.why_not())
+        result.skip(name, reason or sandbox_probe.why_not())
     return Job(name, lambda lane: [result], part)
 
 
@@ -180,7 +180,7 @@ def build_for(suites, options):
     # Optimising doubles the time of the fuzzers' build, which only their long runs repay.
     level = "-DTESTMESH_SANITIZE_LEVEL=" + ("g" if options.full else "0")
     for suite, preset, settings in (("sim", "sim", ""), ("fuzz", "fuzz", level), ("e2e-tsan", "tsan", "")):
-        if suite in suites and "ci" in options.sizes:
+        if suite in suites and "ci" in options.sizes and not (suite == "fuzz" and why_no_fuzzers()):
             build_preset(preset, settings=settings)
     if "ci" in options.sizes and not options.only and not options.parts:  # else the first test that needs one builds it
         run_step("build-releases", [sys.executable, os.path.join(ROOT, "tests", "lib", "released.py")])
@@ -263,6 +263,13 @@ def suite_it(options):
 
 # ---- fuzzers ----
 
+def why_no_fuzzers():
+    if not shutil.which("clang"):
+        return "clang is not installed"
+    runtime = subprocess.check_output(["clang", "--print-resource-dir"], text=True).strip()
+    return "" if glob.glob(f"{runtime}/lib/*/libclang_rt.fuzzer*") else "libclang-rt-dev is not installed"
+
+
 def run_fuzzer(path, seconds, runs):
     name = os.path.basename(path)
     result = Result(name)
@@ -293,8 +300,10 @@ def suite_fuzz(options):
         missing.fail(name, f"{path} has not been built")
         return missing
 
-    return [Job(name, lambda lane, name=name: [run(name)], parts.part_of("fuzz"))
-            for name in names if options.wants("fuzz", name) and "ci" in options.sizes]
+    names = [name for name in names if options.wants("fuzz", name) and "ci" in options.sizes]
+    if names and why_no_fuzzers():
+        return [skipped_job("fuzz", parts.part_of("fuzz"), len(names), why_no_fuzzers())]
+    return [Job(name, lambda lane, name=name: [run(name)], parts.part_of("fuzz")) for name in names]
 
 
 # ---- pytest ----

@@ -22,8 +22,17 @@ jobs:
       - name: Install git
         run: |
           apt-get update
-          apt-get install -y --no-install-recommends git ca-certificates
+          apt-get install -y --no-install-recommends git ca-certificates bzip2
           git config --system --add safe.directory '*'
+      # The container shares the kernel of the runner, whose Ubuntu would forbid the sandboxes.
+      - name: Allow user namespaces
+        run: |
+          setting=/proc/sys/kernel/apparmor_restrict_unprivileged_userns
+          if [ -e $setting ]; then echo 0 >$setting; fi
+      # For the packages of deps/conda-test.txt.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       - uses: actions/checkout@v4
         with:
           # The upgrade tests build earlier releases, and lint looks up the files of the first one.

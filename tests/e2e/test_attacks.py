@@ -14,6 +14,7 @@ import time
 
 import preloading
 import pytest
+import servers
 import zips
 from attacks import HONEST, LIMITS, MODULE, NAMES, is_alone, project_of, read
 from node import FULL, HANG_S, PROGRAM, Node
@@ -170,6 +171,8 @@ def batches(request):
             wanted.setdefault(call.params["mode"], []).append(call.params["name"])
 
     def batch(mode):
+        if mode == "services" and servers.missing():
+            pytest.skip(servers.missing())
         if mode not in done:
             done[mode] = None  # a batch that fails does not run again for each of its tests
             # Environments are built once: the second node goes on with the first one's folder.

@@ -240,6 +240,33 @@ def test_ports_of_others_are_named(tmp_path):
     assert code == 1 and f"port {boot.first + 1} is taken" in said and not boot.pids()
 
 
+@needs_nginx
+def test_a_folder_with_spaces_quotes_and_accents(tmp_path):
+    boot = Boot(tmp_path / 'Ana\'s "Projects"; résumé' / "state")
+    try:
+        assert re.search(r"^calculator +13 ", boot.must(TESTMESH_NODES="1"), re.M)
+        assert "sees 1 nodes" in boot.must("status")
+    finally:
+        boot.run("stop")
+    assert not boot.pids()
+
+
+def test_a_start_that_fails_leaves_no_node_running(tmp_path):
+    machine = FreshMachine(tmp_path)  # its copy of boot.sh has no nginx/render.sh
+    try:
+        code, said = machine.boot.run("start", TESTMESH_NODES="2")
+        assert code != 0 and "starting 2 nodes" in said and "nothing is running" in machine.boot.run("status")[1]
+    finally:
+        machine.boot.run("stop")
+
+
+def test_a_folder_without_modes_is_refused_before_the_build(tmp_path):
+    machine = FreshMachine(tmp_path)
+    machine.tool("chmod", f'exec {shutil.which("chmod")} 777 "$2"')
+    code, said, asked = machine.build(verb="start")
+    assert code == 1 and "chmod has no effect" in said and "TESTMESH_STATE=" in said and not asked
+
+
 def test_unknown_words(tmp_path):
     code, said = Boot(tmp_path).run("dance")
     assert code == 4 and "./boot.sh help" in said
@@ -259,6 +286,8 @@ class FreshMachine:
     def __init__(self, folder):
         self.boot, self.folder = Boot(folder / "state"), folder
         self.asked = folder / "asked"
+        self.boot.script = shutil.copy(self.boot.script, folder)  # it writes below its own folder
+        shutil.copytree(os.path.join(ROOT, "deps"), folder / "deps")
         (folder / "state" / "tools" / "bin").mkdir(parents=True)
         self.tool("state/tools/bin/uv", "true")
         self.tool("dpkg-query", "exit 1")
@@ -270,11 +299,11 @@ class FreshMachine:
         path.write_text(f"#!/bin/sh\n{text}\n")
         path.chmod(0o755)
 
-    def build(self, apt=0, cmake=0):
+    def build(self, apt=0, cmake=0, verb="build", ci=""):
         self.asked.write_text("")
-        self.tool("apt-get", f'[ "$1" != install ] || {{ echo "apt-get $*" >>{self.asked}; exit {apt}; }}')
+        self.tool("apt-get", f'[ "$3" != fish ] || exit 100; [ "$1" != install ] || {{ echo "apt-get $*" >>{self.asked}; exit {apt}; }}')
         self.tool("cmake", f'echo "cmake $*" >>{self.asked}; exit {cmake}')
-        code, said = self.boot.run("build", TESTMESH_PROGRAM="", PATH=f"{self.folder}:{os.environ['PATH']}",
+        code, said = self.boot.run(verb, TESTMESH_PROGRAM="", PATH=f"{self.folder}:{os.environ['PATH']}", CI=ci,
                                    TESTMESH_POLICY_RC=str(self.folder / "policy-rc.d"))
         return code, said, self.asked.read_text()
 
@@ -283,6 +312,19 @@ def test_build_installs_what_is_missing_first(tmp_path):
     code, said, asked = FreshMachine(tmp_path).build()
     assert code == 0 and said.splitlines()[-1].startswith("built "), said
     assert re.match(r"apt-get install .* libgit2-dev .*\ncmake --preset release\ncmake --build ", asked), asked
+
+
+@pytest.mark.parametrize("ci", ["", "true"])
+def test_a_package_for_some_tests_is_optional_except_in_ci(tmp_path, ci):
+    """apt has no fish."""
+    machine = FreshMachine(tmp_path)
+    machine.tool("dpkg-query", f"tr ' ' '\\n' <{machine.asked} | sed 's/^/installed /'")
+    (tmp_path / "deps" / "conda-test.txt").write_text("")
+    (tmp_path / "tests").mkdir()
+    (tmp_path / "tests" / "run.py").write_text("print('the tests run')")
+    code, said, asked = machine.build(verb="test", ci=ci)
+    assert " zsh " in asked and "fish" not in asked and re.search(r"(skipped|not be installed): fish\b", said), said
+    assert (code, "the tests run" in said) == ((1, False) if ci else (0, True))
 
 
 @pytest.mark.parametrize("failing", ["apt", "cmake"])

@@ -8,6 +8,7 @@ import pathlib
 import pty
 import re
 import shlex
+import shutil
 import signal
 import stat
 import subprocess
@@ -760,6 +761,8 @@ def test_help_version_and_completion():
     ("fish", "{}\ncomplete -C 'testmesh run --nam' | string split -f1 \\t"),
 ])
 def test_completion_in_other_shells(tmp_path: pathlib.Path, shell: str, asked: str) -> None:
+    if not shutil.which(shell):
+        pytest.skip(f"{shell} is not installed")
     (tmp_path / "script").write_text(client("completion", shell).stdout)
     done = subprocess.run([shell, "-c", asked.format(f"source {tmp_path}/script")], stdin=subprocess.DEVNULL,
                           stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, env=environment(HOME=str(tmp_path)))
@@ -767,6 +770,7 @@ def test_completion_in_other_shells(tmp_path: pathlib.Path, shell: str, asked: s
     assert "known are bash, zsh and fish" in client("completion", "ksh").stderr
 
 
+@pytest.mark.skipif(not shutil.which("mandoc"), reason="mandoc is not installed")
 def test_the_manual_page_is_one(tmp_path: pathlib.Path) -> None:
     page = tmp_path / "testmesh.1"
     page.write_text(client("manual").stdout)

@@ -24,6 +24,7 @@ needs_nginx = pytest.mark.skipif(find_nginx() is None, reason="nginx is not inst
 
 class Boot:
     prefix: Sequence[str] = ()  # what it is run through
+    script = BOOT
 
     def __init__(self, state: os.PathLike[str]) -> None:
         self.state = str(state)
@@ -35,7 +36,7 @@ class Boot:
         variables = {**environment(), "TESTMESH_PROGRAM": PROGRAM, "TESTMESH_STATE": self.state,
                      "TESTMESH_PORT": str(self.first), "HTTP_PORT": str(self.front),
                      "TESTMESH_UID_BASE": str(UID_BASE), "TESTMESH_PYTHON_VERSIONS": "none", **env}
-        done = subprocess.run([*self.prefix, BOOT, *words], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+        done = subprocess.run([*self.prefix, self.script, *words], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT, text=True, env=variables, timeout=BOOT_S,
                               cwd="/", check=False)
         return done.returncode, done.stdout

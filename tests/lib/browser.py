@@ -24,7 +24,7 @@ class Browser:
     def __enter__(self) -> Browser:
         sync_api = pytest.importorskip("playwright.sync_api")
         if PROGRAM is None:
-            pytest.skip("chromium is not installed")
+            pytest.skip("chromium-headless-shell is not installed")
         self.playwright = sync_api.sync_playwright().start()
         self.browser = self.playwright.chromium.launch(executable_path=PROGRAM, args=["--no-sandbox"])
         return self

@@ -37,7 +37,7 @@ def listed(node: Node, name: str) -> list[str]:
 
 
 def test_later_evaluations_follow_one_from_the_future(tmp_path: Path) -> None:
-    [library] = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
+    [library] = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1") or pytest.skip("faketime is not installed")
     late = tmp_path / "late.zip"
     late.write_bytes(zips.of_files(zips.project("rui", test_fare=FARE.format(True))))
     with Mesh(tmp_path, 2, start=False) as mesh:

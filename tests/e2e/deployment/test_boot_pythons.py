@@ -1,14 +1,9 @@
 """The Pythons that ./boot.sh and the container image install, from a mirror of uv's downloads on loopback."""
 from __future__ import annotations
 
-import glob
-import io
-import json
 import os
-import platform
 import shutil
 import subprocess
-import tarfile
 import tempfile
 from pathlib import Path
 from typing import Iterator
@@ -18,29 +13,14 @@ import zips
 from booted import Boot, needs_nginx
 from node import PROGRAM, ROOT, environment
 from packages import Index
+from python_downloads import find_prefix, list_downloads, serve_python
 
 pytestmark = pytest.mark.ci
 
 UV = os.environ.get("TESTMESH_UV") or shutil.which("uv") or ""
-PREFIXES = glob.glob(os.path.expanduser("~/.pyenv/versions/3.12.*"))
-UNUSED = {"test", "site-packages", "__pycache__", "idlelib", "lib2to3", "ensurepip", "pydoc_data", "tkinter"}
 
-if not UV or not PREFIXES or shutil.which("python3.12", path=os.defpath):
+if not UV or not find_prefix("3.12") or shutil.which("python3.12", path=os.defpath):
     pytest.skip("needs uv, and a Python 3.12 that only pyenv has", allow_module_level=True)
-
-
-def pack_python() -> bytes:
-    """pyenv's Python, changed so that it finds its library in any folder."""
-    def keep(entry: tarfile.TarInfo) -> tarfile.TarInfo | None:
-        return None if os.path.basename(entry.name) in UNUSED or entry.name.endswith(".a") else entry
-
-    out = io.BytesIO()
-    with tarfile.open(fileobj=out, mode="w:gz", compresslevel=0) as archive:
-        program, library = Path(PREFIXES[0], "bin/python3.12"), f"{PREFIXES[0]}/lib\0".encode()
-        moved = program.read_bytes().replace(library, b"$ORIGIN/../lib".ljust(len(library), b"\0"))
-        archive.addfile(archive.gettarinfo(program, "python/bin/python3.12"), io.BytesIO(moved))
-        archive.add(f"{PREFIXES[0]}/lib", "python/lib", filter=keep)
-    return out.getvalue()
 
 
 @pytest.fixture
@@ -51,12 +31,8 @@ def mirror() -> Iterator[Index]:
 
 @pytest.fixture
 def env(mirror: Index, tmp_path: Path) -> Iterator[dict[str, str]]:
-    """A machine without pyenv and conda. uv's own list of downloads has checksums, so it gets another."""
-    downloads = {f"cpython-3.{minor}.1-linux-{platform.machine()}-gnu": {
-        "name": "cpython", "arch": {"family": platform.machine(), "variant": None}, "os": "linux", "libc": "gnu",
-        "major": 3, "minor": minor, "patch": 1, "url": f"http://{mirror.host}/1/3.{minor}.tar.gz"}
-        for minor in (9, 12)}
-    (tmp_path / "downloads.json").write_text(json.dumps(downloads))
+    """A machine without pyenv and conda."""
+    (tmp_path / "downloads.json").write_text(list_downloads(mirror, "3.9", "3.12"))
     with tempfile.TemporaryDirectory(prefix=".testmesh-test-", dir=Path.home()) as data:  # sandboxes cover tmp_path
         os.chmod(data, 0o755)
         yield {"PATH": "/usr/bin:/usr/sbin", "PYENV_ROOT": "/none", "XDG_DATA_HOME": data, "TESTMESH_UV": UV,
@@ -77,7 +53,7 @@ def test_a_present_version_and_a_failed_one_are_not_downloaded(mirror: Index, en
 @needs_nginx
 @pytest.mark.soak
 def test_the_nodes_use_an_installed_python(mirror: Index, env: dict[str, str], tmp_path: Path) -> None:
-    mirror.files["/1/3.12.tar.gz"] = pack_python()
+    serve_python(mirror, "3.12")
     test = f"import sys\ndef test_it(): assert sys.base_prefix.startswith({env['XDG_DATA_HOME']!r})\n"
     (tmp_path / "a.zip").write_bytes(zips.of_files({"a/.python-version": "3.12", "a/test_it.py": test}))
     boot = Boot(tmp_path / "state")

@@ -1,23 +1,34 @@
-"""What a newcomer does first, on the other one of the two Debian releases: on 12 in a fresh 13, on 13 in a 12."""
+"""What a newcomer does first, as an ordinary user of a fresh Debian 12 and of a fresh Debian 13."""
 
 import os
 import re
+import shlex
 import shutil
 import subprocess
-import sys
 import tempfile
 from collections.abc import Iterator
+from pathlib import Path
 
+import extensions
+import formats
+import gitserver
 import pytest
-from node import ROOT, SANITIZED, UID_BASE
-from ports import free_ports, ports_in_a_row
+from booted import Boot
+from node import ROOT, SANITIZED
+from packages import Index
+from python_downloads import find_prefix, list_downloads, serve_python
+from readme import Reader, serve_calculator
 
 pytestmark = pytest.mark.soak
 
-OTHER = {"bookworm": "trixie", "trixie": "bookworm"}
+RELEASES = ("bookworm", "trixie")
+CLONE = "/home/ana/My Projects/résumé"
+OLDER_PYTHONS = {"on-3.11/pyproject.toml": '[project]\nname = "a"\nversion = "1"\nrequires-python = ">=3.10,<3.12"\n',
+                 "on-3.11/test_it.py": "import sys\ndef test_it(): assert sys.version_info[1] == 11\n",
+                 "on-3.9/pyproject.toml": '[tool.poetry.dependencies]\npython = "~3.9"\nsix = "^1.16"\n',
+                 "on-3.9/test_it.py": "import six, sys\ndef test_it(): assert sys.version_info[1] == 9\n"}
 MAKE_S = 30 * 60
 BOOT_S = 60 * 60
-NODES = 4
 APT = "/etc/apt/apt.conf.d"
 NETWORK = ("/etc/hosts", "/etc/pip.conf", "/usr/local/share/ca-certificates")
 # What says how packages are had here: indexes, proxies and certificates.
@@ -28,7 +39,6 @@ SETTINGS = re.compile(r"(PIP_|UV_|SSL_CERT_)\w+$|\w+_(CA_BUNDLE|PROXY|proxy)$")
 ENTER = """
 set -e
 root=$1
-shift
 mount --bind "$root" "$root"
 mount -t proc proc "$root/proc"
 mount --bind /sys "$root/sys"
@@ -39,7 +49,8 @@ pivot_root . old
 cd /
 umount -l /old
 rmdir /old
-exec "$@"
+echo started
+while :; do sleep 3600 & wait; done # as the first process, it reaps orphans
 """
 OWN = ["unshare", "--mount", "--propagation", "private", "--pid", "--fork", "--kill-child"]
 
@@ -47,7 +58,7 @@ OWN = ["unshare", "--mount", "--propagation", "private", "--pid", "--fork", "--k
 def run(argv: list[str], seconds: int, env: dict[str, str] | None = None) -> str:
     done = subprocess.run(argv, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                           errors="replace", timeout=seconds, env=env or {**os.environ, "PATH": system_path()})
-    assert done.returncode == 0, f"{argv[0]} ended with {done.returncode}\n{done.stdout[-4000:]}"
+    assert done.returncode == 0, f"{argv[0]} ended with {done.returncode}\n{done.stdout[-30000:]}"
     return done.stdout
 
 
@@ -79,12 +90,27 @@ class Machine:
 
     def __init__(self, root: str, release: str, mirror: str) -> None:
         self.root = root
-        run(["debootstrap", "--variant=minbase", "--include=ca-certificates", release, root, mirror], MAKE_S,
+        run(["debootstrap", "--variant=minbase", "--include=ca-certificates,sudo", release, root, mirror], MAKE_S,
             {**os.environ, **proxies(), "PATH": system_path()})
         self.settings = {name: value for name, value in os.environ.items() if SETTINGS.match(name)}
         for path in [*NETWORK, *self.apt_settings(), *self.settings.values()]:
             self.carry(path)
-        self.run("update-ca-certificates")
+        self.holder = subprocess.Popen([*OWN, "/bin/bash", "-c", ENTER, "enter", root], stdout=subprocess.PIPE)
+        assert self.holder.stdout and self.holder.stdout.readline() == b"started\n"
+        first = Path(f"/proc/{self.holder.pid}/task/{self.holder.pid}/children").read_text().strip()
+        self.enter = ["nsenter", "--mount", "--pid", f"--target={first}"]
+        run([*self.enter, "sh", "-ec", "update-ca-certificates; useradd --create-home --uid 4711 ana;"
+             "echo 'ana ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/ana"], 600)
+        shutil.copytree(ROOT, root + CLONE, symlinks=True,
+                        ignore=shutil.ignore_patterns("build", ".testmesh", "__pycache__"))
+        run([*self.enter, "chown", "-R", "ana:", "/home/ana"], 600)
+        self.as_user = [*self.enter, "setpriv", "--reuid=ana", "--regid=ana", "--init-groups", "env", f"--chdir={CLONE}"]
+        self.env = {"PATH": "/usr/local/bin:/usr/bin:/bin", "HOME": "/home/ana", "LANG": "C.UTF-8", **self.settings}
+
+    def close(self) -> None:
+        """With the first process, all others end."""
+        self.holder.kill()
+        self.holder.communicate()
 
     @staticmethod
     def apt_settings() -> Iterator[str]:
@@ -101,15 +127,12 @@ class Machine:
             os.makedirs(os.path.dirname(self.root + path), exist_ok=True)
             run(["cp", "-rHT", "--remove-destination", path, self.root + path], 60)
 
-    def run(self, *words: str, **more: str) -> str:
-        """In namespaces of its own: with its first process all others end."""
-        env = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root",
-               "LANG": "C.UTF-8", **self.settings, **more}
-        return run([*OWN, "/bin/sh", "-c", ENTER, "enter", self.root, *words], BOOT_S, env)
+    def run(self, command: str, **more: str) -> str:
+        return run([*self.as_user, "bash", "-O", "expand_aliases", "-ec", command], BOOT_S, {**self.env, **more})
 
 
 @pytest.fixture
-def machine() -> Iterator[Machine]:
+def machine(release: str) -> Iterator[Machine]:
     if SANITIZED:
         pytest.skip("builds its own program, without sanitizers")
     if os.geteuid() != 0:
@@ -117,27 +140,60 @@ def machine() -> Iterator[Machine]:
     if missing("debootstrap"):
         pytest.skip("debootstrap is not installed (Debian's package of that name)")
     sources = package_sources()
-    here = next((name for name in OTHER if name in sources), None)
+    here = next((name for name in RELEASES if name in sources), None)
     if here is None:
         pytest.skip("this is neither Debian 12 nor 13")
     # Not among the other temporary files: those may lie in memory, or where there can be no devices.
     os.makedirs(os.path.join(ROOT, "build"), exist_ok=True)
-    folder = tempfile.mkdtemp(prefix="debian-", dir=os.path.join(ROOT, "build"))
-    os.chmod(folder, 0o755)  # as / is
-    try:
-        yield Machine(folder, OTHER[here], sources[here])
-    finally:
-        shutil.rmtree(folder)
+    with tempfile.TemporaryDirectory(prefix="debian-", dir=os.path.join(ROOT, "build")) as folder:
+        os.chmod(folder, 0o755)  # as / is
+        made = Machine(folder, release, sources[here])
+        try:
+            yield made
+        finally:
+            made.close()
 
 
-def test_a_fresh_machine_builds_it_and_grades_the_examples(machine: Machine) -> None:
-    shutil.copytree(ROOT, machine.root + "/testmesh", symlinks=True,
-                    ignore=shutil.ignore_patterns("build", ".testmesh", ".git", "__pycache__"))
-    said = machine.run("/testmesh/boot.sh", TESTMESH_PORT=str(ports_in_a_row(NODES)), HTTP_PORT=str(free_ports(1)[0]),
-                       TESTMESH_UID_BASE=str(UID_BASE), TESTMESH_PYTHON_VERSIONS="none")
-    print(said, file=sys.stderr)
-    assert re.search(r"^calculator +13 +0 +0 +0 +20\.00 ", said, re.M)
+def boot_and_use(machine: Machine, server: gitserver.GitServer, mirror: Index) -> None:
+    boot = Boot(Path(machine.root + CLONE, ".testmesh"))
+    git = serve_calculator(server)
+    shutil.copyfile(git["SSL_CERT_FILE"], machine.root + "/etc/authorities.pem")
+    Path(machine.root + "/etc/pythons.json").write_text(list_downloads(mirror, "3.9", "3.11"))
+    said = machine.run("./boot.sh", **{**git, "SSL_CERT_FILE": "/etc/authorities.pem"}, TESTMESH_PORT=str(boot.first),
+                       HTTP_PORT=str(boot.front), UV_PYTHON_DOWNLOADS_JSON_URL="/etc/pythons.json")
+    print(said)
+    assert re.search(r"^calculator +13 +0 +0 +0 +20\.00 ", said, re.M) and "no sandbox" not in said
     assert re.search(r"^all together .* mean mark ", said, re.M)
-    with open(machine.root + "/testmesh/.testmesh/build-release.log") as log:
-        warnings = [line for line in log if "warning:" in line]
-    assert not warnings
+    assert "warning:" not in Path(boot.state, "build-release.log").read_text()
+
+    printed = "".join(re.findall(r"^ +((?:export|alias) .*\n)", said, re.M))
+    doctor = machine.run(printed + "testmesh doctor")
+    assert re.search(r"^ok +installer +uv ", doctor, re.M) and re.search(r"^ok +compilers ", doctor, re.M), doctor
+    examples = boot.get("/evaluation")["evaluations"]
+    machine.run(printed + f"testmesh rm {shlex.join(examples)}")  # the README's totals are without them
+
+    reader = Reader(Path("/"), boot, server.url("OWNER/NAME"))
+    reader.prefix, reader.env = machine.as_user, machine.env
+    reader.follow("Use the mesh")
+
+    formats.write(Path(machine.root, "srv"), {**extensions.BOTH, **OLDER_PYTHONS})
+    table = machine.run(printed + "testmesh run --layout class /srv")
+    assert len(re.findall(r"^\S+ +1 +0 +0 +0 +20\.00 ", table, re.M)) == 4, table
+    machine.run("./boot.sh stop")
+
+
+@pytest.mark.skipif(bool(gitserver.missing()), reason=str(gitserver.missing()))
+@pytest.mark.skipif(not find_prefix("3.9") or not find_prefix("3.11"), reason="serves Python 3.9 and 3.11 of pyenv")
+@pytest.mark.parametrize("release", RELEASES)
+def test_the_first_command_is_enough(machine: Machine, tmp_path: Path) -> None:
+    with gitserver.GitServer(tmp_path) as server, Index() as mirror:
+        for version in "3.9", "3.11":
+            serve_python(mirror, version)
+        boot_and_use(machine, server, mirror)
+
+
+@pytest.mark.parametrize("release", ["trixie"])
+def test_the_quick_tests_pass(machine: Machine) -> None:
+    said = machine.run("./boot.sh test")
+    print(said)
+    assert re.search(r"^\d{4} passed, 0 failed, \d+ skipped$", said, re.M)

@@ -12,15 +12,13 @@ from pathlib import Path
 from typing import Any, Iterator
 
 import pytest
+import servers
 import zips
 from mesh import Mesh
 from node import PROGRAM, Node
 from processes import Processes
 
-REDIS = {"redis-server", "valkey-server"}
-pytestmark = [pytest.mark.ci, pytest.mark.skipif(
-    not glob.glob("/usr/lib/postgresql/*/bin/postgres") or not any(map(shutil.which, REDIS)),
-    reason="PostgreSQL or Redis is not installed")]
+pytestmark = [pytest.mark.ci, pytest.mark.skipif(bool(servers.missing()), reason=servers.missing())]
 
 CLIENTS = '''
 import os, socket, subprocess
@@ -83,7 +81,7 @@ def test_the_servers_are_no_children_of_the_tests():
     def names() -> set[str]:
         return {name_of(pid) for pid, _ in Processes().below(serving.pid)}
 
-    serving.wait_until(lambda: not names() & {"postgres", *REDIS}, "the servers have ended", 60)
+    serving.wait_until(lambda: not names() & {"postgres", *servers.REDIS}, "the servers have ended", 60)
     assert "bwrap" in names()
 
 
