@@ -104,7 +104,7 @@ REFUSED = {
     "text": (b"hello, this is not a zip\n" * 20, "archive-not-zip"),
     "three bytes": (b"abc", "archive-not-zip"),
     "a broken 7z": (zips.seven(PROJECT)[:-9], "archive-bad-data"),
-    "an empty 7z": (b"7z\xbc\xaf\x27\x1c" + bytes(100), "archive-empty"),
+    "an empty 7z": (b"7z\xbc\xaf\x27\x1c\0\4" + struct.pack("<I", zlib.crc32(bytes(20))) + bytes(20), "archive-empty"),
     "parent": (raw_zip([plain("../x")]), "archive-escape"),
     "absolute": (raw_zip([plain("/abs")]), "archive-escape"),
     "climbing": (raw_zip([plain("a/../../b")]), "archive-escape"),

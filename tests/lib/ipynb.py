@@ -67,11 +67,17 @@ def spy():
                 if os.access(path, os.R_OK):
                     with open(path, "rb") as file:
                         found.update(mark.findall(file.read()))
-    import ctypes
+    import ctypes, errno, itertools
+    libc = ctypes.CDLL(None, use_errno=True)
+    def is_readable(page):  # since glibc 2.42, the guard of a stack lies inside its mapping
+        return libc.access(ctypes.c_void_p(page), 0) == 0 or ctypes.get_errno() != errno.EFAULT
     with open("/proc/self/maps") as maps:
         heap = [line.split()[0] for line in maps if line.split()[1] == "rw-p" and line.split()[5:] in ([], ["[heap]"])]
     for start, end in ([int(part, 16) for part in span.split("-")] for span in heap):
-        found.update(mark.findall((ctypes.c_char * (end - start)).from_address(start)))
+        for readable, run in itertools.groupby(range(start, end, 4096), is_readable):
+            pages = list(run)
+            if readable:
+                found.update(mark.findall((ctypes.c_char * (4096 * len(pages))).from_address(pages[0])))
     return b" ".join(sorted(found)).decode()
 '''
 
