@@ -99,7 +99,7 @@ class Machine:
         assert self.holder.stdout and self.holder.stdout.readline() == b"started\n"
         first = Path(f"/proc/{self.holder.pid}/task/{self.holder.pid}/children").read_text().strip()
         self.enter = ["nsenter", "--mount", "--pid", f"--target={first}"]
-        run([*self.enter, "sh", "-ec", "update-ca-certificates; useradd --create-home --uid 4711 ana;"
+        run([*self.enter, "env", "-u", "TMPDIR", "sh", "-ec", "update-ca-certificates; useradd -m -u 4711 ana;"
              "echo 'ana ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/ana"], 600)
         shutil.copytree(ROOT, root + CLONE, symlinks=True,
                         ignore=shutil.ignore_patterns("build", ".testmesh", "__pycache__"))
