@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import json
+import os
 from collections.abc import Callable
 from pathlib import Path
 
+import pytest
 import zips
 from node import Node
 
@@ -46,6 +48,8 @@ def change_byte(path: Path) -> None:
 
 def make_unreadable(path: Path) -> None:
     """A read then fails with EIO, because the reader has no memory at address 0."""
+    if os.geteuid() != 0:
+        pytest.skip("a node that is not root may not open its own memory")
     link = path.with_name("unreadable")
     link.symlink_to("/proc/self/mem")
     link.rename(path)

@@ -91,6 +91,9 @@ static void visit_entry(struct walk *walk, int folder, const char *name, const c
         (!S_ISREG(st.st_mode) && !S_ISDIR(st.st_mode)))
         return;
     /* No other process uses the folder, so the entry cannot have changed since fstatat(). */
+    mode_t needed = S_ISDIR(st.st_mode) ? S_IRUSR | S_IXUSR : S_IRUSR;
+    if ((st.st_mode & needed) != needed) /* only root could read it */
+        (void)!fchmodat(folder, name, needed, 0);
     owned_fd int fd = openat(folder, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0 || (S_ISDIR(st.st_mode) && depth == DEPTH_MAX))
         walk->files->left_out++;

@@ -29,7 +29,9 @@ def boot(tmp_path: Path) -> Iterator[Boot]:
 @pytest.mark.harmless
 def test_the_demonstration(boot: Boot, tmp_path: Path) -> None:
     said = boot.must(TESTMESH_NODES="1")
-    boot.check_brevity(said + "the line of the third and fourth node\n")
+    # Without root, the warning also names the files of a state folder in /dev/shm, where a user has none.
+    usual = re.sub(r",\s+not\s+for\s+/dev/shm/[^,\s]+", "", said)
+    boot.check_brevity(usual + "the line of the third and fourth node\n")
     first, _, last = said.partition("\nwarning: there is no sandbox")
     assert "there is no sandbox" in first.splitlines()[0] and last.endswith(f"{PROGRAM} doctor\n"), said
     assert "p2p-sudoku is left out" in said and said.count("p2p-sudoku") == 1, said

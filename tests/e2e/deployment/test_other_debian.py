@@ -58,7 +58,8 @@ OWN = ["unshare", "--mount", "--propagation", "private", "--pid", "--fork", "--k
 def run(argv: list[str], seconds: int, env: dict[str, str] | None = None) -> str:
     done = subprocess.run(argv, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                           errors="replace", timeout=seconds, env=env or {**os.environ, "PATH": system_path()})
-    assert done.returncode == 0, f"{argv[0]} ended with {done.returncode}\n{done.stdout[-30000:]}"
+    failed = "".join(re.findall(r"^---- FAILED .*\n", done.stdout, re.M))
+    assert done.returncode == 0, f"{argv[0]} ended with {done.returncode}\n{done.stdout[-30000:]}{failed}"
     return done.stdout
 
 
@@ -104,7 +105,7 @@ class Machine:
         shutil.copytree(ROOT, root + CLONE, symlinks=True,
                         ignore=shutil.ignore_patterns("build", ".testmesh", "__pycache__"))
         run([*self.enter, "chown", "-R", "ana:", "/home/ana"], 600)
-        self.as_user = [*self.enter, "setpriv", "--reuid=ana", "--regid=ana", "--init-groups", "env", f"--chdir={CLONE}"]
+        self.as_user = [*self.enter, "setpriv", "--reuid=ana", "--regid=ana", "--init-groups", "env", "-C", CLONE]
         self.env = {"PATH": "/usr/local/bin:/usr/bin:/bin", "HOME": "/home/ana", "LANG": "C.UTF-8", **self.settings}
 
     def close(self) -> None:
