@@ -6,6 +6,7 @@
 #include "runner/env/python_installed.h"
 #include "runner/languages/languages.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -38,6 +39,7 @@ static void put_missing_headers(const struct python *python, struct buf *out)
 
 char *build_tools_find_missing(const struct python *pythons, size_t count)
 {
+    assert(pythons || count == 0);
     owned_buf missing = BUF_INIT;
     put_missing_compilers(&missing);
     for (size_t i = 0; i < count; i++)

@@ -161,7 +161,8 @@ def test_marks_are_right_through_nginx(stack):
 
 
 def test_the_image_compiles_extensions_and_stress_tests(stack):
-    projects = stack.wait_done(stack.submit(zips.of_files(extensions.BOTH)))["projects"]
+    options = ("options", None, None, b'{"layout": "class"}')
+    projects = stack.wait_done(stack.submit(zips.of_files(extensions.BOTH), fields=[options]))["projects"]
     assert [project["nota"] for project in projects.values()] == [20, 20], projects
     assert stack.stress(wrong.WRONG[0].request("cpp", rounds=10))["status"] == "done"
 

@@ -136,9 +136,10 @@ static inline void fake_end_env(enum blame blame, const char *left_out)
 {
     env_done_fn *done = steal_ptr(&fake.env_done);
     if (blame) {
-        done(fake.arg, NULL,
-             &(struct env_failure){
-                 .blame = blame, .reason = ENV_FAILED_BUILD, .message = "injected", .log = "log\n"});
+        done(
+            fake.arg, NULL,
+            &(struct env_failure){
+                .blame = blame, .reason = ENV_FAILED_BUILD, .message = "injected", .log = "log\n"});
         return;
     }
     const char *version = mem_strdup(fake.python);
