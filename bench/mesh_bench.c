@@ -108,9 +108,11 @@ static int start_node(struct bench *self, unsigned index, const char *join, stru
     return host_start(self->host, self->address, &addr, port, err);
 }
 
-static void on_accepted(void *arg, const struct err *err, unsigned replicas, unsigned retry_s)
+static void on_accepted(void *arg, const struct err *err, uint64_t id, unsigned replicas,
+                        unsigned retry_s)
 {
     struct bench *self = arg;
+    (void)id;
     (void)retry_s;
     if (err->code != ERR_NONE) {
         fprintf(stderr, "mesh-bench: not taken: %s\n", err->text);

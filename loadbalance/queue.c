@@ -350,6 +350,9 @@ void queue_step(struct queue *self, const struct queue_event *event, struct queu
     case QUEUE_PROJECT_OVER:
         queue_project_over(self, event, out);
         break;
+    case QUEUE_RETRY:
+        queue_retry(self, event);
+        break;
     case QUEUE_DROP:
         on_drop(self, event, out);
         break;

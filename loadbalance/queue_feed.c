@@ -165,3 +165,31 @@ void queue_project_over(struct queue *self, const struct queue_event *event, str
     stop_chores(eval, event->p, out);
     queue_project_refresh(eval, project);
 }
+
+static void retry_project(struct queue_eval *eval, struct queue_project *project)
+{
+    if (project->chore.state == TASK_GIVEN_UP) {
+        project->chore = (struct queue_task){.estimate_ms = project->chore.estimate_ms,
+                                             .n = project->chore.n};
+        project->failures = 0;
+        for (size_t i = 0; i < eval->link_count; i++)
+            queue_link_set(eval, eval->links[i], project->p, 0, LINK_FAILED);
+    }
+    for (uint32_t m = 0; m < project->module_capacity; m++) {
+        struct queue_task *task = &project->modules[m];
+        if (task->state != TASK_GIVEN_UP)
+            continue;
+        task->losses = task->runner_losses = task->node_losses = 0;
+        task->passed_by = 0;
+        queue_task_wait(eval, project, m);
+    }
+    queue_project_refresh(eval, project);
+}
+
+void queue_retry(struct queue *self, const struct queue_event *event)
+{
+    struct queue_eval *eval = queue_eval_find(self, event->eval);
+    for (size_t p = 0; eval && p < eval->project_count; p++)
+        if (eval->projects[p].is_known && !eval->projects[p].is_over)
+            retry_project(eval, &eval->projects[p]);
+}

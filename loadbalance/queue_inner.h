@@ -229,6 +229,7 @@ void queue_cancel_work(const struct queue_eval *eval, const struct queue_peer *p
 
 void queue_add_project(struct queue *self, const struct queue_event *event);
 void queue_needs(struct queue *self, const struct queue_event *event);
+void queue_retry(struct queue *self, const struct queue_event *event);
 void queue_add_modules(struct queue *self, const struct queue_event *event, struct queue_out *out);
 void queue_module_over(struct queue *self, const struct queue_event *event, struct queue_out *out);
 void queue_project_over(struct queue *self, const struct queue_event *event, struct queue_out *out);

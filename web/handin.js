@@ -152,6 +152,7 @@ export function handin(main) {
   const about = quiet();
   const final = make('div', { className: 'verdict' });
   const limits = make('p');
+  const notes = quiet();
   const deadline = quiet();
   const again = button('Hand in again', () => {
     wantsForm = !wantsForm;
@@ -184,6 +185,7 @@ export function handin(main) {
       if (file?.size > it.max_bytes)
         throw new Error(`This has ${size(file.size)}; the limit is ${size(it.max_bytes)}.`);
       const attempt = await form.send('/attempts', { file, ...values });
+      fill(notes, attempt.notes?.join(' '));
       drop.clear();
       form.element.reset();
       wantsForm = false;
@@ -198,6 +200,7 @@ export function handin(main) {
     deadline,
     make('div', { className: 'chances' }, limits, again),
     form.element,
+    notes,
     final,
     below,
     attempts,

@@ -238,6 +238,8 @@ static void put_self(struct json_out *out, const struct backend *self)
     json_out_key_str(out, "python", facts->python);
     json_out_key_str(out, "installer", facts->installer);
     json_out_key_bool(out, "has_key", host_has_key(self->config.host));
+    json_out_key_bool(out, "one_copy", host_why_one_copy(self->config.host) != NULL);
+    json_out_key_bool(out, "may_be_stale", host_may_be_stale(self->config.host));
     json_out_key(out, "load");
     json_out_open_object(out);
     put_load(out, self);
@@ -452,10 +454,13 @@ void network_ping(struct http_exchange *x, void *arg)
     struct backend *self = arg;
     owned_buf text = BUF_INIT;
     struct json_out out;
+    struct swim_view older;
     begin(&out, &text);
     json_out_key_str(&out, "status", "ok");
     json_out_key_str(&out, "address", self->config.address);
     json_out_key_str(&out, "version", self->config.facts.version);
+    json_out_key_bool(&out, "safe_retries",
+                      !host_find_older(self->config.host, DOC_VERSION_KEYS, &older));
     answer(x, &out);
 }
 

@@ -98,9 +98,15 @@ static void replace_part(struct doc *self, struct doc_part *part, struct arena *
     part->dig = dig;
 }
 
+int doc_rank_plans(const struct doc_plan *a, const struct doc_plan *b)
+{
+    int order = compare_u64(!a->yields, !b->yields);
+    return order ? order : ballot_compare(a->ballot, b->ballot);
+}
+
 static int compare_plans(const struct doc_plan *a, const struct doc_plan *b)
 {
-    int order = ballot_compare(a->ballot, b->ballot);
+    int order = doc_rank_plans(a, b);
     return order ? order : compare_u64(a->hash, b->hash);
 }
 

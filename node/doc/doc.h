@@ -9,7 +9,7 @@
  *   req               write once                        another one under the same id is refused
  *   fence             (epoch, owner, gen, reps)         who may dispatch and seal
  *   sources[p]        (epoch, owner, hash)              what a repository was found to hold
- *   plans[p][tree]    (epoch, owner, hash)              one register a project and commit
+ *   plans[p][tree]    (!yields, epoch, owner, hash)     one register a project and commit
  *   cancel            false < true
  *   res[p][plan][m]   (real, epoch, owner, -n, node, dig)   the result that counts so far
  *   seal              see enum doc_seal_state           the plans and results that count for ever
@@ -190,6 +190,7 @@ struct doc_req {
     struct doc_options options;
     struct hash body;    /* of what was uploaded; tells a repeated request from another one */
     const char *key;     /* Idempotency-Key, or NULL */
+    uint64_t key_hash;   /* of the user and `key`, if the id was drawn in its family; else 0 */
     struct hash overlay; /* blob: the instructor's tests, laid over every project; or none */
     const struct doc_grading *grading; /* how they count; NULL: nothing is said */
     const struct doc_search *search;   /* NULL: an evaluation of tests */
@@ -291,6 +292,9 @@ struct doc_plan {
     const char *const *notes; /* for the user: what of it was not used, how to do better */
     size_t note_count;
     struct doc_setup setup;
+    /* It records a fault of the mesh, and loses to every plan that does not. Needs
+     * DOC_VERSION_MINORITY in `doc_req.version`. */
+    bool yields;
     struct doc_fault fault; /* of the collection, where no module tells it */
     bool is_undivided;      /* all modules go to one session */
     /* The next three need `doc_req.pythons`, and bind every node that prepares the project. */
@@ -627,6 +631,8 @@ void delta_each_blob(const struct delta *self, doc_blob_fn *fn, void *arg);
 #define DOC_VERSION_LASTING 6 /* the first that knows `is_lasting` and `order_ms` */
 #define DOC_VERSION_BUILDS  6 /* and DOC_RULES_BUILDS */
 #define DOC_VERSION_TOOLS   7 /* the first that knows `doc_req.version` and `doc_plan.lacks_tools` */
+#define DOC_VERSION_KEYS    7 /* and `doc_req.key_hash` */
+#define DOC_VERSION_MINORITY 7 /* and `doc_plan.yields` */
 
 /* The values of `doc_req.rules`. Each includes the one before. */
 #define DOC_RULES         1

@@ -29,7 +29,7 @@ static bool has_plan(const struct doc *self, const struct doc_plan *plan)
     while (at && memcmp(&at->tree, &plan->tree, sizeof plan->tree) != 0)
         at = at->next;
     const struct doc_plan *old = at ? at->plan : NULL;
-    int order = old ? ballot_compare(old->ballot, plan->ballot) : -1;
+    int order = old ? doc_rank_plans(old, plan) : -1;
     return order > 0 || (order == 0 && old->hash >= doc_plan_hash(plan));
 }
 

@@ -1,5 +1,7 @@
 #include "node/doc/docs.h"
 
+#include "proto/base/array.h"
+
 unsigned docs_bucket(uint64_t id)
 {
     return (unsigned)((id * UINT64_C(0x9e3779b97f4a7c15)) >> 56) % DOCS_BUCKETS;
@@ -24,6 +26,30 @@ uint64_t docs_root(const struct docs *self, unsigned version)
     for (size_t i = 0; i < DOCS_BUCKETS; i++)
         root ^= buckets[i];
     return root;
+}
+
+struct family {
+    uint64_t number;
+    uint64_t *ids;
+    size_t count, capacity;
+};
+
+static void add_relative(void *arg, const struct docs_info *info)
+{
+    struct family *self = arg;
+    if (id_family(info->id) == self->number && !info->is_gone)
+        array_append(self->ids, self->count, self->capacity, info->id);
+}
+
+size_t docs_find_family(const struct docs *self, uint64_t id, uint64_t **out_owned)
+{
+    struct family family = {.number = id_family(id)};
+    if (self->each_of_family)
+        self->each_of_family(self->arg, id, add_relative, &family);
+    else
+        self->each(self->arg, add_relative, &family);
+    *out_owned = family.ids;
+    return family.count;
 }
 
 static bool is_missing(const struct docs *self, const struct hash *blob)

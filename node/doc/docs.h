@@ -58,6 +58,9 @@ struct docs {
      * history. */
     void (*each)(void *arg, docs_info_fn *fn, void *fn_arg);
 
+    /* A shortcut for each(), which may skip documents outside the family of `id`. May be NULL. */
+    void (*each_of_family)(void *arg, uint64_t id, docs_info_fn *fn, void *fn_arg);
+
     /* The digests of the DOCS_BUCKETS buckets, over the documents that a version of the protocol
      * knows, 1 … DOC_VERSION; borrowed until the end of the step. */
     const uint64_t *(*buckets)(void *arg, unsigned version);
@@ -98,6 +101,17 @@ uint64_t docs_root(const struct docs *self, unsigned version);
 /* Says whether a node that speaks `version` (0: 1) may hear of the document; one that is not here
  * it may. */
 bool docs_is_known_to(const struct docs *self, uint64_t id, unsigned version);
+
+/* Lists the documents with the id_family() of `id`, except those that are gone, in an owned array.
+ * Returns how many there are. */
+size_t docs_find_family(const struct docs *self, uint64_t id, uint64_t **out_owned);
+
+/* Returns the number by which rendezvous hashing chooses the nodes for a document of `version`.
+ * All evaluations of one Idempotency-Key get the same nodes. */
+static inline uint64_t docs_placement(uint64_t id, unsigned version)
+{
+    return version >= DOC_VERSION_KEYS ? id_family(id) : id;
+}
 
 /* Says whether a node that leads the evaluation could need the repositories' secret: something is
  * not cloned, a bundle is not here, or the present owner has not said that it goes on from these

@@ -204,6 +204,7 @@ static const struct field doc_plan_rows[] = {
     {"requirements", FIELD_TEXT(requirements, DOC_TEXT_MAX)},
     {"notes", FIELD_TEXTS(notes, note_count, DOC_NOTES_MAX), .flags = FIELD_ASSERTED},
     {"setup", FIELD_OBJECT(setup, doc_setup)},
+    {"yields", FIELD_BOOL(yields)},
     {"fault", FIELD_OBJECT(fault, doc_fault)},
     {"undivided", FIELD_BOOL(is_undivided)},
     {"python", FIELD_TEXT(python, DOC_NAME_MAX)},

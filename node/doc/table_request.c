@@ -163,6 +163,7 @@ static const struct field doc_req_rows[] = {
     {FIELD_CUSTOM(.write = write_options, .read = read_options, .copy = copy_options)},
     {"body", FIELD_HASH(body)},
     {"key", FIELD_TEXT(key, DOC_NAME_MAX)},
+    {"key_hash", FIELD_UINT(key_hash, ID_EVAL_MAX)},
     {"overlay", FIELD_HASH(overlay)},
     {"grading", FIELD_POINTER(grading, doc_grading)},
     {"search", FIELD_POINTER(search, doc_search)},

@@ -179,15 +179,23 @@ void host_note_final(struct host *self, uint64_t eval)
     add_answer(self)->eval = eval;
 }
 
-static void tell_edit(const struct answer *answer)
+const char *host_why_one_copy(const struct host *self)
+{
+    static const char note[] = "There is only one copy of this, because all other nodes have been "
+                               "stopped. They copy it when they run again.";
+    return mesh_is_left_alone(self->mesh) ? note : NULL;
+}
+
+static void tell_edit(const struct host *self, const struct answer *answer)
 {
     static const char one_copy[] =
         "Only one copy of this change is confirmed. Other nodes apply it when they reach this "
         "node; if this node is lost before that, repeat the change.";
     if (!answer->is_ok)
         log_warn("edit_failed", "id=%" PRIu64 " code=%s", answer->eval, err_name(&answer->err));
+    const char *note = answer->lacks_copy ? one_copy : host_why_one_copy(self);
     answer->waiter->edit(answer->waiter->arg, answer->is_ok ? NULL : &answer->err,
-                         answer->lacks_copy ? one_copy : NULL);
+                         answer->is_ok ? note : NULL);
 }
 
 static void tell(struct host *self, const struct answer *answer)
@@ -202,7 +210,7 @@ static void tell(struct host *self, const struct answer *answer)
         return;
     switch (waiter->kind) {
     case WAITER_SUBMIT:
-        waiter->submit(waiter->arg, &answer->err, answer->replicas, answer->retry_s);
+        waiter->submit(waiter->arg, &answer->err, answer->eval, answer->replicas, answer->retry_s);
         break;
     case WAITER_CANCEL:
         waiter->cancel(waiter->arg, answer->is_ok);
@@ -211,7 +219,7 @@ static void tell(struct host *self, const struct answer *answer)
         waiter->ask(waiter->arg, answer->eval, answer->is_ok, answer->stale_ms);
         break;
     case WAITER_EDIT:
-        tell_edit(answer);
+        tell_edit(self, answer);
         break;
     case WAITER_NOTE:
         waiter->note(waiter->arg, answer->is_ok);

@@ -249,6 +249,7 @@ void host_do(struct host *self, const struct mesh_effect *effect)
         break;
     case MESH_CATCH_UP:
         host_note_catch_up(self);
+        host_tell_staleness(self);
         host_seek_lost_blobs(self);
         break;
     case MESH_MEMBER:

@@ -36,11 +36,22 @@ void host_note_catch_up(const struct host *self)
 {
     owned_mem char *path = make_marker_path(self);
     (void)unlink(path); /* If the file stays, the next start only waits for a peer again. */
-    if (!host_has_caught_up(self))
+    if (host_has_caught_up(self) && host_count_full(self) > 1 && !self->config.is_worker)
+        log_info("caught_up", "peers=%zu", host_count_full(self) - 1);
+}
+
+bool host_may_be_stale(const struct host *self)
+{
+    return self->mesh && mesh_may_be_stale(self->mesh);
+}
+
+void host_tell_staleness(struct host *self)
+{
+    bool was_stale = self->is_stale;
+    self->is_stale = host_may_be_stale(self);
+    if (self->is_stale && !was_stale)
         log_warn("may_be_stale", "this node serves although it could not compare its data with "
                                  "all other nodes: results may be missing or out of date");
-    else if (host_count_full(self) > 1 && !self->config.is_worker)
-        log_info("caught_up", "peers=%zu", host_count_full(self) - 1);
 }
 
 enum catch_up_state host_catch_up(const struct host *self)

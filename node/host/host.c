@@ -248,6 +248,23 @@ static void on_measure(evutil_socket_t fd, short what, void *arg)
     host_feed(arg, (struct mesh_event){.kind = MESH_FREE, .free_mib = host_measure_disk(arg)});
 }
 
+/* A node that cannot store anything would keep its evaluations and keys, and never get on with them.
+ * If it is silent, its peers take over. */
+static void watch_disk(struct host *self)
+{
+    if (store_is_hung(self->config.store) == self->is_hung)
+        return;
+    self->is_hung = !self->is_hung;
+    net_mute(self->net, self->is_hung);
+    if (self->is_hung)
+        log_error("disk_hung",
+                  "a sync of the disk has lasted for more than %d s: this node is silent to its "
+                  "peers until it returns",
+                  STORE_HUNG_S);
+    else
+        log_info("disk_back", "the sync of the disk has returned");
+}
+
 static void on_watch(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
@@ -256,7 +273,9 @@ static void on_watch(evutil_socket_t fd, short what, void *arg)
     size_t losses;
     (void)store_losses(self->config.store, &losses);
     host_feed(self, (struct mesh_event){.kind = MESH_LOSSES, .losses = (uint32_t)losses});
+    watch_disk(self);
     host_tell_refusals(self);
+    host_tell_staleness(self);
     if (host_catch_up(self) == CATCH_UP_WAITING) /* the name of a new container appears late */
         host_resolve_joins(self);
     if (++self->watched < SWEEP_EVERY_S)
@@ -447,6 +466,16 @@ struct mesh_load host_load(const struct host *self) { return mesh_load(self->mes
 enum mesh_standing host_standing(const struct host *self, uint64_t id, unsigned *replicas)
 {
     return mesh_standing(self->mesh, id, replicas);
+}
+
+struct wire_found host_find_key(const struct host *self, uint64_t key_hash)
+{
+    return mesh_find_key(self->mesh, key_hash);
+}
+
+bool host_needs_secret(const struct host *self, uint64_t id, const struct hash *secret)
+{
+    return mesh_needs_secret(self->mesh, id, secret);
 }
 
 const struct swim *host_members(const struct host *self) { return mesh_members(self->mesh); }

@@ -79,9 +79,10 @@ uint32_t host_find_services(const struct host *self);
 
 /* ---- evaluations ----------------------------------------------------------------------------- */
 
-/* err->code ERR_NONE: acknowledged, durable on `replicas` nodes. ERR_UNAVAILABLE with a reason and
- * retry_s: not taken. ERR_CONFLICT: draw another id. */
-typedef void host_submit_fn(void *arg, const struct err *err, unsigned replicas, unsigned retry_s);
+/* err->code ERR_NONE: acknowledged as `id`, and durable on `replicas` nodes. ERR_UNAVAILABLE with a
+ * reason and retry_s: not taken. ERR_CONFLICT: draw another id. */
+typedef void host_submit_fn(void *arg, const struct err *err, uint64_t id, unsigned replicas,
+                            unsigned retry_s);
 
 /* Submits `delta`: a request, and with it what is kept of an earlier run. The blobs of
  * delta_bundles() are durable here. Copies. With a key, `done` may
@@ -116,6 +117,9 @@ void host_note(struct host *self, const struct delta *delta, host_note_fn *done,
 typedef void host_edit_fn(void *arg, const struct err *err, const char *note);
 void host_edit(struct host *self, const struct mesh_edit *edit, host_edit_fn *done, void *arg);
 
+/* Returns static text for the `notes` of a response while mesh_is_left_alone(); else NULL. */
+const char *host_why_one_copy(const struct host *self);
+
 /* Calls `fn` with each document whose facts have changed, wherever that came from; NULL takes it
  * away. */
 typedef void host_facts_fn(void *arg, const struct doc *doc);
@@ -129,6 +133,10 @@ void host_forget(struct host *self, const void *arg);
 
 /* How an evaluation that host_ask() was asked for stands. */
 enum mesh_standing host_standing(const struct host *self, uint64_t id, unsigned *replicas);
+
+/* See mesh_find_key() and mesh_needs_secret(). */
+struct wire_found host_find_key(const struct host *self, uint64_t key_hash);
+bool host_needs_secret(const struct host *self, uint64_t id, const struct hash *secret);
 
 /* What is at work for an evaluation now. All is owned by `out` (host_live_fini). */
 struct host_live {
@@ -226,6 +234,7 @@ bool host_has_key(const struct host *self);
  * stays true. A node that serves as CATCH_UP_STALE has not caught up. */
 bool host_has_caught_up(const struct host *self);
 enum catch_up_state host_catch_up(const struct host *self);
+bool host_may_be_stale(const struct host *self); /* mesh_may_be_stale() */
 
 uint64_t host_self(const struct host *self); /* id_node_short() */
 

@@ -142,6 +142,8 @@ struct host {
     bool is_stepping;
     bool is_answering;
     bool is_drained;
+    bool is_stale; /* as last logged */
+    bool is_hung;  /* store_is_hung(), as last seen */
     bool is_gone;     /* from the mesh, since left_ms */
     uint64_t left_ms; /* on the monotonic clock */
     host_final_fn *on_final;
@@ -256,6 +258,7 @@ void host_free_statuses(struct host *self);
 int host_plan_catch_up(const struct host *self, bool remembers_peers, struct catch_up_config *out,
                        struct err *err) ERR_CHECKED;
 void host_note_catch_up(const struct host *self); /* MESH_CATCH_UP */
+void host_tell_staleness(struct host *self);      /* logs when host_may_be_stale() turns true */
 
 /* ---- peers.c --------------------------------------------------------------------------------- */
 

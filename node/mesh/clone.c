@@ -2,6 +2,7 @@
 
 #include "node/mesh/clone_get.h"
 #include "node/mesh/led.h"
+#include "node/mesh/minority.h"
 #include "node/mesh/replicas.h"
 #include "node/mesh/step.h"
 #include "node/mesh/tree.h"
@@ -212,7 +213,8 @@ void clone_ended(struct mesh *self, const struct mesh_event *event)
     const struct delta *delta = event->delta;
     if (!clone)
         return;
-    if (delta && delta->source_count == 1)
+    if (delta && delta->source_count == 1 &&
+        !(delta->sources[0].is_clusters && minority_holds_back(self, delta->id)))
         clone_write(self, clone, &delta->sources[0]);
     else
         clone_back_off(self, clone);

@@ -6,6 +6,7 @@
 #include "node/mesh/excerpt.h"
 #include "node/mesh/home.h"
 #include "node/mesh/keeper.h"
+#include "node/mesh/keys.h"
 #include "node/mesh/leader.h"
 #include "node/mesh/led.h"
 #include "node/mesh/results.h"
@@ -99,12 +100,17 @@ static void take_talk(struct mesh *self, uint64_t peer, const struct wire_msg *m
         break;
     case WIRE_READ:
         if (!(msg->read.rid & OWN_RID_SYNC) && /* somebody wants to know, and not a copy alone */
-            docs_is_known_to(self->config.docs, msg->read.eid, msg->read.version))
+            docs_is_known_to(self->config.docs, msg->read.eid, msg->read.version)) {
             running_send(self, peer, msg->read.eid);
+            keys_on_read(self, peer, &msg->read);
+        }
         to_own(self, peer, msg);
         break;
     case WIRE_LIVE:
         view_on_live(self, peer, &msg->live);
+        break;
+    case WIRE_FOUND:
+        keys_on_found(self, &msg->found);
         break;
     case WIRE_SUBMIT:
         submit_hear(self, peer, &msg->submit);

@@ -1,6 +1,7 @@
 #include "node/mesh/give_up.h"
 
 #include "node/mesh/failure.h"
+#include "node/mesh/minority.h"
 #include "node/mesh/needs.h"
 #include "node/mesh/pending.h"
 #include "node/mesh/step.h"
@@ -81,6 +82,8 @@ static void give_up_chore(struct mesh *self, const struct work *work, enum blame
         lack = why_absent(self, doc, work->p);
     plan.setup.message = lack ? lack : plan.setup.message;
     plan.ballot = work->ballot;
+    plan.yields = plan.setup.blame == BLAME_CLUSTER && doc->req->version >= DOC_VERSION_MINORITY &&
+                  !OWN_BREAKS(self, OWN_FAULT_WINS);
     plan.hash = 0;
     pending_append(self, PENDING_NOBODY,
                    &(struct delta){.id = work->eval, .plans = &plan, .plan_count = 1});
@@ -135,7 +138,7 @@ void give_up(struct mesh *self, const struct work *work, enum blame blame)
     const struct doc *doc = mesh_doc(self, work->eval);
     struct doc_setup why = {
         .outcome = OUTCOME_LOST, .blame = blame, .message = why_given_up(blame)};
-    if (!doc)
+    if (!doc || (blame == BLAME_CLUSTER && minority_holds_back(self, work->eval)))
         return;
     if (work->m != WORK_CHORE)
         give_up_module(self, doc, work, &why);

@@ -32,10 +32,10 @@ static void judge_known(struct mesh *self, struct submission *submission, const 
 {
     unsigned replicas;
     enum mesh_standing standing = mesh_standing(self, doc->id, &replicas);
-    if (!submission_has_body(submission, doc->req))
+    if (!submission_has_body(submission, &doc->req->body))
         submission_refuse(self, submission, WIRE_SUBMITTED_OTHER);
     else if (standing == MESH_ACKNOWLEDGED)
-        submission_accept(self, submission, replicas);
+        submission_accept(self, submission, doc->id, replicas);
     else if (standing == MESH_WITHDRAWN)
         submission_refuse(self, submission, WIRE_SUBMITTED_TAKEN);
     else if (standing_was_led(self, doc))
@@ -46,12 +46,27 @@ static void judge_known(struct mesh *self, struct submission *submission, const 
 
 /* ---- new ------------------------------------------------------------------------------------- */
 
+/* Returns a random id in the family of the key's hash. */
+static uint64_t draw_id(struct mesh *self, uint64_t key_hash)
+{
+    uint64_t id;
+    do {
+        uint64_t random =
+            OWN_BREAKS(self, OWN_DERIVE_ID) ? ~key_hash : hash_weight(self->config.boot, ++self->last_token);
+        id = (random & ID_EVAL_MAX & ~ID_FAMILY_MASK) | id_family(key_hash);
+    } while (id == key_hash || id == 0);
+    return id;
+}
+
 static void offer(struct mesh *self, struct submission *submission)
 {
+    struct delta *delta = step_copy(self, &submission->delta, sizeof *delta);
+    if (delta->req->key_hash)
+        delta->id = draw_id(self, submission->eval);
     submission->stage = SUBMISSION_OFFERED;
+    submission->offered = delta->id;
     home_reset_timeout(self, submission);
-    step_own(self, (struct own_event){
-                       .kind = OWN_SUBMIT, .id = submission->eval, .delta = &submission->delta});
+    step_own(self, (struct own_event){.kind = OWN_SUBMIT, .id = delta->id, .delta = delta});
 }
 
 static size_t missing_blobs(const struct mesh *self, const struct delta *delta, struct hash *out)
@@ -99,7 +114,12 @@ static bool fetch(struct mesh *self, struct submission *submission)
 
 static void take_in(struct mesh *self, struct submission *submission)
 {
-    if (!fetch(self, submission))
+    struct wire_found found = mesh_find_key(self, submission->eval);
+    if (found.eid && !submission_has_body(submission, &found.body))
+        submission_refuse(self, submission, WIRE_SUBMITTED_OTHER);
+    else if (found.eid)
+        submission_accept(self, submission, found.eid, found.replicas);
+    else if (!fetch(self, submission))
         offer(self, submission);
 }
 
@@ -136,12 +156,20 @@ bool home_read_done(struct mesh *self, uint64_t token)
     return true;
 }
 
+static struct submission *find_offered(const struct mesh *self, uint64_t eval)
+{
+    struct submission *at = self->submissions;
+    while (at && (at->stage != SUBMISSION_OFFERED || at->offered != eval))
+        at = at->next;
+    return at;
+}
+
 bool home_accepted(struct mesh *self, uint64_t eval, unsigned replicas)
 {
-    struct submission *submission = submission_find(self, eval);
-    if (!submission || submission->stage != SUBMISSION_OFFERED)
+    struct submission *submission = find_offered(self, eval);
+    if (!submission)
         return false;
-    submission_accept(self, submission, replicas);
+    submission_accept(self, submission, eval, replicas);
     return true;
 }
 
@@ -152,8 +180,8 @@ bool home_refused(struct mesh *self, uint64_t eval, enum own_why why)
                                                    [OWN_TAKEN] = WIRE_SUBMITTED_TAKEN,
                                                    [OWN_NO_DISK] = WIRE_SUBMITTED_NO_DISK,
                                                    [OWN_LEAVING] = WIRE_SUBMITTED_LEAVING};
-    struct submission *submission = submission_find(self, eval);
-    if (!submission || submission->stage != SUBMISSION_OFFERED)
+    struct submission *submission = find_offered(self, eval);
+    if (!submission)
         return false;
     if (why == OWN_TAKEN) { /* it came another way in the meantime */
         submission->stage = SUBMISSION_KNOWN;
@@ -204,7 +232,8 @@ static void look_confirmed(struct mesh *self, struct submission *submission, boo
     if (!doc || !doc->fence || !standing_was_led(self, doc)) {
         wait_for_leader(self, submission);
     } else if (is_confirmed(submission, doc->fence, is_late)) {
-        submission_accept(self, submission, (unsigned)__builtin_popcount(submission->acked));
+        submission_accept(self, submission, doc->id,
+                          (unsigned)__builtin_popcount(submission->acked));
     } else if (is_late) {
         submission->ask_ms = self->now_ms + SEND_AGAIN_MS;
         put(self, submission, doc);

@@ -1,13 +1,15 @@
-/* home: decides on a submission that has an Idempotency-Key. The key determines the evaluation's
- * id, and the id determines one node, its home, to which submit.c forwards all such requests. The
- * home first asks its peers whether the evaluation exists:
+/* home: decides on a submission that has an Idempotency-Key. The key's hash determines one node,
+ * its home, to which submit.c forwards all such requests. The home first asks the key's replicas
+ * whether it has a confirmed evaluation (keys.h), and otherwise draws an id for a new one:
  *
  *   ASKS -+- new ----> FETCHES the sources -> OFFERED to the replicas --+-> response
- *         +- exists -> KNOWN, until it has a leader -> CONFIRMS --------+
+ *         +- confirmed -------------------------------------------------+
+ *         +- stored under the hash -> KNOWN, until it is led -> CONFIRMS +
  *
- * An evaluation that was never acknowledged can still get a leader, from a majority of replicas
- * that may lack its sources. CONFIRMS copies the sources to the replicas before the repeated
- * request is accepted. */
+ * The last path is for requests without `doc_req.key_hash`, whose id is the hash itself. Such an
+ * evaluation can get a leader although it was never acknowledged, from a majority of replicas that
+ * may lack its sources. CONFIRMS copies the sources to the replicas before the repeated request is
+ * accepted. */
 #ifndef NODE_MESH_HOME_H
 #define NODE_MESH_HOME_H
 

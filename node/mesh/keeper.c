@@ -76,6 +76,13 @@ static size_t count_fetches(const struct mesh *self)
     return count;
 }
 
+/* A document with another request under the same id never becomes final through its twin. */
+static bool awaits_result(const struct mesh *self, const struct docs_info *info)
+{
+    const struct doc *doc = info->is_final ? NULL : mesh_doc(self, info->id);
+    return !info->is_final && !(doc && (doc->conflicts & DOC_TWO_REQUESTS));
+}
+
 /* An offer is refused until the document is here, because files are deleted through the document
  * that names them. */
 void keeper_on_keep(struct mesh *self, uint64_t peer, const struct wire_keep *keep)
@@ -88,7 +95,8 @@ void keeper_on_keep(struct mesh *self, uint64_t peer, const struct wire_keep *ke
      * node drains, and would wait for it. */
     bool is_leaving = self->is_draining && !self->is_short;
     if (!self->copies || is_leaving || !docs->info(docs->arg, keep->eid, &info) ||
-        (keep->is_final && !info.is_final) || count_fetches(self) >= KEEPER_FETCHES_MAX) {
+        (keep->is_final && awaits_result(self, &info)) ||
+        count_fetches(self) >= KEEPER_FETCHES_MAX) {
         send_kept(self, peer, keep->rid, false);
         return;
     }

@@ -6,12 +6,17 @@
 
 #include "node/mesh/state.h"
 
+/* See minority.h. */
+enum led_hold { LED_NOT_HOLDING, LED_HOLDING, LED_HOLD_EXPIRED };
+
 struct led {
     uint64_t eval; /* The evaluation's id. Must be first: the key for byid_find(). */
     struct ballot ballot;
     bool *fed;        /* Owned. For each project, whether it was added to the queue. */
     size_t fed_count; /* The length of `fed`: the number of projects. */
     bool is_adopting; /* An append is recording an earlier leader's clones under `ballot`. */
+    enum led_hold hold;
+    uint64_t hold_until_ms; /* The end of LED_HOLDING. */
 };
 
 /* Returns the entry (borrowed), or NULL if this node does not lead the evaluation. */

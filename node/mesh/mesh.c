@@ -9,6 +9,7 @@
 #include "node/mesh/leader.h"
 #include "node/mesh/led.h"
 #include "node/mesh/members.h"
+#include "node/mesh/minority.h"
 #include "node/mesh/owning.h"
 #include "node/mesh/pending.h"
 #include "node/mesh/progress.h"
@@ -170,6 +171,7 @@ static void tick(struct mesh *self)
         members_update_loads(self);
     submit_tick(self);
     edit_tick(self);
+    minority_tick(self);
     clone_tick(self);
     excerpt_tick(self);
     copies_tick(self);
@@ -444,6 +446,7 @@ uint64_t mesh_deadline(const struct mesh *self)
     at = earlier(at, catch_up_deadline(self->catch_up));
     at = earlier(at, submit_deadline(self));
     at = earlier(at, edit_deadline(self));
+    at = earlier(at, minority_deadline(self));
     at = earlier(at, clone_deadline(self));
     at = earlier(at, excerpt_deadline(self));
     at = earlier(at, copies_deadline(self));
@@ -461,6 +464,22 @@ enum catch_up_state mesh_catch_up(const struct mesh *self)
 {
     return catch_up_state(self->catch_up);
 }
+
+bool mesh_may_be_stale(const struct mesh *self)
+{
+    size_t peers = 0, lost = 0;
+    for (size_t i = 0; i < swim_count(self->swim); i++) {
+        struct swim_view view;
+        swim_at(self->swim, i, &view);
+        if (view.is_self || view.member.st == WIRE_STATE_LEFT || wire_member_is_worker(&view.member))
+            continue;
+        peers++;
+        lost += sync_has_lost(self->sync, id_node_short(&view.member.node), self->now_ms);
+    }
+    return mesh_catch_up(self) == CATCH_UP_STALE || lost >= (peers == 1 ? 1 : 2);
+}
+
+bool mesh_is_left_alone(const struct mesh *self) { return own_is_left_alone(self->own); }
 
 bool mesh_is_cut(const struct mesh *self, uint64_t peer) { return own_is_cut(self->own, peer); }
 

@@ -102,7 +102,8 @@ enum mesh_event_kind {
 
     MESH_SUBMIT, /* eval, delta: the request, and what is kept of an earlier run; the blobs
                     of delta_bundles() are durable here. With a key (req->key):
-                    token; another node may have it, or become its leader */
+                    token; `eval` is the key's hash, and another node may have it, or
+                    become its leader */
     MESH_CANCEL, /* eval, token */
     MESH_ASK,    /* eval, token: the newest that can be had of a document */
     MESH_NOTE,   /* token, delta: facts alone (doc_facts.h), or that an evaluation is deleted
@@ -203,7 +204,8 @@ enum mesh_effect_kind {
                          are copies to keep (copies.h), and its deletion ends the fetch */
     MESH_PERSIST_GEN, /* gen */
 
-    MESH_ACCEPTED,  /* eval, token, replicas: durable on so many; now say 202 */
+    MESH_ACCEPTED,  /* eval, token, replicas: durable on so many; now say 202. With a key, `eval`
+                       may differ from that of MESH_SUBMIT */
     MESH_REFUSED,   /* eval, token, reason, retry_s */
     MESH_CANCELLED, /* token, is_ok: the wish is durable */
     MESH_NOTED,     /* token, is_ok: the facts are durable here. Of MESH_EDIT: eval, token, and
@@ -288,6 +290,14 @@ const struct swim *mesh_members(const struct mesh *self);
 
 enum catch_up_state mesh_catch_up(const struct mesh *self);
 
+/* Says whether other nodes may have accepted changes that are missing here. A change is stored on
+ * two nodes, so that takes two lost peers (sync_has_lost()), or the only one. Also true in the state
+ * CATCH_UP_STALE. */
+bool mesh_may_be_stale(const struct mesh *self);
+
+/* See own_is_left_alone(). */
+bool mesh_is_left_alone(const struct mesh *self);
+
 /* See own_is_cut(). */
 bool mesh_is_cut(const struct mesh *self, uint64_t peer);
 
@@ -301,6 +311,13 @@ enum mesh_standing {
 
 /* `replicas`: so many have it at least, if it was acknowledged. */
 enum mesh_standing mesh_standing(const struct mesh *self, uint64_t eval, unsigned *replicas);
+
+/* Returns the evaluation that a retry with this `doc_req.key_hash` gets; its `eid` is 0 if there is
+ * none. After a MESH_ASK of the hash, that includes what the key's replicas know. */
+struct wire_found mesh_find_key(const struct mesh *self, uint64_t key_hash);
+
+/* Says whether this node must keep a secret that came with a submission under the id `eval`. */
+bool mesh_needs_secret(const struct mesh *self, uint64_t eval, const struct hash *secret);
 
 /* Which modules of an evaluation run where, as far as this node knows: owned array (free). For one
  * that another node leads: as that told with its last answer to MESH_ASK. */

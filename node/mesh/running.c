@@ -80,7 +80,10 @@ bool mesh_is_preparing(const struct mesh *self, uint64_t eval)
 
 enum work_step mesh_preparation_step(const struct mesh *self, uint64_t eval)
 {
-    if (led_find(self, eval))
+    const struct led *led = led_find(self, eval);
+    if (led && led->hold == LED_HOLDING)
+        return WORK_AWAITING_MAJORITY;
+    if (led)
         return clone_list(self, eval, NULL, 0) > 0 ? WORK_CLONING
                                                    : queue_preparation_step(self->queue, eval);
     const struct view *view = view_find(self, eval);

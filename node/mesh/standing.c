@@ -29,12 +29,49 @@ bool standing_was_led(const struct mesh *self, const struct doc *doc)
 }
 
 /* A node leads under the ballot of the submission only after all replicas have stored it. A later
- * leader has only the promises of a majority, which may lack the sources. */
+ * leader has only the promises of a majority, which may lack the sources. Work that a submission
+ * keeps from an earlier run has a ballot without an owner. */
+static bool is_first_ballot(struct ballot ballot)
+{
+    return (ballot.epoch == 1 || ballot.epoch == OWN_REPLACED_EPOCH) && ballot.owner != 0;
+}
+
 static bool is_acknowledged(const struct mesh *self, const struct doc *doc)
 {
-    uint32_t epoch = doc->fence ? doc->fence->ballot.epoch : 0;
-    return (epoch == 1 || epoch == OWN_REPLACED_EPOCH) &&
+    return doc->fence && is_first_ballot(doc->fence->ballot) &&
            (led_find(self, doc->id) || view_find(self, doc->id));
+}
+
+static bool has_work_of_first_leader(const struct doc *doc)
+{
+    owned_delta work = {0};
+    for (uint32_t p = 0; p < doc->req->project_count; p++) {
+        const struct doc_source *source = doc_source(doc, p);
+        const struct doc_plan *plan = doc_plan(doc, p);
+        if ((source && is_first_ballot(source->ballot)) || (plan && is_first_ballot(plan->ballot)))
+            return true;
+    }
+    doc_work(doc, &work);
+    for (size_t i = 0; i < work.res_count; i++)
+        if (is_first_ballot(work.res[i].ballot))
+            return true;
+    return doc->seal && !doc->seal->cancelled && is_first_ballot(doc->seal->ballot);
+}
+
+/* For an evaluation whose first leader no longer leads it. */
+static unsigned count_remaining(const struct doc *doc)
+{
+    return doc_is_provisional(doc) || !doc->fence ? 1 : (unsigned)(doc->fence->rep_count / 2 + 1);
+}
+
+unsigned standing_count_confirmed(const struct mesh *self, const struct doc *doc)
+{
+    if (is_acknowledged(self, doc))
+        return (unsigned)doc->fence->rep_count;
+    bool is_committed = doc->seal && doc->seal->state == DOC_COMMITTED && !doc->seal->cancelled;
+    bool is_confirmed = is_committed || has_work_of_first_leader(doc) ||
+                        (OWN_BREAKS(self, OWN_ADOPT_ANY_COPY) && !doc->cancel);
+    return is_confirmed ? count_remaining(doc) : 0;
 }
 
 enum mesh_standing mesh_standing(const struct mesh *self, uint64_t eval, unsigned *replicas)
@@ -46,7 +83,7 @@ enum mesh_standing mesh_standing(const struct mesh *self, uint64_t eval, unsigne
         return MESH_UNKNOWN;
     if (is_acknowledged(self, doc))
         return MESH_ACKNOWLEDGED;
-    *replicas = doc_is_provisional(doc) ? 1 : (unsigned)(all / 2 + 1);
+    *replicas = count_remaining(doc);
     if (!standing_was_led(self, doc))
         return doc->cancel ? MESH_WITHDRAWN : MESH_UNSURE;
     return doc->cancel || doc_is_final(doc) ? MESH_ACKNOWLEDGED : MESH_UNSURE;

@@ -8,11 +8,13 @@
  *   owning, members, frames       apply the effects of own, sync and swim; route messages
  *   changes                       reacts to finished appends and fetches
  *   submit, home, submission      handle requests with an Idempotency-Key
+ *   keys                          finds the evaluation of such a key
  *   edit                          stores a user's change on two nodes
  *   running, standing, view       report the status of an evaluation
  *   refetch, copies, keeper       keep three copies of every file
  *   clone, clone_get, secret      obtain repositories, and delete their access tokens
  *   leader, led, give_up, needs   drive the queue
+ *   minority                      holds back faults of the mesh in a partition
  *   execution, assigned           drive the agent
  *   excerpt                       sends a worker its part of a document
  *   results, share, ending        bring each result to two nodes
@@ -33,6 +35,7 @@
 #include <string.h>
 
 #define MESH_SHARE_BUCKETS 256
+#define MESH_HINTS         256
 
 /* This bit marks the token of a read that the mesh started itself, not for a client. */
 #define MESH_OWN_TOKEN (UINT64_C(1) << 63)
@@ -48,6 +51,12 @@ struct mesh_counters {
     uint64_t copies;      /* Offered files that were missing here. */
     uint64_t secrets;     /* Access tokens that were deleted. */
     uint64_t other_trees; /* Attempts that used a commit that has been replaced. */
+};
+
+/* A peer's FOUND (keys.h). */
+struct key_hint {
+    struct wire_found found;
+    uint64_t until_ms;
 };
 
 struct mesh {
@@ -83,6 +92,8 @@ struct mesh {
     size_t view_count;
     struct submission *submissions;
     size_t submission_count;
+    struct key_hint hints[MESH_HINTS]; /* A ring. */
+    size_t hint_count;
     struct edit *edits;
     uint64_t loads_updated_ms;
     uint64_t slots_announced_ms;

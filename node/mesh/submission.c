@@ -17,10 +17,12 @@ struct submission *submission_find(const struct mesh *self, uint64_t eval)
     return NULL;
 }
 
-bool submission_needs(const struct mesh *self, uint64_t eval, const struct hash *secret)
+bool submission_needs(const struct mesh *self, const struct hash *secret)
 {
-    const struct submission *at = submission_find(self, eval);
-    return at && memcmp(&at->delta.req->secret, secret, sizeof *secret) == 0;
+    for (const struct submission *at = self->submissions; at; at = at->next)
+        if (mesh_is_same_hash(&at->delta.req->secret, secret))
+            return true;
+    return false;
 }
 
 static void fini_submission(void *object)
@@ -50,9 +52,9 @@ void submission_free(struct mesh *self)
     }
 }
 
-bool submission_has_body(const struct submission *self, const struct doc_req *req)
+bool submission_has_body(const struct submission *self, const struct hash *body)
 {
-    return memcmp(&self->delta.req->body, &req->body, sizeof req->body) == 0;
+    return mesh_is_same_hash(&self->delta.req->body, body);
 }
 
 /* ---- responses ------------------------------------------------------------------------------- */
@@ -76,7 +78,7 @@ static void respond_to_waiter(struct mesh *self, const struct submission_waiter 
     bool is_ok = response->why == WIRE_SUBMITTED_OK;
     bool is_known = response->why < sizeof reasons / sizeof *reasons;
     struct mesh_effect *effect = step_effect(self, is_ok ? MESH_ACCEPTED : MESH_REFUSED);
-    effect->eval = response->eid;
+    effect->eval = response->accepted ? response->accepted : response->eid;
     effect->token = to->token;
     effect->replicas = response->replicas;
     effect->retry_s = response->retry_s;
@@ -103,11 +105,13 @@ void submission_refuse(struct mesh *self, struct submission *submission,
                        (struct wire_submitted){.why = (uint8_t)why, .retry_s = retry_s});
 }
 
-void submission_accept(struct mesh *self, struct submission *submission, unsigned replicas)
+void submission_accept(struct mesh *self, struct submission *submission, uint64_t eval,
+                       unsigned replicas)
 {
     submission_respond(self, submission,
                        (struct wire_submitted){
                            .why = WIRE_SUBMITTED_OK,
+                           .accepted = eval,
                            .replicas = (uint8_t)(replicas < UINT8_MAX ? replicas : UINT8_MAX)});
 }
 
@@ -127,7 +131,7 @@ struct submission *submission_add(struct mesh *self, const struct delta *delta,
     struct wire_submitted refusal = {
         .eid = delta->id, .why = WIRE_SUBMITTED_TOO_LATE, .retry_s = SUBMISSION_RETRY_S};
     struct submission *present = submission_find(self, delta->id);
-    if (present && !submission_has_body(present, delta->req)) {
+    if (present && !submission_has_body(present, &delta->req->body)) {
         refusal.why = WIRE_SUBMITTED_OTHER;
         refusal.retry_s = 0;
         respond_to_waiter(self, from, &refusal);

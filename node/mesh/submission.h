@@ -1,6 +1,6 @@
 /* submission: an undecided request with an Idempotency-Key, and the clients that wait for it.
  *
- * One node, the home of the evaluation's id, decides on such a request (home.c). Other nodes
+ * One node, the home of the key, decides on such a request (home.c). Other nodes
  * forward it there (submit.c). Both keep their state in this record. */
 #ifndef NODE_MESH_SUBMISSION_H
 #define NODE_MESH_SUBMISSION_H
@@ -20,7 +20,8 @@ enum submission_stage {
     SUBMISSION_OFFERED,
     /* The evaluation exists; waits until it has a leader. */
     SUBMISSION_KNOWN,
-    /* Makes sure that the replicas of the existing evaluation have its sources. */
+    /* Makes sure that the replicas of the existing evaluation have its sources. Like KNOWN, it is
+     * only for an evaluation whose id is the hash of its key. */
     SUBMISSION_CONFIRMS,
     /* Was forwarded to its home. */
     SUBMISSION_SENT,
@@ -33,7 +34,8 @@ struct submission_waiter {
 };
 
 struct submission {
-    uint64_t eval;
+    uint64_t eval;      /* The key's hash. Without `doc_req.key_hash`, also the evaluation's id. */
+    uint64_t offered;   /* OFFERED: the id of the new evaluation. */
     struct delta delta; /* Owned. Holds the request. */
     enum submission_stage stage;
     struct submission_waiter waits[SUBMISSION_WAITS_MAX];
@@ -57,15 +59,16 @@ struct submission {
 struct submission *submission_add(struct mesh *self, const struct delta *delta,
                                   const struct submission_waiter *from);
 struct submission *submission_find(const struct mesh *self, uint64_t eval);
-bool submission_has_body(const struct submission *self, const struct doc_req *req);
+bool submission_has_body(const struct submission *self, const struct hash *body);
 
 /* Returns whether a waiting submission names the repository access token with this hash. */
-bool submission_needs(const struct mesh *self, uint64_t eval, const struct hash *secret);
+bool submission_needs(const struct mesh *self, const struct hash *secret);
 
 /* Each responds to all waiters, and removes the submission. */
 void submission_respond(struct mesh *self, struct submission *submission,
                         struct wire_submitted response);
-void submission_accept(struct mesh *self, struct submission *submission, unsigned replicas);
+void submission_accept(struct mesh *self, struct submission *submission, uint64_t eval,
+                       unsigned replicas);
 void submission_refuse(struct mesh *self, struct submission *submission,
                        enum wire_why_submitted why);
 void submission_free(struct mesh *self);

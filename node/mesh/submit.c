@@ -32,10 +32,10 @@ static uint64_t find_home(const struct mesh *self, const struct submission *subm
     size_t count;
     const uint64_t *alive = swim_alive(self->swim, &count);
     uint64_t best = self->is_draining ? 0 : self->self;
+    uint64_t place = docs_placement(submission->eval, doc_req_version(submission->delta.req));
     for (size_t i = 0; i < count; i++)
         if (can_be_home(self, submission, alive[i]) &&
-            (!best ||
-             hash_weight(submission->eval, alive[i]) > hash_weight(submission->eval, best)))
+            (!best || hash_weight(place, alive[i]) > hash_weight(place, best)))
             best = alive[i];
     return best ? best : self->self;
 }
@@ -74,7 +74,7 @@ void submit_hear_answer(struct mesh *self, uint64_t peer, const struct wire_subm
 {
     struct submission *submission = submission_find(self, told->eid);
     if (!submission || submission->stage != SUBMISSION_SENT || submission->home != peer ||
-        submission->rid != told->rid)
+        submission->rid != told->rid || told->accepted > ID_EVAL_MAX)
         return;
     if (told->why == WIRE_SUBMITTED_LEAVING || told->why == WIRE_SUBMITTED_NO_DISK)
         try_next(self, submission);

@@ -1,11 +1,11 @@
-/* submit: submissions. An Idempotency-Key stands for one id on whichever node it arrives. So that
- * two nodes never take in one id side by side, a single node decides: the id's home, first of the
- * live ones by rendezvous hashing. Whoever has the client sends it SUBMIT, and keeps the bundles
+/* submit: submissions. An Idempotency-Key stands for one evaluation on whichever node it arrives. So
+ * that two nodes never take in one key side by side, a single node decides: the key's home, first of
+ * the live ones by rendezvous hashing. Whoever has the client sends it SUBMIT, and keeps the bundles
  * for it to fetch; when the home goes down, the next one is asked, which finds what the first one
- * may have left.
+ * may have confirmed.
  *
- * A home that others see elsewhere costs no safety: the replicas of both have a node in common, and
- * an id has one request (node/doc/doc.h). */
+ * A home that others see elsewhere costs no safety: the key then has two evaluations, each with its
+ * own id. */
 #ifndef NODE_MESH_SUBMIT_H
 #define NODE_MESH_SUBMIT_H
 

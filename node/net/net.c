@@ -92,6 +92,8 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
         struct channel *next = TAILQ_NEXT(at, links);
         if (is_over)
             channel_fail(at, NET_DOWN_BYE);
+        else if (self->is_muted)
+            channel_fail(at, NET_DOWN_LOST);
         else
             channel_check(at, now);
         /* A callback may have ended the next one too: then the rest waits for the next tick. */
@@ -149,6 +151,12 @@ void net_leave(struct net *self, void (*done)(void *arg), void *arg)
     net_settle(self);
 }
 
+void net_mute(struct net *self, bool is_muted)
+{
+    self->is_muted = is_muted;
+    net_watch_deadlines(self);
+}
+
 /* ---- accepting ------------------------------------------------------------------------------- */
 
 /* Strangers cost little and get little: the one that has waited longest gives way. */
@@ -178,7 +186,7 @@ void net_adopt(int fd_owned, const void *first, size_t len, void *net)
         self->stats.links_foreign++;
         return;
     }
-    if (self->is_leaving)
+    if (self->is_leaving || self->is_muted)
         return;
     make_room(self);
     channel_feed(channel_new(self, steal_fd(&fd), &addr, false), first, len);

@@ -138,6 +138,10 @@ void net_adopt(int fd_owned, const void *first, size_t len, void *net);
  * loop) when all are closed: after linger_ms at the latest. Datagrams go on. */
 void net_leave(struct net *self, void (*done)(void *arg), void *arg);
 
+/* While `is_muted`, nothing is sent or received, as if all packets were lost. The ports stay open.
+ * Links end, and that is reported from the loop. */
+void net_mute(struct net *self, bool is_muted);
+
 /* ---- datagrams ------------------------------------------------------------------------------- */
 
 /* Seals and sends. 0; ERR_TOO_LARGE over WIRE_PACKET_BODY; ERR_FORBIDDEN not loopback and no key;
@@ -148,8 +152,8 @@ int net_send(struct net *self, const struct wire_addr *to, const void *body, siz
 
 /* Sends one frame to `nid`, opening a link to `to` where there is none; copies. 0 when it was sent
  * or waits; ERR_TOO_LARGE over LINK_BODY_MAX; ERR_BUSY too much waits for this node already, or
- * there are too many links; ERR_FORBIDDEN not loopback and no key; ERR_CANCELLED after net_leave().
- */
+ * there are too many links; ERR_FORBIDDEN not loopback and no key; ERR_CANCELLED after net_leave(),
+ * and while it is muted. */
 int net_send_frame(struct net *self, uint64_t nid, const struct wire_addr *to, const void *frame,
                    size_t len);
 

@@ -115,6 +115,7 @@ struct net {
     struct names *names;
     struct net_hooks hooks;
     struct net_stats stats;
+    bool is_muted;
     bool is_leaving;
     uint64_t leaving_ms;
     void (*left)(void *arg);

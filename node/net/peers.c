@@ -238,7 +238,7 @@ static int may_send(const struct net *self, uint64_t nid, const struct wire_addr
 {
     if (len == 0 || len > LINK_BODY_MAX)
         return ERR_TOO_LARGE;
-    if (self->is_leaving)
+    if (self->is_leaving || self->is_muted)
         return ERR_CANCELLED;
     const struct peer *peer = net_find_peer(self, nid);
     if (!(peer && peer->up) && !net_may_speak(self, to))

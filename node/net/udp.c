@@ -35,6 +35,8 @@ static void count_verdict(struct net_stats *stats, enum seal_verdict verdict)
 static void take(struct net *self, const struct sockaddr *from, const uint8_t *packet, size_t len)
 {
     struct net_from who = {.addr = addr_from_socket(from)};
+    if (self->is_muted)
+        return;
     self->stats.datagrams_in++;
     self->stats.datagram_bytes_in += len;
     if (!net_may_speak(self, &who.addr)) {
@@ -148,6 +150,8 @@ int net_send(struct net *self, const struct wire_addr *to, const void *body, siz
         return ERR_TOO_LARGE;
     if (!net_may_speak(self, to))
         return ERR_FORBIDDEN;
+    if (self->is_muted)
+        return 0;
     const struct udp *udp = choose(self, to);
     size_t size = seal_close(self->seal, body, len, packet);
     socklen_t where_len = addr_to_socket(to, &where);

@@ -92,6 +92,10 @@ enum own_mutation {
     OWN_FEED_UNSETTLED,      /* not here: tells the queue the results of a commit that may lose */
     OWN_KEEP_FAILURE_ALONE,  /* not here: does not share the log of a worker's failure */
     OWN_OLD_ORDER,           /* commits with `com`, so that the highest ballot wins */
+    OWN_ADOPT_ANY_COPY,      /* not here: gives a retry an evaluation that was never confirmed */
+    OWN_DERIVE_ID,           /* not here: gives all evaluations of a key one id */
+    OWN_FAULT_WINS,          /* not here: a plan with a fault of the mesh wins by its ballot */
+    OWN_BLAME_IN_MINORITY,   /* not here: stores faults of the mesh without a majority */
     OWN_MUTATION_COUNT
 };
 
@@ -248,15 +252,23 @@ uint64_t own_deadline(const struct own *self);
 /* Says whether this node leads the evaluation now, and under which fence (if not NULL). */
 bool own_is_active(const struct own *self, uint64_t id, struct ballot *fence);
 
-/* Says whether a PUT of the evaluation is on its way to the disk here, or waits for its blobs. */
+/* Says whether a PUT of an evaluation with the id_family() of `id` is on its way to the disk here,
+ * or waits for its blobs. */
 bool own_is_taking(const struct own *self, uint64_t id);
 
 /* Says whether a living peer or worker has not answered for 2 s since it was doubted. A peer is
  * then the last choice as a replica, until it answers. */
 bool own_is_cut(const struct own *self, uint64_t peer);
 
+/* Says whether most replicas of an unfinished evaluation are alive, and not cut from this node. */
+bool own_reaches_majority(const struct own *self, uint64_t id);
+
 /* Says whether another full node is known, alive or not, that has not left permanently. */
 bool own_has_peers(const struct own *self);
+
+/* Says whether other full nodes are known, and all have left in order. This node then counts as a
+ * single one, and accepts work with one copy. */
+bool own_is_left_alone(const struct own *self);
 
 /* The numbers of questions (rid) that own asks have this bit clear, those of sync have it set. */
 #define OWN_RID_SYNC UINT32_C(0x80000000)

@@ -119,12 +119,30 @@ bool own_is_cut(const struct own *self, uint64_t peer)
     return doubt && self->now_ms >= doubt->cut_ms;
 }
 
+bool own_reaches_majority(const struct own *self, uint64_t id)
+{
+    const struct doc *doc = own_doc(self, id);
+    size_t reached = 0;
+    if (!doc || !doc->fence)
+        return false;
+    for (size_t i = 0; i < doc->fence->rep_count; i++) {
+        uint64_t rep = id_node_short(&doc->fence->reps[i]);
+        reached += rep == self->self || (peers_reachable(self, rep) && !own_is_cut(self, rep));
+    }
+    return reached > doc->fence->rep_count / 2;
+}
+
 bool own_has_peers(const struct own *self)
 {
     for (size_t i = 0; i < self->peer_count; i++)
         if (self->peers[i]->state != OWN_LEFT)
             return true;
     return self->peer_count == 0 && self->config.had_peers;
+}
+
+bool own_is_left_alone(const struct own *self)
+{
+    return self->peer_count > 0 && !own_has_peers(self);
 }
 
 bool peers_any_alive(const struct own *self)
@@ -182,7 +200,7 @@ size_t peers_best(const struct own *self, const struct keepsake *what, struct id
             const struct peer *peer = self->peers[i];
             if (peer_can_keep(peer, what->version) && fence_index(what->but, peer->id) < 0 &&
                 !has_been_chosen(out, count, peer) &&
-                (!best || is_better(self, what->id, peer, best)))
+                (!best || is_better(self, docs_placement(what->id, what->version), peer, best)))
                 best = peer;
         }
         if (!best)

@@ -550,6 +550,7 @@ static void put_overview(struct json_out *out, const struct view *view,
         [WORK_INSTALLING] = "installing",
         [WORK_BUILDING] = "building",
         [WORK_COLLECTING] = "collecting",
+        [WORK_AWAITING_MAJORITY] = "waiting for replicas",
     };
     const struct doc_seal *seal = view->doc->seal;
     suite_verdict_put(out, suite_verdict_of(view->doc->req, &view->summary));

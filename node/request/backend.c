@@ -15,6 +15,9 @@ int backend_check_ready(const struct backend *self, struct err *err)
     if (!store_writable(self->config.store, &why))
         return err_refuse(err, ERR_UNAVAILABLE, "store-not-writable", "%s",
                           why ? why : "the store is not writable");
+    if (store_is_hung(self->config.store))
+        return err_refuse(err, ERR_UNAVAILABLE, "store-not-writable",
+                          "a sync of this node's disk has lasted for more than %d s", STORE_HUNG_S);
     if (store_repairing(self->config.store))
         return err_refuse(err, ERR_UNAVAILABLE, "repairing",
                           "some records on the disk of this node are damaged");
@@ -46,7 +49,7 @@ int backend_check_caught_up(const struct backend *self, struct err *err)
 
 struct gap_causes backend_gap_causes(const struct backend *self)
 {
-    struct gap_causes causes = {.is_stale = host_catch_up(self->config.host) == CATCH_UP_STALE};
+    struct gap_causes causes = {.is_stale = host_may_be_stale(self->config.host)};
     causes.losses = store_losses(self->config.store, &causes.loss_count);
     const struct swim *swim = host_members(self->config.host);
     for (size_t i = 0; i < swim_count(swim); i++) {

@@ -75,7 +75,7 @@ static bool needs_documents(const struct backend *backend, const struct http_exc
 int request_gate(struct http_exchange *x, void *arg, struct err *err)
 {
     const struct backend *backend = arg;
-    if (host_catch_up(backend->config.host) == CATCH_UP_STALE)
+    if (host_may_be_stale(backend->config.host))
         http_set_header(x, "May-Be-Stale", "1");
     int rc = backend_check_caught_up(backend, err);
     return rc && needs_documents(backend, x) ? rc : 0;

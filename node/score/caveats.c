@@ -13,7 +13,8 @@ static const struct {
     [CAVEAT_PROVISIONAL] =
         {"provisional",
          "This result is provisional and may be replaced: too few nodes could be reached to "
-         "confirm it. If this warning stays after they are back, run the tests again."},
+         "confirm it. If this warning stays after they are back, run the tests again with "
+         "`testmesh rerun`, or for an assignment with `testmesh assignment retry`."},
     [CAVEAT_TWO_RESULTS] =
         {"two-results",
          "The nodes reached two final results, as happens when a data folder is rolled back. "

@@ -8,6 +8,8 @@
 #include "node/doc/take.h"
 #include "node/score/caveats.h"
 
+#include <string.h>
+
 static enum marking_state derive_state(const struct doc *doc, const struct summary *summary,
                                        bool has_files)
 {
@@ -33,6 +35,14 @@ static bool has_hidden(const struct summary *summary)
     return summary->grading && summary->grading->hidden_count > 0;
 }
 
+uint64_t marking_request(const char *key, const struct hash *body)
+{
+    if (!key)
+        return 0;
+    const uint64_t parts[] = {hash_u64(key, strlen(key)), hash_short(body)};
+    return hash_u64(parts, sizeof parts) % ID_EVAL_MAX + 1;
+}
+
 struct marking marking_of(const struct doc *doc, const struct summary *summary)
 {
     struct doc_project project;
@@ -50,6 +60,8 @@ struct marking marking_of(const struct doc *doc, const struct summary *summary)
     self.state = derive_state(doc, summary, doc_hash_is_set(&project.bundle));
     self.nota_e5 = self.state == MARKING_MARKED ? summary->projects[0].marks.nota_e5 : 0;
     self.scale = summary->scale;
+    self.version = doc->req->version;
+    self.request = doc->req->key_hash ? marking_request(doc->req->key, &doc->req->body) : 0;
     self.caveats = caveats_of(doc) & ~CAVEAT_BIT(CAVEAT_NO_SANDBOX);
     self.tree = project.tree;
     if (self.state == MARKING_MARKED && summary->grading && !summary->grading->trusts_tests)
@@ -90,6 +102,8 @@ void marking_encode(const struct marking *self, struct json_out *json)
     put_count(json, "state", self->state);
     put_count(json, "nota_e5", self->nota_e5);
     put_count(json, "scale", self->scale);
+    put_count(json, "version", self->version);
+    put_count(json, "request", self->request);
     put_count(json, "caveats", self->caveats);
     put_flag(json, "hidden", self->has_hidden);
     put_hash(json, "tree", &self->tree);
@@ -108,6 +122,8 @@ struct marking marking_decode(const json_t *entry)
         .state = (enum marking_state)take_uint(&in, from, "state", MARKING_STATES - 1),
         .nota_e5 = (uint32_t)take_uint(&in, from, "nota_e5", UINT32_MAX),
         .scale = (uint32_t)take_uint(&in, from, "scale", DOC_SCALE_MAX),
+        .version = (unsigned)take_uint(&in, from, "version", UINT8_MAX),
+        .request = take_uint(&in, from, "request", ID_EVAL_MAX),
         .caveats = (unsigned)take_uint(&in, from, "caveats", CAVEAT_BIT(CAVEAT_COUNT) - 1),
         .has_hidden = take_flag(&in, from, "hidden"),
         .symptoms = take_symptoms(&in, from),

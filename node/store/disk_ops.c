@@ -1,5 +1,6 @@
 #include "node/store/disk_ops.h"
 
+#include "proto/base/clock.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 
@@ -23,12 +24,21 @@ static ssize_t sys_write(void *self, int fd, const void *bytes, size_t len)
     return write(fd, bytes, len);
 }
 
+static int sync_watched(_Atomic uint64_t *began_ms, int (*sync_fd)(int), int fd)
+{
+    if (began_ms)
+        *began_ms = clock_mono_ms();
+    int rc = sync_fd(fd);
+    if (began_ms)
+        *began_ms = 0;
+    return rc;
+}
+
 /* A file that somebody removed under us takes bytes as ever, and nobody will find them. */
 static int sys_sync(void *self, int fd)
 {
     struct stat st;
-    (void)self;
-    if (fdatasync(fd) || fstat(fd, &st))
+    if (sync_watched(self, fdatasync, fd) || fstat(fd, &st))
         return -1;
     if (st.st_nlink > 0)
         return 0;
@@ -62,16 +72,14 @@ static int sys_mkdir(void *self, const char *path, mode_t mode)
 
 static int sys_sync_dir(void *self, const char *path)
 {
-    (void)self;
     owned_fd int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    return fd < 0 ? -1 : fsync(fd);
+    return fd < 0 ? -1 : sync_watched(self, fsync, fd);
 }
 
 static int sys_sync_all(void *self, const char *path)
 {
-    (void)self;
     owned_fd int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    return fd < 0 ? -1 : syncfs(fd);
+    return fd < 0 ? -1 : sync_watched(self, syncfs, fd);
 }
 
 const struct disk_ops disk_ops_system = {

@@ -22,6 +22,8 @@ struct disk_ops {
     int (*sync_all)(void *self, const char *path); /* the whole file system that a folder is on */
 };
 
+/* If its `self` is set, that points to an _Atomic uint64_t. It gets the time of clock_mono_ms() at
+ * which a sync begins, and 0 when the sync ends. */
 extern const struct disk_ops disk_ops_system;
 
 /* Judges errno after a failed read of `path`. Returns ERR_NOT_FOUND; ERR_CORRUPT if the disk is at

@@ -362,9 +362,23 @@ void entries_fini(struct entries *self)
     *self = (struct entries){0};
 }
 
+/* A family has one first slot, so its entries lie between that slot and the next empty one. */
+static size_t first_slot_of(const struct entries *self, uint64_t id)
+{
+    return (size_t)(id_family(id) * UINT64_C(0x9e3779b97f4a7c15) >> 32) & (self->room - 1);
+}
+
+void entries_each_near(const struct entries *self, uint64_t id, entries_fn *fn, void *arg)
+{
+    if (self->room == 0)
+        return;
+    for (size_t at = first_slot_of(self, id); self->slots[at]; at = (at + 1) & (self->room - 1))
+        fn(arg, self->slots[at]);
+}
+
 static size_t slot_of(const struct entries *self, uint64_t id)
 {
-    size_t at = (size_t)(id * UINT64_C(0x9e3779b97f4a7c15) >> 20) & (self->room - 1);
+    size_t at = first_slot_of(self, id);
     while (self->slots[at] && self->slots[at]->shown.id != id)
         at = (at + 1) & (self->room - 1);
     return at;

@@ -97,6 +97,10 @@ struct entries {
 void entries_fini(struct entries *self);
 struct entry *entries_find(const struct entries *self, uint64_t id);
 
+/* Calls `fn` with all entries that have the id_family() of `id`, and with a few others. */
+typedef void entries_fn(void *arg, const struct entry *entry);
+void entries_each_near(const struct entries *self, uint64_t id, entries_fn *fn, void *arg);
+
 /* Takes an entry whose id is new. */
 void entries_add(struct entries *self, struct entry *entry_owned);
 

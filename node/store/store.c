@@ -154,7 +154,9 @@ struct store *store_open(const struct store_options *options, struct err *err)
     struct store *self = mem_new(sizeof *self);
     self->dir = mem_strdup(options->dir);
     self->tmp_dir = mem_printf("%s/blobs/tmp", options->dir);
-    self->ops = options->ops ? options->ops : &disk_ops_system;
+    self->system_ops = disk_ops_system;
+    self->system_ops.self = (void *)&self->sync_began_ms;
+    self->ops = options->ops ? options->ops : &self->system_ops;
     self->compact_bytes = options->compact_bytes ? options->compact_bytes : 16u << 20;
     self->lock_fd = self->dir_fd = self->inventories_fd = -1;
     self->keeps_bases = options->keeps_bases;
@@ -215,6 +217,12 @@ int store_raise_generation(struct store *self, uint64_t gen, struct err *err)
     if (rc == 0 && self->identity.gen < gen)
         self->identity.gen = gen;
     return rc;
+}
+
+bool store_is_hung(const struct store *self)
+{
+    uint64_t began_ms = self->sync_began_ms;
+    return began_ms && clock_mono_ms() - began_ms > STORE_HUNG_S * 1000;
 }
 
 bool store_writable(const struct store *self, const char **why)

@@ -94,6 +94,10 @@ const struct store_identity *store_identity(const struct store *self);
  * ERR_UNAVAILABLE. */
 int store_raise_generation(struct store *self, uint64_t gen, struct err *err) ERR_CHECKED;
 
+/* Says whether a sync of the disk has been running for more than STORE_HUNG_S. */
+#define STORE_HUNG_S 30
+bool store_is_hung(const struct store *self);
+
 /* False after the log failed; then `why` (if not NULL) gets a static or store-owned reason. */
 bool store_writable(const struct store *self, const char **why);
 

@@ -82,6 +82,24 @@ static void each(void *arg, docs_info_fn *fn, void *fn_arg)
     }
 }
 
+struct visit {
+    docs_info_fn *fn;
+    void *arg;
+};
+
+static void visit_entry(void *arg, const struct entry *entry)
+{
+    const struct visit *visit = arg;
+    struct docs_info at = info_of(entry);
+    visit->fn(visit->arg, &at);
+}
+
+static void each_of_family(void *arg, uint64_t id, docs_info_fn *fn, void *fn_arg)
+{
+    const struct store *self = arg;
+    entries_each_near(&self->entries, id, visit_entry, &(struct visit){fn, fn_arg});
+}
+
 static const uint64_t *buckets(void *arg, unsigned version)
 {
     return ((const struct store *)arg)->digests.known[version - 1];
@@ -124,6 +142,7 @@ void store_docs(struct store *self, struct docs *out)
                          .info = info,
                          .each_open = each_open,
                          .each = each,
+                         .each_of_family = each_of_family,
                          .buckets = buckets,
                          .has_blob = has_blob,
                          .has_blob_as = has_blob_as,

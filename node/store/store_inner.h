@@ -58,6 +58,8 @@ struct store {
     char *tmp_dir;
     bool keeps_bases;
     const struct disk_ops *ops;
+    struct disk_ops system_ops;     /* `ops`, unless the options name others */
+    _Atomic uint64_t sync_began_ms; /* of those; 0 while no sync runs */
     int lock_fd;
     int dir_fd;
     struct store_identity identity;

@@ -102,9 +102,18 @@ static void put_tree(struct json_out *out, const struct submit *submit)
         json_out_key_str(out, "tree", hash_hex(&req->projects[0].tree, hex));
 }
 
-static void send_accepted(struct http_exchange *x, const struct submit *submit, const char *id,
-                          const char *location)
+void response_put_notes(const struct backend *backend, const struct submit *submit,
+                        struct json_out *out)
 {
+    const char *note = host_why_one_copy(backend->config.host);
+    if (note && submit->outcome.replicas < 2)
+        put_list(out, "notes", &note, 1);
+}
+
+static void send_accepted(const struct request *request, const struct submit *submit,
+                          const char *id, const char *location)
+{
+    struct http_exchange *x = request->x;
     owned_buf text = BUF_INIT;
     owned_mem char *tests = mem_printf("%s/tests", location);
     struct json_out out;
@@ -115,6 +124,7 @@ static void send_accepted(struct http_exchange *x, const struct submit *submit, 
     json_out_key_str(&out, "status", "submitted");
     json_out_key_uint(&out, "replicas", submit->outcome.replicas);
     put_tree(&out, submit);
+    response_put_notes(request->backend, submit, &out);
     json_out_key_object(&out, "links");
     json_out_key_str(&out, "self", location);
     if (submit->input.kind != SUBMIT_SEARCH)
@@ -147,5 +157,5 @@ void response_send(const struct request *request, const struct submit *submit, i
     if (wait_s > 0)
         evaluation_wait(request, outcome->id, wait_s, cancels);
     else
-        send_accepted(request->x, submit, id, location);
+        send_accepted(request, submit, id, location);
 }

@@ -37,10 +37,10 @@ const struct submit_stage submit_stage_admit = {.begin = admit_submission};
 
 /* ---- the Idempotency-Key --------------------------------------------------------------------- */
 
-/* Derives the evaluation's id from the user and the key, so that a retry gets the same id on every
- * node. An evaluation that was refused, or cancelled before anything ran, has used up its id;
- * `draws` then selects the key's next id. */
-static uint64_t id_of_key(const struct submit *self)
+/* Hashes the user and the key, with the same result on every node. Before DOC_VERSION_KEYS, the
+ * hash was the evaluation's id. Such an evaluation has used the hash up if it was refused, deleted,
+ * or cancelled before anything ran; `draws` then selects the key's next hash. */
+static uint64_t hash_key(const struct submit *self)
 {
     owned_mem char *name =
         mem_printf("testmesh|%u|%s|%s", self->draws, self->input.key_user, self->input.key);
@@ -54,7 +54,29 @@ static int look_up_key(struct submit *self, const struct submit_facts *facts,
     (void)facts;
     (void)err;
     if (self->input.key && !self->input.is_dry_run)
-        *out = (struct submit_effect){.kind = SUBMIT_ASK, .id = id_of_key(self)};
+        *out = (struct submit_effect){.kind = SUBMIT_ASK,
+                                      .id = self->found.eid ? self->found.eid : hash_key(self)};
+    return 0;
+}
+
+static int check_body(const struct submit *self, const struct hash *body, struct err *err)
+{
+    if (memcmp(body, &self->input.digest, sizeof *body) == 0)
+        return 0;
+    return err_refuse(err, ERR_UNPROCESSABLE, "idempotency-key-reused",
+                      "this Idempotency-Key belongs to another request");
+}
+
+/* The evaluation is read before the response, which may need its document. */
+static int take_found(struct submit *self, const struct submit_event *event, struct err *err)
+{
+    if (!self->found.eid) {
+        self->found = event->found;
+        return check_body(self, &self->found.body, err) ? err->code : SUBMIT_STAGE_AGAIN;
+    }
+    if (event->doc && event->doc->req)
+        self->outcome = (struct submit_outcome){
+            .kind = SUBMIT_ACCEPTED, .id = self->found.eid, .replicas = self->found.replicas};
     return 0;
 }
 
@@ -65,11 +87,12 @@ static int on_key(struct submit *self, const struct submit_event *event,
 {
     const struct doc *doc = event->doc;
     (void)facts;
+    if (self->found.eid || (event->found.eid && event->standing == MESH_UNKNOWN))
+        return take_found(self, event, err);
     if (event->standing == MESH_WITHDRAWN && ++self->draws < ID_DRAWS)
         return SUBMIT_STAGE_AGAIN;
-    if (doc && doc->req && memcmp(&doc->req->body, &self->input.digest, sizeof(struct hash)) != 0)
-        return err_refuse(err, ERR_UNPROCESSABLE, "idempotency-key-reused",
-                          "this Idempotency-Key belongs to another request");
+    if (doc && doc->req && check_body(self, &doc->req->body, err))
+        return err->code;
     /* Do not refuse a retried hand-in yet: its first request may have met the deadline, or may
      * itself have used the last attempt. */
     if (event->standing == MESH_UNSURE && self->input.refusal.code)
@@ -194,10 +217,12 @@ static int announce_evaluation(struct submit *self, const struct submit_facts *f
         self->outcome = (struct submit_outcome){.kind = SUBMIT_PREVIEWED, .id = facts->free_id};
         return 0;
     }
-    self->outcome.id = self->input.key ? id_of_key(self) : facts->free_id;
+    self->outcome.id = self->input.key ? hash_key(self) : facts->free_id;
     self->announced_req = *self->delta.req;
     self->announced_req.secret = self->sealed;
     self->announced_req.version = facts->version >= DOC_VERSION_TOOLS ? facts->version : 0;
+    self->announced_req.key_hash =
+        self->input.key && facts->version >= DOC_VERSION_KEYS ? self->outcome.id : 0;
     choose_order(self, facts);
     self->announced_req.order_ms = place_in_lists(&self->announced_req, facts);
     self->announced = self->delta;
@@ -218,6 +243,7 @@ static int on_announced(struct submit *self, const struct submit_event *event,
     if (event->err)
         return (*err = *event->err).code;
     self->outcome.kind = SUBMIT_ACCEPTED;
+    self->outcome.id = event->id;
     return 0;
 }
 

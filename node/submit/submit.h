@@ -33,7 +33,8 @@ struct submit_facts {
 
 enum submit_effect_kind {
     SUBMIT_WAIT,     /* nothing: the outstanding effect has yet to return */
-    SUBMIT_ASK,      /* get the newest document `id`. Returns `doc`, `standing` and `replicas` */
+    SUBMIT_ASK,      /* get the newest document `id`. Returns `doc`, `standing`, `replicas` and,
+                        if `id` is the hash of a key, `found` */
     SUBMIT_UNPACK,   /* unpack `archive` as `intake` says. Returns `unpacked` */
     SUBMIT_CANCEL,   /* make the outstanding SUBMIT_UNPACK return now, without a result */
     SUBMIT_SURVEY,   /* ask `question` about `tests` (survey.h). Returns `report` */
@@ -42,7 +43,7 @@ enum submit_effect_kind {
     SUBMIT_FETCH,    /* get `bundles` of the evaluation `id`. Returns `missing` */
     SUBMIT_READ,     /* read `log` of the evaluation `id`. Returns `report`, or NULL for none */
     SUBMIT_STORE,    /* make `bundles` and `secret` durable. Returns `secret` */
-    SUBMIT_ANNOUNCE, /* give `delta` to the mesh. Returns `replicas` or `retry_s` */
+    SUBMIT_ANNOUNCE, /* give `delta` to the mesh. Returns `id` and `replicas`, or `retry_s` */
     SUBMIT_EXIT,     /* `outcome` is set; no event may follow */
 };
 
@@ -87,6 +88,8 @@ struct submit_event {
     const struct err *err; /* why the effect failed; or NULL */
     const struct doc *doc; /* NULL, with `err`, if there is none */
     enum mesh_standing standing;
+    struct wire_found found;
+    uint64_t id;
     unsigned replicas;
     unsigned retry_s;
     const char *report;
@@ -125,6 +128,7 @@ struct submit {
     enum submit_effect_kind outstanding;
     bool is_abandoned;
     unsigned draws;                /* how many ids have turned out to be in use */
+    struct wire_found found;       /* the evaluation that the key has started; or zeros */
     struct intake_result controls; /* the empty project and the solution (enum doc_control) */
     struct opt_list env_names;
     struct buf question;      /* the survey's input, as JSON */

@@ -147,6 +147,7 @@ static void on_looked_up(void *arg, uint64_t id, bool is_known, uint64_t stale_m
     (void)is_known;
     (void)stale_ms;
     event.standing = host_standing(config->host, id, &event.replicas);
+    event.found = host_find_key(config->host, id);
     event.doc = store_find(config->store, id, &err);
     event.err = event.doc ? NULL : &err;
     handle_event(self, event);
@@ -382,33 +383,17 @@ static void store_blobs(struct submit_job *self)
     on_stored(self, NULL, NULL);
 }
 
-static void on_announced(void *arg, const struct err *err, unsigned replicas, unsigned retry_s)
+static void on_announced(void *arg, const struct err *err, uint64_t id, unsigned replicas,
+                         unsigned retry_s)
 {
     handle_event(arg, (struct submit_event){.kind = SUBMIT_RETURN,
                                             .err = failure_or_null(err),
+                                            .id = id,
                                             .replicas = replicas,
                                             .retry_s = retry_s});
 }
 
 /* ---- the exit -------------------------------------------------------------------------------- */
-
-static bool is_replica(const struct doc_fence *fence, uint64_t node)
-{
-    for (size_t i = 0; i < fence->rep_count; i++)
-        if (id_node_short(&fence->reps[i]) == node)
-            return true;
-    return false;
-}
-
-/* This node keeps the secret only if the document names it, and this node is a replica. */
-static bool needs_secret(const struct submit_job *self)
-{
-    const struct backend_config *config = &self->backend->config;
-    uint64_t id = self->submit.outcome.id;
-    const struct doc *doc = id ? store_find(config->store, id, NULL) : NULL;
-    return doc && doc->req && memcmp(&doc->req->secret, &self->secret, sizeof self->secret) == 0 &&
-           (!doc->fence || is_replica(doc->fence, host_self(config->host)));
-}
 
 /* Deletes an unneeded secret, and reports the outcome. Unused bundles are left to the store's
  * garbage collection. */
@@ -416,7 +401,8 @@ static void finish_job(struct submit_job *self)
 {
     const struct submit *submit = &self->submit;
     const struct submit_outcome *outcome = &submit->outcome;
-    if (doc_hash_is_set(&self->secret) && !needs_secret(self))
+    if (doc_hash_is_set(&self->secret) &&
+        !host_needs_secret(self->backend->config.host, outcome->id, &self->secret))
         store_remove_blob(self->backend->config.store, &self->secret, SECRET_EXT);
     if (outcome->kind == SUBMIT_REFUSED)
         log_info("submit_refused", "%s: %s", err_name(&outcome->err), outcome->err.text);

@@ -125,6 +125,29 @@ static void peer_down(struct sync *self, uint64_t id)
         rounds_abort(self);
 }
 
+/* Only a finished round shows that streams work again, so one is started. */
+static void doubt_peer(struct sync *self, struct peer *peer)
+{
+    if (!peer->lost_ms)
+        peer->lost_ms = self->now_ms + LOST_AFTER;
+    peer->is_wanted = peer->is_alive;
+}
+
+bool sync_has_lost(const struct sync *self, uint64_t id, uint64_t now_ms)
+{
+    const struct peer *peer = sync_peer(self, id);
+    return peer && peer->lost_ms && now_ms >= peer->lost_ms;
+}
+
+static void on_doubt(struct sync *self, uint64_t id)
+{
+    struct peer *peer = sync_peer(self, id);
+    if (!peer) /* a worker sends no news */
+        return;
+    rounds_doubt_news(self);
+    doubt_peer(self, peer);
+}
+
 static void on_member(struct sync *self, const struct sync_event *event)
 {
     uint64_t id = event->peer;
@@ -149,6 +172,7 @@ static void on_member(struct sync *self, const struct sync_event *event)
         self->is_whole = false;
     } else if (!is_alive) {
         peer->is_synced = peer->is_wanted = false;
+        peer->lost_ms = 1;
         peer_down(self, id);
         rounds_check_whole(self);
     }
@@ -239,8 +263,7 @@ static void on_event(struct sync *self, const struct sync_event *event)
         peer_down(self, event->peer);
         break;
     case SYNC_DOUBT:
-        if (sync_peer(self, event->peer)) /* a worker sends no news */
-            rounds_doubt_news(self);
+        on_doubt(self, event->peer);
         break;
     case SYNC_APPENDED:
         on_appended(self, event);
@@ -258,8 +281,10 @@ void sync_step(struct sync *self, const struct sync_event *event, struct sync_ou
     self->out = out;
     self->now_ms = event->now_ms;
     on_event(self, event);
-    if (self->round.number && self->now_ms >= self->round.until_ms)
+    if (self->round.number && self->now_ms >= self->round.until_ms) {
+        doubt_peer(self, sync_peer(self, self->round.peer));
         rounds_abort(self);
+    }
     pulls_tick(self);
     pulls_go_on(self);
     rounds_begin_next(self);

@@ -100,6 +100,10 @@ void sync_out_fini(struct sync_out *self);
 void sync_step(struct sync *self, const struct sync_event *event, struct sync_out *out);
 uint64_t sync_deadline(const struct sync *self);
 
+/* Says whether a peer has died, or its stream has failed for some seconds, and no round with it has
+ * finished since. */
+bool sync_has_lost(const struct sync *self, uint64_t peer, uint64_t now_ms);
+
 struct sync_stats {
     uint64_t rounds;    /* begun here */
     uint64_t reads;     /* documents asked for */

@@ -15,6 +15,7 @@
 #define ROUND_EVERY 1000
 #define ROUND_WAIT  3000 /* for a DIFF */
 #define READ_WAIT   5000 /* for the next piece */
+#define LOST_AFTER  5000 /* from a broken stream or an unanswered round, without a finished one */
 
 #define NEWS_VERSION  6     /* the first in which a leader sends its news to all peers */
 #define NEWS_SOON_MS  100   /* so that one packet has much */
@@ -41,6 +42,8 @@ struct peer {
     bool is_synced;
     bool is_wanted; /* a round is due */
     bool is_urgent; /* at once: it is new, or the last round could not take all */
+    /* From this time it counts as lost, until a round with it has finished; 0: no fault. */
+    uint64_t lost_ms;
     unsigned version;
     struct wire_sync early; /* came before the peer was a member; owns its buckets, or has none */
 };

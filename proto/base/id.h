@@ -9,6 +9,12 @@
 #define ID_EVAL_MAX  ((UINT64_C(1) << 53) - 1)
 #define ID_EVAL_TEXT 20
 
+/* The evaluations of one Idempotency-Key form a family: their ids have the low bits of the key's
+ * hash. Unrelated ids may share a family by chance. */
+#define ID_FAMILY_MASK ((UINT64_C(1) << 29) - 1)
+
+static inline uint64_t id_family(uint64_t id) { return id & ID_FAMILY_MASK; }
+
 /* A node: 16 random bytes, made once, kept for life. */
 #define ID_NODE_BYTES 16
 #define ID_NODE_HEX   33

@@ -91,6 +91,7 @@ enum wire_kind {
     WIRE_BLOB_ERR = 74,
     WIRE_SUBMIT = 76,
     WIRE_SUBMITTED = 77,
+    WIRE_FOUND = 78,
     WIRE_CALL = 80,
     WIRE_RETURN = 81,
     WIRE_PEEK = 84,
@@ -431,6 +432,15 @@ struct wire_submitted {
     uint8_t why; /* enum wire_why_submitted or a later one */
     uint8_t replicas;
     uint16_t retry_s;
+    uint64_t accepted; /* the evaluation's id, if `eid` is only the hash of its key; or 0 */
+};
+
+/* The confirmed evaluation of an Idempotency-Key. Precedes the DOC for a READ of the key's hash. */
+struct wire_found {
+    uint64_t key_hash;
+    uint64_t eid;
+    struct hash body; /* `doc_req.body` */
+    uint8_t replicas; /* so many have stored it at least */
 };
 
 /* "These are my digests: say where you differ." Buckets are by id (docs_bucket()). */
@@ -657,6 +667,7 @@ struct wire_msg {
         struct wire_blob_err blob_err;
         struct wire_submit submit;
         struct wire_submitted submitted;
+        struct wire_found found;
         struct wire_call call;
         struct wire_return returned; /* RETURN */
         struct wire_peek peek;

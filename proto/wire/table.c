@@ -206,7 +206,9 @@ FIELDS(blob_err, HASH(wire_blob_err, hash), U8(wire_blob_err, why),
 
 FIELDS(submit, U32(wire_submit, rid), EVAL(wire_submit), BYTES(wire_submit, delta, WIRE_DELTA_MAX));
 FIELDS(submitted, U32(wire_submitted, rid), EVAL(wire_submitted), U8(wire_submitted, why),
-       U8(wire_submitted, replicas), U16(wire_submitted, retry_s));
+       U8(wire_submitted, replicas), U16(wire_submitted, retry_s), U64(wire_submitted, accepted));
+FIELDS(found, ID(wire_found, key_hash), EVAL(wire_found), HASH(wire_found, body),
+       U8(wire_found, replicas));
 
 FIELDS(call, U32(wire_call, rid), BOOL(wire_call, is_over), U32(wire_call, limit_ms),
        BOOL(wire_call, is_apart), BYTES(wire_call, source, WIRE_SOURCE_MAX),
@@ -284,6 +286,7 @@ static const struct shape shapes[] = {
     MESSAGE(BLOB_ERR, wire_blob_err, blob_err, 2),
     MESSAGE(SUBMIT, wire_submit, submit, 3),
     MESSAGE(SUBMITTED, wire_submitted, submitted, 3),
+    MESSAGE(FOUND, wire_found, found, 4),
     MESSAGE(CALL, wire_call, call, 2),
     MESSAGE(RETURN, wire_return, returned, 2),
     MESSAGE(PEEK, wire_peek, peek, 4),

@@ -47,6 +47,7 @@ enum work_step {
     WORK_INSTALLING,
     WORK_BUILDING,
     WORK_COLLECTING,
+    WORK_AWAITING_MAJORITY, /* of a whole evaluation: its leader holds back faults of the mesh */
     WORK_STEPS
 };
 

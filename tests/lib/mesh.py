@@ -151,6 +151,7 @@ class Mesh:
     def kill_all(self):
         for node in self.alive():
             node.process.kill()
+            node.is_stopped = False
         for node in self.alive():
             node.process.wait()
 
@@ -186,12 +187,14 @@ class Mesh:
         return self
 
     def answers(self, path, among=None):
-        """[what each says, without how old it is]"""
+        """[what each says, without how old it is or may be]"""
         said = []
         for node in among or self.talking():
             text = node.try_json(path)
             if text is not None:
                 text.pop("stale_ms", None)
+                if "warnings" in text:
+                    text["warnings"] = [each for each in text["warnings"] if each["kind"] != "stale"]
             said.append(text)
         return said
 

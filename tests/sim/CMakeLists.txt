@@ -1,7 +1,7 @@
 # A mesh in a simulated world: the real machines; no store, no socket, no event loop.
 testmesh_room(sim
     SOURCES world.c node.c net.c links.c disk.c runner.c session.c cloner.c load.c faults.c chart.c some.c
-            check.c check_doc.c check_evidence.c check_wire.c check_live.c scenario.c scenario_assignment.c scenario_git.c scenario_own.c scenario_past.c
+            check.c check_doc.c check_evidence.c check_wire.c check_live.c scenario.c scenario_assignment.c scenario_class.c scenario_git.c scenario_own.c scenario_past.c
             scenario_replicas.c scenario_talk.c scenario_work.c mutants.c pythons.c divided.c workers.c
             check_catch_up.c check_copies.c check_invariants.c scenario_replace.c damage.c scenario_damage.c
     USES assignments_core mesh_core wire_core store_core base)

@@ -223,8 +223,7 @@ static bool secrets_are_gone(const struct sim *self, struct buf *why)
         const struct sim_eval *eval = &self->evals[i];
         for (unsigned n = 0; n < self->node_count; n++) {
             const struct sim_node *node = &self->nodes[n];
-            const struct doc *doc = disk_find(&node->disk, eval->id);
-            bool is_open = doc && doc->req && !doc_is_final(doc) && !doc->cancel;
+            bool is_open = cloner_is_named(node, &eval->req.secret, false);
             if (!node->is_up || is_open || !doc_hash_is_set(&eval->req.secret) ||
                 check_is_torn(self, eval->id) || !disk_has_blob(&node->disk, &eval->req.secret))
                 continue;
@@ -253,6 +252,49 @@ static bool stores_agree(const struct sim *self, struct buf *why)
             buf_printf(why, "%s and %s have other documents", first->label, node->label);
             return false;
         }
+    }
+    return true;
+}
+
+/* ---- retries and warnings -------------------------------------------------------------------- */
+
+static bool has_expired(const struct sim *self, const struct sim_eval *request)
+{
+    for (size_t i = 0; i < self->eval_count; i++)
+        if (self->evals[i].request == request && self->evals[i].let_go)
+            return true;
+    return false;
+}
+
+/* L9: all nodes would give a retry the same evaluation. */
+static bool keys_agree(const struct sim *self, struct buf *why)
+{
+    const struct sim_node *first = first_up(self);
+    for (size_t i = 0; first && i < self->eval_count; i++) {
+        const struct sim_eval *eval = &self->evals[i];
+        if (eval->id != eval->req.key_hash || has_expired(self, eval))
+            continue;
+        uint64_t found = mesh_find_key(first->mesh, eval->id).eid;
+        for (unsigned n = 0; n < self->node_count; n++) {
+            const struct sim_node *node = &self->nodes[n];
+            if (!node->is_up || mesh_find_key(node->mesh, eval->id).eid == found)
+                continue;
+            buf_printf(why, "%s and %s differ on the key %" PRIu64, first->label, node->label,
+                       eval->id);
+            return false;
+        }
+    }
+    return true;
+}
+
+/* L10: the warning about stale data ends, unless nodes are lost for good. */
+static bool none_is_stale(const struct sim *self, struct buf *why)
+{
+    for (unsigned n = 0; self->gone + self->disks_lost == 0 && n < self->all_count; n++) {
+        if (!self->nodes[n].is_up || !mesh_may_be_stale(self->nodes[n].mesh))
+            continue;
+        buf_printf(why, "%s still says that it may be stale", self->nodes[n].label);
+        return false;
     }
     return true;
 }
@@ -317,6 +359,12 @@ bool check_is_settled(struct sim *self, const char **id, struct buf *why)
     *id = "L1";
     if (!stores_agree(self, why))
         return false;
+    *id = "L9";
+    if (!keys_agree(self, why))
+        return false;
+    *id = "L10";
+    if (!none_is_stale(self, why))
+        return false;
     *id = "W3";
     if (!workers_have_forgotten(self, why))
         return false;
@@ -359,6 +407,20 @@ static void check_counts(struct sim *self, const struct sim_node *node, const st
                         node->label, doc->id, counted, doc->seal->vec_count);
 }
 
+/* I29: an acknowledged evaluation is cancelled only on request. Earlier releases gave two
+ * acceptances of a key one id, so their requests are exempt. */
+static void check_receipt(struct sim *self, const struct sim_node *node, const struct doc *doc)
+{
+    const struct sim_eval *eval = load_find(self, doc->id);
+    if (!eval || ((eval->tries > 1 || eval->req.key) && !eval->req.key_hash))
+        return;
+    if (eval->is_acked && !eval->cancel_wanted && doc->seal && doc->seal->cancelled)
+        check_violation(self, "I29", "%s: %" PRIu64 " was acknowledged, and is cancelled",
+                        node->label, doc->id);
+    if (eval->req.key_hash && doc->conflicts)
+        check_violation(self, "I29", "%s: %" PRIu64 " was accepted twice", node->label, doc->id);
+}
+
 void check_end(struct sim *self)
 {
     for (unsigned i = 0; i < self->node_count; i++) {
@@ -366,6 +428,7 @@ void check_end(struct sim *self)
         for (size_t d = 0; node->is_up && d < node->disk.doc_count; d++) {
             sim_mix(self, node->disk.docs[d]->digest);
             check_counts(self, node, node->disk.docs[d]);
+            check_receipt(self, node, node->disk.docs[d]);
             check_lasting(self, node, node->disk.docs[d]);
             check_evidence_end(self, node, node->disk.docs[d]);
         }

@@ -138,9 +138,11 @@ bool check_knows_others(const struct sim_node *node)
 
 /* ---- secrets --------------------------------------------------------------------------------- */
 
-void check_may_hold(struct sim *self, uint64_t node, uint64_t eval)
+/* All evaluations of a key have one secret. */
+void check_may_hold(struct sim *self, uint64_t node, uint64_t id)
 {
     struct check *check = self->check;
+    uint64_t eval = id_family(id);
     for (size_t i = 0; i < check->holder_count; i++)
         if (check->holders[i].node == node && check->holders[i].eval == eval)
             return;
@@ -152,7 +154,7 @@ static bool may_hold(const struct sim *self, uint64_t node, uint64_t eval)
 {
     const struct check *check = self->check;
     for (size_t i = 0; i < check->holder_count; i++)
-        if (check->holders[i].node == node && check->holders[i].eval == eval)
+        if (check->holders[i].node == node && check->holders[i].eval == id_family(eval))
             return true;
     return false;
 }
@@ -229,6 +231,7 @@ static bool has_lost_copy(const struct sim *self, const struct sim_node *node, u
 static void note_alone(struct sim *self, const struct sim_node *node, const struct delta *delta)
 {
     struct sim_eval *eval = delta->fence ? load_find(self, delta->id) : NULL;
+    eval = eval ? eval->request : NULL;
     if (eval && eval->is_pending && eval->at == node->index && !check_knows_others(node))
         eval->is_alone = true;
 }
@@ -266,7 +269,8 @@ static void check_accepted(struct sim *self, struct sim_node *node,
     /* Sent again, it was known: finished, or taken in by a node that was alone. */
     bool is_degraded =
         (mine && doc_is_provisional(mine)) || (eval->req.key && newest && newest->rep_count == 1);
-    if (effect->replicas < 2 && !eval->is_alone && check_knows_others(node) && !is_degraded)
+    if (effect->replicas < 2 && !eval->request->is_alone && check_knows_others(node) &&
+        !is_degraded)
         check_violation(self, "I1", "%s acknowledges %" PRIu64 " with one copy", node->label,
                         eval->id);
 }

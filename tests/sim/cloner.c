@@ -205,13 +205,23 @@ void cloner_forget(struct sim *self, struct sim_node *node, const struct hash *s
     disk_remove_blob(&node->disk, secret);
 }
 
+bool cloner_is_named(const struct sim_node *node, const struct hash *secret, bool if_cancelled)
+{
+    for (size_t i = 0; i < node->disk.doc_count; i++) {
+        const struct doc *doc = node->disk.docs[i];
+        if (doc->req && !doc_is_final(doc) && (if_cancelled || !doc->cancel) &&
+            memcmp(&doc->req->secret, secret, sizeof *secret) == 0)
+            return true;
+    }
+    return false;
+}
+
 /* A process that starts forgets what no open document names. */
 void cloner_sweep(struct sim *self, struct sim_node *node)
 {
     for (size_t i = 0; i < self->eval_count; i++) {
         const struct hash *secret = &self->evals[i].req.secret;
-        const struct doc *doc = disk_find(&node->disk, self->evals[i].id);
-        if (doc_hash_is_set(secret) && (!doc || !doc->req || doc_is_final(doc)))
+        if (doc_hash_is_set(secret) && !cloner_is_named(node, secret, true))
             cloner_forget(self, node, secret);
     }
 }

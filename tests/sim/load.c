@@ -15,6 +15,7 @@
 
 enum user_act {
     USER_SUBMIT,
+    USER_REPEAT,
     USER_WAITS,
     USER_ASK,
     USER_CANCEL,
@@ -31,10 +32,26 @@ static void plan_act(struct sim *self, uint64_t at_us, enum user_act act, uint64
 
 struct sim_eval *load_find(struct sim *self, uint64_t eval)
 {
-    for (size_t i = 0; i < self->eval_count; i++)
-        if (self->evals[i].id == eval)
-            return &self->evals[i];
-    return NULL;
+    struct sim_eval *request = NULL;
+    for (size_t i = 0; i < self->eval_count; i++) {
+        struct sim_eval *at = &self->evals[i];
+        if (at->id == eval)
+            return at;
+        if (at->req.key_hash && id_family(at->id) == id_family(eval))
+            request = at->request;
+    }
+    if (!request || self->eval_count == SIM_EVALS_MAX)
+        return NULL;
+    SOMETIMES(ID_DRAWN);
+    self->evals[self->eval_count] = (struct sim_eval){
+        .id = eval, .request = request, .is_git = request->is_git, .req = request->req};
+    return &self->evals[self->eval_count++];
+}
+
+/* The evaluation that the user of `eval` cancels or deletes. */
+static struct sim_eval *find_known(struct sim_eval *eval)
+{
+    return eval && eval->accepted ? eval->accepted : eval;
 }
 
 /* ---- questions ------------------------------------------------------------------------------- */
@@ -61,7 +78,7 @@ static void note_answer(struct sim *self, const struct sim_node *node, uint64_t 
     for (size_t i = 0; i < self->question_count; i++) {
         const struct sim_question *question = &self->questions[i];
         bool is_it = question->node == node->index && question->token == token &&
-                     (token != 0 || question->eval == eval);
+                     (token != 0 || id_family(question->eval) == id_family(eval));
         if (!is_it)
             self->questions[kept++] = *question;
     }
@@ -94,6 +111,21 @@ void load_check_answers(struct sim *self)
 
 static const char *const names[] = {"one", "two", "three", "four"};
 
+/* Some requests have the rules of the previous release. */
+static bool is_new(const struct sim *self, const struct sim_eval *eval)
+{
+    if (self->options.mode == SIM_UPGRADE)
+        return eval->id % 12 == 0;
+    return self->options.is_scripted || eval->id % 5 != 0;
+}
+
+void load_give_key(struct sim_eval *eval)
+{
+    eval->is_keyed = true;
+    eval->req.key = "key";
+    eval->req.key_hash = eval->req.version ? eval->id : 0;
+}
+
 struct sim_eval *load_make(struct sim *self, unsigned projects)
 {
     if (self->eval_count == SIM_EVALS_MAX)
@@ -101,6 +133,7 @@ struct sim_eval *load_make(struct sim *self, unsigned projects)
     struct sim_eval *eval = &self->evals[self->eval_count++];
     eval->id = 1 + (sim_hash3(self->options.seed, 8, self->eval_count, self->next_eval) &
                     (ID_EVAL_MAX - 1));
+    eval->request = eval;
     eval->arena = arena_new(1024);
     struct doc_project *list = arena_take_array(eval->arena, projects, sizeof *list);
     for (unsigned p = 0; p < projects; p++) {
@@ -113,6 +146,7 @@ struct sim_eval *load_make(struct sim *self, unsigned projects)
     }
     eval->req = (struct doc_req){
         .is_lasting = self->options.mode != SIM_UPGRADE || eval->id % 6 == 0,
+        .version = is_new(self, eval) ? DOC_VERSION : 0,
         .kind = DOC_ZIP,
         .name = "projects.zip",
         .options = {.timeout_s = 10,
@@ -256,7 +290,7 @@ static struct sim_node *any_node(struct sim *self)
 
 static void submit(struct sim *self, struct sim_eval *eval)
 {
-    if (!eval || eval->is_acked)
+    if (!eval)
         return;
     struct sim_node *node = any_node(self);
     if (!node || (node->is_old && doc_req_version(&eval->req) > 1)) {
@@ -367,6 +401,10 @@ void load_event(struct sim *self, const struct sim_event *event)
     struct sim_eval *eval = load_find(self, event->b);
     switch ((enum user_act)event->a) {
     case USER_SUBMIT:
+        if (eval && !eval->accepted)
+            submit(self, eval);
+        return;
+    case USER_REPEAT:
         submit(self, eval);
         return;
     case USER_WAITS:
@@ -380,10 +418,10 @@ void load_event(struct sim *self, const struct sim_event *event)
         ask(self);
         return;
     case USER_CANCEL:
-        load_cancel(self, eval);
+        load_cancel(self, find_known(eval));
         return;
     case USER_PURGE:
-        load_purge(self, eval, (unsigned)event->c);
+        load_purge(self, find_known(eval), (unsigned)event->c);
         return;
     case USER_LET_GO:
         let_go(self, event->c);
@@ -403,7 +441,9 @@ void load_event(struct sim *self, const struct sim_event *event)
 static void accepted(struct sim *self, struct sim_node *node, const struct mesh_effect *effect)
 {
     struct sim_eval *eval = load_find(self, effect->eval);
-    if (!eval || !eval->is_pending || eval->at != node->index || eval->at_life != node->life)
+    struct sim_eval *request = eval ? eval->request : NULL;
+    if (!eval || !request->is_pending || request->at != node->index ||
+        request->at_life != node->life)
         return; /* its user is gone */
     SIM_CHART(self, "%s: 202 for %" PRIu64 ", %u replicas", node->label, eval->id,
               effect->replicas);
@@ -411,10 +451,16 @@ static void accepted(struct sim *self, struct sim_node *node, const struct mesh_
         SOMETIMES(ACCEPTED_2);
     if (effect->replicas == 3)
         SOMETIMES(ACCEPTED_3);
-    eval->is_pending = false;
+    if (request->accepted)
+        some_count(request->accepted == eval ? SOME_KEY_FOUND : SOME_KEY_ACCEPTED_TWICE);
+    bool is_repeated = eval != request && !request->accepted && !self->options.is_scripted;
+    request->is_pending = false;
+    request->accepted = eval;
     eval->is_acked = true;
     faults_tempt(self, node);
     eval->replicas = effect->replicas;
+    if (is_repeated) /* as if the response had been lost */
+        plan_act(self, self->now_us + eval->id % (4 * SIM_S), USER_REPEAT, request->id, 0);
 }
 
 /* What was meant for a request that is no document is nobody's. One under a key the mesh looks
@@ -505,8 +551,8 @@ static void plan_git(struct sim *self)
     unsigned count = self->swarm.has_git ? (unsigned)sim_draw(rand, 1, 4) : 0;
     for (unsigned i = 0; i < count; i++) {
         struct sim_eval *eval = load_make_git(self, (unsigned)sim_draw(rand, 1, 3));
-        eval->is_keyed = sim_chance(rand, 300000);
-        eval->req.key = eval->is_keyed ? "key" : NULL; /* its home takes it in */
+        if (sim_chance(rand, 300000))
+            load_give_key(eval);
         uint64_t at = sim_draw(rand, SIM_S, self->swarm.fault_us);
         plan_act(self, at, USER_SUBMIT, eval->id, 0);
         if (sim_chance(rand, 120000))
@@ -540,6 +586,8 @@ void load_init(struct sim *self)
     for (unsigned i = 0; i < swarm->evals; i++) {
         struct sim_eval *eval = load_make(self, (unsigned)sim_draw(&self->user_rand, 1, 3));
         eval->is_keyed = sim_chance(&self->user_rand, 300000);
+        if (eval->is_keyed && eval->req.version)
+            load_give_key(eval);
         uint64_t at = sim_draw(&self->user_rand, SIM_S, swarm->fault_us);
         plan_act(self, at, USER_SUBMIT, eval->id, 0);
         if (i < swarm->cancels)

@@ -178,7 +178,8 @@ static void probed(struct sim *self, struct sim_node *node, const struct sim_eve
         return; /* in vain: it says nothing */
     const struct sim_node *to = &self->nodes[event->b - 1];
     bool is_stranger = to->is_up && to->id != event->c;
-    if (to->is_host_down || (is_stranger && self->options.mutation != OWN_PROBE_ANYBODY))
+    bool is_paused = to->is_up && to->paused_until_us > self->now_us;
+    if (to->is_host_down || is_paused || (is_stranger && self->options.mutation != OWN_PROBE_ANYBODY))
         return;
     node_step(self, node,
               &(struct mesh_event){.kind = MESH_PROBED, .token = event->a, .is_ok = to->is_up});

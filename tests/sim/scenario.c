@@ -49,6 +49,11 @@ const struct scenario scenarios[] = {
     {"needless", 3, play_needless},
     {"vain", 3, play_vain},
     {"assignment", 4, play_assignment},
+    {"frozen-home", 3, play_frozen_home},
+    {"cut-home", 3, play_cut_home},
+    {"no-index", 3, play_no_index},
+    {"no-index-for-long", 3, play_no_index_for_long},
+    {"failed-plan", 3, play_failed_plan},
 };
 const size_t scenario_count = sizeof scenarios / sizeof scenarios[0];
 

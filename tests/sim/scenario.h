@@ -106,5 +106,10 @@ void play_late_plan(struct sim *sim);
 void play_needless(struct sim *sim);
 void play_vain(struct sim *sim);
 void play_assignment(struct sim *sim);
+void play_frozen_home(struct sim *sim);
+void play_cut_home(struct sim *sim);
+void play_no_index(struct sim *sim);
+void play_no_index_for_long(struct sim *sim);
+void play_failed_plan(struct sim *sim);
 
 #endif

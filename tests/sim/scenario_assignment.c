@@ -97,7 +97,7 @@ static uint64_t discard_attempt(struct sim *sim, unsigned at)
     owned_edits edits = {.now_ms = node_wall_ms(sim, &sim->nodes[at])};
     owned_json *change = json_pack("{s:i}", "discard", 1);
     if (!read_snapshot(&snapshot, &sim->nodes[at]) ||
-        edits_change_student(&edits, disk_find(&sim->nodes[at].disk, ASSIGNMENT),
+        edits_change_student(&edits, disk_find(&sim->nodes[at].disk, ASSIGNMENT), &snapshot.ledger,
                              &snapshot.ledger.rows[1], change, &err)) {
         check_violation(sim, "scenario", "no attempt was discarded: %s", err.text);
         return 0;

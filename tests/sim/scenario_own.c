@@ -162,6 +162,7 @@ void play_twins(struct sim *sim)
 {
     scenario_wait(sim, 3 * SIM_S);
     struct sim_eval *eval = load_make(sim, 1);
+    eval->req.version = 0;
     sim->swarm.has_dates = sim->options.seed % 2;
     for (unsigned half = 0; half <= 2; half += 2) {
         for (unsigned n = 0; n < sim->node_count; n++)
@@ -184,8 +185,8 @@ void play_twins_meet(struct sim *sim)
 {
     scenario_wait(sim, 3 * SIM_S);
     struct sim_eval *eval = load_make(sim, 2);
-    eval->is_keyed = true;
-    eval->req.key = "key";
+    eval->req.version = sim->options.seed % 2 ? 0 : DOC_VERSION;
+    load_give_key(eval);
     sim->swarm.has_dates = true;
     for (unsigned n = 0; n < 2; n++)
         for (unsigned other = 2; other < sim->node_count; other++)

@@ -264,9 +264,12 @@ struct sim_question { /* that a node has been asked and must answer */
 };
 #define SIM_QUESTIONS_MAX 256
 
-/* One evaluation as its user knows it. */
+/* One evaluation as its user knows it. With `req.key_hash`, the user's entry has that hash as its id
+ * and never has a document. load_find() adds an entry for each id that a home draws for it. */
 struct sim_eval {
     uint64_t id;
+    struct sim_eval *request;  /* the entry that the user submits: this one, unless it was drawn */
+    struct sim_eval *accepted; /* of such an entry: the last evaluation that got a 202; or NULL */
     bool is_probe; /* made in the calm: it must be taken */
     bool is_git;
     bool is_keyed;  /* sent again with its Idempotency-Key until somebody says 202 */
@@ -409,6 +412,8 @@ void cloner_stop(struct sim *self, struct sim_node *node, const struct mesh_effe
 void cloner_event(struct sim *self, struct sim_node *node, const struct sim_event *event);
 void cloner_crash(struct sim_node *node);
 void cloner_forget(struct sim *self, struct sim_node *node, const struct hash *secret);
+/* Says whether an unfinished document of the node names the secret. */
+bool cloner_is_named(const struct sim_node *node, const struct hash *secret, bool if_cancelled);
 void cloner_sweep(struct sim *self, struct sim_node *node);
 void cloner_check(struct sim *self, struct sim_node *node);
 void cloner_check_source(struct sim *self, const struct sim_node *node, uint64_t eval,
@@ -424,6 +429,7 @@ void load_effect(struct sim *self, struct sim_node *node, const struct mesh_effe
 void load_check_answers(struct sim *self);
 struct sim_eval *load_find(struct sim *self, uint64_t eval);
 struct sim_eval *load_make(struct sim *self, unsigned projects);
+void load_give_key(struct sim_eval *eval); /* an Idempotency-Key, under the rules of its version */
 struct sim_eval *load_make_git(struct sim *self, unsigned projects);
 struct sim_eval *load_make_again(struct sim *self, unsigned projects);
 struct sim_eval *load_make_search(struct sim *self);

@@ -26,6 +26,12 @@ def test_what_must_hold_holds(mode):
     assert seeds("--mode", mode, "--seed", 1, "--count", COUNT)[0] == COUNT
 
 
+@pytest.mark.parametrize("scenario", ("frozen-home", "cut-home", "no-index", "no-index-for-long", "failed-plan"))
+def test_a_troubled_node_costs_no_receipt_and_no_mark(scenario):
+    count = 100 if FULL else 3
+    assert seeds("--scenario", scenario, "--seed", 2, "--count", count)[0] == count
+
+
 @pytest.mark.parametrize("workers", (0, 3))
 @pytest.mark.parametrize("scenario", ("rolling", "rolling-5", "repair", "repair-5", "two-leave", "broken-link", "heir",
                                       "expired", "same-address"))

@@ -212,6 +212,8 @@ bool assignment_read(struct assignment *out, const struct doc *doc)
     out->created_ms = read_number(origin, "created_ms", ID_EVAL_MAX);
     out->owner = json_in_str(origin, "owner", NULL);
     out->retry_ms = get_revision(doc, ASSIGNMENT_RETRY);
+    if (out->retry_ms && *doc_fact(doc, ASSIGNMENT_RETRY)->value)
+        out->confirm_ms = out->retry_ms;
     read_settings(out, doc);
     read_tests(out, doc_fact(doc, ASSIGNMENT_TESTS));
     out->students = arena_take_array(out->arena, doc->fact_count, sizeof *out->students);

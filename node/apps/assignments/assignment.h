@@ -35,6 +35,9 @@
 #define ASSIGNMENT_RETRY     "retry"
 #define ASSIGNMENT_DELETED   "deleted"
 
+/* The value of ASSIGNMENT_RETRY if provisional results are to run again too; before 0.4.0, "". */
+#define ASSIGNMENT_RETRY_CONFIRMS "provisional"
+
 #define ASSIGNMENT_STUDENTS_MAX 4000
 #define ASSIGNMENT_KEY_BYTES    64
 
@@ -73,6 +76,7 @@ struct assignment {
     struct assignee *students; /* in byte order of `project` */
     size_t student_count;
     uint64_t retry_ms;
+    uint64_t confirm_ms;    /* `retry_ms` with ASSIGNMENT_RETRY_CONFIRMS; else 0 */
     struct opt_list unread; /* the keys of the facts that are invalid, and so ignored */
 
     /* private */

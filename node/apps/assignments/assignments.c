@@ -224,7 +224,7 @@ void assignments_retry(struct http_exchange *x, void *arg)
     }
     struct assignment_request *self = assignment_request_new(&request, ledger->assignment->id);
     edits_retry(&self->edits, assignment_request_doc(self));
-    if (ledger->pending + ledger->stalled == 0)
+    if (ledger->pending + ledger->stalled + ledger->provisional == 0)
         edits_note(&self->edits, mem_strdup("No attempt waits for a mark, so nothing runs again."));
     if (!self->is_dry_run)
         log_info("assignment_changed", "id=%" PRIu64 " retry=1 user=%s", self->id,
@@ -271,7 +271,8 @@ void assignments_change_student(struct http_exchange *x, void *arg)
     }
     struct assignment_request *self = assignment_request_new(&request, ledger->assignment->id);
     self->student = row->student->id;
-    if (edits_change_student(&self->edits, assignment_request_doc(self), row, changes, &err)) {
+    if (edits_change_student(&self->edits, assignment_request_doc(self), ledger, row, changes,
+                             &err)) {
         assignment_request_refuse(self, &err);
         return;
     }

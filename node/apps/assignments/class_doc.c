@@ -32,6 +32,14 @@ static uint64_t mix_signature(uint64_t signature, uint64_t a, uint64_t b)
     return hash_u64((const uint64_t[]){signature, a, b}, 3 * sizeof(uint64_t));
 }
 
+static void apply_delta(struct class_draft *self, struct delta *delta)
+{
+    unsigned changed;
+    delta->id = self->doc->id;
+    int rc = doc_apply(self->doc, delta, &changed, NULL);
+    assert(rc == 0);
+}
+
 void class_draft_init(struct class_draft *out, const struct ledger *ledger,
                       const struct doc *review, uint64_t check_digest, struct gap_causes causes)
 {
@@ -53,6 +61,10 @@ void class_draft_init(struct class_draft *out, const struct ledger *ledger,
     for (size_t i = 0; i < assignment->student_count; i++) {
         const struct ledger_attempt *attempt = ledger->rows[i].counted;
         owned_adjustment adjustment = {0};
+        if (ledger->rows[i].has_twin) {
+            apply_delta(out, &(struct delta){.conflicts = DOC_TWO_REQUESTS});
+            out->signature = mix_signature(out->signature, i, UINT64_MAX);
+        }
         if (!attempt && !review_find(review, assignment->students[i].project,
                                      assignment->tests.scale, &adjustment))
             continue;
@@ -81,14 +93,6 @@ void class_draft_fini(struct class_draft *self)
     doc_free(self->doc);
     arena_free(self->arena);
     *self = (struct class_draft){0};
-}
-
-static void apply_delta(struct class_draft *self, struct delta *delta)
-{
-    unsigned changed;
-    delta->id = self->doc->id;
-    int rc = doc_apply(self->doc, delta, &changed, NULL);
-    assert(rc == 0);
 }
 
 static void add_work(struct class_draft *self, const struct doc *from, size_t first, size_t count,

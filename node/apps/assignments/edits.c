@@ -184,7 +184,7 @@ void edits_set_tests(struct edits *self, const struct doc *doc, uint64_t id,
 
 void edits_retry(struct edits *self, const struct doc *doc)
 {
-    change_fact(self, doc, ASSIGNMENT_RETRY, "");
+    change_fact(self, doc, ASSIGNMENT_RETRY, ASSIGNMENT_RETRY_CONFIRMS);
 }
 
 /* ---- the roster ------------------------------------------------------------------------------ */
@@ -270,10 +270,12 @@ int edits_enrol(struct edits *self, const struct doc *doc, const struct enrolmen
 /* ---- one student ----------------------------------------------------------------------------- */
 
 /* The fact names the attempt by its time, because numbers shift when a partition heals. */
-static int set_discarded(struct edits *self, const struct doc *doc, const struct ledger_row *row,
-                         const json_t *number, bool is_discarded, struct err *err)
+static int set_discarded(struct edits *self, const struct doc *doc, const struct ledger *ledger,
+                         const struct ledger_row *row, const json_t *changes, struct err *err)
 {
     char key[ASSIGNMENT_KEY_BYTES];
+    bool is_discarded = json_object_get(changes, "discard") != NULL;
+    const json_t *number = json_object_get(changes, is_discarded ? "discard" : "restore");
     json_int_t wanted = json_integer_value(number);
     if (!number)
         return 0;
@@ -288,8 +290,12 @@ static int set_discarded(struct edits *self, const struct doc *doc, const struct
     if (attempt->is_discarded == is_discarded)
         edits_note(self, mem_printf("Attempt %u of %s was %s discarded.", attempt->number,
                                     row->student->label, is_discarded ? "already" : "not"));
-    change_json(self, doc, assignment_discard_key(&attempt->files->hand_in, key),
-                json_boolean(is_discarded));
+    const struct doc_hand_in *hand_in = &attempt->files->hand_in;
+    change_json(self, doc, assignment_discard_key(hand_in, key), json_boolean(is_discarded));
+    for (const struct duplicate *at = NULL;
+         (at = duplicates_next(&ledger->duplicates, hand_in, at));)
+        change_json(self, doc, assignment_discard_key(&at->hand_in, key),
+                    json_boolean(is_discarded));
     return 0;
 }
 
@@ -308,8 +314,8 @@ static void note_early_extension(struct edits *self, const struct doc *doc,
                           student->label));
 }
 
-int edits_change_student(struct edits *self, const struct doc *doc, const struct ledger_row *row,
-                         const json_t *changes, struct err *err)
+int edits_change_student(struct edits *self, const struct doc *doc, const struct ledger *ledger,
+                         const struct ledger_row *row, const json_t *changes, struct err *err)
 {
     char key[ASSIGNMENT_KEY_BYTES];
     struct deadline checked;
@@ -325,7 +331,7 @@ int edits_change_student(struct edits *self, const struct doc *doc, const struct
         return err_refuse(err, ERR_UNPROCESSABLE, "bad-assignment",
                           "a student has only the fields deadline, revoke (true or false), and "
                           "either discard or restore");
-    if (set_discarded(self, doc, row, discard ? discard : restore, discard != NULL, err))
+    if (set_discarded(self, doc, ledger, row, changes, err))
         return err->code;
     if (deadline)
         change_json(self, doc, assignment_key(ASSIGNMENT_EXTENSION, student, key), deadline);

@@ -42,8 +42,9 @@ int edits_enrol(struct edits *self, const struct doc *doc, const struct enrolmen
 
 /* Applies {"deadline": …, "revoke": true, "discard": NUMBER, "restore": NUMBER}; all are optional.
  */
-int edits_change_student(struct edits *self, const struct doc *doc, const struct ledger_row *row,
-                         const json_t *changes, struct err *err) ERR_CHECKED;
+int edits_change_student(struct edits *self, const struct doc *doc, const struct ledger *ledger,
+                         const struct ledger_row *row, const json_t *changes,
+                         struct err *err) ERR_CHECKED;
 
 /* Lets the attempts that faults of the mesh have left without a mark run again now. */
 void edits_retry(struct edits *self, const struct doc *doc);

@@ -4,6 +4,7 @@
  * id, so the result does not depend on the order in which a node received the runs. */
 #include "node/apps/assignments/ledger.h"
 
+#include "node/score/caveats.h"
 #include "proto/base/mem.h"
 #include "proto/base/u64.h"
 
@@ -54,8 +55,23 @@ static uint32_t deduct_late_penalty(const struct settings *settings, const struc
 
 /* ---- one attempt ----------------------------------------------------------------------------- */
 
+static bool has_verdict(const struct marking *run) { return run->state <= MARKING_UNMARKED; }
+
+static bool is_provisional(const struct marking *run)
+{
+    return run && has_verdict(run) && (run->caveats & CAVEAT_BIT(CAVEAT_PROVISIONAL));
+}
+
 /* Prefers the run with the lowest state. Among equals the first wins, except among faults: the last
- * fault determines when to run again. */
+ * fault determines when to run again. Stored marks stay, so only a run of a newer release replaces
+ * a provisional one. */
+static bool is_better(const struct marking *later, const struct marking *earlier)
+{
+    return !earlier || later->state < earlier->state || earlier->state == MARKING_FAULT ||
+           (is_provisional(earlier) && has_verdict(later) && !is_provisional(later) &&
+            later->version >= DOC_VERSION_MINORITY);
+}
+
 static void choose_runs(struct ledger_attempt *self, const struct assignment *assignment,
                         const struct marking *runs, size_t count)
 {
@@ -63,25 +79,39 @@ static void choose_runs(struct ledger_attempt *self, const struct assignment *as
     for (const struct marking *run = runs; run < runs + count; run++) {
         if (!self->files || !doc_hash_is_set(&self->files->tree))
             self->files = run;
+        self->request = self->request ? self->request : run->request;
         if (run->hand_in.tests == tests->previous && run->state == MARKING_MARKED &&
             !self->previous)
             self->previous = run;
         if (run->hand_in.tests != tests->id || run->state == MARKING_WITHDRAWN)
             continue;
         self->faults += run->state == MARKING_FAULT && run->created_ms >= assignment->retry_ms;
-        if (!self->run || run->state < self->run->state || self->run->state == MARKING_FAULT)
+        self->tries += run->created_ms >= assignment->retry_ms;
+        self->tried_ms = run->created_ms;
+        self->is_running |= run->state == MARKING_RUNNING;
+        if (is_better(run, self->run))
             self->run = run;
     }
     if (self->run && doc_hash_is_set(&self->run->tree))
         self->files = self->run;
 }
 
-static void judge_attempt(struct ledger_attempt *self, const struct assignment *assignment,
+static bool is_discarded(const struct ledger *ledger, const struct doc_hand_in *attempt)
+{
+    const struct duplicates *all = &ledger->duplicates;
+    for (const struct duplicate *at = NULL; (at = duplicates_next(all, attempt, at));)
+        if (assignment_discard(ledger->assignment, &at->hand_in) == DISCARD_IN_FORCE)
+            return true;
+    return assignment_discard(ledger->assignment, attempt) == DISCARD_IN_FORCE;
+}
+
+static void judge_attempt(struct ledger_attempt *self, const struct ledger *ledger,
                           struct ledger_row *row)
 {
+    const struct assignment *assignment = ledger->assignment;
     const struct settings *settings = &assignment->settings;
     bool by_staff = self->files->hand_in.by_staff;
-    self->is_discarded = assignment_discard(assignment, &self->files->hand_in) == DISCARD_IN_FORCE;
+    self->is_discarded = is_discarded(ledger, &self->files->hand_in);
     if (!by_staff)
         self->late_days =
             late_days(assignment_deadline(assignment, row->student), self->files->hand_in.at_ms);
@@ -102,6 +132,9 @@ static void judge_attempt(struct ledger_attempt *self, const struct assignment *
         self->state = MARKING_STALLED;
     if (self->run && self->state == MARKING_MARKED)
         self->mark_e5 = deduct_late_penalty(settings, self->run, self->late_days);
+    self->is_unconfirmed = self->is_permitted && is_provisional(self->run) &&
+                           (self->run->version >= DOC_VERSION_MINORITY ||
+                            self->run->created_ms < assignment->confirm_ms);
 }
 
 /* ---- one student ----------------------------------------------------------------------------- */
@@ -161,12 +194,13 @@ static void fill_row(struct ledger *self, struct ledger_row *row, size_t run_cou
         struct ledger_attempt *attempt = &attempts[row->attempt_count++];
         attempt->number = (uint32_t)row->attempt_count;
         choose_runs(attempt, self->assignment, runs + at, next - at);
-        judge_attempt(attempt, self->assignment, row);
+        judge_attempt(attempt, self, row);
         self->discarded += attempt->is_discarded;
         if (!attempt->is_permitted)
             continue;
         count_attempt(row, &self->assignment->settings, attempt);
         self->pending += is_pending(attempt);
+        self->provisional += is_provisional(attempt->run);
         self->stalled += attempt->state == MARKING_STALLED;
     }
     self->handed_in += row->counted != NULL;
@@ -200,6 +234,19 @@ bool ledger_takes_run(const struct assignment *assignment, const struct marking 
              assignment_discard(assignment, &run->hand_in) != DISCARD_NEVER));
 }
 
+/* Cancelled runs count too: the other request may have been accepted, and is missing here. */
+static void find_twins(struct ledger *self, const struct marking *runs, size_t count)
+{
+    for (const struct marking *run = runs; run < runs + count; run++) {
+        if (!(run->caveats & CAVEAT_BIT(CAVEAT_TWO_REQUESTS)) ||
+            run->hand_in.assignment != self->assignment->id)
+            continue;
+        const struct ledger_row *row = ledger_find(self, run->hand_in.student);
+        if (row)
+            self->rows[row - self->rows].has_twin = true;
+    }
+}
+
 void ledger_init(struct ledger *out, const struct assignment *assignment,
                  const struct marking *runs, size_t count)
 {
@@ -214,6 +261,7 @@ void ledger_init(struct ledger *out, const struct assignment *assignment,
         if (ledger_takes_run(assignment, run))
             out->runs[kept++] = *run;
     }
+    kept = duplicates_remove(&out->duplicates, out->runs, kept);
     out->strays = kept; /* fill_row() subtracts each student's runs */
     qsort(out->runs, kept, sizeof *out->runs,
           assignment->settings.has_new_rules ? by_order : by_time);
@@ -222,6 +270,7 @@ void ledger_init(struct ledger *out, const struct assignment *assignment,
             (struct ledger_row){.student = &assignment->students[i], .has_hidden = has_hidden};
         fill_row(out, &out->rows[i], kept);
     }
+    find_twins(out, runs, count);
     out->withheld = why_withheld(out);
 }
 
@@ -230,6 +279,7 @@ void ledger_fini(struct ledger *self)
     free(self->rows);
     free(self->runs);
     free(self->attempts);
+    free(self->duplicates.items);
     *self = (struct ledger){0};
 }
 
@@ -237,6 +287,21 @@ const struct ledger_row *ledger_find(const struct ledger *self, uint64_t student
 {
     const struct assignee *found = assignment_find(self->assignment, student);
     return found ? &self->rows[found - self->assignment->students] : NULL;
+}
+
+static const struct ledger_attempt *find_attempt_at(const struct ledger_row *row, uint64_t at_ms)
+{
+    for (size_t a = 0; row && a < row->attempt_count; a++)
+        if (row->attempts[a].files->hand_in.at_ms == at_ms)
+            return &row->attempts[a];
+    return NULL;
+}
+
+const struct ledger_attempt *ledger_find_attempt(const struct ledger *self,
+                                                 const struct doc_hand_in *hand_in)
+{
+    return find_attempt_at(ledger_find(self, hand_in->student),
+                           duplicates_resolve(&self->duplicates, hand_in));
 }
 
 uint64_t ledger_evaluation(const struct ledger_attempt *attempt)
@@ -256,12 +321,20 @@ int ledger_admit(const struct ledger *self, const struct ledger_row *row, uint64
     return 0;
 }
 
-static bool has_attempt_at(const struct ledger_row *row, uint64_t at_ms)
+int ledger_admit_request(const struct ledger *self, const struct ledger_row *row, uint64_t request,
+                         uint64_t now_ms, struct err *err)
 {
-    for (size_t a = 0; a < row->attempt_count; a++)
-        if (row->attempts[a].files->hand_in.at_ms == at_ms)
-            return true;
-    return false;
+    const struct ledger_attempt *first = NULL;
+    for (size_t a = 0; request && a < row->attempt_count; a++)
+        if (row->attempts[a].request == request && row->attempts[a].is_permitted)
+            first = &row->attempts[a];
+    if (!first)
+        return ledger_admit(self, row, now_ms, err);
+    if (first->state == MARKING_RUNNING &&
+        assignment_admit(self->assignment, row->student, now_ms, NULL))
+        return err_refuse(err, ERR_UNAVAILABLE, "unavailable",
+                          "this hand-in has arrived before, and is not confirmed yet");
+    return 0;
 }
 
 /* The time identifies an attempt, so it must be unique. It moves backwards, which cannot make a
@@ -270,7 +343,8 @@ struct ledger_place ledger_next_place(const struct ledger *self, const struct le
                                       uint64_t now_ms, bool has_older_member)
 {
     struct ledger_place place = {.at_ms = now_ms};
-    while (has_attempt_at(row, place.at_ms))
+    while (ledger_find_attempt(
+        self, &(struct doc_hand_in){.student = row->student->id, .at_ms = place.at_ms}))
         place.at_ms--;
     if (has_older_member && !self->assignment->settings.has_new_rules)
         return place;
@@ -297,14 +371,27 @@ bool ledger_must_stop(const struct ledger_attempt *attempt)
            doc_hash_is_set(&attempt->run->tree);
 }
 
-bool ledger_is_due(const struct ledger_attempt *attempt, uint64_t now_ms)
+static uint64_t get_backoff_ms(uint32_t failures)
 {
     uint64_t delay_ms = RETRY_MIN_MS;
+    for (uint32_t i = 1; i < failures && delay_ms < RETRY_MAX_MS; i++)
+        delay_ms = u64_min(delay_ms * 4, RETRY_MAX_MS);
+    return delay_ms;
+}
+
+bool ledger_is_due(const struct ledger_attempt *attempt, uint64_t now_ms)
+{
     if (!attempt->is_permitted)
         return false;
     if (!attempt->run) /* a clone that still runs decides the commit */
         return doc_hash_is_set(&attempt->files->tree);
-    for (uint32_t i = 1; i < attempt->faults && delay_ms < RETRY_MAX_MS; i++)
-        delay_ms = u64_min(delay_ms * 4, RETRY_MAX_MS);
-    return attempt->state == MARKING_FAULT && now_ms >= attempt->run->created_ms + delay_ms;
+    return attempt->state == MARKING_FAULT &&
+           now_ms >= attempt->run->created_ms + get_backoff_ms(attempt->faults);
+}
+
+/* The first repetition does not wait, so a wrong clock cannot delay it. */
+bool ledger_needs_confirmation(const struct ledger_attempt *attempt, uint64_t now_ms)
+{
+    return attempt->is_unconfirmed && !attempt->is_running && attempt->tries < LEDGER_FAULTS_MAX &&
+           (attempt->tries <= 1 || now_ms >= attempt->tried_ms + get_backoff_ms(attempt->tries));
 }

@@ -8,13 +8,16 @@
  * permitted, and does not count against the limit. Its repository is never cloned again, whoever is
  * at fault: a later clone could have commits that were not handed in.
  *
+ * A hand-in that the mesh has accepted twice is one attempt (duplicates.h). A provisional result
+ * counts until a later run has one that is not.
+ *
  * A discarded attempt keeps its number, is not permitted, and does not count against the limit.
  * Values named `_e5` are in 1/100,000 of a mark. */
 #ifndef NODE_APPS_ASSIGNMENTS_LEDGER_H
 #define NODE_APPS_ASSIGNMENTS_LEDGER_H
 
 #include "node/apps/assignments/assignment.h"
-#include "node/score/marking.h"
+#include "node/apps/assignments/duplicates.h"
 
 #define LEDGER_FAULTS_MAX 30 /* about a day of retries; then an attempt is MARKING_STALLED */
 
@@ -23,8 +26,13 @@ struct ledger_attempt {
     const struct marking *files;    /* a run that has the files, if any has */
     const struct marking *run;      /* the run that counts under the current tests; or NULL */
     const struct marking *previous; /* a marked run under the previous tests; or NULL */
+    uint64_t request;               /* `marking.request` of its first run */
     enum marking_state state;       /* MARKING_RUNNING also while it waits for a run */
     uint32_t faults;                /* of the mesh, since the tests changed or the last retry */
+    uint32_t tries;                 /* runs of any outcome since then */
+    uint64_t tried_ms;              /* the creation of the newest run under the current tests */
+    bool is_running;                /* one of those runs has not ended */
+    bool is_unconfirmed;            /* `run` is provisional, and is to be repeated */
     bool is_permitted;
     bool is_discarded;
     uint32_t late_days;
@@ -43,6 +51,7 @@ struct ledger_row {
     bool has_previous;
     uint32_t previous_e5; /* the mark under the previous tests */
     bool has_hidden;      /* there are hidden tests, whose results a mark would reveal */
+    bool has_twin;        /* a run has CAVEAT_TWO_REQUESTS, so other nodes may differ */
 };
 
 struct ledger {
@@ -50,12 +59,14 @@ struct ledger {
     struct ledger_row *rows;             /* one for each of its students, in their order */
     size_t handed_in;                    /* students with an attempt that counts */
     size_t pending;                      /* permitted attempts that wait for a mark */
+    size_t provisional;                  /* permitted attempts with a provisional result */
     size_t stalled;   /* permitted attempts that wait for the staff to retry them */
     size_t discarded; /* discarded attempts */
     size_t strays;    /* runs of students whom the roster lacks; they are ignored */
     /* Why no mark may be shown, or NULL: the counted attempts share a sign that the tests are
      * broken. The text is static, and fits after "because". */
     const char *withheld;
+    struct duplicates duplicates;
 
     /* private */
     struct marking *runs;
@@ -75,6 +86,10 @@ void ledger_fini(struct ledger *self);
 /* Returns borrowed, NULL if the roster lacks the student. */
 const struct ledger_row *ledger_find(const struct ledger *self, uint64_t student);
 
+/* Returns the attempt to which a run with `hand_in` belongs (borrowed), or NULL. */
+const struct ledger_attempt *ledger_find_attempt(const struct ledger *self,
+                                                 const struct doc_hand_in *hand_in);
+
 /* The cost of `days` late days, out of `scale`. The cost may exceed the mark. */
 uint64_t ledger_deduction_e5(const struct settings *settings, uint32_t scale, uint32_t days);
 
@@ -85,6 +100,12 @@ uint64_t ledger_evaluation(const struct ledger_attempt *attempt);
  * ERR_CONFLICT hand-ins-closed, deadline-passed or no-attempts-left. */
 int ledger_admit(const struct ledger *self, const struct ledger_row *row, uint64_t now_ms,
                  struct err *err) ERR_CHECKED;
+
+/* Like ledger_admit(), for a hand-in with this marking_request(). A retry of an attempt is always
+ * permitted, with one exception: too late to count by itself, it must wait while the mesh may still
+ * refuse the first copy. That error is ERR_UNAVAILABLE. */
+int ledger_admit_request(const struct ledger *self, const struct ledger_row *row, uint64_t request,
+                         uint64_t now_ms, struct err *err) ERR_CHECKED;
 
 /* An attempt's time of arrival, which identifies it, and its sort key. `order_ms` is 0 unless the
  * nodes' clocks would put the attempt before an earlier one. */
@@ -106,5 +127,9 @@ bool ledger_must_stop(const struct ledger_attempt *attempt);
 /* Says whether an attempt needs a new run now: the tests have changed, or the last run ended in a
  * fault of the mesh and its backoff has passed. The backoff grows from 5 s to an hour. */
 bool ledger_is_due(const struct ledger_attempt *attempt, uint64_t now_ms);
+
+/* Says whether an attempt needs a new run to replace its provisional result, with the same backoff.
+ * That holds for results from before DOC_VERSION_MINORITY only after the staff's retry. */
+bool ledger_needs_confirmation(const struct ledger_attempt *attempt, uint64_t now_ms);
 
 #endif

@@ -77,7 +77,9 @@ static void add_caveat(const struct ledger *ledger, enum caveat caveat, struct o
     struct opt_list names = {0};
     for (size_t i = 0; i < ledger->assignment->student_count; i++) {
         const struct ledger_attempt *attempt = ledger->rows[i].counted;
-        if (attempt && attempt->run && (attempt->run->caveats & CAVEAT_BIT(caveat)))
+        if (caveat == CAVEAT_TWO_REQUESTS
+                ? ledger->rows[i].has_twin
+                : attempt && attempt->run && (attempt->run->caveats & CAVEAT_BIT(caveat)))
             opt_list_add(&names, ledger->rows[i].student->label);
     }
     owned_mem char *lead = mem_printf("%s This concerns the marks of", caveat_why(caveat));

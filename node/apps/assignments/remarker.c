@@ -58,8 +58,7 @@ static size_t count_running(const struct ledger *ledger)
     size_t count = 0;
     for (size_t i = 0; i < ledger->assignment->student_count; i++)
         for (size_t a = 0; a < ledger->rows[i].attempt_count; a++)
-            count += ledger->rows[i].attempts[a].run &&
-                     ledger->rows[i].attempts[a].state == MARKING_RUNNING;
+            count += ledger->rows[i].attempts[a].is_running;
     return count;
 }
 
@@ -78,12 +77,21 @@ static void add_run(struct remarker *self, const struct ledger *ledger,
     hand_ins_add(&self->batch, &draft, earlier->id, NULL);
 }
 
+/* A new run needs a second replica, and replaces a provisional one only if no node is older. */
+static bool can_confirm(const struct host *host)
+{
+    struct swim_view older;
+    return (host_count_full(host) > 1 || !host_may_be_stale(host)) &&
+           !host_find_older(host, DOC_VERSION_MINORITY, &older);
+}
+
 /* Attempts that count go first. A random start keeps runs that are always refused from blocking
  * the others. */
 static void add_due_runs(struct remarker *self, const struct ledger *ledger)
 {
     size_t students = ledger->assignment->student_count, running = count_running(ledger), first;
     uint64_t now_ms = clock_wall_ms();
+    bool confirms = can_confirm(self->backend->config.host);
     rand_system(&first, sizeof first);
     for (size_t i = 0; students > 0 && i < 2 * students; i++) {
         const struct ledger_row *row = &ledger->rows[(first % students + i) % students];
@@ -91,7 +99,9 @@ static void add_due_runs(struct remarker *self, const struct ledger *ledger)
             const struct ledger_attempt *attempt = &row->attempts[a];
             if (hand_ins_count(&self->batch) == BATCH_MAX || running >= RUNNING_MAX)
                 return;
-            if ((attempt == row->counted) != (i < students) || !ledger_is_due(attempt, now_ms) ||
+            bool is_due = ledger_is_due(attempt, now_ms) ||
+                          (confirms && ledger_needs_confirmation(attempt, now_ms));
+            if ((attempt == row->counted) != (i < students) || !is_due ||
                 store_has_lost(self->backend->config.store, attempt->files->id))
                 continue;
             add_run(self, ledger, row, attempt->files);
@@ -169,7 +179,7 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
                                  ledger ? assignment_version(ledger->assignment)
                                         : DOC_VERSION_HAND_IN))
             continue;
-        if (ledger && ledger->pending > 0)
+        if (ledger && ledger->pending + ledger->provisional > 0)
             add_due_runs(self, ledger);
         else if (assignment_is_deleted(store_find(backend->config.store, ids[i], NULL)))
             purge_runs(self, ids[i]);

@@ -1,6 +1,6 @@
 /* remarker: does the work that assignments need without a request. It runs attempts again after a
- * change of the tests or a fault of the mesh, stops the runs of discarded attempts, and purges the
- * evaluations of deleted assignments.
+ * change of the tests, a fault of the mesh or a provisional result, stops the runs of discarded
+ * attempts, and purges the evaluations of deleted assignments.
  *
  * All of that follows from the documents, so any node can continue it. One living node does it for
  * each assignment; if two do, as in a partition, the ledger counts only one of their runs. */

@@ -30,11 +30,8 @@ struct gaps_attempt standing_of_run(const struct ledger *ledger, const struct do
     assert(run->req && run->req->hand_in.assignment == ledger->assignment->id);
     const struct doc_hand_in *hand_in = &run->req->hand_in;
     const struct ledger_row *row = ledger_find(ledger, hand_in->student);
-    const struct ledger_attempt *attempt = NULL;
+    const struct ledger_attempt *attempt = ledger_find_attempt(ledger, hand_in);
     struct gaps_attempt self = {.is_withheld = ledger->withheld != NULL};
-    for (size_t a = 0; row && a < row->attempt_count; a++)
-        if (row->attempts[a].files->hand_in.at_ms == hand_in->at_ms)
-            attempt = &row->attempts[a];
     if (!attempt)
         return self;
     bool is_early = audience == AUDIENCE_EARLY;

@@ -6,6 +6,7 @@
 #include "node/apps/assignments/derived_doc.h"
 #include "node/apps/assignments/handlers.h"
 #include "node/apps/assignments/stages.h"
+#include "node/submit/response.h"
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
@@ -68,12 +69,13 @@ static bool find_run(const struct backend *backend, const struct ledger *ledger,
                                 .created_ms = req->created_ms,
                                 .hand_in = req->hand_in,
                                 .state = MARKING_RUNNING,
+                                .request = marking_request(req->key, &req->body),
                                 .tree = req->projects[0].tree};
     return out->id != 0 && ledger_takes_run(ledger->assignment, out);
 }
 
 static void put_receipt(const struct backend *backend, const struct ledger *class,
-                        const struct marking *run, struct buf *text)
+                        const struct submit *submit, const struct marking *run, struct buf *text)
 {
     const struct assignment *assignment = class->assignment;
     size_t count, kept = 0;
@@ -88,11 +90,12 @@ static void put_receipt(const struct backend *backend, const struct ledger *clas
     ledger_init(&ledger, assignment, runs, kept);
     ledger.withheld = class->withheld;
     const struct ledger_row *row = ledger_find(&ledger, run->hand_in.student);
+    const struct ledger_attempt *attempt = ledger_find_attempt(&ledger, &run->hand_in);
     json_out_init(&out, text);
     json_out_open_object(&out);
-    for (size_t a = 0; a < row->attempt_count; a++)
-        if (row->attempts[a].files->hand_in.at_ms == run->hand_in.at_ms)
-            assignment_json_receipt(&ledger, row, &row->attempts[a], &out);
+    if (attempt)
+        assignment_json_receipt(&ledger, row, attempt, &out);
+    response_put_notes(backend, submit, &out);
     json_out_close_object(&out);
 }
 
@@ -114,7 +117,7 @@ static void on_accepted(void *arg, const struct submit *submit)
     }
     log_info("handed_in", "assignment=%" PRIu64 " student=%" PRIu64 " id=%" PRIu64, self->id,
              self->student, run.id);
-    put_receipt(request->backend, ledger, &run, &text);
+    put_receipt(request->backend, ledger, submit, &run, &text);
     if (request->x)
         http_set_headerf(request->x, "Location", "/evaluation/%" PRIu64, run.id);
     assignment_request_respond(self, 202, &text);
@@ -191,7 +194,8 @@ void student_page_hand_in(struct http_exchange *x, void *arg)
     input->stages = hand_in_stages;
     input->options.layout = INTAKE_LAYOUT_ONE;
     input->rerun_of = ledger->assignment->tests.id;
-    (void)!ledger_admit(ledger, row, now_ms, &input->refusal);
+    (void)!ledger_admit_request(ledger, row, marking_request(input->key, &input->digest), now_ms,
+                                &input->refusal);
     derived_doc_draft(ledger->assignment, row->student,
                       ledger_next_place(ledger, row, now_ms, self->edits.older != NULL), NULL, NULL,
                       &input->draft);

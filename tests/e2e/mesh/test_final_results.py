@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import shutil
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
@@ -134,20 +135,71 @@ def test_the_key_of_a_lost_result_gets_another_id(own_node: Node) -> None:
     assert second != first and own_node.wait_done(second)["warnings"] == []
 
 
-def test_an_assignment_names_the_provisional_marks(tmp_path: Path) -> None:
+def previous_release() -> str:
+    try:
+        return released.program(released.LATEST)
+    except released.NoHistory as why:
+        pytest.skip(str(why))
+
+
+def upgrade(mesh: Mesh) -> None:
+    mesh.kill_all()
+    for node in mesh.nodes:
+        node.program = PROGRAM
+    mesh.start()
+
+
+def provisional_rows(course: Course) -> list[str]:
+    rows = course.ask("GET", f"/evaluation/{course.id}/results.csv").body.decode().splitlines()
+    return [row.partition(",")[0] for row in rows if REPLACED in row]
+
+
+def mark_cy_alone(mesh: Mesh, gate: Gate) -> Course:
+    """Node 1 dies while the attempt of Cy runs."""
+    course = Course.create(mesh.start()[0], STAFF, {"test_a.py": "def test_a():\n    import work\n"}, "Ana\nCy\n")
+    course.hand_in("Ana", {"work.py": "pass\n"})
+    course.wait_marked()
+    assert course.send("Cy", {"work.py": gate.script}).status == 202
+    mesh[1].kill()
+    gate.open(mesh[0])
+    assert course.wait_marked() == {"Ana": 20, "Cy": 20}
+    return course
+
+
+def wait_confirmed(mesh: Mesh, course: Course, gate: Gate) -> None:
+    gate.open(*mesh.nodes)
+
+    def is_confirmed() -> bool:
+        assert course.students()["Cy"]["mark"] == 20
+        return not provisional_rows(course) and not course.read()["warnings"]
+
+    mesh.wait(is_confirmed, "a result that is not provisional", AGREE_S)
+    assert REPLACED not in str(course.get("/attempts", "Cy"))
+
+
+def test_an_assignment_names_the_provisional_marks_and_marks_them_again(tmp_path: Path) -> None:
     gate = Gate()
     with mesh_with_tokens(tmp_path, 2) as mesh:
-        course = Course.create(mesh.start()[0], STAFF, {"test_a.py": "def test_a():\n    import work\n"}, "Ana\nCy\n")
-        course.hand_in("Ana", {"work.py": "pass\n"})
-        course.wait_marked()
-        assert course.send("Cy", {"work.py": gate.script}).status == 202
-        mesh[1].kill()
-        gate.open(mesh[0])
-        assert course.wait_marked() == {"Ana": 20, "Cy": 20}
+        course = mark_cy_alone(mesh, gate)
         assert [why.rpartition(": ")[2] for why in course.read()["warnings"] if REPLACED in why] == ["Cy"]
-        rows = course.ask("GET", f"/evaluation/{course.id}/results.csv").body.decode().splitlines()
-        assert [row.partition(",")[0] for row in rows if REPLACED in row] == ["Cy"]
+        assert provisional_rows(course) == ["Cy"]
         assert REPLACED in str(course.get("/attempts", "Cy")) and REPLACED not in str(course.get("/attempts", "Ana"))
+        wait_confirmed(mesh.start(), course, gate)
+
+
+def test_a_stored_provisional_mark_is_marked_again_on_request(tmp_path: Path) -> None:
+    gate = Gate()
+    with mesh_with_tokens(tmp_path, 2) as mesh:
+        mesh[0].program = mesh[1].program = previous_release()
+        course = mark_cy_alone(mesh, gate)
+        stored = course.students()
+        upgrade(mesh)
+        gate.open(*mesh.nodes)
+        course.hand_in("Ana", {"work.py": "pass  # gives the other attempt the time to run again\n"})
+        course.wait_marked()
+        assert course.students()["Cy"] == stored["Cy"] and provisional_rows(course) == ["Cy"]
+        assert course.ask("POST", course.path + "/retry").status == 200
+        wait_confirmed(mesh, course, gate)
 
 
 def own_row(node: Node) -> Any:
@@ -156,16 +208,62 @@ def own_row(node: Node) -> Any:
     return next(row for row in nodes["nodes"] if "counters" in row)
 
 
-def test_two_requests_under_one_id_both_stay_with_a_warning(tmp_path: Path) -> None:
-    upload, sides = coins(), []
+def submit_in_both_halves(mesh: Mesh, upload: bytes) -> list[tuple[str, list[str]]]:
+    """Returns for each node the id that the key got, and the outcomes."""
+    sides = []
+    mesh.wait_same(mesh[0].submit(upload))  # An empty node would wait for the others.
+    for side in mesh.nodes[:2], mesh.nodes[2:]:
+        mesh.kill_all()
+        id = mesh.start(*side).alive()[0].submit(upload, headers=KEY)
+        sides += [(id, outcomes(node, node.wait_done(id)["id"])) for node in side]
+    return sides
+
+
+def test_a_key_in_both_halves_has_two_evaluations_and_then_one_answer(tmp_path: Path) -> None:
+    upload = coins()
     with Mesh(tmp_path, 4) as mesh:
-        mesh.wait_same(mesh[0].submit(upload))  # An empty node would wait for the others.
-        for side in mesh.nodes[:2], mesh.nodes[2:]:
-            mesh.kill_all()
-            id = mesh.start(*side).alive()[0].submit(upload, headers=KEY)
-            sides += [(id, outcomes(node, node.wait_done(id)["id"])) for node in side]
+        results = dict(submit_in_both_halves(mesh, upload))
+        assert len(results) == 2
+        mesh.start().totals()
+        for node in mesh.nodes:
+            assert {id: outcomes(node, id) for id in results} == results
+            assert [kinds(node, id) for id in results] == [[], []]
+            assert node.submit(upload, headers=KEY) == min(results, key=int)
+
+
+def test_stored_twins_of_an_attempt_warn_in_the_exports_of_all_nodes(tmp_path: Path) -> None:
+    """The node of the second request has cancelled it, so it lists no attempt at all."""
+    with mesh_with_tokens(tmp_path, 3) as mesh:
+        for node in mesh.nodes:
+            node.program = previous_release()
+        course = Course.create(mesh.start()[2], STAFF, {"test_a.py": "def test_a():\n    import work\n"}, "Ana\n")
+        mesh[0].pause()
+        mesh[1].pause()
+        names = [f"key-{number}" for number in range(12)]  # node 2 is the home of some
+        with ThreadPoolExecutor(len(names)) as pool:
+            sent = pool.map(lambda key: course.send("Ana", {"work.py": "pass\n"}, Idempotency_Key=key), names)
+            assert {answer.status for answer in sent} == {503}
+        mesh.kill_all()
+        course.node = mesh.start(mesh[0], mesh[1])[0]
+        for key in names:
+            course.hand_in("Ana", {"work.py": "pass\n"}, Idempotency_Key=key)
+        course.wait_marked()
+        upgrade(mesh)
+        for course.node in mesh.nodes:
+            mesh.wait(lambda: "two requests" in str(course.read()["warnings"]), "the warning", AGREE_S)
+            assert "two-requests" in [each["kind"] for each in course.get(f"/evaluation/{course.id}")["warnings"]]
+
+
+def test_two_stored_requests_under_one_id_both_stay_with_a_warning(tmp_path: Path) -> None:
+    upload = coins()
+    with Mesh(tmp_path, 4, start=False) as mesh:
+        for node in mesh.nodes:
+            node.program = previous_release()
+        sides = submit_in_both_halves(mesh.start(), upload)
+        id = sides[0][0]
         assert sides[0] != sides[2]
-        mesh.start()
+        upgrade(mesh)
+        assert mesh[0].submit(upload, headers=KEY) == id
         mesh.wait(lambda: all(kinds(node, id) == ["two-requests"] for node in mesh.nodes), "the warnings", AGREE_S)
         assert [(id, outcomes(node, id)) for node in mesh.nodes] == sides
         assert f"two requests under the id {id}" in client(mesh[0], "mesh")

@@ -86,9 +86,9 @@ static void change_first(struct term *self, const char *text, const char *expect
     owned_ledger ledger;
     owned_json *body = json_in_parse(text, strlen(text), &err);
     ledger_init(&ledger, &self->course.assignment, self->runs, self->count);
-    assert_int_equal(
-        edits_change_student(&self->course.edits, self->course.doc, &ledger.rows[0], body, &err),
-        0);
+    assert_int_equal(edits_change_student(&self->course.edits, self->course.doc, &ledger,
+                                          ledger.rows, body, &err),
+                     0);
     expect(self, expected);
 }
 

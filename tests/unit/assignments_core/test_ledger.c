@@ -3,6 +3,7 @@
 #include "node/apps/assignments/ledger.h"
 #include "node/apps/assignments/no_mark_text.h"
 #include "node/apps/assignments/repeats.h"
+#include "node/score/caveats.h"
 #include "proto/base/rand.h"
 
 #include <ctype.h>
@@ -106,7 +107,7 @@ static void an_extension_and_the_staff_are_not_refused(void **unused)
 
     owned_json *extension = json_pack("{s:s}", "deadline", "2027-03-02T00:00:00Z");
     assert_int_equal(
-        edits_change_student(&course.edits, course.doc,
+        edits_change_student(&course.edits, course.doc, NULL,
                              &(struct ledger_row){.student = course.assignment.students}, extension,
                              &err),
         0);
@@ -252,7 +253,7 @@ static int change(struct course *course, const struct marking *runs, size_t coun
     owned_json *changes = json_in_parse(text, strlen(text), &err);
     owned_ledger ledger;
     ledger_init(&ledger, &course->assignment, runs, count);
-    if (edits_change_student(&course->edits, course->doc, ledger.rows, changes, &err) == 0)
+    if (edits_change_student(&course->edits, course->doc, &ledger, ledger.rows, changes, &err) == 0)
         assert_true(course_store(course));
     return err.code;
 }
@@ -408,6 +409,106 @@ static void an_older_member_gets_no_fact_that_it_would_ignore(void **unused)
     }
 }
 
+/* ---- faults of the mesh ---------------------------------------------------------------------- */
+
+#define REQUEST 7
+
+static struct marking with_key(struct marking run)
+{
+    run.request = REQUEST;
+    return run;
+}
+
+static void copies_of_a_hand_in_are_the_earliest_that_has_files(void **unused)
+{
+    (void)unused;
+    owned_course course;
+    course_init(&course, "{\"attempts\": 2}", "Ana\n", false);
+    LEDGER(ledger, course, with_key(run(&course, 10, MARKING_WITHDRAWN, 0)),
+           with_key(run(&course, 20, MARKING_NOT_CLONED, 0)),
+           with_key(run(&course, 30, MARKING_MARKED, 11)), run(&course, 40, MARKING_MARKED, 12),
+           with_key(run(&course, 50, MARKING_FAULT, 0)), run(&course, 50, MARKING_MARKED, 13));
+    const struct ledger_row *row = ledger.rows;
+    assert_int_equal(row->attempt_count, 2);
+    assert_int_equal(row->attempts[0].mark_e5, 11 * POINT);
+    assert_int_equal(row->counted->mark_e5, 12 * POINT);
+    assert_int_equal(ledger.strays, 0);
+    for (size_t i = 1; i < countof(ledger_runs); i++)
+        assert_ptr_equal(ledger_find_attempt(&ledger, &ledger_runs[i].hand_in),
+                         &row->attempts[i == 3]);
+    assert_int_equal(ledger_admit_request(&ledger, row, REQUEST, 60, NULL), 0);
+    assert_int_equal(ledger_admit_request(&ledger, row, REQUEST + 1, 60, NULL), ERR_CONFLICT);
+}
+
+static void a_discard_holds_for_a_copy_that_arrives_later(void **unused)
+{
+    (void)unused;
+    owned_course course;
+    course_init(&course, "{}", "Ana\n", false);
+    const struct marking runs[] = {with_key(run(&course, 20, MARKING_MARKED, 12)),
+                                   with_key(run(&course, 10, MARKING_MARKED, 11))};
+    assert_int_equal(change(&course, runs, 1, "{\"discard\": 1}"), 0);
+    LEDGER(discarded, course, runs[0], runs[1]);
+    assert_null(discarded.rows[0].counted);
+    assert_int_equal(change(&course, runs, 2, "{\"restore\": 1}"), 0);
+    LEDGER(restored, course, runs[0], runs[1]);
+    assert_int_equal(restored.rows[0].counted->mark_e5, 11 * POINT);
+}
+
+static void a_late_retry_waits_while_its_first_copy_may_be_refused(void **unused)
+{
+    (void)unused;
+    owned_course course;
+    course_init(&course, "{" DEADLINE "}", "Ana\n", false);
+    const struct {
+        enum marking_state first;
+        int code;
+    } rows[] = {
+        {MARKING_RUNNING, ERR_UNAVAILABLE}, {MARKING_MARKED, 0}, {MARKING_WITHDRAWN, ERR_CONFLICT}};
+    for (size_t i = 0; i < countof(rows); i++) {
+        LEDGER(ledger, course, with_key(run(&course, DEADLINE_MS, rows[i].first, 0)));
+        assert_int_equal(ledger_admit_request(&ledger, ledger.rows, REQUEST, DEADLINE_MS + 1, NULL),
+                         rows[i].code);
+    }
+}
+
+static struct marking of_version(unsigned version, bool is_provisional, struct marking run)
+{
+    run.version = version;
+    run.caveats = is_provisional ? CAVEAT_BIT(CAVEAT_PROVISIONAL) : 0;
+    return run;
+}
+
+static void a_provisional_mark_counts_until_a_new_run_confirms_one(void **unused)
+{
+    (void)unused;
+    owned_course course;
+    course_init(&course, "{}", "Ana\n", false);
+    const unsigned new = DOC_VERSION_MINORITY;
+    const struct marking first = of_version(new, true, run(&course, 10, MARKING_MARKED, 11));
+    const struct {
+        struct marking second;
+        uint32_t mark;
+        bool is_due;
+    } rows[] = {
+        {of_version(new, false, run(&course, 10, MARKING_RUNNING, 0)), 11, false},
+        {of_version(new, false, run(&course, 10, MARKING_FAULT, 0)), 11, true},
+        {of_version(new, true, run(&course, 10, MARKING_MARKED, 12)), 11, true},
+        {of_version(0, false, run(&course, 10, MARKING_MARKED, 12)), 11, true},
+        {of_version(new, false, run(&course, 10, MARKING_MARKED, 12)), 12, false},
+    };
+    LEDGER(alone, course, first);
+    assert_true(ledger_needs_confirmation(alone.rows[0].counted, 0));
+    for (size_t i = 0; i < countof(rows); i++) {
+        LEDGER(ledger, course, first, rows[i].second);
+        const struct ledger_attempt *attempt = ledger.rows[0].counted;
+        assert_int_equal(attempt->mark_e5, rows[i].mark * POINT);
+        assert_int_equal(ledger.pending, 0);
+        assert_false(ledger_needs_confirmation(attempt, rows[i].second.created_ms));
+        assert_int_equal(ledger_needs_confirmation(attempt, DAY_MS), rows[i].is_due);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -425,6 +526,10 @@ int main(void)
         cmocka_unit_test(a_slow_clock_decides_lateness_but_not_the_order),
         cmocka_unit_test(a_repeated_download_displaces_only_another_download),
         cmocka_unit_test(an_older_member_gets_no_fact_that_it_would_ignore),
+        cmocka_unit_test(copies_of_a_hand_in_are_the_earliest_that_has_files),
+        cmocka_unit_test(a_discard_holds_for_a_copy_that_arrives_later),
+        cmocka_unit_test(a_late_retry_waits_while_its_first_copy_may_be_refused),
+        cmocka_unit_test(a_provisional_mark_counts_until_a_new_run_confirms_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -185,6 +185,7 @@ static inline struct doc_plan random_plan(struct rand *rand, uint32_t p)
                                         .blame = BLAME_PROJECT,
                                         .message = "no such package",
                                         .log = {{5}}};
+    plan.yields = plan.setup.outcome != OUTCOME_NONE && plan.module_count % 2 == 0;
     return plan;
 }
 

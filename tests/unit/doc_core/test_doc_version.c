@@ -136,6 +136,8 @@ static const struct {
     {"", "conflicts", 6},
     {"req", "version", 7},
     {"plans", "lacks_tools", 7},
+    {"req", "key_hash", 7},
+    {"plans", "yields", 7},
 };
 
 static unsigned version_of(const char *under, const char *key)
