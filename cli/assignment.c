@@ -222,11 +222,12 @@ static int send_edit(struct invocation *self, struct http_request request, struc
 static int post_form(struct invocation *self, const char *path, const struct http_part *parts,
                      struct err *err)
 {
-    return send_edit(
-        self,
-        (struct http_request){
-            .method = "POST", .path = path, .parts = parts, .timeout_ms = CLIENT_UPLOAD_STALL_MS},
-        err);
+    struct http_request request = {
+        .method = "POST", .path = path, .parts = parts, .timeout_ms = CLIENT_UPLOAD_STALL_MS};
+    bool has_tests = *path == '\0' || strcmp(path, "/tests") == 0;
+    if (has_tests && !self->options->is_dry_run && http_give_key(self->http, &request, err) != 0)
+        return err->code;
+    return send_edit(self, request, err);
 }
 
 static int put_settings(struct invocation *self, const json_t *settings, struct err *err)

@@ -180,6 +180,9 @@ static int read_accepted(const struct http_client *http, const struct buf *answe
         return err_set(err, ERR_CORRUPT, "%s accepted the upload but returned no evaluation id",
                        http_url(http));
     *id = mem_strdup(text);
+    owned_buf notes = BUF_INIT;
+    client_put_notes(value, &notes);
+    fputs(buf_str(&notes), stderr);
     return 0;
 }
 
@@ -239,7 +242,9 @@ int client_submit(struct http_client *http, const struct client_upload *upload, 
     else
         request.parts = parts;
     uint64_t patience_ms = upload->patience_ms ? upload->patience_ms : ROOM_MS;
-    int rc = http_insist(http, &request, patience_ms, tell_wait, &answer, err);
+    int rc = http_give_key(http, &request, err);
+    if (rc == 0)
+        rc = http_insist(http, &request, patience_ms, tell_wait, &answer, err);
     if (repositories.len > 0)
         explicit_bzero(repositories.data, repositories.len);
     if (upload->is_check && (answer.status == 404 || answer.status == 405))

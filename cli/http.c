@@ -4,18 +4,26 @@
 #include "proto/base/clock.h"
 #include "proto/base/json.h"
 #include "proto/base/mem.h"
+#include "proto/base/rand.h"
 #include "proto/base/tokens.h"
+#include "proto/base/u64.h"
 
 #include <arpa/inet.h>
 #include <curl/curl.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/stat.h>
 #include <time.h>
 
 #define CONNECT_TIMEOUT_MS 5000
 #define STALL_TIMEOUT_MS   30000
 #define AWAY_PATIENCE_MS   60000 /* with a node that is about to stop, or to be back */
+#define PING_TIMEOUT_MS    20000 /* a reverse proxy waits 15 s for a frozen node */
+#define RESEND_FIRST_MS    12000 /* a node refuses after 10 s if its replicas are silent */
+#define RESEND_TRIES       8
+#define UNPACKED_PER_MS    2000 /* bytes of an upload that a slow node surely handles */
 
 /* OpenSSL's X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT to X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE */
 #define UNKNOWN_ISSUER_FIRST 18
@@ -241,6 +249,10 @@ static struct curl_slist *make_headers(const struct http_request *request)
         headers = curl_slist_append(headers, line);
     }
     const char *token = request->token != NULL ? request->token : getenv("TESTMESH_TOKEN");
+    if (request->key[0] != '\0') {
+        owned_mem char *line = mem_printf("Idempotency-Key: %s", request->key);
+        headers = curl_slist_append(headers, line);
+    }
     if (request->json != NULL)
         headers = curl_slist_append(headers, "Content-Type: application/json");
     size_t len = token != NULL ? strlen(token) : 0;
@@ -368,6 +380,9 @@ static CURLcode perform(struct http_client *self, const struct http_request *req
     bool is_post = request->method != NULL && strcmp(request->method, "POST") == 0;
     if (mime == NULL && (is_post || request->json != NULL))
         curl_easy_setopt(self->curl, CURLOPT_POSTFIELDS, body);
+    /* libcurl sends a request again by itself if a reused connection breaks before the response. */
+    if ((mime != NULL || is_post) && request->key[0] == '\0')
+        curl_easy_setopt(self->curl, CURLOPT_FRESH_CONNECT, 1L);
     CURLcode code = curl_easy_perform(self->curl);
     curl_easy_getinfo(self->curl, CURLINFO_RESPONSE_CODE, &out->status);
     curl_mime_free(mime);
@@ -394,6 +409,66 @@ int http_send(struct http_client *self, const struct http_request *request, stru
     }
     return code == CURLE_OK ? 0 : explain(self, code, err);
 }
+
+/* ---- submissions that may be sent again ------------------------------------------------------ */
+
+int http_give_key(struct http_client *self, struct http_request *request, struct err *err)
+{
+    owned_answer answer = {0};
+    for (size_t left = self->url_count; left-- > 0; http_turn(self)) {
+        const struct http_request ping = {
+            .path = "/ping", .timeout_ms = left > 0 ? CONNECT_TIMEOUT_MS : PING_TIMEOUT_MS};
+        *err = (struct err)ERR_INIT;
+        if (http_send(self, &ping, &answer, err) != ERR_TIMEOUT)
+            break;
+    }
+    owned_json *pong = json_in_parse(buf_str(&answer.body), answer.body.len, NULL);
+    uint64_t random[2];
+    rand_system(random, sizeof random);
+    if (json_in_bool(pong, "safe_retries", false))
+        snprintf(request->key, sizeof request->key, "%016" PRIx64 "%016" PRIx64, random[0],
+                 random[1]);
+    return err->code;
+}
+
+static uint64_t measure_files(const struct http_part *parts)
+{
+    uint64_t bytes = 0;
+    struct stat st;
+    for (; parts != NULL && parts->name != NULL; parts++)
+        if (parts->path != NULL && stat(parts->path, &st) == 0)
+            bytes += (uint64_t)st.st_size;
+    return bytes;
+}
+
+/* A frozen node looks like a slow one, which starts anew with each try. So the timeout doubles from
+ * the third try on. */
+static int send_until_answered(struct http_client *self, const struct http_request *request,
+                               struct http_answer *out, struct err *err)
+{
+    if (request->key[0] == '\0')
+        return http_send(self, request, out, err);
+    struct http_request limited = *request;
+    uint64_t timeout_ms = RESEND_FIRST_MS + measure_files(request->parts) / UNPACKED_PER_MS;
+    uint32_t longest_ms = request->timeout_ms != 0 ? request->timeout_ms : STALL_TIMEOUT_MS;
+    for (unsigned tries = 1;; tries++) {
+        limited.timeout_ms = (uint32_t)u64_min(timeout_ms, longest_ms);
+        int rc = http_send(self, &limited, out, err);
+        bool is_lost = rc == 0 ? out->status == 502 || out->status == 504
+                               : rc == ERR_TIMEOUT || rc == ERR_UNAVAILABLE;
+        if (!is_lost || tries == RESEND_TRIES)
+            return rc;
+        fprintf(stderr, "testmesh: no response from %s; sending again\n", self->url);
+        if (rc != ERR_TIMEOUT)
+            nanosleep(&(struct timespec){.tv_sec = 1}, NULL);
+        else if (tries > 1)
+            timeout_ms *= 2;
+        *err = (struct err)ERR_INIT;
+        http_turn(self);
+    }
+}
+
+/* ---- statuses -------------------------------------------------------------------------------- */
 
 /* The codes by which the verbs decide how to end; any other status is the node's trouble. */
 static enum err_code code_of(long status)
@@ -440,7 +515,7 @@ static int send_until_caught_up(struct http_client *self, const struct http_requ
 {
     uint64_t end_ms = clock_mono_ms() + AWAY_PATIENCE_MS;
     int rc;
-    while ((rc = http_send(self, request, out, err)) == 0 && is_catching_up(out) &&
+    while ((rc = send_until_answered(self, request, out, err)) == 0 && is_catching_up(out) &&
            clock_mono_ms() < end_ms) {
         fputs("testmesh: the node is catching up with its mesh; trying again\n", stderr);
         nanosleep(&(struct timespec){.tv_sec = 1}, NULL);

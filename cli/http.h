@@ -11,6 +11,7 @@
 
 #define HTTP_ANSWER_MAX (64 * 1024 * 1024) /* 300 projects of 100 modules take about a tenth */
 #define HTTP_ETAG_MAX   128
+#define HTTP_KEY_BYTES  33
 
 /* A part of multipart/form-data; ends with a NULL name. */
 struct http_part {
@@ -37,6 +38,7 @@ struct http_request {
     uint32_t timeout_ms;           /* without any byte moving; 0: 30 s */
     http_take_fn *take;            /* gets the body of a 200, which may have any length; NULL: none */
     void *take_arg;
+    char key[HTTP_KEY_BYTES]; /* an Idempotency-Key from http_give_key(); "": none */
 };
 
 struct http_answer {
@@ -77,9 +79,15 @@ void http_on_tick(struct http_client *self, http_tick_fn *tick, void *arg);
 int http_send(struct http_client *self, const struct http_request *request, struct http_answer *out,
               struct err *err) ERR_CHECKED;
 
+/* Prepares a submission: finds a node that responds, and gives the request a random key if the mesh
+ * can take it twice without harm. Errors: those of http_send(). */
+int http_give_key(struct http_client *self, struct http_request *request,
+                  struct err *err) ERR_CHECKED;
+
 /* As http_send(), and a status of 400 or more becomes an error with the words of its problem
  * document. While the node is catching up, the request is repeated for up to a minute, at the next
- * URL if there are several. That, and a response that may be stale, is noted on stderr. */
+ * URL if there are several. So is a request with a key that gets no response, after a timeout that
+ * grows to its `timeout_ms`. That, and a response that may be stale, is noted on stderr. */
 int http_expect(struct http_client *self, const struct http_request *request,
                 struct http_answer *out, struct err *err) ERR_CHECKED;
 

@@ -61,7 +61,8 @@ static int print_outcome(const struct progress *self)
     if (has_status(self, "verified"))
         puts("the node stops; other nodes have verified their copies of its files");
     else if (has_status(self, "too-few-copies"))
-        puts("the node stops; keep its data folder, because too few other nodes have its files");
+        err_set(&err, ERR_INTERNAL,
+                "the node stops; keep its data folder, because too few other nodes have its files");
     else
         err_set(&err, ERR_INTERNAL,
                 "the node has not confirmed that all copies are hashed: keep its data folder\n"

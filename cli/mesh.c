@@ -88,7 +88,10 @@ static void warn_of_node(json_t *warnings, const json_t *node)
         warn(warnings, name_of(node),
              " serves no results until it has caught up with the other nodes: if that lasts, check "
              "--join, or start it with --allow-single");
-    if (strcmp(state, "stale") == 0)
+    if (json_in_bool(node, "one_copy", false))
+        warn(warnings, name_of(node),
+             " keeps only one copy of new work, because all other nodes have been stopped");
+    if (strcmp(state, "stale") == 0 || json_in_bool(node, "may_be_stale", false))
         warn(warnings, name_of(node),
              " could not compare its data with all other nodes: its results may be missing or out "
              "of date");

@@ -135,7 +135,7 @@ static int submit_request(struct http_client *http, const char *body, char **id,
 {
     owned_answer answer = {0};
     struct http_request request = {.method = "POST", .path = "/stress", .json = body};
-    if (http_expect(http, &request, &answer, err))
+    if (http_give_key(http, &request, err) || http_expect(http, &request, &answer, err))
         return err->code;
     owned_json *accepted = json_in_parse(buf_str(&answer.body), answer.body.len, err);
     const char *given = json_in_str(accepted, "id", NULL);

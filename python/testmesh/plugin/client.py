@@ -15,6 +15,7 @@ import http.client
 import ipaddress
 import json
 import os
+import socket
 import ssl
 import time
 import urllib.error
@@ -26,11 +27,17 @@ from typing import IO, Any, Callable, Iterator
 DEFAULT_URL = "http://127.0.0.1:5001"
 CONNECT_S = 5
 READ_TIMEOUT_S = 30  # an idle event stream sends a comment every 15 s
+PING_TIMEOUT_S = 20  # a reverse proxy waits 15 s for a frozen node
+RESEND_FIRST_S = 12  # a node refuses a submission after 10 s if its replicas are silent
+RESEND_TRIES = 8
+UPLOAD_TIMEOUT_S = 600
+UNPACKED_PER_S = 2_000_000  # bytes of an upload that a slow node surely handles
 BUSY_RETRY_S = 600  # how long a request is retried while the mesh is full
 OUTAGE_RETRY_S = 60  # how long the nodes may be unreachable while tests run
 TOKEN_SPACE = " \t\r\n"
 CHUNK_BYTES = 1 << 16
 GATEWAY_ERRORS = (502, 503, 504)  # a reverse proxy sends these if its node is down
+LOST_BY_GATEWAY = (502, 504)  # its node may have accepted the request
 REDIRECTS = range(300, 400)
 UNAUTHORIZED = 401
 UNKNOWN_ISSUER = range(18, 22)  # codes of OpenSSL's verification
@@ -39,6 +46,14 @@ ACCEPT_GZIP_JSON = {"Accept": "application/json", "Accept-Encoding": "gzip"}
 
 class NoNode(Exception):
     """No node could be reached, or the connection broke."""
+
+
+class Unanswered(NoNode):
+    """The request may have reached a node, but no response came."""
+
+    def __init__(self, text: str, is_timeout: bool = False) -> None:
+        super().__init__(text)
+        self.is_timeout = is_timeout
 
 
 class Refused(Exception):
@@ -51,6 +66,8 @@ class Refused(Exception):
 
 class Form:
     """A multipart request body with text fields and at most one zip file. It can be sent repeatedly."""
+
+    key = ""  # its Idempotency-Key, if any
 
     def __init__(self, fields: dict[str, str], file: IO[bytes] | None, name: str = "") -> None:
         self.boundary = boundary = uuid.uuid4().hex
@@ -79,19 +96,24 @@ class Form:
 
 
 class StreamedForm(Form):
-    """A form that is sent once, in chunks. Its `fields` follow the file, and may be set until the pipe is closed."""
+    """A form that is sent in chunks. Its `fields` follow the file, and may be set until the pipe is closed. It keeps
+    the bytes from the pipe in `copy`, so that it can be sent again."""
 
     file: IO[bytes]
     size = None
 
-    def __init__(self, pipe: IO[bytes], name: str) -> None:
+    def __init__(self, pipe: IO[bytes], copy: IO[bytes], name: str) -> None:
         super().__init__({}, pipe, name)
+        self.copy = copy
         self.fields: dict[str, str] = {}
         self.sent = 0  # bytes of the file
 
     def __iter__(self) -> Iterator[bytes]:
         yield self.head
+        self.copy.seek(0)
+        yield from iter(lambda: self.copy.read(CHUNK_BYTES), b"")
         while chunk := self.file.read(CHUNK_BYTES):
+            self.copy.write(chunk)
             self.sent += len(chunk)
             yield chunk
         yield f"\r\n{self._encode(self.fields)}--{self.boundary}--\r\n".encode()
@@ -167,6 +189,7 @@ class Node:
                      for address in addresses.split(",") if address.strip()] or [DEFAULT_URL]
         self.sent = 0  # bytes of request bodies
         self.bytes_received = 0
+        self.has_safe_retries = False  # the mesh can take a submission twice, says ping()
         # These are read now, because the [env] of testmesh.ini and the project's modules may change the variables.
         self.token = os.environ.get("TESTMESH_TOKEN", "").strip(TOKEN_SPACE)
         self.proxies = proxies()
@@ -200,6 +223,8 @@ class Node:
             headers["Authorization"] = "Basic " + base64.b64encode(urllib.parse.unquote_to_bytes(user)).decode()
         if body:
             headers["Content-Type"] = body.type
+        if body and body.key:
+            headers["Idempotency-Key"] = body.key
         if body and body.size:
             headers["Content-Length"] = str(body.size)
             self.sent += body.size
@@ -213,6 +238,8 @@ class Node:
             wait = error.headers.get("Retry-After", "")
             refused = _read_refusal(error)
             seconds = parse_retry_after(wait)
+            if body and not body.key and error.code in LOST_BY_GATEWAY:
+                raise Unanswered(str(refused)) from None
             if seconds is not None and error.code in (429, *GATEWAY_ERRORS) and refused.code != "mesh-upgrading":
                 raise Busy(refused, seconds) from None
             if error.code in GATEWAY_ERRORS and not refused.code:
@@ -223,19 +250,21 @@ class Node:
                 hint = "; for a private certificate authority, set SSL_CERT_FILE to its PEM file"
                 raise Refused(0, "", f"the certificate of {self.name} is not trusted ({error.reason.verify_message})"
                               + (hint if error.reason.verify_code in UNKNOWN_ISSUER else "")) from None
-            raise NoNode(f"no node answers at {self.name} ({error.reason})") from None
+            raise NoNode(f"no node answers at {self.name} ({error.reason})") from None  # it was not sent in full
         except (OSError, http.client.HTTPException) as error:
-            raise NoNode(f"no node answers at {self.name} ({error or type(error).__name__})") from None
+            raise Unanswered(f"no node answers at {self.name} ({error or type(error).__name__})",
+                             isinstance(error, socket.timeout)) from None
 
     def open(self, method: str, path: str, body: Form | None, timeout: float, accept: dict[str, str]) -> Any:
-        """Returns the open response of the first node that is available. A node that fails moves to the list's end."""
+        """Returns the open response of the first node that is available. A node that fails moves to the list's end.
+        A body that a node may have received is not sent again."""
         for left in range(len(self.urls) - 1, -1, -1):
             try:
                 return self._open(method, path, body, timeout, accept)
-            except NoNode:
-                if not left:
-                    raise
+            except NoNode as error:
                 self.urls.append(self.urls.pop(0))
+                if not left or (body and isinstance(error, Unanswered)):
+                    raise
         raise AssertionError
 
     def request(self, method: str, path: str, body: Form | None = None, timeout: float = READ_TIMEOUT_S) -> Any:
@@ -249,7 +278,7 @@ class Node:
                 if response.headers.get_content_type() == "application/zip":
                     return text
         except (OSError, http.client.HTTPException) as error:
-            raise NoNode(f"{self.name} does not answer any more ({error or type(error).__name__})") from None
+            raise Unanswered(f"{self.name} does not answer any more ({error or type(error).__name__})") from None
         try:
             return json.loads(text)
         except ValueError:
@@ -257,7 +286,35 @@ class Node:
 
     def ping(self) -> None:
         with contextlib.suppress(Busy):  # a busy node is reachable
-            self.request("GET", "/ping", timeout=CONNECT_S)
+            try:
+                pong = self.request("GET", "/ping", timeout=CONNECT_S if self.urls[1:] else PING_TIMEOUT_S)
+            except Unanswered:
+                if not self.urls[1:]:
+                    raise
+                pong = self.request("GET", "/ping", timeout=PING_TIMEOUT_S)
+            self.has_safe_retries = isinstance(pong, dict) and pong.get("safe_retries") is True
+
+    def make_key(self) -> str:
+        """Returns an Idempotency-Key for a submission, or "" if the mesh cannot take a submission twice."""
+        return uuid.uuid4().hex if self.has_safe_retries else ""
+
+    def request_until_answered(self, method: str, path: str, body: Form | None) -> Any:
+        """Sends a form with a key again if no response comes. A frozen node looks like a slow one, which starts anew
+        with each try, so the timeout doubles from the third try on."""
+        if not (body and body.key):
+            return self.request(method, path, body)
+        timeout = RESEND_FIRST_S + body.size / UNPACKED_PER_S if body.size else READ_TIMEOUT_S
+        for tries in range(1, RESEND_TRIES):
+            try:
+                return self.request(method, path, body, min(timeout, UPLOAD_TIMEOUT_S))
+            except Busy:
+                raise
+            except NoNode as error:
+                if not (isinstance(error, Unanswered) and error.is_timeout):
+                    time.sleep(1)
+                elif tries > 1:
+                    timeout *= 2
+        return self.request(method, path, body, min(timeout, UPLOAD_TIMEOUT_S))
 
     @property
     def is_private(self) -> bool:
@@ -273,7 +330,7 @@ class Node:
         while True:
             waited = time.monotonic() - begin
             try:
-                return self.request(method, path, body)
+                return self.request_until_answered(method, path, body)
             except Busy as busy:
                 if waited + busy.seconds > BUSY_RETRY_S:
                     raise busy.refused from None

@@ -3,7 +3,8 @@
 A child process sends the request, because the collection runs the project's code, which may patch sockets, or fork. The
 request stays incomplete until finish() adds the remaining files and the options, so an abandoned one stores nothing.
 The upload is repeated if the collection changes one of its files, or outlasts the node's timeout for a silent request.
-The child reads two lines of JSON, [URL, files] and [files, fields], and prints [response, bytes sent].
+The child reads two lines of JSON, [URLs, key, files] and [files, fields]. It prints [response, bytes sent], or
+[null, message] if a node may have accepted the request without a response.
 """
 
 from __future__ import annotations
@@ -13,13 +14,14 @@ import json
 import os
 import subprocess
 import sys
+import tempfile
 import threading
 import time
 from pathlib import Path
 from typing import Any, Iterator
 
 from testmesh.plugin import tree
-from testmesh.plugin.client import Node, StreamedForm
+from testmesh.plugin.client import Node, StreamedForm, Unanswered
 from testmesh.plugin.sent_files import is_settled, stamp
 
 BYTES_MIN = 4 << 20  # packing less takes no longer than starting the child
@@ -27,8 +29,8 @@ CHILD_SCRIPT = f"import sys; sys.path += sys.argv[1:]; import {__name__} as ahea
 
 
 class EarlyUpload:
-    """Controls the child from pytest's process. Failures are not reported: the caller then makes an ordinary upload,
-    which reports the cause if it persists."""
+    """Controls the child from pytest's process. After a refusal or a broken upload, the caller makes an ordinary
+    upload, which reports the cause if it persists."""
 
     def __init__(self, node: Node) -> None:
         self.node = node
@@ -47,16 +49,19 @@ class EarlyUpload:
             self.child = subprocess.Popen(
                 [sys.executable, "-I", "-c", CHILD_SCRIPT, str(Path(__file__).parents[2]), *map(str, sys.path)],
                 stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, env=self.node.environ)
-            self._send_to_child(self.node.url, {name: files[name] for name in settled})
+            self._send_to_child(",".join(self.node.urls), self.node.make_key(), {name: files[name] for name in settled})
 
     def finish(self, files: dict[str, str], fields: dict[str, str]) -> dict[str, Any] | None:
-        """Returns the node's response. None: nothing was begun, a file has changed, or the request failed."""
+        """Returns the node's response. None: nothing was begun, a file has changed, or the request failed. Raises
+        Unanswered if it may have been accepted."""
         with contextlib.closing(self), contextlib.suppress(OSError, ValueError):
             if self.child and self.child.stdout and all(files.get(name) == path and stamp(os.lstat(path)) == old_stamp
                                                         for name, (path, old_stamp) in self.started_files.items()):
                 self._send_to_child({name: path for name, path in files.items() if name not in self.started_files},
                                     fields)
                 response, sent = json.loads(self.child.stdout.readline())
+                if response is None:
+                    raise Unanswered(sent)
                 self.node.sent += sent
                 return dict(response)
         return None
@@ -75,9 +80,10 @@ class EarlyUpload:
 
 def send() -> None:
     """The main function of the child. A thread writes the zip into a pipe, while the request streams from it."""
-    url, first = json.loads(sys.stdin.readline())
+    urls, key, first = json.loads(sys.stdin.readline())
     reader, writer = os.pipe()
-    form = StreamedForm(os.fdopen(reader, "rb"), tree.ZIP_NAME)
+    form = StreamedForm(os.fdopen(reader, "rb"), tempfile.TemporaryFile(), tree.ZIP_NAME)  # noqa: SIM115
+    form.key = key
 
     def list_files() -> Iterator[tuple[str, str]]:
         yield from first.items()
@@ -93,6 +99,8 @@ def send() -> None:
 
     threading.Thread(target=pack, daemon=True).start()
     try:
-        print(json.dumps([Node(url).request("POST", "/evaluation", form), form.sent]), flush=True)
+        print(json.dumps([Node(urls).request_until_answered("POST", "/evaluation", form), form.sent]), flush=True)
+    except Unanswered as error:
+        print(json.dumps([None, str(error)]), flush=True)
     finally:
         os._exit(0)  # Python aborts at its exit if a thread is still reading the standard input

@@ -238,10 +238,13 @@ class Evaluation:
 
     def _send(self, path: str, options: str, archive: IO[bytes] | None, **fields: str) -> None:
         form = Form({"options": options, **self.secrets, **fields}, archive, tree.ZIP_NAME)
+        form.key = self.node.make_key()
         self._take_response(self.node.request_retrying("POST", path, form, self.progress.show))
 
     def _take_response(self, response: dict[str, Any]) -> None:
         self.id, self.tree = str(response["id"]), response.get("tree")
+        for note in response.get("notes", ()):
+            self.progress.alert(note, is_failure=False)
 
     def follow(self, maxfail: int, early: EarlyFailures, waits: bool) -> bool:
         """Shows the progress until the evaluation ends, or cancels it after `maxfail` failures (0: no limit).

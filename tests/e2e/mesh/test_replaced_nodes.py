@@ -132,7 +132,8 @@ def test_the_copies_of_a_leaving_node_are_hashed(tmp_path: Path) -> None:
         for node in leaving:
             node.process.expect_end(WAIT_S)
         assert sources(last) == sound
-        assert "keep its data folder" in cli(last, "leave", "--data", last.data).stdout
+        left = cli(last, "leave", "--data", last.data)
+        assert left.returncode != 0 and "keep its data folder" in left.stderr
         last.process.expect_end(WAIT_S)
 
 
