@@ -17,12 +17,14 @@ import pytest
 import released
 from checker import history, judge
 from checker.cluster import FAKETIME
+from front import find_nginx
 from netns import Network, NoNamespaces
 from node import FULL, PROGRAM, ROOT, SANITIZED
 
 pytestmark = [
     pytest.mark.ci,
     pytest.mark.skipif(not FAKETIME, reason="libfaketime is not installed"),
+    pytest.mark.skipif(find_nginx() is None, reason="nginx is not installed"),
     pytest.mark.skipif(SANITIZED, reason="ASan must be the first library, but libfaketime is preloaded"),
 ]
 

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from checker import history, judge
 from checker.history import Event
-from checker.schedule import FULL_NODES, steps_of
+from checker.schedule import FRONT, FULL_NODES, steps_of
 
 pytestmark = pytest.mark.harmless
 
@@ -18,11 +18,11 @@ def event(action: str, node: int | None = None, status: int | None = None, body:
 
 
 def upload(node: int = 0, id: str = "a", key: str | None = None, replicas: int = 3) -> Event:
-    return event("upload", node, 202, {"id": id, "replicas": replicas}, key=key, name="week", students=1)
+    return event("upload", node, 202, {"id": id, "replicas": replicas}, key=key, name="week", marks={"eva": 7})
 
 
 def read(node: int, nota: int | None = 7, id: str = "a", mark: int | None = None, **fields: Any) -> Event:
-    project = {"nota": nota, "passed": nota or 0, "failed": judge.TESTS - (nota or 0)}
+    project = {"nota": nota, "passed": nota or 0, "failed": 20 - (nota or 0)}
     if mark is not None:
         project.update(mark=mark, adjustment={"comment": "Checked"})
     return event(
@@ -51,6 +51,19 @@ def extended(deadline: str | None) -> list[Event]:
     return [event("read_assignment", node, 200, body, id="term") for node in FULL_NODES]
 
 
+def hand_in(status: int | None = 202) -> Event:
+    return event("hand_in", FRONT, status, student="eva", mark=7)
+
+
+def attempts(count: int = 1, mark: int | None = 7, warning: str = "") -> list[Event]:
+    body = {"students": [{"name": "eva", "attempts": count, "mark": mark}], "warnings": [warning]}
+    return [event("read_attempts", node, 200, body) for node in FULL_NODES]
+
+
+def export(mark: int | None = None, may_be_stale: bool = False) -> Event:
+    return event("export", 0, 200, {"text": f"project,mark\neva,{mark or ''}\n", "may_be_stale": may_be_stale})
+
+
 def in_turn(*events: Event) -> list[Event]:
     return [one._replace(begin=at, end=at + 0.5) for at, one in enumerate(events)]
 
@@ -59,14 +72,11 @@ def broken_rules(events: list[Event]) -> set[str]:
     return {violation.rule for violation in judge.violations(events)}
 
 
-END, HEAL = event("end_of_faults"), event("heal")
-SPLIT = event("partition", groups=[[0, 1], [2, 3, 4]])
-KEYED = [upload(0, key="k"), upload(2, key="k")]
-WARNINGS = [{"why": "this id has two requests"}]
-TWINS = [*everywhere(warnings=WARNINGS), read(2, 9, warnings=WARNINGS)]
+END = event("end_of_faults")
+A_MINUTE = [event("heal")] * 60
+KEYED = [upload(0, key="k"), upload(2, "b", key="k")]
 BOTH = [*everywhere(), *everywhere(id="b")]
-DIFFER = "final_results_are_equal nodes_agree_on_results"
-UNEXPLAINED = DIFFER + " conflicts_have_a_cause"
+TWO_REQUESTS = [{"why": "this id has two requests"}]
 
 # The events during the faults, the reads after them, and the broken rules.
 CASES = {
@@ -77,21 +87,22 @@ CASES = {
         everywhere(),
         "final_results_are_equal",
     ),
-    "provisional is replaced": ([upload(), read(0), read(1, None, degraded=True)], everywhere(), ""),
-    "provisional stays": ([upload(), read(0, 9, degraded=True)], everywhere(degraded=True), ""),
+    "provisional is replaced": ([read(0), read(1, None, degraded=True)], everywhere(), ""),
+    "provisional stays": ([upload(), read(0, degraded=True)], everywhere(degraded=True), ""),
     "provisional wins": ([read(0), event("wipe", 0)], everywhere(9, degraded=True), "final_results_stay"),
     "node goes back": ([read(0), read(0, degraded=True)], everywhere(), "final_results_stay"),
     "killed node forgets": ([read(0), event("kill", 0), missing(0)], everywhere(), "final_results_stay"),
     "wiped node forgets": ([read(0), event("wipe", 0), missing(0)], everywhere(), ""),
     "other node is wiped": ([read(0), event("wipe", 1), missing(0)], everywhere(), "final_results_stay"),
     "provisionals differ": ([], [*everywhere(degraded=True), read(3, 9, degraded=True)], "nodes_agree_on_results"),
-    "two final results": ([], everywhere(warnings=[{"why": "has two final results"}]), "conflicts_have_a_cause"),
-    "key on both sides": ([SPLIT, *KEYED, HEAL], TWINS, ""),
-    "key on both sides, no warning": ([SPLIT, *KEYED, HEAL], [*TWINS, read(4)], DIFFER),
-    "key on one side": ([SPLIT, upload(3, key="k"), upload(2, key="k"), HEAL], TWINS, UNEXPLAINED),
-    "key before the partition": ([*KEYED, SPLIT, HEAL], TWINS, UNEXPLAINED),
-    "key after the partition": ([SPLIT, HEAL, *KEYED], TWINS, UNEXPLAINED),
-    "key with two ids": ([upload(key="k"), upload(id="b", key="k")], BOTH, "a_key_has_one_evaluation"),
+    "two final results": ([], everywhere(warnings=[{"why": "has two final results"}]), "nothing_conflicts"),
+    "twins are cancelled": (
+        [upload()],
+        everywhere(status="cancelled", warnings=TWO_REQUESTS),
+        "nothing_conflicts students_get_their_marks",
+    ),
+    "two ids during the faults": (KEYED, BOTH, ""),
+    "two ids after the faults": ([], [*KEYED, *BOTH], "a_key_has_one_evaluation"),
     "one replica": ([upload(replicas=1)], everywhere(), "uploads_have_two_copies"),
     "upload is lost": ([upload()], list(map(missing, FULL_NODES)), "uploads_stay"),
     "edit stays": ([read(0), edit(0, 1), edit(0, 2)], everywhere(mark=2), ""),
@@ -107,9 +118,20 @@ CASES = {
     "extension is lost": ([edit(0, "2100-01-02", id="term")], extended(None), "edits_stay"),
     "no mark": ([upload()], everywhere(None), "students_get_their_marks"),
     "no provisional mark": ([upload()], everywhere(None, degraded=True), "students_get_their_marks"),
-    "impossible mark": ([upload()], everywhere(0), "students_get_their_marks"),
+    "wrong mark": ([upload()], everywhere(1), "students_get_their_marks"),
+    "wrong provisional mark": ([upload(), read(0, 9, degraded=True)], everywhere(), "students_get_their_marks"),
     "student is missing": ([upload()], everywhere(projects={}), "students_get_their_marks"),
     "never ends": ([upload()], everywhere(status="running"), "students_get_their_marks"),
+    "attempt is marked": ([hand_in(None), hand_in(), export(), export(7)], attempts(), ""),
+    "no receipt, no attempt": ([hand_in(503)], attempts(0), ""),
+    "receipt is cancelled": ([hand_in()], attempts(0), "attempts_stay"),
+    "retry is an attempt": ([hand_in()], attempts(2), "attempts_stay"),
+    "attempt has no mark": ([hand_in()], attempts(mark=None), "attempts_get_their_marks"),
+    "export has a wrong mark": ([hand_in(), export(9)], attempts(), "attempts_get_their_marks"),
+    "attempt is provisional": ([hand_in()], attempts(warning="It is provisional"), "attempts_end_without_a_warning"),
+    "export lags": ([hand_in(), export(7), export()], attempts(), ""),
+    "export is old": ([hand_in(), export(7), *A_MINUTE, export()], attempts(), "exports_are_recent_or_warn"),
+    "old export warns": ([hand_in(), export(7), *A_MINUTE, export(may_be_stale=True)], attempts(), ""),
     "in order": ([listing(1, "a"), upload(1, "b"), listing(2, "b", "a")], BOTH, ""),
     "reordered": ([listing(1, "a"), upload(1, "b"), listing(2, "a", "b")], BOTH, "evaluations_keep_their_order"),
     "order is unknown": ([listing(0, "a"), upload(1, "b"), listing(1, "a", "b")], BOTH, ""),
@@ -148,7 +170,8 @@ def test_a_schedule_has_each_fault_within_the_conditions() -> None:
         assert steps_of(seed) == steps_of(seed) != steps_of(seed + 1)
         faults = [step.action for step in steps_of(seed) if step.actor == "cluster"]
         assert faults.count("wipe") == faults.count("break_cache") == faults.count("shift_clock") == 1
-        assert faults.count("kill") == faults.count("start") > 1
+        assert faults.count("kill") + faults.count("stop") == faults.count("start") > 1
         assert faults.count("pause") == faults.count("resume") > 0
         assert [fault for fault in faults if fault in ("partition", "heal")][-1] == "heal"
+    assert {"stop", "delay_syncs"} <= {step.action for seed in range(6) for step in steps_of(seed)}
     assert {step.arguments["rejects"] for step in steps_of(0) if step.action == "partition"} == {False, True}

@@ -44,15 +44,18 @@ def record(seed: int, folder: Path, shared: Path, uid_range: int) -> None:
     folder.mkdir(parents=True)
     with contextlib.ExitStack() as stack:
         recorder = history.Recorder(stack.enter_context((folder / "history.jsonl").open("w", encoding="utf-8")))
-        cluster = Cluster(folder, stack.enter_context(Network(len(NODES))), shared, uid_range)
+        cluster = Cluster(folder, stack.enter_context(Network(len(NODES) + 1)), shared, uid_range)
         stack.callback(cluster.close)
         for node in NODES:
             cluster.start(node)
+        cluster.front.start()
         clients = Clients(cluster, recorder)
         clients.prepare()
         play(steps_of(seed), cluster, clients, recorder)
         recorder.add(history.Event("end_of_faults", recorder.now(), recorder.now(), None, {"seed": seed}))
         clients.wait_for_members()
+        clients.read_until_settled()
+        clients.repeat_uploads()
         clients.read_until_settled()
 
 

@@ -16,20 +16,17 @@ import zips
 from course import STAFF
 from node import EVALUATION_S, HANG_S, form
 
-from . import judge
+from . import judge, work
 from .cluster import Cluster
 from .history import Event, Recorder
-from .schedule import FULL_NODES, NAMES, STUDENTS
+from .schedule import FRONT, FULL_NODES, NAMES, STUDENTS
+from .students import Students
 
 TIMEOUT_S = 15
+FRONT_TIMEOUT_S = 60  # nginx may wait for several nodes in turn
+EXPORT_EVERY = 5  # reads
 POLL_S = 1
 DEADLINE = datetime(2100, 1, 1, tzinfo=timezone.utc)
-
-# Each run passes from 1 to all tests, so that two runs of a class hardly ever give the same marks.
-WORK = "import os, time\ntime.sleep({seconds})\nPASSES = 1 + os.urandom(1)[0] % {tests}  # {label}\n"
-TEST = "def test_{0}():\n    if work.PASSES <= {0}:\n        pytest.fail('bad luck', pytrace=False)\n"
-MODULE = "import pytest, work\n" + "".join(map(TEST.format, range(judge.TESTS)))
-TESTS_FIELD = ("tests", "tests.zip", None, zips.of_files({"test_work.py": MODULE}))
 
 
 def poll(condition: Callable[[], Any], most_s: float) -> Any:
@@ -50,21 +47,36 @@ class Clients:
         self.seen_over: dict[int, set[str]] = {node: set() for node in FULL_NODES}
         self.edited_class = self.assignment = ""
         self.student_ids: dict[str, str] = {}
+        self.keyed: list[tuple[tuple[str, bytes], dict[str, Any]]] = []  # the content and the values of uploads
+        self.students = Students(self)
 
     def request(
-        self, action: str, node: int, method: str, path: str, content: tuple[str, bytes] | None = None, **values: Any
+        self,
+        action: str,
+        node: int,
+        method: str,
+        path: str,
+        content: tuple[str, bytes] | None = None,
+        token: str = STAFF,
+        **values: Any,
     ) -> Event:
-        """`content` is a type and a body. `values` are recorded; `key` among them is the Idempotency-Key."""
-        headers = {"Authorization": f"Bearer {STAFF}"}
+        """`content` is a type and a body. `values` are recorded; `key` among them is the Idempotency-Key. A response in
+        CSV is recorded as `text`, with `may_be_stale`."""
+        headers = {"Authorization": f"Bearer {token}"}
         if content:
             headers["Content-Type"] = content[0]
         if values.get("key"):
             headers["Idempotency-Key"] = values["key"]
-        begin, connection = self.recorder.now(), self.cluster.connection(node, TIMEOUT_S)
+        begin = self.recorder.now()
+        connection = self.cluster.connection(node, FRONT_TIMEOUT_S if node == FRONT else TIMEOUT_S)
         try:
             connection.request(method, path, content and content[1], headers)
             response = connection.getresponse()
-            status, body = response.status, json.loads(response.read())
+            status, text = response.status, response.read().decode("utf-8-sig")
+            if response.headers.get_content_type() == "text/csv":
+                body = {"text": text, "may_be_stale": "may-be-stale" in response.headers}
+            else:
+                body = json.loads(text)
         except (OSError, http.client.HTTPException) as error:
             status, body = None, type(error).__name__
         finally:
@@ -90,17 +102,24 @@ class Clients:
         return event
 
     def keep_reading(self, node: int, stop: threading.Event) -> None:
-        """Reads in turn an evaluation whose end this node has not shown yet, and any evaluation."""
+        """Reads in turn an evaluation whose end this node has not shown yet, and any evaluation. Now and then it
+        exports the marks of the students."""
         rng = random.Random(node)
-        for skipped in itertools.cycle([self.seen_over[node], set()]):
+        for turn, skipped in enumerate(itertools.cycle([self.seen_over[node], set()])):
             if stop.wait(POLL_S):
                 return
             self.read(node, rng.choice(sorted(self.ids - skipped or self.ids)))
+            if turn % EXPORT_EVERY == 0:
+                self.students.export(node)
 
     # ---- steps ----
 
     def sleep(self, seconds: float) -> None:
         time.sleep(seconds)
+
+    def rush(self, count: int, gap_s: float, seconds: int) -> None:
+        """So many students hand in, one after each gap. The tests of each run for `seconds`."""
+        self.students.rush(count, gap_s, seconds)
 
     def watch(self, nodes: list[int], most_s: float) -> None:
         """Reads until these nodes have shown the end of all evaluations that they know, which faults may prevent."""
@@ -130,26 +149,29 @@ class Clients:
         """Sends one class to one node after the other, until it has so many receipts, and returns its id. With several
         nodes the request has a key. Each project runs for `seconds`."""
         number, ids = next(self.numbers), []
-        files = {
-            f"s{student}/work.py": WORK.format(seconds=seconds, tests=judge.TESTS, label=(number, student))
-            for student in range(students)
-        }
+        marks = {f"s{student}": work.mark_of(number + student) for student in range(students)}
+        files = {f"{project}/work.py": work.source(mark, seconds, (number, project)) for project, mark in marks.items()}
         fields = [("name", None, None, name.encode()), ("layout", None, None, b"class")]
         if students > 1:
-            fields.append(TESTS_FIELD)
+            fields.append(work.TESTS_FIELD)
         else:  # the control run of an instructor's tests would double the cost
-            files["s0/test_work.py"] = MODULE
+            files["s0/test_work.py"] = work.MODULE
         content = form([("file", "class.zip", None, zips.of_files(files)), *fields])
-        key = f"key-{number}" if len(nodes) > 1 else None
+        values = {"key": f"key-{number}" if len(nodes) > 1 else None, "name": name, "marks": marks, "seconds": seconds}
+        if values["key"]:
+            self.keyed.append((content, values))
         for node in nodes:
-            if len(ids) < receipts:
-                self.read_list(node, name)  # shows the judge which evaluations the new one must follow
-                values = {"key": key, "name": name, "students": students, "seconds": seconds}
-                event = self.request("upload", node, "POST", "/evaluation", content, **values)
-                if event.status == 202:
-                    ids.append(event.body["id"])
-                    self.ids.update(ids)
+            if len(ids) < receipts and (id := self.send_upload(node, content, values)):
+                ids.append(id)
         return ids[0] if ids else None
+
+    def send_upload(self, node: int, content: tuple[str, bytes], values: dict[str, Any]) -> str | None:
+        self.read_list(node, values["name"])  # shows the judge which evaluations the new one must follow
+        event = self.request("upload", node, "POST", "/evaluation", content, **values)
+        if event.status != 202:
+            return None
+        self.ids.add(event.body["id"])
+        return event.body["id"]
 
     def upload_at_once(self, nodes: list[int], name: str, seconds: int) -> None:
         """Sends a different class to each node."""
@@ -179,7 +201,7 @@ class Clients:
     def create_assignment(self) -> bool:
         settings = json.dumps({"name": "Term", "deadline": DEADLINE.isoformat()}).encode()
         roster = "".join(f"s{student}\n" for student in range(STUDENTS)).encode()
-        content = form([("settings", None, None, settings), ("roster", "roster.txt", None, roster), TESTS_FIELD])
+        content = form([("settings", None, None, settings), ("roster", "roster.txt", None, roster), work.TESTS_FIELD])
         event = self.request("create_assignment", 0, "POST", "/assignments", content)
         if event.status == 201:
             self.assignment = event.body["id"]
@@ -191,10 +213,18 @@ class Clients:
         judge, so each kind of request must succeed here."""
         self.wait_for_members()
         assert poll(self.create_assignment, HANG_S), "no assignment is accepted"
+        assert poll(self.students.create_assignment, HANG_S), "no assignment is accepted"
         self.edited_class = poll(lambda: self.upload([0], NAMES[0], STUDENTS, seconds=1), HANG_S)
         assert self.edited_class, "no upload is accepted"
         self.watch(list(FULL_NODES), EVALUATION_S)
         assert poll(lambda: self.adjust(0, 0) and self.extend(0, 0), HANG_S), "no edit is accepted"
+        self.rush(1, 0, 0)
+        assert poll(lambda: judge.marks_of(self.students.export(0)), HANG_S), "no attempt is marked"
+
+    def repeat_uploads(self) -> None:
+        """Sends each upload with a key to all nodes again."""
+        for (content, values), node in itertools.product(self.keyed, FULL_NODES):
+            self.send_upload(node, content, values)
 
     def read_until_settled(self) -> None:
         """Reads everything from all nodes until they agree. If they never do, the judge sees it in the last reads."""
@@ -207,6 +237,8 @@ class Clients:
                 if judge.is_settled([self.read(node, id) for node in FULL_NODES]):
                     settled.add(id)
             extensions = list(map(self.read_assignment, FULL_NODES))
-            return settled == self.ids and judge.is_settled(extensions) and all(event.status == 200 for event in lists)
+            are_listed = all(event.status == 200 for event in lists)
+            are_marked = self.students.are_settled(FULL_NODES)
+            return settled == self.ids and judge.is_settled(extensions) and are_listed and are_marked
 
-        poll(is_settled, EVALUATION_S)
+        poll(is_settled, HANG_S)

@@ -1,4 +1,4 @@
-"""Five full nodes and a worker, each in a network namespace and with a clock of its own, and their faults."""
+"""Five full nodes, a worker and nginx, each in a network namespace, and their faults. Each node has its own clock."""
 
 from __future__ import annotations
 
@@ -8,20 +8,41 @@ import http.client
 import os
 import time
 from pathlib import Path
+from typing import Callable
 
 import warm
 from course import token_options
+from front import Front
 from mesh import Mesh
-from netns import Network
+from netns import Network, Place
 from node import PROGRAM, UID_BASE, build_environment
+from slow_disk import SlowDisk
 from workers import new_worker
 
-from .schedule import FULL_NODES, NODES, WORKER
+from .schedule import FRONT, FULL_NODES, NODES, WORKER
 
 FAKETIME = next(iter(glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")), None)
 CLOCK_CACHE_S = 1
 NODE_UIDS = 1024
 UID_RANGES = 16  # so many clusters fit into the user ids of one lane
+NO_INDEX = {"PIP_NO_INDEX": None, "PIP_FIND_LINKS": None, "PIP_INDEX_URL": "http://127.0.0.1:9/simple",  # a closed port
+            "PIP_RETRIES": "0"}
+
+
+class PlacedFront(Front):
+    """nginx in a namespace that no partition affects."""
+
+    def __init__(self, folder: Path, nodes: list[str], place: Place) -> None:
+        self.place = place
+        super().__init__(folder, nodes, start=False)
+
+    def command(self, *more: str) -> list[str]:
+        return [*self.place.prefix, *super().command(*more)]
+
+    def connection(self, timeout: float) -> http.client.HTTPConnection:
+        connection = super().connection(timeout)
+        connection._create_connection = self.place.connect
+        return connection
 
 
 class Cluster:
@@ -35,11 +56,12 @@ class Cluster:
         options = ["--slots", "1", "--no-repeat", "--shared-envs", str(shared / "envs"), *token_options(folder)]
         self.mesh = Mesh(folder, len(FULL_NODES), options, network, start=False)
         new_worker(self.mesh, *options, "--join", self.mesh[1].home, place=network.places[WORKER])
+        self.front = PlacedFront(folder / "front", list(map(self.address, FULL_NODES)), network.places[FRONT])
+        self.disks = [SlowDisk(folder / str(node), FAKETIME) for node in NODES]
         for member in self.mesh.nodes:
             member.options[member.options.index("--uid-base") + 1] = str(self.first_uid + member.number * NODE_UIDS)
             member.options = [word for word in member.options if word != "--open"]
             member.is_warm = False  # that environment comes from another index
-            member.env = {**self.index, **self.clock_variables(member.number)}
             self.clock_file(member.number).write_text("+0\n")
 
     def build_environment(self, folder: Path) -> str:
@@ -50,7 +72,6 @@ class Cluster:
 
     def clock_variables(self, node: int) -> dict[str, str | None]:
         return {
-            "LD_PRELOAD": FAKETIME,
             "FAKETIME_TIMESTAMP_FILE": str(self.clock_file(node)),
             "FAKETIME_CACHE_DURATION": str(CLOCK_CACHE_S),
             "FAKETIME_DONT_FAKE_MONOTONIC": "1",
@@ -62,6 +83,8 @@ class Cluster:
 
     def connection(self, node: int, timeout_s: float) -> http.client.HTTPConnection:
         """Starts inside the node's namespace, so that no partition affects it."""
+        if node == FRONT:
+            return self.front.connection(timeout_s)
         connection = http.client.HTTPConnection(self.address(node), timeout=timeout_s)
         connection._create_connection = self.network.places[node].connect
         return connection
@@ -74,23 +97,33 @@ class Cluster:
 
     def close(self) -> None:
         with contextlib.ExitStack() as stack:  # a node that crashed does not keep the others running
+            stack.callback(self.front.stop)
             for member in self.mesh.nodes:
                 if member.process:
                     stack.callback(self.kill, member.number)
 
     # ---- steps ----
 
-    def start(self, node: int) -> None:
+    def start(self, node: int, has_index: bool = True) -> None:
         """Does not wait: whether a node can become ready depends on the other faults."""
         if node != WORKER and not os.path.exists(self.mesh[node].data):
             warm.plant(self.mesh[node].data, PROGRAM, self.build_environment, self.shared)
+        index = self.index if has_index else NO_INDEX
+        self.mesh[node].env = {**index, **self.clock_variables(node), **self.disks[node].variables}
         self.mesh[node].address = self.address(node)
         self.mesh[node].launch()
 
     def kill(self, node: int) -> None:
+        self.end(node, self.mesh[node].kill)
+
+    def stop(self, node: int) -> None:
+        """Sends SIGTERM, and waits for the node's end."""
+        self.end(node, self.mesh[node].stop)
+
+    def end(self, node: int, how: Callable[[], object]) -> None:
         pid = self.mesh[node].pid
         try:
-            self.mesh[node].kill()
+            how()
         finally:
             for name in (f"faketime_shm_{pid}", f"sem.faketime_sem_{pid}"):  # libfaketime removes them only at exit
                 Path("/dev/shm", name).unlink(missing_ok=True)
@@ -100,6 +133,9 @@ class Cluster:
 
     def resume(self, node: int) -> None:
         self.mesh[node].resume()
+
+    def delay_syncs(self, node: int, ms: int) -> None:
+        self.disks[node].delay(ms)
 
     def wipe(self, node: int) -> None:
         """Moves the data folder of a dead node away; it may help to explain a violation."""

@@ -1,11 +1,14 @@
-"""Finds the violations of the promises in a history. Pure, and without limits on time: only the order of events counts.
+"""Finds the violations of the promises in a history. Pure. Apart from the age of an export, only the order of events
+counts.
 
-Each rule is a function of the history. Of the promises' conditions, only one can arise under a schedule: a key that is
-used on both sides of a partition. No schedule deletes an evaluation, rolls a folder back, or leaves no sound node.
+Each rule is a function of the history. No schedule breaks a condition of the promises: none deletes an evaluation,
+rolls a folder back, leaves no sound node, or keeps a leader from its majority for ten minutes.
 """
 
 from __future__ import annotations
 
+import csv
+import io
 import itertools
 from collections import defaultdict
 from typing import Any, Iterator, NamedTuple
@@ -13,9 +16,9 @@ from typing import Any, Iterator, NamedTuple
 from .history import Event
 from .schedule import FULL_NODES
 
-TESTS = 20  # of each project. Each is worth one point of the mark, and the first one always passes
-TWO_REQUESTS, TWO_RESULTS = "two requests", "two final results"
+TWO_REQUESTS, TWO_RESULTS, PROVISIONAL = "two requests", "two final results", "is provisional"
 OUTCOME = ("outcome", "blame", "passed", "failed", "errors", "skipped")
+EXPORT_AGE_S = 60
 
 
 class Violation(NamedTuple):
@@ -62,6 +65,18 @@ def edits_of(read: Event) -> dict[str, Any]:
     return {name: row["mark"] for name, row in read.body["projects"].items() if row.get("adjustment")}
 
 
+def marks_of(export: Event) -> dict[str, float]:
+    """The marks in an export, by student."""
+    rows = csv.DictReader(io.StringIO(export.body["text"])) if export.status == 200 else ()
+    return {row["project"]: float(row["mark"]) for row in rows if row["mark"]}
+
+
+def attempts_of(read: Event) -> dict[str, tuple[int, float | None]]:
+    """The number of attempts and the mark, for each student who has handed in."""
+    rows = read.body["students"] if read.status == 200 else ()
+    return {row["name"]: (row["attempts"], row["mark"]) for row in rows if row["attempts"]}
+
+
 def all_equal(values: list[Any]) -> bool:
     return all(value == values[0] for value in values)
 
@@ -77,6 +92,12 @@ def is_settled(reads: list[Event]) -> bool:
     if reads[0].status == 404 or reads[0].action == "read_assignment":
         return True
     return have_one_result(reads) or all(is_over(read) and warns(read, TWO_REQUESTS) for read in reads)
+
+
+def are_attempts_settled(reads: list[Event]) -> bool:
+    """Like is_settled(), given a read of the students' assignment from each node."""
+    are_over = all(read.status == 200 and not read.body["pending"] and not warns(read, PROVISIONAL) for read in reads)
+    return are_over and all_equal(list(map(attempts_of, reads)))
 
 
 def where(event: Event) -> str:
@@ -108,17 +129,20 @@ class History:
         if not self.of("end_of_faults"):
             raise ValueError("the history is incomplete: its faults have not ended")
         ids = {*self.reads, *self.accepted, *(edit.arguments["id"] for edit in self.of("edit"))}
-        self.last = {id: self.last_reads(id) for id in sorted(ids)}
-        self.divided = {receipt.body["id"] for receipt in self.receipts if self.is_divided(receipt)}
+        self.last = {id: self.last_of(self.reads[id], id) for id in sorted(ids)}
+        self.handed_in = [event for event in self.of("hand_in") if event.status == 202]
+        self.last_attempts = self.last_of(self.of("read_attempts"), "the attempts") if self.of("hand_in") else []
 
     def of(self, *actions: str) -> list[Event]:
         return [event for event in self.events if event.action in actions]
 
-    def last_reads(self, id: str) -> list[Event]:
-        end = self.of("end_of_faults")[0].end
-        last = {read.node: read for read in self.reads[id] if read.begin >= end}
-        if set(last) != set(FULL_NODES):
-            raise ValueError(f"the history is incomplete: not all nodes were asked for {id} in the end")
+    def is_late(self, event: Event) -> bool:
+        return event.begin >= self.of("end_of_faults")[0].end
+
+    def last_of(self, reads: list[Event], what: str) -> list[Event]:
+        last = {read.node: read for read in reads}
+        if set(last) != set(FULL_NODES) or not all(map(self.is_late, last.values())):
+            raise ValueError(f"the history is incomplete: not all nodes were asked for {what} in the end")
         return list(last.values())
 
     def tries(self, upload: Event) -> list[Event]:
@@ -133,34 +157,12 @@ class History:
             return False
         return not any(wipe.node == later.node and earlier.begin < wipe.end < later.end for wipe in self.wipes)
 
-    def were_apart(self, first: Event, second: Event) -> bool:
-        """Whether a partition divided their nodes at some time from the one request to the other."""
-        changes = self.of("partition", "heal", "end_of_faults")
-        return any(
-            change.action == "partition"
-            and change.begin < second.end
-            and first.begin < following.end
-            and not any({first.node, second.node} <= set(group) for group in change.arguments["groups"])
-            for change, following in zip(changes, changes[1:])
-        )
-
-    def is_divided(self, upload: Event) -> bool:
-        """Whether its key was used on both sides of a partition."""
-        return any(self.were_apart(*pair) for pair in itertools.combinations(self.tries(upload), 2))
-
-    def is_exempt(self, id: str) -> bool:
-        """The schedule must explain two requests under one id, and all nodes must admit them."""
-        return id in self.divided and all(warns(read, TWO_REQUESTS) for read in self.last[id])
-
-    def promised(self) -> list[str]:
-        return [id for id in self.evaluations if not self.is_exempt(id)]
-
 
 # ---- promise 1: a final result never changes ----
 
 
 def final_results_are_equal(history: History) -> Iterator[str]:
-    for id in history.promised():
+    for id in history.evaluations:
         finals = list(filter(is_final, history.reads[id]))
         if other := next((read for read in finals if result_of(read) != result_of(finals[0])), None):
             yield f"{id}: {describe(finals[0])}; {describe(other)}"
@@ -168,7 +170,7 @@ def final_results_are_equal(history: History) -> Iterator[str]:
 
 def final_results_stay(history: History) -> Iterator[str]:
     """On each node from its first response with the result, and in the end on all nodes."""
-    for id in history.promised():
+    for id in history.evaluations:
         finals = list(filter(is_final, history.reads[id]))
         others = [read for read in history.reads[id] if read.status in (200, 404) and not is_final(read)]
         for other, final in itertools.product(others, finals):
@@ -178,22 +180,23 @@ def final_results_stay(history: History) -> Iterator[str]:
 
 
 def nodes_agree_on_results(history: History) -> Iterator[str]:
-    for id in history.promised():
+    for id in history.evaluations:
         if any(map(is_over, history.last[id])) and not have_one_result(history.last[id]):
             yield f"{id}: " + "; ".join(map(describe, history.last[id]))
 
 
-def conflicts_have_a_cause(history: History) -> Iterator[str]:
+def nothing_conflicts(history: History) -> Iterator[str]:
     """A warning proves a conflict, even if no client has seen both sides of it."""
     for id, text in itertools.product(history.evaluations, (TWO_REQUESTS, TWO_RESULTS)):
         warning = next((read for read in history.reads[id] if warns(read, text)), None)
-        if warning and id not in history.divided:
+        if warning:
             yield f"{id}: {where(warning)} warns of {text}"
 
 
 def a_key_has_one_evaluation(history: History) -> Iterator[str]:
-    for first, second in itertools.combinations(history.receipts, 2):
-        if second in history.tries(first) and first.body["id"] != second.body["id"] and not history.is_divided(first):
+    """After the faults. During them, a key may get a second evaluation."""
+    for first, second in itertools.combinations(filter(history.is_late, history.receipts), 2):
+        if second in history.tries(first) and first.body["id"] != second.body["id"]:
             yield f"{first.arguments['key']}: {first.body['id']} and {second.body['id']}"
 
 
@@ -210,6 +213,14 @@ def uploads_stay(history: History) -> Iterator[str]:
     for id, receipt in history.accepted.items():
         if lacking := [read for read in history.last[id] if read.status != 200]:
             yield f"{id}: accepted by {where(receipt)}; {describe(lacking[0])}"
+
+
+def attempts_stay(history: History) -> Iterator[str]:
+    """A cancelled attempt is not listed. Each student hands in once, however often the request is repeated."""
+    for receipt, read in itertools.product(history.handed_in, history.last_attempts):
+        student = receipt.arguments["student"]
+        if (count := attempts_of(read).get(student, (0, None))[0]) != 1:
+            yield f"{student}: has a receipt from {receipt.end:.2f} s; {where(read)} lists {count} attempts"
 
 
 def edits_stay(history: History) -> Iterator[str]:
@@ -246,21 +257,30 @@ def nodes_agree_on_edits(history: History) -> Iterator[str]:
 # ---- promise 3: one sick node costs nobody a mark ----
 
 
-def is_marked(project: dict[str, Any]) -> bool:
-    return project["nota"] == project["passed"] >= 1 and project["passed"] + project["failed"] == TESTS
-
-
 def students_get_their_marks(history: History) -> Iterator[str]:
-    """In each final result, and in whatever a node shows in the end."""
+    """In each result, provisional or not, and in whatever a node shows in the end."""
     for id, receipt in history.accepted.items():
-        reads = [*filter(is_final, history.reads[id]), *(read for read in history.last[id] if read.status == 200)]
-        for read in reads:
-            if history.is_exempt(id) and read.body["status"] == "cancelled":
-                continue  # the request of the other side, which was refused
-            marked = sum(map(is_marked, read.body["projects"].values()))
-            if read.body["status"] != "done" or marked != receipt.arguments["students"]:
+        done = [read for read in history.reads[id] if read.status == 200 and read.body["status"] == "done"]
+        for read in [*done, *(read for read in history.last[id] if read.status == 200)]:
+            marks = {name: project["nota"] for name, project in read.body["projects"].items()}
+            if read.body["status"] != "done" or marks != receipt.arguments["marks"]:
                 yield f"{id}: {describe(read)}"
                 break
+
+
+def attempts_get_their_marks(history: History) -> Iterator[str]:
+    right = {sent.arguments["student"]: sent.arguments["mark"] for sent in history.of("hand_in")}
+    shown = [(export, marks_of(export)) for export in history.of("export")]
+    shown += [(read, {name: row[1] for name, row in attempts_of(read).items()}) for read in history.last_attempts]
+    for event, marks in shown:
+        if wrong := {name: mark for name, mark in marks.items() if mark != right.get(name)}:
+            yield f"{where(event)} has the wrong marks {wrong}"
+
+
+def attempts_end_without_a_warning(history: History) -> Iterator[str]:
+    for read, text in itertools.product(history.last_attempts, (PROVISIONAL, TWO_REQUESTS, TWO_RESULTS)):
+        if warns(read, text):
+            yield f"{where(read)} warns: {text}"
 
 
 # ---- promise 4: a wrong clock reorders nothing ----
@@ -275,7 +295,7 @@ def evaluations_keep_their_order(history: History) -> Iterator[str]:
             {other for event in lists if history.follows(event, sent) for other in event.body["evaluations"]}
             for sent in history.tries(receipt)
         ]
-        older = {other for other in set.intersection(*known) if not history.is_exempt(other)}
+        older = set.intersection(*known)
         for event in lists:
             ids = event.body["evaluations"]
             if id in ids and (wrong := older.intersection(ids[: ids.index(id)])):
@@ -283,17 +303,32 @@ def evaluations_keep_their_order(history: History) -> Iterator[str]:
                 break
 
 
+# ---- promise 5: an export is never old in silence ----
+
+
+def exports_are_recent_or_warn(history: History) -> Iterator[str]:
+    exports = [export for export in history.of("export") if export.status == 200]
+    marked_at: dict[str, float] = {}
+    for export in sorted(exports, key=lambda export: export.end):
+        marked_at = {**dict.fromkeys(marks_of(export), export.end), **marked_at}
+    for export in exports:
+        due = {student for student, at in marked_at.items() if at + EXPORT_AGE_S <= export.begin}
+        if (lacking := due - set(marks_of(export))) and not export.body["may_be_stale"]:
+            yield f"{where(export)} lacks {sorted(lacking)}"
+
+
 RULES = {
     1: [
         final_results_are_equal,
         final_results_stay,
         nodes_agree_on_results,
-        conflicts_have_a_cause,
+        nothing_conflicts,
         a_key_has_one_evaluation,
     ],
-    2: [uploads_have_two_copies, uploads_stay, edits_stay, edits_have_a_request, nodes_agree_on_edits],
-    3: [students_get_their_marks],
+    2: [uploads_have_two_copies, uploads_stay, attempts_stay, edits_stay, edits_have_a_request, nodes_agree_on_edits],
+    3: [students_get_their_marks, attempts_get_their_marks, attempts_end_without_a_warning],
     4: [evaluations_keep_their_order],
+    5: [exports_are_recent_or_warn],
 }
 
 
@@ -314,7 +349,7 @@ def summary(events: list[Event]) -> str:
     edits = [edit.status for edit in history.of("edit")]
     return (
         f"{history.events[-1].end:.0f} s, {len(history.of('read'))} reads of {len(history.evaluations)} evaluations "
-        f"({len(provisional)} seen provisional, {sum(map(history.is_exempt, history.evaluations))} exempt); "
-        f"{len(history.receipts)} of {len(history.of('upload'))} uploads and "
-        f"{edits.count(200)} of {len(edits)} edits acknowledged"
+        f"({len(provisional)} seen provisional); {len(history.receipts)} of {len(history.of('upload'))} uploads, "
+        f"{len(history.handed_in)} of {len(history.of('hand_in'))} hand-ins and "
+        f"{edits.count(200)} of {len(edits)} edits acknowledged; {len(history.of('export'))} exports"
     )

@@ -10,9 +10,13 @@ from __future__ import annotations
 import random
 from typing import Any, Iterator, NamedTuple
 
+from slow_disk import HANGS
+
 FULL_NODES = (0, 1, 2, 3, 4)
 WORKER = 5
 NODES = (*FULL_NODES, WORKER)
+FRONT = 6  # nginx
+CLASS_SIZE = 60  # of the assignment to which students hand in
 NAMES = ("week-1", "week-2")
 STUDENTS = 6  # of the class and the assignment that are edited
 SHARED_STUDENTS = 2  # random edits keep to these, so that they do not overwrite the evidence of a lost edit
@@ -61,6 +65,7 @@ def traffic(rng: random.Random) -> Steps:
     yield background("upload", nodes=shuffled(rng)[:3], name=rng.choice(NAMES), seconds=rng.randrange(3))
     for action in ("adjust", "extend"):
         yield background(action, node=rng.choice(FULL_NODES), student=rng.randrange(SHARED_STUDENTS))
+    yield background("rush", count=1, gap_s=0, seconds=rng.randrange(3))
 
 
 def long_partition(rng: random.Random) -> Steps:
@@ -127,6 +132,68 @@ def pauses(rng: random.Random) -> Steps:
     return outage(rng, "pause", "resume")
 
 
+def stops(rng: random.Random) -> Steps:
+    return outage(rng, "stop", "start")
+
+
+def frozen_rush(rng: random.Random) -> Steps:
+    """A node with a slow disk freezes while it accepts hand-ins. When it wakes, their tests are still running."""
+    node = rng.choice(FULL_NODES)
+    yield fault("delay_syncs", node=node, ms=100)
+    yield background("rush", count=20, gap_s=0.05, seconds=4)
+    yield sleep(rng, 0.6, 1.2)
+    yield fault("pause", node=node)
+    yield sleep(rng, 12, 14)
+    yield fault("resume", node=node)
+    yield fault("delay_syncs", node=node, ms=0)
+
+
+def cut_rush(rng: random.Random) -> Steps:
+    """nginx still reaches a node that is cut off, and repeats its hand-ins at another one."""
+    node, *rest = shuffled(rng)
+    yield background("rush", count=20, gap_s=0.1, seconds=0)
+    yield sleep(rng, 0.2, 0.8)
+    yield partition(rng, [node], rest, rejects=False)
+    yield sleep(rng, 20, 30)
+    yield fault("heal")
+
+
+def old_export(rng: random.Random) -> Steps:
+    """A node is cut off for over a minute, while the others mark attempts."""
+    node, *rest = shuffled(rng)
+    yield fault("partition", groups=[[node], [*rest, WORKER]], rejects=True)
+    yield sleep(rng, 4, 6)
+    yield client("rush", count=2, gap_s=0, seconds=0)
+    yield sleep(rng, 80, 85)
+    yield fault("heal")
+
+
+def hung_disk(rng: random.Random) -> Steps:
+    node = rng.choice(FULL_NODES)
+    yield client("upload", nodes=[node], name=rng.choice(NAMES), students=4, seconds=2)
+    yield fault("delay_syncs", node=node, ms=HANGS)
+    yield background("rush", count=5, gap_s=0.5, seconds=0)
+    yield sleep(rng, 40, 50)
+    yield fault("delay_syncs", node=node, ms=0)
+
+
+def no_index(rng: random.Random) -> Steps:
+    """A replica that cannot install anything is cut off and takes over. It is back before the others have finished."""
+    node, leader, other, *rest = shuffled(rng)
+    yield fault("stop", node=node)
+    yield fault("start", node=node, has_index=False)
+    yield client("wait_for_members")
+    yield partition(rng, [node, leader, other], rest, rejects=True)
+    yield sleep(rng, 8, 10)
+    yield client("upload", nodes=[leader], name=rng.choice(NAMES), students=6, seconds=40)
+    yield fault("partition", groups=[[node], [leader, other, *rest, WORKER]], rejects=True)
+    yield sleep(rng, 60, 65)
+    yield fault("heal")
+    yield client("wait_for_members")
+    yield fault("stop", node=node)
+    yield fault("start", node=node)
+
+
 def wiped_disk(rng: random.Random) -> Steps:
     """A node takes requests just before and after it is cut off, and then loses its disk. Its packets are rejected, so
     that it soon believes that it is the only live node."""
@@ -162,10 +229,15 @@ def wrong_clock(rng: random.Random) -> Steps:
         yield client("watch", nodes=nodes, most_s=10)
 
 
+CLASS_EPISODES = (frozen_rush, cut_rush, old_export, no_index, hung_disk, stops)
+
+
 def steps_of(seed: int) -> list[Step]:
-    """Every schedule has each kind of fault. That of seed 0 is the short one: it has no further partitions."""
+    """Every schedule has the first kinds of fault, and one of CLASS_EPISODES. That of seed 0 is the short one: it has
+    no further partitions."""
     rng = random.Random(seed)
     episodes = [long_partition, kills, pauses, wiped_disk, broken_cache, wrong_clock]
+    episodes.append(CLASS_EPISODES[seed % len(CLASS_EPISODES)])
     if seed != 0:
         episodes.append(rng.choice([divided_pair, divided_key, changing_partitions]))
     rng.shuffle(episodes)
