@@ -171,7 +171,8 @@ static void tick(struct mesh *self)
         members_update_loads(self);
     submit_tick(self);
     edit_tick(self);
-    minority_tick(self);
+    if (minority_tick(self))
+        clone_member(self);
     clone_tick(self);
     excerpt_tick(self);
     copies_tick(self);

@@ -3,7 +3,6 @@
  * itself. */
 #include "node/mesh/minority.h"
 
-#include "node/mesh/clone.h"
 #include "node/mesh/led.h"
 #include "node/mesh/step.h"
 #include "proto/base/u64.h"
@@ -22,25 +21,28 @@ bool minority_holds_back(struct mesh *self, uint64_t eval)
     return led->hold == LED_HOLDING;
 }
 
-static void end_hold(struct mesh *self, struct led *led, enum led_hold next)
+static bool end_hold(struct mesh *self, struct led *led, enum led_hold next)
 {
-    if (led->hold == LED_HOLDING) {
+    bool was_holding = led->hold == LED_HOLDING;
+    if (was_holding) {
         step_queue(self, (struct queue_event){.kind = QUEUE_RETRY, .eval = led->eval});
-        clone_member(self);
         step_effect(self, MESH_RUNNING)->eval = led->eval;
     }
     led->hold = next;
+    return was_holding;
 }
 
-void minority_tick(struct mesh *self)
+bool minority_tick(struct mesh *self)
 {
+    bool has_ended = false;
     for (size_t i = 0; i < self->led_count; i++) {
         struct led *led = self->leds[i];
         if (led->hold != LED_NOT_HOLDING && own_reaches_majority(self->own, led->eval))
-            end_hold(self, led, LED_NOT_HOLDING);
+            has_ended |= end_hold(self, led, LED_NOT_HOLDING);
         else if (led->hold == LED_HOLDING && self->now_ms >= led->hold_until_ms)
-            end_hold(self, led, LED_HOLD_EXPIRED);
+            has_ended |= end_hold(self, led, LED_HOLD_EXPIRED);
     }
+    return has_ended;
 }
 
 uint64_t minority_deadline(const struct mesh *self)

@@ -15,9 +15,9 @@
  * must not be stored. */
 bool minority_holds_back(struct mesh *self, uint64_t eval);
 
-/* The tick ends the holds that are due, and runs in every step. The deadline is in monotonic ms, or
- * UINT64_MAX. */
-void minority_tick(struct mesh *self);
+/* The tick runs in every step. It ends the holds that are due, and says whether there was one. The
+ * deadline is in monotonic ms, or UINT64_MAX. */
+bool minority_tick(struct mesh *self);
 uint64_t minority_deadline(const struct mesh *self);
 
 #endif

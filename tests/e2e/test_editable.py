@@ -161,15 +161,9 @@ def installer_modes():
     return ["uv", "pip"] if shutil.which("uv") else ["pip"]
 
 
-def env_without_uv():
-    folders = os.environ["PATH"].split(os.pathsep)
-    return {"PATH": os.pathsep.join(folder for folder in folders
-                                    if not os.path.exists(os.path.join(folder, "uv")))}
-
-
 @pytest.fixture(scope="module", params=installer_modes())
 def installing_node(request, tmp_path_factory):
-    env = env_without_uv() if request.param == "pip" else {}
+    env = {"TESTMESH_UV": "/nonexistent/uv"} if request.param == "pip" else {}
     limit = ["--module-timeout", "20s"] if FULL else []  # for the endless build
     with Node(tmp_path_factory.mktemp("editable"), *limit, env=env, is_warm=True) as running:
         assert running.get_json("/nodes")["nodes"][0]["installer"].startswith(request.param)

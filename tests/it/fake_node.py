@@ -111,6 +111,8 @@ class FakeNode:
                              if all(row.get(key) == query[key]
                                     for key in ("project", "module", "outcome") if key in query)]
                     return self.reply(200, {"items": found, "next": None})
+                if url.path == "/ping":
+                    return self.reply(200, {"status": "ok"})
                 if url.path.endswith("/matrix"):
                     return self.reply(200, matrix(fake.tests))
                 if url.path in ("/evaluation", "/assignments"):

@@ -23,7 +23,7 @@ from node import ROOT, Node
 from packages import Index
 
 UV = os.environ.get("TESTMESH_UV") or shutil.which("uv")
-PATHS = {"pip": "/usr/bin:/bin", "uv": os.path.dirname(UV or "") + ":/usr/bin:/bin"}
+INSTALLERS = {name: {"PATH": "/usr/bin:/bin", "TESTMESH_UV": uv} for name, uv in (("pip", "/nonexistent"), ("uv", UV))}
 NEEDS_UV = pytest.mark.skipif(not UV, reason="uv is not installed")
 RECORD = runpy.run_path(os.path.join(ROOT, "python", "testmesh", "plugin", "mirror", "record.py"))
 NOTHING = {"equal": [], "uncompared": [], "different": [], "missing": []}
@@ -71,7 +71,7 @@ def index() -> Iterator[Index]:
 
 @pytest.fixture(scope="module", params=[pytest.param("uv", marks=NEEDS_UV), pytest.param("pip", marks=pytest.mark.ci)])
 def node(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory, index: Index) -> Iterator[Node]:
-    env = {"PATH": PATHS[request.param], "PIP_INDEX_URL": index.url, "PIP_RETRIES": "0"}
+    env = {**INSTALLERS[request.param], "PIP_INDEX_URL": index.url, "PIP_RETRIES": "0"}
     with Node(tmp_path_factory.mktemp("node"), "--log-level", "debug", env=env) as running:
         assert f"installer  {request.param}" in Path(running.log).read_text()
         yield running
@@ -151,7 +151,7 @@ def test_a_peer_gives_only_an_environment_with_the_same_digests(tmp_path: Path, 
         wheel = publish(other, "given", version="1.0+cpu")
         files = {"requirements.txt": f"--extra-index-url {other.url}\n"}
         for member in mesh.nodes:
-            member.env = {"PATH": PATHS["uv"], "PIP_INDEX_URL": index.url}
+            member.env = {**INSTALLERS["uv"], "PIP_INDEX_URL": index.url}
         mesh.start()
         assert prepare(mesh[0], upload([wheel], files))["mirror"]["equal"] == ["given"]
         other.faults["/simple/given/"] = itertools.repeat(403)

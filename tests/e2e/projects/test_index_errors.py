@@ -20,7 +20,8 @@ from packages import Index
 pytestmark = pytest.mark.ci
 
 UV = os.environ.get("TESTMESH_UV") or shutil.which("uv")
-PATHS = {"pip": "/usr/bin:/bin", **({"uv": os.path.dirname(UV) + ":/usr/bin:/bin"} if UV else {})}
+PATH = "/usr/bin:/bin"
+INSTALLERS = {name: {"PATH": PATH, "TESTMESH_UV": uv} for name, uv in (("pip", "/nonexistent/uv"), ("uv", UV)) if uv}
 SILENCE = 0
 RESULTS_S = 1800 if FULL else 300
 
@@ -31,7 +32,7 @@ Projects = Dict[str, Tuple[str, str]]  # name, which the test imports: requireme
 def wheels(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
     folder = tmp_path_factory.mktemp("wheels")
     folder.chmod(0o755)
-    subprocess.run([shutil.which("python3", path=PATHS["pip"]) or sys.executable, "-m", "pip", "download", "-q", "-d",
+    subprocess.run([shutil.which("python3", path=PATH) or sys.executable, "-m", "pip", "download", "-q", "-d",
                     str(folder), "pytest"], check=True)
     return folder
 
@@ -95,7 +96,7 @@ def results(node: Node, projects: Projects) -> Dict[str, str]:
 def check(installer: str, folder: pathlib.Path, wheels: pathlib.Path) -> None:
     with Index() as main, Index() as extra:
         projects = fill(main, extra)
-        env = {"PATH": PATHS[installer], "PIP_INDEX_URL": main.url, "PIP_FIND_LINKS": str(wheels), "PIP_RETRIES": "0",
+        env = {**INSTALLERS[installer], "PIP_INDEX_URL": main.url, "PIP_FIND_LINKS": str(wheels), "PIP_RETRIES": "0",
                "PIP_EXTRA_INDEX_URL": extra.url.replace("://", "://me:secret77@"),
                "PIP_DEFAULT_TIMEOUT": "3" if FULL else "60"}  # only then an index is silent
         with Node(folder, env=env) as node:
@@ -108,14 +109,14 @@ def check(installer: str, folder: pathlib.Path, wheels: pathlib.Path) -> None:
 def test_an_index_error_gives_full_marks_or_no_mark(tmp_path: pathlib.Path, wheels: pathlib.Path) -> None:
     """Both installers run side by side, because most of the time is spent in pauses."""
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        list(pool.map(lambda installer: check(installer, tmp_path / installer, wheels), PATHS))
+        list(pool.map(lambda installer: check(installer, tmp_path / installer, wheels), INSTALLERS))
 
 
 PHRASE = "Request failed after 3 attempts: no model file"
 STRICT = ("options", None, None, b'{"strict_requirements": true}')
 
 
-@pytest.mark.parametrize("installer", [*PATHS.keys() - {"pip"}, pytest.param("pip", marks=pytest.mark.soak)])
+@pytest.mark.parametrize("installer", [*INSTALLERS.keys() - {"pip"}, pytest.param("pip", marks=pytest.mark.soak)])
 def test_the_index_decides_whether_a_build_script_met_an_index_error(tmp_path: pathlib.Path, wheels: pathlib.Path,
                                                                      installer: str) -> None:
     def needing(name: str) -> bytes:
@@ -127,7 +128,7 @@ def test_the_index_decides_whether_a_build_script_met_an_index_error(tmp_path: p
                             f"finally: raise SystemExit({PHRASE!r})")
         before = itertools.takewhile(lambda _: "outage" not in str(main.asked), itertools.repeat(404))
         main.faults[page("pytest")] = itertools.chain(before, [403])
-        env = {"PATH": PATHS[installer], "PIP_INDEX_URL": main.url, "PIP_FIND_LINKS": str(wheels), "PIP_RETRIES": "0"}
+        env = {**INSTALLERS[installer], "PIP_INDEX_URL": main.url, "PIP_FIND_LINKS": str(wheels), "PIP_RETRIES": "0"}
         with Node(tmp_path, env=env) as node:
             row = node.wait_done(node.submit(needing("noisy")), RESULTS_S)["projects"]["a"]
             assert (row["passed"], row["notes"]) == (1, ["noisy is left out: noisy cannot be built here: " + PHRASE])
@@ -138,11 +139,11 @@ def test_the_index_decides_whether_a_build_script_met_an_index_error(tmp_path: p
 
 
 @pytest.mark.soak
-@pytest.mark.parametrize("installer", PATHS)
+@pytest.mark.parametrize("installer", INSTALLERS)
 def test_a_silent_index_does_not_use_up_the_time_of_a_project(tmp_path: pathlib.Path, installer: str) -> None:
     with Index() as main:
         main.faults[page("pytest")] = itertools.repeat(SILENCE)
-        env = {"PATH": PATHS[installer], "PIP_INDEX_URL": main.url, "PIP_DEFAULT_TIMEOUT": "180"}
+        env = {**INSTALLERS[installer], "PIP_INDEX_URL": main.url, "PIP_DEFAULT_TIMEOUT": "180"}
         with Node(tmp_path, "--env-timeout", "40s", env=env) as node:  # pip needs seconds to start on a busy machine
             files = zips.project("a", test_it="def test_it():\n    pass\n")
             row = node.wait_done(node.submit(zips.of_files(files)))["projects"]["a"]
@@ -154,7 +155,7 @@ def test_a_hand_in_runs_again_after_a_fault_and_keeps_its_time(tmp_path: pathlib
     with Index() as main:
         main.add_wheel("helper")
         main.faults[page("helper")] = itertools.repeat(403)
-        env = {"PATH": PATHS.get("uv", PATHS["pip"]), "PIP_INDEX_URL": main.url, "PIP_FIND_LINKS": str(wheels)}
+        env = {**INSTALLERS["uv" if UV else "pip"], "PIP_INDEX_URL": main.url, "PIP_FIND_LINKS": str(wheels)}
         with Node(tmp_path, *token_options(tmp_path), env=env) as node:
             course = Course.create(node, STAFF, {"test_it.py": "def test_it(): import calc\n"}, "Ana\n", attempts=1)
             receipt = course.hand_in("Ana", {"calc.py": "import helper\n", "requirements.txt": "helper\n"})
@@ -169,7 +170,7 @@ def test_a_hand_in_runs_again_after_a_fault_and_keeps_its_time(tmp_path: pathlib
             assert (attempt["received_at"], attempt["hash"]) == (receipt["received_at"], receipt["hash"])
 
 
-@pytest.mark.parametrize("installer", PATHS)
+@pytest.mark.parametrize("installer", INSTALLERS)
 def test_a_private_authority_adds_to_those_of_the_machine(tmp_path: pathlib.Path, installer: str) -> None:
     """pytest comes from the machine's usual index, and meshprivate from a private one."""
     authority = Authority(tmp_path / "authority")
@@ -177,7 +178,7 @@ def test_a_private_authority_adds_to_those_of_the_machine(tmp_path: pathlib.Path
     tls.load_cert_chain(*authority.issue("localhost"))
     with Index(tls=tls) as private:
         private.add_wheel("meshprivate")
-        env = {"PATH": PATHS[installer], "SSL_CERT_FILE": str(authority.file), "PIP_EXTRA_INDEX_URL": private.url,
+        env = {**INSTALLERS[installer], "SSL_CERT_FILE": str(authority.file), "PIP_EXTRA_INDEX_URL": private.url,
                "PIP_NO_INDEX": "0", "UV_INDEX": private.url,
                **dict.fromkeys(["SSL_CERT_DIR", "PIP_CERT", "REQUESTS_CA_BUNDLE", "PIP_FIND_LINKS"])}
         with Node(tmp_path / "node", env=env) as node:

@@ -173,7 +173,7 @@ def test_the_harness_works_with_the_pytest_of_the_date(node: Node, day: str, ver
 
 @pytest.mark.soak
 def test_pip_says_that_it_cannot(tmp_path: Path) -> None:
-    with Node(tmp_path, env={"PATH": "/usr/bin:/bin", "TESTMESH_UV": None}) as node:
+    with Node(tmp_path, env={"TESTMESH_UV": "/nonexistent/uv"}) as node:
         row = upload(node, OLD, as_of=DAY)
     assert row["nota"] is None and "that needs uv" in row["message"], row
 
