@@ -33,6 +33,12 @@ export async function deleteAndLeave(url, next) {
   location.href = next;
 }
 
+/** Lets the user read the notes on an accepted run, and goes to its page. */
+export async function openRun({ id, notes }) {
+  if (notes?.length) await dialog('Accepted', notesOf(notes));
+  location.href = address('run', id);
+}
+
 /** The changes and the notes of an edit or its dry run. `verb`: "changed" or "will change". */
 export function effects({ changes = [], notes }, verb) {
   const pending = changes.filter(change => change.pending).length;

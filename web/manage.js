@@ -4,15 +4,11 @@ import { address, button, fill, isolated, make, quiet } from './text.js';
 import { ask } from './data.js';
 import { may } from './account.js';
 import { dialog, explain, input } from './form.js';
-import { deleteAndLeave } from './edit.js';
+import { deleteAndLeave, openRun } from './edit.js';
 import { submissionsDrop } from './drop.js';
 import { gradebook, menu } from './gradebook.js';
 import { finished } from './attention.js';
 import { runName } from './overview.js';
-
-const open = ({ id }) => {
-  location.href = address('run', id);
-};
 
 function addLate(base) {
   const drop = submissionsDrop();
@@ -26,7 +22,7 @@ function addLate(base) {
       drop.element,
     ],
     'Add and run',
-    async form => open(await form.send(base + '/rerun', { file: await drop.required() })),
+    async form => openRun(await form.send(base + '/rerun', { file: await drop.required() })),
   );
 }
 
@@ -70,7 +66,7 @@ export function commands(id, changed, ...grading) {
   const stop = command('Stop', () => ask(base, { method: 'DELETE' }));
   const late = button('Add late submissions …', () => addLate(base));
   const again = command('Rerun the failed tests', () =>
-    ask(base + '/rerun', { method: 'POST', json: { only: 'failed' } }).then(open),
+    ask(base + '/rerun', { method: 'POST', json: { only: 'failed' } }).then(openRun),
   );
   let doc;
   return [

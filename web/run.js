@@ -359,6 +359,7 @@ export function run(main, id) {
       about,
       joined([
         !isSuite(doc) && state(hasNoTests(doc) ? 'no_tests' : doc.status),
+        doc.step,
         [`started ${moment(doc.submitted_at)}`, doc.by && [' by ', isolated(doc.by)]],
         doc.by_staff === false && isolated(doc.owner),
         doc.formats?.join(', '),

@@ -1,6 +1,7 @@
 // The start page's form for a new run. It also shows how the node interprets the chosen files.
 import { address, choice, fill, folded, labels, make, notes, plural, quiet, warning } from './text.js';
 import { ask, latest, upload } from './data.js';
+import { openRun } from './edit.js';
 import { field, Form, formData, input, sides, words } from './form.js';
 import { solutionDrop, submissionsDrop, testsDrop } from './drop.js';
 
@@ -91,7 +92,7 @@ export function submission() {
       const sent = await entries();
       if (!sent.file && !sent.projects) throw new Error('Choose the submissions, or enter the URL of a repository.');
       localStorage.by = form.values.by;
-      location.href = address('run', (await form.send('/evaluation', sent)).id);
+      await openRun(await form.send('/evaluation', sent));
     },
   );
 

@@ -102,11 +102,16 @@ static void put_tree(struct json_out *out, const struct submit *submit)
         json_out_key_str(out, "tree", hash_hex(&req->projects[0].tree, hex));
 }
 
+static const char *why_one_copy(const struct backend *backend, const struct submit *submit)
+{
+    return submit->outcome.replicas < 2 ? host_why_one_copy(backend->config.host) : NULL;
+}
+
 void response_put_notes(const struct backend *backend, const struct submit *submit,
                         struct json_out *out)
 {
-    const char *note = host_why_one_copy(backend->config.host);
-    if (note && submit->outcome.replicas < 2)
+    const char *note = why_one_copy(backend, submit);
+    if (note)
         put_list(out, "notes", &note, 1);
 }
 
@@ -154,6 +159,8 @@ void response_send(const struct request *request, const struct submit *submit, i
         mem_printf("/%s/%s", submit->input.kind == SUBMIT_SEARCH ? "stress" : "evaluation",
                    id_eval_format(outcome->id, id));
     http_set_header(request->x, "Location", location);
+    if (why_one_copy(request->backend, submit)) /* with ?wait, the body has no notes */
+        http_set_header(request->x, "One-Copy", "1");
     if (wait_s > 0)
         evaluation_wait(request, outcome->id, wait_s, cancels);
     else

@@ -146,6 +146,9 @@ def test_a_node_whose_peer_was_stopped_says_that_it_has_the_only_copy(tmp_path: 
         assert ONE_COPY in receipt["notes"][0]
         assert ONE_COPY in course.ask("PUT", course.path, {"name": "Renamed"}).json()["notes"][0]
         assert ONE_COPY in client(mesh[0], "run", str(tmp_path / "project")) and ONE_COPY in client(mesh[0], "mesh")
+        upload = zips.of_files(zips.project("waited", test_a="def test_a(): pass\n"))
+        staff = {"Authorization": f"Bearer {STAFF}"}
+        assert "one-copy" in mesh[0].post_zip(upload, query="?wait=60", headers=staff).headers
         wait_for_marks(mesh.start(), course, {"Ana": 20})
         assert course.read()["name"] == "Renamed"
 
