@@ -64,6 +64,15 @@ static unsigned count_remaining(const struct doc *doc)
     return doc_is_provisional(doc) || !doc->fence ? 1 : (unsigned)(doc->fence->rep_count / 2 + 1);
 }
 
+/* A result is provisional because replicas were missing, but they may have returned. */
+static bool has_two_live_replicas(const struct mesh *self, const struct doc *doc)
+{
+    size_t count = 0;
+    for (size_t i = 0; doc->fence && i < doc->fence->rep_count; i++)
+        count += mesh_speaks(self, id_node_short(&doc->fence->reps[i]), DOC_VERSION_KEYS);
+    return count >= 2;
+}
+
 unsigned standing_count_confirmed(const struct mesh *self, const struct doc *doc)
 {
     if (is_acknowledged(self, doc))
@@ -71,7 +80,9 @@ unsigned standing_count_confirmed(const struct mesh *self, const struct doc *doc
     bool is_committed = doc->seal && doc->seal->state == DOC_COMMITTED && !doc->seal->cancelled;
     bool is_confirmed = is_committed || has_work_of_first_leader(doc) ||
                         (OWN_BREAKS(self, OWN_ADOPT_ANY_COPY) && !doc->cancel);
-    return is_confirmed ? count_remaining(doc) : 0;
+    if (!is_confirmed)
+        return 0;
+    return doc_is_provisional(doc) && has_two_live_replicas(self, doc) ? 2 : count_remaining(doc);
 }
 
 enum mesh_standing mesh_standing(const struct mesh *self, uint64_t eval, unsigned *replicas)

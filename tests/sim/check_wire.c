@@ -226,6 +226,12 @@ static bool has_lost_copy(const struct sim *self, const struct sim_node *node, u
     return false;
 }
 
+/* While a retry is being answered, the evaluation may expire, or be deleted or cancelled. */
+static bool has_released_copy(const struct sim_eval *eval, const struct doc *doc)
+{
+    return doc && (doc->past || (doc->cancel && eval->cancel_wanted));
+}
+
 /* The last peer may leave during a submission, and a new one may join while the shortened list of
  * replicas is being written. */
 static void note_alone(struct sim *self, const struct sim_node *node, const struct delta *delta)
@@ -243,7 +249,7 @@ static void check_accepted(struct sim *self, struct sim_node *node,
     struct sim_eval *eval = load_find(self, effect->eval);
     if (!eval)
         return;
-    size_t damaged = 0;
+    size_t gone = 0;
     eval->holder_count = 0;
     for (unsigned i = 0; i < self->node_count; i++) {
         const struct sim_node *holder = &self->nodes[i];
@@ -252,7 +258,7 @@ static void check_accepted(struct sim *self, struct sim_node *node,
             (has_blobs(self, holder, doc) || has_handed_over(self, holder, doc)))
             eval->holders[eval->holder_count++] = holder->id;
         else
-            damaged += has_lost_copy(self, holder, eval->id);
+            gone += has_lost_copy(self, holder, eval->id) || has_released_copy(eval, doc);
     }
     const struct doc *mine = disk_find(&node->disk, eval->id);
     const struct doc_fence *newest = check_newest_fence(self, eval->id);
@@ -263,7 +269,7 @@ static void check_accepted(struct sim *self, struct sim_node *node,
         if (!node_by_id(self, rep) && has_confirmed(self, rep, eval->id)) /* and lost its disk */
             eval->holders[eval->holder_count++] = rep;
     }
-    if (eval->holder_count + damaged < effect->replicas)
+    if (eval->holder_count + gone < effect->replicas)
         check_violation(self, "I1", "%s acknowledges %" PRIu64 " with %u replicas, %zu have it",
                         node->label, eval->id, effect->replicas, eval->holder_count);
     /* Sent again, it was known: finished, or taken in by a node that was alone. */

@@ -1,6 +1,7 @@
 /* The heap of events, the run, and what both phases share. */
 #include "tests/sim/sim.h"
 
+#include "node/mesh/minority.h"
 #include "proto/base/mem.h"
 
 #include <string.h>
@@ -135,6 +136,19 @@ static void begin_calm(struct sim *self)
     sim_push(self, &(struct sim_event){.at_us = self->now_us + CALM_WATCH_US, .kind = SIM_WATCH});
 }
 
+/* A leader whose majority is lost for good holds a fault of the mesh back for the full time. */
+static bool is_holding_back(const struct sim *self)
+{
+    if (self->now_us - self->calm_us > CALM_MAX_US + MINORITY_HOLD_MS * SIM_MS)
+        return false;
+    for (unsigned n = 0; n < self->node_count; n++)
+        for (size_t i = 0; self->nodes[n].is_up && i < self->eval_count; i++)
+            if (mesh_preparation_step(self->nodes[n].mesh, self->evals[i].id) ==
+                WORK_AWAITING_MAJORITY)
+                return true;
+    return false;
+}
+
 /* A mesh with few slots may have more work than fits into the time. */
 static bool is_overdue(struct sim *self)
 {
@@ -146,6 +160,8 @@ static void watch(struct sim *self)
 {
     owned_buf why = BUF_INIT;
     const char *id = NULL;
+    if (is_holding_back(self))
+        self->progress_us = self->now_us;
     if (check_is_settled(self, &id, &why)) {
         check_end(self);
         self->is_over = true;

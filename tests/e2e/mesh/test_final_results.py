@@ -187,6 +187,20 @@ def test_an_assignment_names_the_provisional_marks_and_marks_them_again(tmp_path
         wait_confirmed(mesh.start(), course, gate)
 
 
+def test_a_retry_counts_the_replicas_that_have_returned(tmp_path: Path) -> None:
+    gate = Gate()
+    upload = zips.of_files(zips.project("held", test_a=gate.module))
+    with Mesh(tmp_path, 2) as mesh:
+        id = mesh[0].submit(upload, headers=KEY)
+        mesh.wait(lambda: mesh[0].evaluation(id)["status"] == "running", "a plan of the first leader", AGREE_S)
+        mesh[1].kill()
+        gate.open(mesh[0])
+        assert mesh[0].wait_done(id)["degraded"]
+        mesh.start().totals()
+        receipts = [node.post_zip(upload, headers=KEY).json() for node in mesh.nodes]
+        assert [(each["id"], each["replicas"]) for each in receipts] == [(id, 2)] * 2
+
+
 def test_a_stored_provisional_mark_is_marked_again_on_request(tmp_path: Path) -> None:
     gate = Gate()
     with mesh_with_tokens(tmp_path, 2) as mesh:
