@@ -101,7 +101,8 @@ static bool can_go_on(const struct sim_node *node, const struct doc *doc)
 {
     const struct hash *secret = &doc->req->secret;
     for (uint32_t p = 0; p < doc->req->project_count && !doc->cancel && !doc->seal; p++) {
-        const struct hash *needed = doc_is_uncloned(doc, p) ? secret : &doc->req->projects[p].bundle;
+        const struct hash *needed =
+            doc_is_uncloned(doc, p) ? secret : &doc->req->projects[p].bundle;
         if (!doc_project_is_complete(doc, p) && doc_hash_is_set(needed) &&
             !disk_has_blob(&node->disk, needed))
             return false;
@@ -250,10 +251,12 @@ static void check_accepted(struct sim *self, struct sim_node *node,
     if (!eval)
         return;
     size_t gone = 0;
+    bool is_provisional = false; /* where the response comes from, which may be another node */
     eval->holder_count = 0;
     for (unsigned i = 0; i < self->node_count; i++) {
         const struct sim_node *holder = &self->nodes[i];
         const struct doc *doc = disk_find(&holder->disk, eval->id);
+        is_provisional |= doc && doc_is_provisional(doc);
         if (doc && doc->req && doc->fence &&
             (has_blobs(self, holder, doc) || has_handed_over(self, holder, doc)))
             eval->holders[eval->holder_count++] = holder->id;
@@ -273,8 +276,7 @@ static void check_accepted(struct sim *self, struct sim_node *node,
         check_violation(self, "I1", "%s acknowledges %" PRIu64 " with %u replicas, %zu have it",
                         node->label, eval->id, effect->replicas, eval->holder_count);
     /* Sent again, it was known: finished, or taken in by a node that was alone. */
-    bool is_degraded =
-        (mine && doc_is_provisional(mine)) || (eval->req.key && newest && newest->rep_count == 1);
+    bool is_degraded = is_provisional || (eval->req.key && newest && newest->rep_count == 1);
     if (effect->replicas < 2 && !eval->request->is_alone && check_knows_others(node) &&
         !is_degraded)
         check_violation(self, "I1", "%s acknowledges %" PRIu64 " with one copy", node->label,

@@ -323,6 +323,7 @@ struct sim {
     bool is_calm;
     uint64_t calm_us;
     uint64_t progress_us;  /* a module ended for the first time */
+    uint64_t held_us; /* when a leader last held a fault of the mesh back */
     uint64_t disturbed_us; /* a node came or went, or the calm began */
     bool is_over;
     unsigned disks_lost, gone;

@@ -3,11 +3,13 @@
 
 #include "node/mesh/minority.h"
 #include "proto/base/mem.h"
+#include "proto/base/u64.h"
 
 #include <string.h>
 
 #define CALM_MAX_US   (180 * SIM_S) /* then what should have come true by itself has not */
 #define CALM_STALL_US (30 * SIM_S)  /* after the last new result */
+#define HOLD_US       (MINORITY_HOLD_MS * SIM_MS)
 #define CALM_WATCH_US (500 * SIM_MS)
 
 static const char *const mode_names[SIM_MODES] = {"crash", "part",     "perm",
@@ -137,9 +139,9 @@ static void begin_calm(struct sim *self)
 }
 
 /* A leader whose majority is lost for good holds a fault of the mesh back for the full time. */
-static bool is_holding_back(const struct sim *self)
+static bool is_holding_back(struct sim *self)
 {
-    if (self->now_us - self->calm_us > CALM_MAX_US + MINORITY_HOLD_MS * SIM_MS)
+    if (self->now_us - self->calm_us > CALM_MAX_US * pythons_slowdown(self) + HOLD_US)
         return false;
     for (unsigned n = 0; n < self->node_count; n++)
         for (size_t i = 0; self->nodes[n].is_up && i < self->eval_count; i++)
@@ -152,7 +154,8 @@ static bool is_holding_back(const struct sim *self)
 /* A mesh with few slots may have more work than fits into the time. */
 static bool is_overdue(struct sim *self)
 {
-    return self->now_us - self->disturbed_us > CALM_MAX_US * pythons_slowdown(self) &&
+    uint64_t begin_us = u64_max(self->disturbed_us, self->held_us);
+    return self->now_us - begin_us > CALM_MAX_US * pythons_slowdown(self) &&
            self->now_us - self->progress_us > CALM_STALL_US;
 }
 
@@ -161,7 +164,7 @@ static void watch(struct sim *self)
     owned_buf why = BUF_INIT;
     const char *id = NULL;
     if (is_holding_back(self))
-        self->progress_us = self->now_us;
+        self->held_us = self->check_idle_us = self->now_us;
     if (check_is_settled(self, &id, &why)) {
         check_end(self);
         self->is_over = true;
