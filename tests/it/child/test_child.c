@@ -114,7 +114,8 @@ static void nothing_is_inherited(void **unused)
 static void its_session_is_as_nice_as_it_is(void **unused)
 {
     (void)unused;
-    if (access("/proc/self/autogroup", W_OK) != 0)
+    /* Without root, the kernel allows only one such change in 100 ms on the whole machine. */
+    if (geteuid() != 0 || access("/proc/self/autogroup", W_OK) != 0)
         skip();
     owned_outcome it;
     run("nice; sed 's/.* nice/nice/' /proc/self/autogroup",
