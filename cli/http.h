@@ -79,8 +79,8 @@ void http_on_tick(struct http_client *self, http_tick_fn *tick, void *arg);
 int http_send(struct http_client *self, const struct http_request *request, struct http_answer *out,
               struct err *err) ERR_CHECKED;
 
-/* Prepares a submission: finds a node that responds, and gives the request a random key if the mesh
- * can take it twice without harm. Errors: those of http_send(). */
+/* Prepares a submission: finds a node that responds, and gives the request a random key if /ping
+ * says that the mesh can safely receive a request twice. Errors: those of http_send(). */
 int http_give_key(struct http_client *self, struct http_request *request,
                   struct err *err) ERR_CHECKED;
 

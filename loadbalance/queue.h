@@ -121,7 +121,7 @@ enum queue_event_kind {
     QUEUE_NEEDS,        /* eval, p, needs */
     QUEUE_MODULE_OVER,  /* eval, p, m, took_ms, is_typical: has a durable record */
     QUEUE_PROJECT_OVER, /* eval, p: nothing of it runs, unless it is added again */
-    QUEUE_RETRY,        /* eval: what was given up has got no record; it starts afresh */
+    QUEUE_RETRY,        /* eval: tasks that were given up without a record start again */
     QUEUE_DROP,         /* eval, is_kept: sealed, cancelled, or no longer ours */
     QUEUE_MESSAGE,      /* peer, msg: a CLAIM, REFUSE or BEAT */
     QUEUE_BEGUN,        /* peer, work: a module's tests have begun to run */

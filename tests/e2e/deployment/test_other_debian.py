@@ -1,4 +1,4 @@
-"""What a newcomer does first, as an ordinary user of a fresh Debian 12 and of a fresh Debian 13."""
+"""Runs ./boot.sh and the README's examples as an ordinary user, in a fresh Debian 12 and a fresh Debian 13."""
 
 import os
 import re
