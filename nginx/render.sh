@@ -35,6 +35,7 @@ print_proxy() {
     text=${text//@ACCESS_LOG@/"$access_log"}
     text=${text//@UPLOAD_MAX@/"$upload_max"}
     text=${text//@NODES@/"$#"}
+    text=${text//@UNCOUNTED@/"$(printf '    server %s max_fails=0;\n' "$@")"}
     text=${text//@BACKUPS@/"$(printf '    server %s backup max_fails=0;\n' "$@")"}
     printf '%s\n' "${text//@SERVERS@/"$(printf '    server %s max_fails=2 fail_timeout=5s;\n' "$@")"}"
 }

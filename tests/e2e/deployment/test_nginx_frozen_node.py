@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import json
+import socket
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -48,17 +49,21 @@ def test_requests_pass_a_frozen_node(tmp_path: Path) -> None:
             mesh.wait(lambda: course.read()["name"] == "the last edit", "the last edit", 60)
 
 
-def test_a_hand_in_waits_if_no_node_is_quick(tmp_path: Path) -> None:
-    with ThreadPoolExecutor(1) as pool, mesh_with_tokens(tmp_path, 1, "--slots", "1") as mesh, \
-            Front(tmp_path / "front", [mesh[0].home], "1M") as front:
-        course = Course.create(mesh.start()[0], STAFF, TESTS, "Ana")
+def test_hand_ins_wait_if_no_node_is_quick_and_still_pass_a_frozen_one(tmp_path: Path) -> None:
+    names = ["Ana", "Ben", "Cem", "Dan"]
+    with ThreadPoolExecutor(len(names)) as pool, mesh_with_tokens(tmp_path, 1, "--slots", "1") as mesh, \
+            socket.create_server(("127.0.0.1", 0)) as frozen, \
+            Front(tmp_path / "front", [mesh[0].home, f"127.0.0.1:{frozen.getsockname()[1]}"], "1M") as front:
+        course = Course.create(mesh.start()[0], STAFF, TESTS, "\n".join(names))
         course.node = front
         mesh[0].pause()
         large = {**CODE, "data.txt": "x" * 500_000}  # nginx keeps it in a file
-        sent = pool.submit(course.hand_in, "Ana", large, Idempotency_Key="k")
-        mesh.wait(lambda: "timed out" in front.tail(), "the first timeout", 120)
+        sent = [pool.submit(course.hand_in, name, large, Idempotency_Key="k") for name in names]
+        mesh.wait(lambda: Path(front.log).read_text().count("timed out") >= 2 * len(names), "the first round", 120)
         mesh[0].resume()
-        assert sent.result()["number"] == 1
-        assert course.wait_marked() == {"Ana": 20} and len(course.get("/attempts", "Ana")["history"]) == 1
+        assert [receipt.result()["number"] for receipt in sent] == [1] * len(names)
+        frozen.close()
+        assert course.wait_marked() == dict.fromkeys(names, 20)
+        assert all(len(course.get("/attempts", name)["history"]) == 1 for name in names)
         mesh[0].kill()
         assert course.send("Ana", CODE, Idempotency_Key="next").json()["code"] == "no-node-answers"
