@@ -132,15 +132,11 @@ void changes_appended(struct mesh *self, const struct mesh_event *event)
     if (!append)
         return;
     step_hold(self, append, append_fini);
-    /* The token of the repositories may have been kept only for this append. */
-    if (append->purpose == PENDING_OWN)
-        step_recheck(self, append->delta.id, WORK_CHORE);
+    step_recheck_secret(self, append->held.eval, &append->held.hash);
     notify_requester(self, append, event);
     if (!event->is_ok || !event->changed)
         return;
     on_changed(self, &append->delta, event->changed);
-    if (event->changed & DOC_CHANGED_PAST)
-        step_recheck_secret(self, append->delta.id, &append->secret);
     if (append->purpose != PENDING_SYNC)
         step_sync(self, (struct sync_event){.kind = SYNC_LEARNED,
                                             .is_ok = true,
@@ -153,6 +149,7 @@ void changes_fetched(struct mesh *self, const struct mesh_event *event)
     owned_mem struct pending_fetch *fetch = pending_take_fetch(self, event->token);
     if (!fetch)
         return;
+    step_recheck_secret(self, fetch->held.eval, &fetch->held.hash);
     if (fetch->brings_files) /* Even a failed fetch may have brought some files. */
         copies_got_files(self, fetch->kept_for);
     if (fetch->incoming)

@@ -61,8 +61,10 @@ static void fetch_secret(struct mesh *self, const struct doc *doc, struct clone 
     uint64_t reps[WIRE_SOURCES_MAX];
     size_t count = replicas_list(self, doc, reps);
     struct pending_blobs wanted = {.blobs = &doc->req->secret, .count = 1, .has_secret = true};
-    await(clone, pending_fetch(self, &wanted, reps + 1, count - 1),
-          true); /* reps[0] is this node */
+    /* reps[0] is this node. */
+    struct pending_fetch *fetch = pending_fetch(self, &wanted, reps + 1, count - 1);
+    fetch->held = (struct pending_secret){.eval = doc->id, .hash = doc->req->secret};
+    await(clone, fetch, true);
 }
 
 static void begin(struct mesh *self, const struct led *led, struct clone *clone)

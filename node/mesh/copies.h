@@ -40,8 +40,8 @@ void copies_changed(struct mesh *self, uint64_t eval, unsigned changed);
  * sender may die, or may not reach the other keepers. */
 void copies_got_files(struct mesh *self, uint64_t eval);
 
-/* Call for each submission. A repeated one may bring sources of a final evaluation that the keepers
- * have never had. */
+/* Call for each submission, and again with the id under which it is accepted. A repeated one may
+ * bring sources of a final evaluation that the keepers have never had. */
 void copies_submitted(struct mesh *self, uint64_t eval);
 
 /* Handle a keeper's response, and a peer's report of evaluations with too few copies. */

@@ -70,7 +70,10 @@ static void fetch_for_own(struct mesh *self, const struct own_effect *effect)
     }
     struct pending_blobs wanted = {
         .blobs = effect->blobs, .count = effect->blob_count, .has_secret = effect->secret};
-    pending_fetch(self, &wanted, sources, count)->caller_token = effect->token;
+    struct pending_fetch *fetch = pending_fetch(self, &wanted, sources, count);
+    fetch->caller_token = effect->token;
+    if (effect->req)
+        fetch->held = (struct pending_secret){.eval = effect->id, .hash = effect->req->secret};
 }
 
 static void apply_own_effect(struct mesh *self, const struct own_effect *effect)

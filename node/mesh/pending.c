@@ -16,8 +16,9 @@ struct pending_append *pending_append(struct mesh *self, enum pending_purpose pu
     append->purpose = purpose;
     delta_copy(delta, &append->delta);
     const struct doc *doc = delta->past ? mesh_doc(self, delta->id) : NULL;
-    if (doc && doc->req)
-        append->secret = doc->req->secret;
+    const struct doc_req *req = doc && doc->req ? doc->req : delta->req;
+    if (req)
+        append->held = (struct pending_secret){.eval = delta->id, .hash = req->secret};
     *self->appends_end = append;
     self->appends_end = &append->next;
     struct mesh_effect *effect = step_effect(self, MESH_APPEND);
@@ -84,6 +85,17 @@ struct pending_fetch *pending_take_fetch(struct mesh *self, uint64_t token)
     if (fetch)
         *at = fetch->next;
     return fetch;
+}
+
+bool pending_holds_secret(const struct mesh *self, const struct hash *secret)
+{
+    for (const struct pending_append *at = self->appends; at; at = at->next)
+        if (mesh_is_same_hash(&at->held.hash, secret))
+            return true;
+    for (const struct pending_fetch *at = self->fetches; at; at = at->next)
+        if (mesh_is_same_hash(&at->held.hash, secret))
+            return true;
+    return false;
 }
 
 void pending_stop(struct mesh *self, const struct work *work)

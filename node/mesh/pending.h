@@ -22,14 +22,20 @@ enum pending_purpose {
     PENDING_NOBODY, /* No part waits for the outcome. */
 };
 
+/* An access token that is kept while an operation is under way, and checked again when it ends. The
+ * document may not name the token yet, or not any more. */
+struct pending_secret {
+    uint64_t eval;
+    struct hash hash; /* unset if there is none */
+};
+
 struct pending_append {
     uint64_t token;
     enum pending_purpose purpose;
     uint64_t caller_token; /* OWN, SYNC: the machine's token. NOTE, EDIT: the host's token. */
     struct delta delta;    /* owned */
-    /* If the append deletes an evaluation: the hash of its repositories' access token, which the
-     * document will no longer name. */
-    struct hash secret;
+    /* The token of the request that the append adds or deletes. */
+    struct pending_secret held;
     uint64_t peer;             /* RESULT: the sender. */
     struct work_ending ending; /* The attempt that produced the delta. */
     struct pending_append *next;
@@ -50,6 +56,7 @@ struct pending_fetch {
     bool is_submission;                /* It fetches the sources of a forwarded submission. */
     bool is_clone;                     /* It fetches a repository's files or access token. */
     struct results_incoming *incoming; /* Owned. The result whose details are fetched. */
+    struct pending_secret held;        /* The token of the request whose blobs are fetched. */
     struct pending_fetch *next;
 };
 
@@ -72,6 +79,9 @@ struct pending_fetch *pending_fetch(struct mesh *self, const struct pending_blob
 /* Remove the record with this token and return it (owned), or return NULL. */
 struct pending_append *pending_take_append(struct mesh *self, uint64_t token);
 struct pending_fetch *pending_take_fetch(struct mesh *self, uint64_t token);
+
+/* Says whether an append or a fetch that is under way holds this token. */
+bool pending_holds_secret(const struct mesh *self, const struct hash *secret);
 
 /* Stops a local attempt. If it still waits for its files, its fetch is marked as unwanted and it
  * never starts. In both cases its end is reported as usual. */

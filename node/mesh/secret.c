@@ -1,6 +1,7 @@
 #include "node/mesh/secret.h"
 
 #include "node/mesh/led.h"
+#include "node/mesh/pending.h"
 #include "node/mesh/replicas.h"
 #include "node/mesh/step.h"
 #include "node/mesh/submission.h"
@@ -20,7 +21,7 @@ static bool is_needed_for(const struct mesh *self, uint64_t eval, const struct h
 /* A request that was forwarded to two homes has given its secret to two evaluations. */
 bool mesh_needs_secret(const struct mesh *self, uint64_t eval, const struct hash *secret)
 {
-    if (submission_needs(self, secret) || own_is_taking(self->own, eval))
+    if (submission_needs(self, secret) || pending_holds_secret(self, secret))
         return true;
     owned_mem uint64_t *family = NULL;
     size_t count = docs_find_family(self->config.docs, eval, &family);

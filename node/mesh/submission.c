@@ -4,6 +4,7 @@
 #include "node/mesh/submission.h"
 
 #include "node/doc/doc_copy.h"
+#include "node/mesh/copies.h"
 #include "node/mesh/step.h"
 #include "proto/base/mem.h"
 
@@ -90,6 +91,7 @@ void submission_respond(struct mesh *self, struct submission *submission,
                         struct wire_submitted response)
 {
     response.eid = submission->eval;
+    copies_submitted(self, response.accepted);
     for (size_t i = 0; i < submission->wait_count; i++)
         respond_to_waiter(self, &submission->waits[i], &response);
     remove_submission(self, submission);

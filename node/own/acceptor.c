@@ -182,6 +182,7 @@ static bool fetch_bundles(struct own *self, const struct append *put, struct del
     effect->blob_count = count;
     effect->secret = count > bundles ? &missing[bundles] : NULL;
     effect->at = fetch->delta.fence;
+    effect->req = req;
     return true;
 }
 

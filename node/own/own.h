@@ -226,6 +226,7 @@ struct own_effect {
     size_t blob_count;
     const struct hash *secret;  /* OWN_FETCH; or NULL */
     const struct doc_fence *at; /* OWN_FETCH; or NULL */
+    const struct doc_req *req;  /* OWN_FETCH: the request whose PUT waits; or NULL */
     struct wire_msg msg;        /* borrows from the list; not for wire_msg_fini() */
 };
 
@@ -251,10 +252,6 @@ uint64_t own_deadline(const struct own *self);
 
 /* Says whether this node leads the evaluation now, and under which fence (if not NULL). */
 bool own_is_active(const struct own *self, uint64_t id, struct ballot *fence);
-
-/* Says whether a PUT of an evaluation with the id_family() of `id` is on its way to the disk here,
- * or waits for its blobs. */
-bool own_is_taking(const struct own *self, uint64_t id);
 
 /* Says whether a living peer or worker has not answered for 2 s since it was doubted. A peer is
  * then the last choice as a replica, until it answers. */

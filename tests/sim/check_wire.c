@@ -233,6 +233,18 @@ static bool has_released_copy(const struct sim_eval *eval, const struct doc *doc
     return doc && (doc->past || (doc->cancel && eval->cancel_wanted));
 }
 
+/* A retry may be answered after the secret has been used and forgotten. A new fence then makes the
+ * document ask for it again, until the new leader has adopted the clones. */
+static bool has_cloned_all(const struct sim_node *node, const struct doc *doc)
+{
+    for (uint32_t p = 0; p < doc->req->project_count; p++) {
+        const struct doc_source *source = doc_source(doc, p);
+        if (!source || (doc_hash_is_set(&source->bundle) && !disk_has_blob(&node->disk, &source->bundle)))
+            return false;
+    }
+    return !doc->req->statuses && doc->req->env.count == 0;
+}
+
 /* The last peer may leave during a submission, and a new one may join while the shortened list of
  * replicas is being written. */
 static void note_alone(struct sim *self, const struct sim_node *node, const struct delta *delta)
@@ -258,7 +270,8 @@ static void check_accepted(struct sim *self, struct sim_node *node,
         const struct doc *doc = disk_find(&holder->disk, eval->id);
         is_provisional |= doc && doc_is_provisional(doc);
         if (doc && doc->req && doc->fence &&
-            (has_blobs(self, holder, doc) || has_handed_over(self, holder, doc)))
+            (has_blobs(self, holder, doc) || has_handed_over(self, holder, doc) ||
+             has_cloned_all(holder, doc)))
             eval->holders[eval->holder_count++] = holder->id;
         else
             gone += has_lost_copy(self, holder, eval->id) || has_released_copy(eval, doc);
