@@ -1,6 +1,6 @@
 """The names of the folders that are skipped when code in a sandbox searches a project.
 
-describe.py imports this module, and the harness gets it under the name `skip`. The corresponding lists of the C code
+describe.py and the harness import this module. The corresponding lists of the C code
 are in proto/base/folders.c.
 """
 

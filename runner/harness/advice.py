@@ -11,6 +11,8 @@ import sys
 from importlib.machinery import PathFinder
 from typing import Any, Iterable
 
+from . import records
+
 CATEGORY = "testmesh.advice"  # as in runner/job/record.h
 INSTALLS = "%s installs it"  # node/score/as_of.c looks for these words
 NO_GIT = "git failed in a test: the tests get the project's files, but no .git folder"
@@ -25,12 +27,12 @@ IMPORTED = r"""(?m)(?:^[ \t]*(?:try: *)?(?:import|from) +|(?:importorskip|find_s
 
 class Adviser:
     """Advises for one job. `settings` has the `options` that install each module, and says whether the project was
-    given by URL. `stream` leads to the node, and `records` is the module records.py."""
+    given by URL. `stream` leads to the node."""
 
-    def __init__(self, settings: dict[str, Any], stream: Any, records: Any) -> None:
+    def __init__(self, settings: dict[str, Any], stream: Any) -> None:
         self.options: dict[str, str] = settings["options"]
         self.is_url: bool = settings["is_url"]
-        self.stream, self.records = stream, records
+        self.stream = stream
         self.skips: set[tuple[str, str]] = set()  # the files and reasons that have been read
 
     def remedy(self, module: str) -> str:
@@ -73,7 +75,7 @@ class Adviser:
         return bool(missing)
 
     def _send_note(self, text: str) -> None:
-        self.stream.send(self.records.WARNED, "", CATEGORY, self.records.cut(text, self.records.MESSAGE_MAX), "", 0)
+        self.stream.send(records.WARNED, "", CATEGORY, records.cut(text, records.MESSAGE_MAX), "", 0)
 
 
 def is_missing(name: str) -> bool:

@@ -9,8 +9,7 @@ import os
 import subprocess
 import typing
 
-if typing.TYPE_CHECKING:  # server.py supplies it at run time
-    import services
+from . import services
 
 FOLDER = ".built"
 MESSAGES_MAX = 65536

@@ -12,10 +12,8 @@ import importlib.metadata
 import inspect
 import os
 from types import SimpleNamespace
-from typing import TYPE_CHECKING
 
-if TYPE_CHECKING:  # server.py supplies it at run time
-    import describe_skip as skip
+import describe_skip as skip
 
 # pytest's defaults of python_files and norecursedirs.
 PATTERNS = ("test_*.py", "*_test.py", *skip.NOT_COLLECTED)

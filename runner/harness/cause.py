@@ -15,12 +15,11 @@ import traceback
 from os import getpid
 from resource import RLIM_INFINITY, RLIMIT_DATA, RLIMIT_FSIZE, RLIMIT_NOFILE, getrlimit
 from types import TracebackType
-from typing import TYPE_CHECKING, Any, Dict, Iterable, Iterator, List, Optional, Tuple
+from typing import Any, Dict, Iterable, Iterator, List, Optional, Tuple
 
-if TYPE_CHECKING:  # server.py supplies these at run time
-    import describe_skip as skip
-    import interpreter
-    import services
+import describe_skip as skip
+
+from . import advice, interpreter, services
 
 CODE_SHOWN = 80
 PAYLOAD_PID = 2  # the pid of the tests' process if it is in a sandbox (runner/jail/confine.h)
@@ -74,8 +73,8 @@ LISTED = (
 
 Frame = Tuple[str, int, str]  # path relative to the project, line number, source text
 
-# An Adviser of advice.py, which knows the options that install optional packages. payload.py may set it.
-adviser: Any = None
+# Knows the options that install optional packages. payload.py sets it for jobs that get such advice.
+adviser: Optional[advice.Adviser] = None
 
 
 def is_url() -> bool:
@@ -85,8 +84,9 @@ def is_url() -> bool:
 
 def hint_for_option(error: BaseException) -> str:
     """Names the option that installs a missing module; "" if there is none."""
-    name = error.name if adviser and isinstance(error, ModuleNotFoundError) else None
-    return "; " + adviser.remedy(name) if isinstance(name, str) and "." not in name and adviser.remedy(name) else ""
+    name = error.name if isinstance(error, ModuleNotFoundError) else None
+    remedy = adviser.remedy(name) if adviser and isinstance(name, str) and "." not in name else ""
+    return "; " + remedy if remedy else ""
 
 
 class Causes:

@@ -19,11 +19,11 @@ import shutil
 import stat
 import subprocess
 import traceback
-from typing import TYPE_CHECKING, Any, Callable, Iterator
+from typing import Any, Callable, Iterator
 
-if TYPE_CHECKING:  # server.py supplies these at run time
-    import describe_skip as skip
-    import payload
+import describe_skip as skip
+
+from . import payload
 
 TASK = ".testmesh-task"
 RESERVED_FOLDER = ".testmesh"

@@ -20,7 +20,7 @@ import warnings
 from _blake2 import blake2b
 from importlib.util import MAGIC_NUMBER, source_hash
 
-skip = globals()["skip"]  # server.py hands it over
+import describe_skip as skip
 
 SOURCE_MAX = 8 << 20
 FILES_MAX = 20000

@@ -9,18 +9,12 @@ the same order. `known` then lists the tests that earlier processes have announc
 from __future__ import annotations
 
 import os
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import pytest
 
-if TYPE_CHECKING:  # server.py supplies these at run time
-    import given
-    import late
-    import plugin
-    import records
-    import together
-
-r = records
+from . import given, late, plugin, together
+from . import records as r
 
 
 class Recorder(given.Together):

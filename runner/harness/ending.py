@@ -18,6 +18,8 @@ from typing import Any, Iterator, NoReturn
 
 import pytest
 
+from . import records
+
 FILES_MAX = 16 << 20  # bytes of the zip: BLOB_MAX in runner/job/verdict.c
 SECRET_MIN = 8
 ALLURE = ".testmesh-allure"  # a request that fetches this folder gets the results of allure-pytest in it
@@ -67,8 +69,8 @@ def list_secret_forms(secret: str) -> list[str]:
 class Ending:
     """A plugin. The recorder sets `is_part` if tests of the suite run in another process, and may set `journal`."""
 
-    def __init__(self, stream: Any, root: str, job: dict[str, Any], records: Any) -> None:
-        self.stream, self.root, self.records = stream, root, records
+    def __init__(self, stream: Any, root: str, job: dict[str, Any]) -> None:
+        self.stream, self.root = stream, root
         self.is_part = job["is_part"]
         self.coverage_form = job["asked"]["coverage"]
         self.patterns = job["asked"]["fetch"]
@@ -143,7 +145,7 @@ class Ending:
         total, threshold = self.coverage.cov_total, self.coverage.options.cov_fail_under
         if self.is_part or total is None:
             return
-        self.stream.send(self.records.COVERED, round(total * 100))
+        self.stream.send(records.COVERED, round(total * 100))
         if self.coverage_form:
             files["coverage.txt"] = self.coverage.cov_report.getvalue().encode()
         from coverage.results import should_fail_under  # type: ignore[import-not-found]

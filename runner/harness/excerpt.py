@@ -47,7 +47,7 @@ class Statements:
 
 
 def parse_less() -> None:
-    """Installs the replacement. server.py calls it once, and every forked job inherits it."""
+    """Installs the replacement. warm.py calls it once, and every forked job inherits it."""
     code = sys.modules.get("_pytest._code.code")
     find = getattr(code, "getstatementrange_ast", None)
     if code and find:

@@ -9,21 +9,18 @@ path. In a complete run (state["run"]), several such modules share one process.
 from __future__ import annotations
 
 import ast
+import builtins
 import copy
 import importlib.machinery
 import importlib.util
 import os
 import sys
-from typing import TYPE_CHECKING, Any, Callable, Sequence
+from typing import Any, Callable, Sequence
 
-if TYPE_CHECKING:  # server.py supplies these at run time
-    import grades
-    import records
-    import source
+from . import grades, source
+from . import records as r
+from .archives import FORMATS as PACKAGE
 
-r = records
-
-PACKAGE = "testmesh_formats"
 # With these variables, a project could make pytest load its code.
 PYTEST_VARIABLES = ("PYTEST_ADDOPTS", "PYTEST_PLUGINS")
 
@@ -34,6 +31,7 @@ def load(name: str) -> Any:
         spec: Any = importlib.machinery.PathFinder.find_spec(
             PACKAGE, [os.path.join(os.path.dirname(__file__), "describe.zip")])
         sys.modules[PACKAGE] = importlib.util.module_from_spec(spec)
+        vars(sys.modules[PACKAGE])["__builtins__"] = builtins  # not the harness's own
         exec(spec.loader.get_code(PACKAGE), vars(sys.modules[PACKAGE]))
     return importlib.import_module(PACKAGE + "." + name)
 

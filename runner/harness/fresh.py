@@ -12,39 +12,41 @@ import os
 import sys
 from typing import AbstractSet, Any, Dict, List, Tuple
 
+from . import loader, warm
+
 STDLIB = os.path.dirname(os.__file__) + os.sep
 # Variables that Python, or a library that the server has loaded, reads only once.
 READ_AT_START = ("PYTHON", "LANG", "LC_", "TZ", "LD_", "OPENSSL_")
 
 
-def begin_anew(job: Dict[str, Any], fds: Tuple[int, ...], root: str, folders: List[str], parts: Dict[str, Any]) -> None:
-    """Replaces the process with `server.py --anew` if that is needed, and otherwise returns.
-
-    `folders` are on sys.path from the start. `parts` has the server's harness modules and its lists of imports."""
+def begin_anew(job: Dict[str, Any], fds: Tuple[int, ...], root: str, folders: List[str]) -> None:
+    """Replaces the process with `loader.py --anew` if that is needed, and otherwise returns. `folders` are on sys.path
+    from the start."""
     # locales.py has put the adopted variables into effect without a restart.
     pending = set(job["variables"]).difference(job.get("adopted", ()))
-    if "plugin" not in parts or not (any(name.startswith(READ_AT_START) for name in pending) or
-                                     has_shadowing_module(root, folders, parts)):
+    if not warm.has_plugins or not (any(name.startswith(READ_AT_START) for name in pending) or
+                                    has_shadowing_module(root, folders)):
         return
-    if "preloaded" in parts:
-        parts["preload"].move(fds[0])
-    data = marshal.dumps((job, fds, root, parts["codes"]))
+    if warm.preloaded:
+        from . import preload
+
+        preload.move(fds[0])
+    data = marshal.dumps((job, fds, root, loader.compiled))
     file = os.memfd_create("job", 0)
     os.write(file, data)
     for fd in fds:
         os.set_inheritable(fd, True)
-    server = os.path.join(os.path.dirname(__file__), "server.py")
-    variables = {"PYTHONHASHSEED": parts["hash_seed"], **os.environ}  # the job removes the server's seed again
-    os.execve(sys.executable, [sys.executable, server, str(file), "--anew"], variables)
+    variables = {"PYTHONHASHSEED": warm.HASH_SEED, **os.environ}  # the job removes the server's seed again
+    os.execve(sys.executable, [sys.executable, loader.__file__, str(file), "--anew"], variables)
 
 
-def has_shadowing_module(root: str, first: List[str], parts: Dict[str, Any]) -> bool:
+def has_shadowing_module(root: str, first: List[str]) -> bool:
     """Whether the project has a module whose name the server has imported, or tried to import. `first` are the folders
     on sys.path. Any other folder may be added later, except a package, whose modules have dotted names."""
     folders = [root, *(folder for folder in first if "." in folder[len(root):])]  # the walk skips names with a dot
     while folders:
         folder = folders.pop()
-        exempt, missed = (parts["started"], parts["missed"]) if folder in first else (parts["of_pytest"], ())
+        exempt, missed = (loader.STARTED, warm.missed) if folder in first else (warm.of_pytest, ())
         for entry in entries_of(folder):
             name = entry.name
             if name.endswith(".py"):

@@ -10,27 +10,13 @@ from __future__ import annotations
 
 import os
 import sys
-from typing import TYPE_CHECKING, Any, Generator, Iterable, Iterator, Sequence
+from typing import Any, Generator, Iterable, Iterator, Sequence
 
 import pytest
 
 # Import no module here whose name a file of the project could have.
-if TYPE_CHECKING:  # server.py supplies these at run time
-    import late
-    import missing
-    import own_plugins
-    import payload
-    import plugin
-    import records
-    import seeds
-    import source
-    import standard_names
-    import tampering
-    import titles
-    import together
-
-r = records
-load_whole: Any = None  # loads complete_run.py; server.py sets it
+from . import late, missing, own_plugins, payload, plugin, seeds, source, standard_names, tampering, titles, together
+from . import records as r
 
 # pytest's options that select tests, end a run early or do not run the tests. The project cannot set them.
 SELECTING_OPTIONS = """keyword markexpr deselect ignore ignore_glob maxfail collectonly lf failedfirst newfirst
@@ -45,7 +31,11 @@ MARKER_MAX_MS = 2**32 - 1  # the longest timeout that a record can hold (runner/
 
 def run(job: dict[str, Any], root: str, stream: Any) -> int:
     """Runs pytest on the job's modules in the project's folder `root`, and returns its exit status."""
-    kind = Alone if not job["together"] else load_whole().Recorder if job["together"]["known"] else Together
+    kind: type[Guard] = Together if job["together"] else Alone
+    if job["together"] and job["together"]["known"]:
+        from . import complete_run
+
+        kind = complete_run.Recorder
     recorder = kind(stream, root, job)
     if payload.is_isolated(job):
         recorder.arguments[:0] = recorder.formats.isolate()
@@ -168,7 +158,11 @@ class Guard(plugin.Recorder):
         super().__init__(stream, root, job)
         self.modules = list(job["sources"])
         self.sources = {os.path.join(root, path): each for path, each in job["sources"].items()}
-        self.formats: Any = job["bridge"].Bridge(self, root, job["formats"]) if "formats" in job else None
+        self.formats: Any = None
+        if "formats" in job:
+            from . import formats
+
+            self.formats = formats.Bridge(self, root, job["formats"])
         # A format collects these modules itself, and such a path may be that of a student's file.
         own = job["formats"]["own"] if self.formats else ()
         self.owner = tampering.Owner(root, [path for path in self.modules if path not in own], job["given"]["files"])
@@ -340,7 +334,7 @@ class Alone(Guard):
     def _use_patterns(self, functions: Sequence[str], classes: Sequence[str]) -> None:
         super()._use_patterns(functions, classes)
         if not self.known:
-            self.source.tell(self.stream, r)
+            self.source.tell(self.stream)
 
     def _find_gone(self, kept: list[pytest.Item]) -> list[pytest.Item]:
         return tampering.list_removed(self.seen, kept)
@@ -369,7 +363,7 @@ class Together(Guard, together.Recorder):
     def _enter_stage(self, position: int, stage: int) -> None:
         super()._enter_stage(position, stage)
         if position in self.unsent_sources:
-            self.unsent_sources.pop(position).tell(self.stream, r)
+            self.unsent_sources.pop(position).tell(self.stream)
 
     @pytest.hookimpl(trylast=True)
     def pytest_collection_finish(self, session: pytest.Session) -> None:

@@ -14,15 +14,13 @@ import json
 import os
 from _thread import get_ident
 from os import getpid  # bound now: a suite may replace the name in `os`
-from typing import TYPE_CHECKING, Any, Generator, Iterator
+from typing import Any, Generator, Iterator
 
 import pytest
 
-if TYPE_CHECKING:  # server.py supplies these at run time
-    import observer
-    import plugin
-    import records
-    from testmesh.plugin.mirror import excuse
+from testmesh.plugin.mirror import excuse
+
+from . import observer, plugin, records
 
 Wrapper = Generator[None, Any, None]
 

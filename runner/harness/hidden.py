@@ -7,10 +7,9 @@ from __future__ import annotations
 
 import ast
 import os
-from typing import TYPE_CHECKING, Sequence
+from typing import Sequence
 
-if TYPE_CHECKING:  # server.py supplies it at run time
-    import source
+from . import source
 
 
 def remove(root: str, hidden: Sequence[str], given: Sequence[str]) -> None:

@@ -4,13 +4,12 @@ For an old commit or a project with a syntax error, the node decides from the co
 (node/prepare/stage_imports.c).
 """
 import json
-from typing import TYPE_CHECKING, Any, Dict, Generator, List
+from typing import Any, Dict, Generator, List
 
 import pytest
 
-if TYPE_CHECKING:  # server.py supplies these at run time
-    import plugin
-    import records as r
+from . import plugin
+from . import records as r
 
 
 class Importer(plugin.Discoverer):

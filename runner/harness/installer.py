@@ -20,10 +20,9 @@ import stat
 import subprocess
 import sys
 import zipfile
-from typing import TYPE_CHECKING, Any, Dict, Sequence, Set
+from typing import Any, Dict, Sequence, Set
 
-if TYPE_CHECKING:
-    import ask_backend_hooks as backends
+import ask_backend_hooks as backends
 
 PLACE = ".testmesh"
 BYTES_MAX = 128 << 20

@@ -17,15 +17,13 @@ import json
 import os
 import re
 import time
-from typing import TYPE_CHECKING, Any, Container, Iterator
+from typing import Any, Container, Iterator
 
 import pytest
 
-if TYPE_CHECKING:  # server.py supplies these at run time
-    import plugin
-    from testmesh.plugin.mirror import identity
+from testmesh.plugin.mirror import identity
 
-    hash_seed = ""  # PYTHONHASHSEED at the start of this interpreter
+from . import plugin, warm
 
 WRITTEN_MAX = 10000
 TOOL_FILES = re.compile(r"__pycache__|node_modules|\.(testmesh.*|coverage(\..*)?|hypothesis|\w+_cache)")
@@ -122,7 +120,7 @@ class Journal:
         identities = self.census.identify(self.items, self.root, self.secrets)
         return {"failed": list(dict.fromkeys(failed)), "modules": list(dict.fromkeys(self.modules)),
                 "tests": [[self._module_of(item), *test] for item, test in zip(self.items, identities)],
-                "seeds": self.seeds, "hash_seed": None if hash_seed in self.secrets else hash_seed}
+                "seeds": self.seeds, "hash_seed": None if warm.HASH_SEED in self.secrets else warm.HASH_SEED}
 
     def _module_of(self, node: Any) -> str:
         return str(plugin.path_of(node)[len(self.root) + 1:])

@@ -6,11 +6,9 @@ counts: afterwards, that code may have caused it.
 import os
 import re
 import sys
-from typing import TYPE_CHECKING, Any, Dict, Set
+from typing import Any, Dict, Set
 
-if TYPE_CHECKING:  # server.py supplies these at run time
-    import cause
-    import records
+from . import cause, records
 
 HARNESS = os.path.dirname(__file__)
 # A changed interface raises these. The project's files and the limits cause others, such as OSError or SyntaxError.
@@ -43,7 +41,7 @@ def end_if_ours(stream: Any, error: BaseException) -> None:
 
 def is_harness_error(error: BaseException) -> bool:
     if type(error).__name__ == "PluginValidationError":  # A hook has another name or other parameters.
-        return type(vars(error)["plugin"]).__module__.startswith("testmesh_")
+        return type(vars(error)["plugin"]).__module__.startswith(("testmesh_harness.", "testmesh_formats"))
     call = re.match(r"(?:\S+\.)?(\w*[a-z])\(\) (takes|got|missing) ", str(error))
     # If a function of the harness is called with wrong arguments, the traceback ends in its caller.
     if isinstance(error, TypeError) and call and harness_defines(call[1]):

@@ -6,11 +6,9 @@ from __future__ import annotations
 
 import os
 import re
-from typing import TYPE_CHECKING, Any, Iterator
+from typing import Any, Iterator
 
-if TYPE_CHECKING:  # server.py supplies these at run time
-    import cause
-    import records
+from . import cause, records
 
 # Matches a path in the folder of a Gradescope autograder, through the link in a sandbox or through its target.
 AUTOGRADER = r"(?:/|/work/\.)autograder/source/(.*)"

@@ -15,10 +15,9 @@ from _thread import get_ident
 from os import access, fsdecode, getcwd, readlink  # bound now: a suite may replace these names in `os`
 from os.path import dirname, join, normpath
 from types import FrameType
-from typing import TYPE_CHECKING, Any, Callable, Iterator, Sequence
+from typing import Any, Callable, Iterator, Sequence
 
-if TYPE_CHECKING:  # server.py supplies it at run time
-    import withheld
+from . import withheld
 
 __tracebackhide__ = True
 

@@ -15,13 +15,11 @@ import os
 import re
 import sys
 import types
+from _blake2 import blake2b
 from typing import Any, Callable, Collection, Iterator, Sequence
 
 import _pytest.config
 import pytest
-
-if "blake2b" not in globals():  # server.py hands it over, because an import could find or hide a file of the project
-    from _blake2 import blake2b
 
 GIVEN = ".testmesh/given"  # lists the hash of the path of each file of the instructor (runner/intake/reserved.h)
 # pytest's settings files, each with the text that makes it count; as in runner/intake/given.c.

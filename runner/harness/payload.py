@@ -7,6 +7,8 @@ import gc
 import os
 import sys
 
+from . import advice, archives, cause, compiler, fresh, mismatch, records, script, source, syntax, warm
+
 SITE = "/work/.site"  # the testmesh.pth of every environment reads this folder (runner/env/build_command.c)
 TOP = "{testmesh:root}"  # as in runner/describe/describe_tox_run.py
 VAULT = ".testmesh-formats"  # as in runner/formats/__init__.py
@@ -14,45 +16,54 @@ VAULT = ".testmesh-formats"  # as in runner/formats/__init__.py
 callers_path = None  # in mirror mode, the ImportPath of this process's job (import_path.py)
 
 
-def run(job, fds, root, parts):
+def run(job, fds, root):
     """Runs one job and ends the process. `fds`: (record socket, stdout, stderr)."""
     global callers_path
-    records = parts["records"]
     become_clean(job, fds, root)
-    loaded = frozenset(sys.modules).difference(parts["preloaded"].modules if "preloaded" in parts else ())
+    loaded = frozenset(sys.modules).difference(warm.preloaded.modules if warm.preloaded else ())
     if job["script"]:
-        parts["script"].run(job, root)
+        script.run(job, root)
     stream = records.Stream(fds[0], job.get("sent", 0))
     status = 3
     if job["kind"] in NEED_PYTEST:
-        parts["mismatch"].watch(job, root)
+        mismatch.watch(job, root)
     try:
-        trees = {} if stream.number else begin(job, root, stream, parts)
+        trees = {} if stream.number else begin(job, root, stream)
         if job["kind"] in WITH_VARIABLES and job["asked"]["is_mirror"]:
-            callers_path = parts["import_path"]().ImportPath(root)
+            from . import import_path
+
+            callers_path = import_path.ImportPath(root)
         is_mirror = job["kind"] in NEED_PYTEST and job["asked"]["is_mirror"]
         if is_mirror:
-            parts["locales"]().adopt(job, root)
+            from . import locales
+
+            locales.adopt(job, root)
         if job["kind"] in NEED_PYTEST and not is_isolated(job):
-            parts["fresh"].begin_anew(dict(job, sent=stream.number), fds, root, first_on_path(root), parts)
-        advice = read_run(root).get("advice") if job["kind"] in NEED_PYTEST and not job["given"] else None
-        if advice:
-            parts["cause"].adviser = parts["advice"].Adviser(advice, stream, records)
+            fresh.begin_anew(dict(job, sent=stream.number), fds, root, first_on_path(root))
+        options = read_run(root).get("advice") if job["kind"] in NEED_PYTEST and not job["given"] else None
+        if options:
+            cause.adviser = advice.Adviser(options, stream)
         if job["given"]:
-            read_given(job, root, stream, trees, parts)
-        if "plugin" not in parts and job["kind"] in NEED_PYTEST:
+            read_given(job, root, stream, trees)
+        if not warm.has_plugins and job["kind"] in NEED_PYTEST:
             # The path is as `python -m` has it when it looks for pytest.
-            parts["import_pytest"](lambda: is_isolated(job) or put_on_path(root))
+            warm.import_pytest_anew(lambda: is_isolated(job) or put_on_path(root))
         if is_mirror:
-            parts["libraries"]().watch(job, root)
-        if "preload" in parts and may_preload(job, root):
-            parts["preload"].Chooser(job, root, fds[0], parts.get("preloaded")).watch()
-        elif "preloaded" in parts:
-            parts["preload"].move(fds[0])
-        status = KINDS[job["kind"]](job, root, stream, parts)
+            from . import libraries
+
+            libraries.watch(job, root)
+        if warm.can_preload and may_preload(job, root):
+            from . import preload
+
+            preload.Chooser(job, root, fds[0], warm.preloaded).watch()
+        elif warm.preloaded:
+            from . import preload
+
+            preload.move(fds[0])
+        status = KINDS[job["kind"]](job, root, stream)
     except BaseException as error:
-        parts["mismatch"].end_if_ours(stream, error)
-        message, text = parts["cause"].Causes(root).of(error)
+        mismatch.end_if_ours(stream, error)
+        message, text = cause.Causes(root).of(error)
         stream.send(records.INTERNAL, records.cut(message + "\n\n" + text, records.LONGREPR_MAX))
         os.write(2, text.encode("utf-8", "backslashreplace"))
     for output in (sys.stdout, sys.stderr):
@@ -60,8 +71,10 @@ def run(job, fds, root, parts):
             output.flush()
         except Exception:
             pass
-    if job["kind"] in ("run", "together") and "ending" in parts and stream.pid == os.getpid():
-        parts["ending"].leave(int(status) & 255, job["asked"]["is_strict"], loaded, job.get("is_worker", False))
+    if job["kind"] in ("run", "together") and warm.has_plugins and stream.pid == os.getpid():
+        from . import ending
+
+        ending.leave(int(status) & 255, job["asked"]["is_strict"], loaded, job.get("is_worker", False))
     os._exit(int(status) & 255)
 
 
@@ -79,10 +92,10 @@ def may_preload(job, root):
         "preload", "no" if job["asked"]["is_strict"] else "yes") == "yes"
 
 
-def begin(job, root, stream, parts):
+def begin(job, root, stream):
     """Sends the first records, before a fresh interpreter could run a sitecustomize.py of the project. Returns the
     syntax trees that were read for them, by path."""
-    records, given = parts["records"], job["given"]
+    given = job["given"]
     stream.send(records.BEGIN, records.VERSION)
     if not given:
         if job["kind"] not in ("describe", "setup") and os.path.isdir(os.path.join(root, VAULT)):
@@ -92,28 +105,33 @@ def begin(job, root, stream, parts):
         return {}
     more = read_run(root).get("formats", ())
     if given["has_formats"] or more:
-        parts["formats"]().begin(job, root, modules_of(job), more)
+        from . import formats
+
+        formats.begin(job, root, modules_of(job), more)
     modules = modules_of(job)
     own = job["formats"]["own"] if "formats" in job else ()
     if given["hidden"]:
-        parts["hidden"]().remove(root, given["hidden"], modules + given["files"])
-    checker = parts["syntax"].Checker(root, [path for path in modules + given["files"] if path not in own])
+        from . import hidden
+
+        hidden.remove(root, given["hidden"], modules + given["files"])
+    checker = syntax.Checker(root, [path for path in modules + given["files"] if path not in own])
     job["needs"] = {module: checker.list_needed(module) for module in modules}
     for module in modules:
         stream.send(records.CHECKED, records.cut(checker.find_error(job["needs"][module]), records.BROKEN_MAX))
     return checker.trees
 
 
-def read_given(job, root, stream, trees, parts):
+def read_given(job, root, stream, trees):
     """Before pytest is imported, which may run files of the project already."""
-    given, source = job["given"], parts["source"]
+    given = job["given"]
     job["sources"] = {path: source.Source(trees.get(path) or source.parse(os.path.join(root, path)))
                       for path in modules_of(job)}
     if "formats" in job:
-        job["bridge"] = parts["formats"]()
-        job["bridge"].load_formats(job, root)
+        from . import formats
+
+        formats.load_formats(job, root)
     if not job["together"] and not given["has_settings"] and not job["known"]:
-        job["sources"][job["module"]].tell(stream, parts["records"])
+        job["sources"][job["module"]].tell(stream)
 
 
 def become_clean(job, fds, root):
@@ -357,68 +375,83 @@ def names_paths(job, folder):
         word and os.path.exists(os.path.join(folder, word.partition("::")[0])) for word in job["args"])
 
 
-def run_module(job, root, stream, parts):
+def run_module(job, root, stream):
+    from . import given, plugin
+
     if job["given"]:
-        return parts["given"].run(job, root, stream)
-    recorder = parts["plugin"].Recorder(stream, root, job)
+        return given.run(job, root, stream)
+    recorder = plugin.Recorder(stream, root, job)
     recorder.picks = recorder.picks or bool(read_run(root).get("command"))
     arguments = pose_for(job, root, read_run(root).get("tests", []) if recorder.picks else [job["module"]])
     # The project's own -x and --maxfail stop no counting; those of whoever asked come behind.
-    return parts["plugin"].run(root, ["--maxfail=0"] + arguments, recorder)
+    return plugin.run(root, ["--maxfail=0"] + arguments, recorder)
 
 
-def run_together(job, root, stream, parts):
+def run_together(job, root, stream):
+    from . import given, plugin, together
+
     if job["given"]:
-        return parts["given"].run(job, root, stream)
+        return given.run(job, root, stream)
     arguments = pose_for(job, root, read_run(root).get("tests", []))
     has_others = os.getcwd() != root and not set(find_home(job, root).get("outside", ())).isdisjoint(modules_of(job))
-    return parts["plugin"].run(root, arguments, parts["together"].Recorder(stream, root, job, has_others))
+    return plugin.run(root, arguments, together.Recorder(stream, root, job, has_others))
 
 
-def discover(job, root, stream, parts):
-    kind = parts["imports"]().Importer if job["asked"]["imports"] else parts["plugin"].Discoverer
+def discover(job, root, stream):
+    from . import plugin
+
+    if job["asked"]["imports"]:
+        from .imports import Importer as kind
+    else:
+        kind = plugin.Discoverer
     arguments = pose_for(job, root, read_run(root).get("tests", []))
     discoverer = kind(stream, root, job)
     for path in find_home(job, root).get("outside", ()):
         discoverer._add(os.path.join(root, path))
-    return parts["plugin"].run(root, arguments, discoverer)
+    return plugin.run(root, arguments, discoverer)
 
 
-def compile_tree(job, root, stream, parts):
+def compile_tree(job, root, stream):
     import json
 
-    report = parts["compiler"].compile_tree(root, job["output_fd"], not job["temp"])
+    report = compiler.compile_tree(root, job["output_fd"], not job["temp"])
     stream.send_blob(json.dumps(report).encode())
-    stream.send(parts["records"].END, 0, 0, 0, 0)
+    stream.send(records.END, 0, 0, 0, 0)
     return 0
 
 
-def install(job, root, stream, parts):
+def install(job, root, stream):
     import json
 
-    report = parts["installer"]().install(root, read_run(root), job, stream)
+    from . import installer
+
+    report = installer.install(root, read_run(root), job, stream)
     if "requires" in report:
-        report = parts["describe"]().more_requires(report["requires"])
+        report = archives.load("describe").more_requires(report["requires"])
     stream.send_blob(json.dumps(report).encode())
-    stream.send(parts["records"].END, 0, 0, 0, 0)
+    stream.send(records.END, 0, 0, 0, 0)
     return 0
 
 
-def collect(job, root, stream, parts):
+def collect(job, root, stream):
     import json
+
+    from . import installer
 
     pose_as_pytest(root, [])  # with the settings that the tests have
-    report = parts["installer"]().collect_static(root, job, stream)
+    report = installer.collect_static(root, job, stream)
     stream.send_blob(json.dumps(report).encode())
-    stream.send(parts["records"].END, 0, 0, 0, 0)
+    stream.send(records.END, 0, 0, 0, 0)
     return 0
 
 
-def set_up(job, root, stream, parts):
+def set_up(job, root, stream):
     import json
 
-    stream.send_blob(json.dumps(parts["commands"]().run(root, job, stream.fd)).encode())
-    stream.send(parts["records"].END, 0, 0, 0, 0)
+    from . import commands
+
+    stream.send_blob(json.dumps(commands.run(root, job, stream.fd)).encode())
+    stream.send(records.END, 0, 0, 0, 0)
     return 0
 
 
@@ -427,40 +460,46 @@ def reads_given(job):
     return job["output"] or "--given" in job["args"]
 
 
-def describe(job, root, stream, parts):
+def describe(job, root, stream):
     import json
 
-    describer, formats = parts["describe"](), parts["survey"]() if reads_given(job) else None
+    describer, formats = archives.load("describe"), archives.load(archives.SURVEY) if reads_given(job) else None
     if job["output"]:  # the survey of an instructor's tests (node/submit/survey.h)
         with open(os.open("question.json", os.O_RDONLY, dir_fd=job["output_fd"]), "rb") as file:
             report = describer.survey(root, json.load(file), job["output_fd"], formats)
     else:
         report = describer.describe(root, job["args"], formats)
     stream.send_blob(json.dumps(report).encode())
-    stream.send(parts["records"].END, 0, 0, 0, 0)
+    stream.send(records.END, 0, 0, 0, 0)
     return 0
 
 
-def ask(job, root, stream, parts):
+def ask(job, root, stream):
     import json
 
-    parts["installer"]().set_dumpable(0)  # the tool must not find the record socket in /proc
-    stream.send_blob(json.dumps(parts["ask"]().answer_question(root, *job["args"])).encode())
-    stream.send(parts["records"].END, 0, 0, 0, 0)
+    from . import installer
+
+    installer.set_dumpable(0)  # the tool must not find the record socket in /proc
+    stream.send_blob(json.dumps(archives.load("ask").answer_question(root, *job["args"])).encode())
+    stream.send(records.END, 0, 0, 0, 0)
     return 0
 
 
-def build(job, root, stream, parts):
+def build(job, root, stream):
     import json
 
-    stream.send_blob(json.dumps(parts["build"]().build(job)).encode())
-    stream.send(parts["records"].END, 0, 0, 0, 0)
+    from .build import build
+
+    stream.send_blob(json.dumps(build(job)).encode())
+    stream.send(records.END, 0, 0, 0, 0)
     return 0
 
 
-def run_rounds(job, root, stream, parts):
-    parts["rounds"]().run(job, root, stream, parts)
-    stream.send(parts["records"].END, 0, 0, 0, 0)
+def run_rounds(job, root, stream):
+    from . import rounds
+
+    rounds.run(job, root, stream)
+    stream.send(records.END, 0, 0, 0, 0)
     return 0
 
 

@@ -9,37 +9,24 @@ import importlib.metadata
 import os
 import struct
 import sys
+from _blake2 import blake2b
 
 import pytest
 from _pytest.config import Config
 from _pytest.reports import CollectReport  # pytest's own since version 7
 
+from . import cause as causes
+from . import ending, mismatch, warm
+from . import records as r
+
 MAJOR = int(pytest.__version__.split(".")[0])
 
-r = None  # records.py; server.py loads these files without sys.modules and hands them over
-causes = None  # cause.py
-ending = None  # ending.py
-mismatch = None  # mismatch.py
-load_slices = None  # returns slices.py
-load_selection = None  # returns selection.py
-load_handback = None  # returns handback.py
-load_journal = None  # returns journal.py
-load_worker = None  # returns worker.py
-load_reporter = None  # returns reporter.py
-beginning = None  # prebuilt_config.py's, where the server has made one
-
-_WHENS = {}
+_WHENS = {"setup": r.SETUP, "call": r.CALL, "teardown": r.TEARDOWN}
 _NO_GRADES = {}
 
 
 OUTSIDE = ".testmesh-outside"  # path dependencies that `pytest --mesh` sends along; they have no tests to run
 MIRROR = ".testmesh-mirror"  # describes the caller's run, and has no tests either
-
-
-def setup(records, cause, ending_, load_slices_, load_selection_):
-    global r, causes, ending, load_slices, load_selection
-    r, causes, ending, load_slices, load_selection = records, cause, ending_, load_slices_, load_selection_
-    _WHENS.update(setup=r.SETUP, call=r.CALL, teardown=r.TEARDOWN)
 
 
 def run(root, arguments, recorder):
@@ -48,8 +35,8 @@ def run(root, arguments, recorder):
     watcher = Watcher(recorder.stream, root, recorder.causes, recorder.hints)
     accept_any_file_name()
     rewrite_own_plugins(root)
-    if beginning:
-        beginning.offer()
+    if warm.config:
+        warm.config.offer()
     try:
         status = pytest.main(as_arguments(arguments), plugins=[watcher, recorder, *recorder.helpers])
     except BaseException as error:
@@ -300,24 +287,30 @@ class Recorder:
         # The module is picked from what the arguments collect, where naming it would change their meaning.
         self.picks = self.is_own and (job["asked"]["is_command"] or job["asked"]["is_strict"])
         self.is_part = job["is_part"]  # the project has more modules
-        self.ending = ending.Ending(stream, root, job, r)
-        self.helpers = [self.ending]
+        self.ending = ending.Ending(stream, root, job)
+        self.helpers: list = [self.ending]
         self.slicer = None     # where files may be divided
         self.selection = None  # where the caller has collected the tests
         modules = job["together"]["modules"] if job["together"] else [module]
         if job["slices"]:
-            self.slicer = load_slices().Slicer([os.path.join(root, path) for path in modules], job["slices"], path_of)
+            from . import slices
+
+            self.slicer = slices.Slicer([os.path.join(root, path) for path in modules], job["slices"], path_of)
             self.helpers.append(self.slicer)
         census = None          # the selection and the journal share one
         if job["asked"]["is_mirror"] and os.path.exists(os.path.join(root, MIRROR, "tests.json")):
-            self.selection = load_selection().Selection(root, job, modules, self.slicer)
+            from . import handback, selection
+
+            self.selection = selection.Selection(root, job, modules, self.slicer)
             self.ids.names = self.selection.names
             census = self.selection.census
             self.helpers += [self.selection, census]
-            self.handback = load_handback().Handback(root, job, self)
+            self.handback = handback.Handback(root, job, self)
             self.helpers.append(self.handback)
         if self.is_own and job["asked"]["is_strict"]:
-            self.ending.journal = load_journal().Journal(root, job, self.ids, census)
+            from . import journal
+
+            self.ending.journal = journal.Journal(root, job, self.ids, census)
             self.helpers.append(self.ending.journal)
             if not census:
                 self.helpers.append(self.ending.journal.census)
@@ -340,11 +333,13 @@ class Recorder:
         self.harmless = (pytest.skip.Exception, pytest.xfail.Exception, pytest.exit.Exception)
         self.is_worker = False
         if self.is_own and "TESTMESH_PLUGIN" in job["variables"]:  # see roles.py
+            from . import reporter, worker
+
             self.is_worker = job["is_worker"] = bool(self.selection and self.ending.journal)
             if self.is_worker:
-                self.helpers += [load_worker().Worker(root, self), load_reporter().Reporter(self)]
+                self.helpers += [worker.Worker(root, self), reporter.Reporter(self)]
             else:
-                self.helpers.append(load_worker().FinalChecks(root, self))
+                self.helpers.append(worker.FinalChecks(root, self))
 
     # The module that was asked for, in this process: a project's addopts may name other paths, or
     # hand the tests to workers whose reports would come from elsewhere.
@@ -470,7 +465,6 @@ class Recorder:
 
     def _take_known(self, text):
         """A test of that id, as earlier processes left it; each once."""
-        blake2b = globals()["blake2b"]  # server.py hands it over
         key = blake2b(text.encode("utf-8", "backslashreplace"), digest_size=16).digest()[:8]  # verdict_write_known()
         left = self.known.get(key)
         return left.pop(0) if left else None

@@ -10,10 +10,11 @@ import operator
 import os
 import pathlib
 import sys
-import types
 from typing import Any
 
 import _pytest.config as config
+
+from . import payload
 
 # With these variables pytest has other plugins or defaults, so the prebuilt Config does not fit.
 CONFIG_VARIABLES = ("PYTEST_DEBUG", "TOX_ENV_DIR")
@@ -73,8 +74,8 @@ class PrebuiltConfig:
         return self.made
 
 
-def prepare(payload: types.ModuleType) -> PrebuiltConfig | None:
-    """Builds the Config. Returns None if this version of pytest has other internals. `payload` is payload.py."""
+def prepare() -> PrebuiltConfig | None:
+    """Builds the Config. Returns None if this version of pytest has other internals."""
     main, arguments = sys.modules["__main__"], sys.argv[:]
     payload.pose_as_main([])  # look like `python -m pytest`, since the option parser keeps the program's name
     try:

@@ -22,10 +22,9 @@ import re
 import sys
 from sys import gettrace
 from types import FrameType
-from typing import TYPE_CHECKING, Any, NoReturn, Sequence
+from typing import Any, NoReturn, Sequence
 
-if TYPE_CHECKING:  # server.py supplies it at run time
-    import leading
+from . import leading
 
 HEAVY = ("numpy", "pandas", "scipy", "sklearn", "matplotlib", "sympy")
 # The imports that a request may name. It excludes private modules and the packages' own tests and scripts.

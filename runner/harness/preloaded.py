@@ -24,11 +24,10 @@ import time
 import types
 import warnings
 from importlib.machinery import PathFinder
-from typing import TYPE_CHECKING, Any, Callable, Iterator, Sequence
+from typing import Any, Callable, Iterator, Sequence
 from unittest import mock
 
-if TYPE_CHECKING:  # server.py supplies it at run time
-    import preload
+from . import preload
 
 HOME = "/tmp/home"  # a job's home folder in the sandbox: put_environment() in runner/job/wire.c
 # The beginnings of variables that compiled code or fc-list reads, which os.environ does not see.

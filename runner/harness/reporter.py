@@ -6,13 +6,13 @@ format.
 from __future__ import annotations
 
 import json
-from typing import TYPE_CHECKING, Any, Iterator
+from typing import Any, Iterator
 
 import pytest
 
-if TYPE_CHECKING:  # server.py supplies these at run time
-    import records
-    from testmesh.plugin.mirror import serial
+from testmesh.plugin.mirror import serial
+
+from . import records
 
 LOST = "null\n"  # replaces a report that cannot be sent; the client then rebuilds all reports of that test
 

@@ -22,6 +22,8 @@ import time
 import typing
 import warnings
 
+from . import records, run_main
+
 TEXT_MAX = 16384
 OUTPUT_MAX = 16 << 20
 SHRINK_TRIES, SHRINK_S = 100, 5  # limits of the search for a shorter failing input
@@ -101,11 +103,11 @@ class Exit(typing.NamedTuple):
 
 
 class Rounds:
-    """One batch: `count` seeds from `first` on. `stream` leads to the node, and `parts` has the harness's modules."""
+    """One batch: `count` seeds from `first` on. `stream` leads to the node."""
 
-    def __init__(self, job: dict[str, typing.Any], root: str, stream: typing.Any, parts: dict[str, typing.Any]) -> None:
+    def __init__(self, job: dict[str, typing.Any], root: str, stream: typing.Any) -> None:
         self.first, self.count, self.size, self.time_ms, self.memory_mb = map(int, job["args"])
-        self.stream, self.parts, self.main = stream, parts, parts["run_main"]()
+        self.stream = stream
         self.is_sandboxed = not job["temp"]  # then kill(-1) reaches only the processes of this job
         self.temp = os.environ["TMPDIR"]
         self.folder = os.path.join(self.temp, "run")
@@ -185,7 +187,8 @@ class Rounds:
         os.closerange(3, self.null_fd + 1)
         random.seed(seed)
         error_status = CHECKER_FAILED if program.name == "checker" else 1
-        self.main.run(self.parts["script"], program.code, program.source, arguments, error_status)
+        assert program.source is not None  # compiled programs are spawned
+        run_main.run(program.code, program.source, arguments, error_status)
 
     def wait(self, pid: int) -> Exit:
         """Waits for a program, and kills it at its limit of CPU time.
@@ -315,7 +318,7 @@ class Rounds:
         self.stream.send_blob(json.dumps(report).encode() + b"\n")
 
     def report(self, passed: int, failure: Failure, best: Failure, is_confirmed: bool) -> dict[str, typing.Any]:
-        cut = self.parts["records"].cut
+        cut = records.cut
         found: dict[str, typing.Any] = {
             "verdict": failure.verdict, "program": failure.program, "first_seed": failure.seed, "seed": best.seed,
             "size": best.size, "confirmed": is_confirmed}
@@ -395,6 +398,6 @@ def kill_children() -> None:
                 pass
 
 
-def run(job: dict[str, typing.Any], root: str, stream: typing.Any, parts: dict[str, typing.Any]) -> None:
-    rounds = Rounds(job, root, stream, parts)
+def run(job: dict[str, typing.Any], root: str, stream: typing.Any) -> None:
+    rounds = Rounds(job, root, stream)
     rounds.send_report(rounds.search())

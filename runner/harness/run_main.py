@@ -8,10 +8,12 @@ import os
 import sys
 import types
 
+from . import script
 
-def run(script: types.ModuleType, code: types.CodeType, source: bytes, arguments: list[str], error_status: int) -> None:
+
+def run(code: types.CodeType, source: bytes, arguments: list[str], error_status: int) -> None:
     """Runs `code` and exits with its status, or with `error_status` after an uncaught exception. `source` is its text,
-    for tracebacks. `script` is the module script.py."""
+    for tracebacks."""
     name = code.co_filename
     open_streams()
     main = script.pose_as_main(name, [name] + arguments)

@@ -10,8 +10,10 @@ import sys
 import types
 from typing import Any, Dict, List, Optional, Sequence
 
+from . import records
 
-def place(job: Dict[str, Any], record: int, fds: Sequence[int], records: types.ModuleType) -> None:
+
+def place(job: Dict[str, Any], record: int, fds: Sequence[int]) -> None:
     """Writes the script into the working folder; the sandbox's init process calls this. `fds` are the script's source
     and its standard input. The node gets a descriptor of the folder over the socket `record`, which keeps the folder
     readable after the sandbox has ended."""

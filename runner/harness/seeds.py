@@ -12,14 +12,14 @@ from __future__ import annotations
 import os
 from _thread import get_ident  # the built-in part: a project may have a threading.py
 from importlib.machinery import SourceFileLoader
-from typing import TYPE_CHECKING, Any, Callable, Generator, Iterator
+from typing import Any, Callable, Generator, Iterator
 
 import pytest
 from _pytest.assertion.rewrite import AssertionRewritingHook
 
-if TYPE_CHECKING:  # server.py supplies these at run time
-    import plugin
-    from _generators import Libraries, Scopes, States, derive  # type: ignore[import-not-found]
+from _generators import Libraries, Scopes, States, derive
+
+from . import plugin
 
 
 class Seeder:

@@ -7,13 +7,13 @@ from __future__ import annotations
 
 import json
 import os
-from typing import TYPE_CHECKING, Any, Generator, Iterator
+from typing import Any, Generator, Iterator
 
 import pytest
 
-if TYPE_CHECKING:  # server.py supplies these at run time
-    import plugin
-    from testmesh.plugin.mirror import identity
+from testmesh.plugin.mirror import identity
+
+from . import plugin
 
 
 class Selection:

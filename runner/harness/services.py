@@ -14,10 +14,9 @@ from __future__ import annotations
 import os
 import re
 import socket
-from typing import TYPE_CHECKING, Any, Iterable
+from typing import Any, Iterable
 
-if TYPE_CHECKING:  # server.py supplies it at run time
-    import describe_servers as servers
+import describe_servers as servers
 
 DATA = "/work/.services"  # the servers' data folders; the sandbox also shows it as /var/run (runner/jail/jail.c)
 TEMPLATES = os.path.join(os.path.dirname(__file__), "services")

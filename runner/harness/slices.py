@@ -10,12 +10,10 @@ tests are often neighbours.
 from __future__ import annotations
 
 import time
-from typing import TYPE_CHECKING, Any, Callable, Iterator, Sequence
+from _blake2 import blake2b
+from typing import Any, Callable, Iterator, Sequence
 
 import pytest
-
-if TYPE_CHECKING:  # server.py supplies it at run time
-    from hashlib import blake2b
 
 SLICES = 64
 TEST_US = 300  # pytest's own time for a test

@@ -10,10 +10,11 @@ import ast
 import fnmatch
 import os
 import sys
-from typing import TYPE_CHECKING, Any, Callable, Dict, Iterable, Iterator, Optional, Sequence, Union
+from typing import Any, Callable, Dict, Iterable, Iterator, Optional, Sequence, Union
 
-if TYPE_CHECKING:  # server.py supplies it at run time
-    import describe_skip as skip
+import describe_skip as skip
+
+from . import records as r
 
 FUNCTIONS, CLASSES = ("test",), ("Test",)  # pytest's own patterns
 # Besides pytest's marks, these decorators are known to keep a test function a test.
@@ -37,8 +38,8 @@ class Source:
         """Fills `listed`, by the patterns of pytest's settings python_functions and python_classes."""
         self.listed = dict(list_functions(self.tree, functions, classes)) if self.tree else {}
 
-    def tell(self, stream: Any, r: Any) -> None:
-        """Sends the listed functions to the node. `r` is the module records.py."""
+    def tell(self, stream: Any) -> None:
+        """Sends the listed functions to the node."""
         for name, markers in self.listed.items():
             if len(name) * 4 < r.MESSAGE_MAX and len(markers) <= r.MARKERS_MAX:
                 stream.send(r.LISTED, name, [r.cut(mark, r.MARKER_MAX) for mark in markers])

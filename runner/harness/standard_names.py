@@ -10,14 +10,11 @@ import ast
 import importlib.machinery
 import os
 import sys
-from typing import TYPE_CHECKING, Any, Collection, Sequence
+from typing import Any, Collection, Sequence
 
 import pytest
 
-if TYPE_CHECKING:  # server.py supplies these at run time
-    import source
-
-    started: frozenset[str] = frozenset()  # the modules that every interpreter has before its first line
+from . import loader, source
 
 # node/score/doubts_runs.c looks for this wording.
 NOT_IMPORTED = "%s: not imported, because %s; the tests get Python's own module %s"
@@ -89,7 +86,7 @@ class Finder:
     def _choose_file(self, name: str, folders: list[str]) -> None:
         if not folders:
             return
-        is_fixed = name in started or name in sys.builtin_module_names
+        is_fixed = name in loader.STARTED or name in sys.builtin_module_names
         first = importlib.machinery.PathFinder.find_spec(name)
         if not is_fixed and first and str(first.origin).startswith(self.root + os.sep):
             return  # the project's file already precedes the standard library on sys.path

@@ -7,10 +7,9 @@ from __future__ import annotations
 import ast
 import os
 import warnings
-from typing import TYPE_CHECKING, Iterable, Iterator
+from typing import Iterable, Iterator
 
-if TYPE_CHECKING:  # server.py supplies it at run time
-    import source
+from . import source
 
 
 class Checker:

@@ -4,13 +4,12 @@ Points, hidden tests and seeds go by the id, so it must be the one that follows 
 """
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Generator
+from typing import Any, Generator
 
 import pytest
 from _pytest.nodes import Node
 
-if TYPE_CHECKING:  # server.py supplies it at run time
-    import grades
+from . import grades
 
 ID_FIELD = "_id" if hasattr(Node, "_id") else "_nodeid"  # renamed in pytest 9.2
 

@@ -14,16 +14,13 @@ import os
 import struct
 import sys
 import time
-from typing import TYPE_CHECKING, Any, Generator, Iterable, Iterator
+from typing import Any, Generator, Iterable, Iterator
 
 import pytest
 from _pytest import runner
 
-if TYPE_CHECKING:  # server.py supplies these at run time
-    import plugin
-    import records
-
-r = records
+from . import plugin
+from . import records as r
 
 NO_MODULE = -1
 REVOKE_ALL = 0xFFFFFFFF  # sent in place of a position: revokes all modules that have not begun

@@ -11,12 +11,11 @@ from __future__ import annotations
 
 import io
 import os
-from typing import TYPE_CHECKING, Any, Iterator
+from typing import Any, Iterator
 
 import pytest
 
-if TYPE_CHECKING:  # server.py supplies these at run time
-    from testmesh.plugin.mirror import roles, serial
+from testmesh.plugin.mirror import roles, serial
 
 
 class FinalChecks:

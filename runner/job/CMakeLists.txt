@@ -9,8 +9,8 @@ testmesh_room(job
             runtime.c engine_cores.c job_time.c job_early.c job_preload.c
     USES job_core child jail PkgConfig::EVENT)
 
-# The files that runtime.c writes to disk: the harness, three modules that it shares with describe.py, the byte code of
-# these, and describe.zip.
+# The files that runtime.c writes to disk: the harness, the modules that it shares (SHARED in its loader.py), the byte
+# code of these, and describe.zip.
 file(GLOB harness CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/runner/harness/*.py)
 foreach(module ask_backend_hooks describe_servers describe_skip)
     list(APPEND harness ${PROJECT_SOURCE_DIR}/runner/describe/${module}.py)
@@ -20,7 +20,7 @@ foreach(module excuse identity roles serial) # shared with the plugin
 endforeach()
 list(APPEND harness ${PROJECT_SOURCE_DIR}/runner/formats/_generators.py) # shared with the kernels of notebooks
 set(compiled ${harness})
-list(REMOVE_ITEM compiled ${PROJECT_SOURCE_DIR}/runner/harness/server.py) # it is run from its source
+list(REMOVE_ITEM compiled ${PROJECT_SOURCE_DIR}/runner/harness/loader.py) # it is run from its source
 set(codes ${CMAKE_CURRENT_BINARY_DIR}/codes)
 add_custom_command(OUTPUT ${codes}
     COMMAND python3 ${PROJECT_SOURCE_DIR}/cmake/bytecode.py ${codes} ${compiled}

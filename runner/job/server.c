@@ -158,7 +158,7 @@ static void on_hello_due(evutil_socket_t unused, short what, void *arg)
 static void fill_arguments(const struct server *self, const char *python, const char *runtime,
                            char *script, const char **argv)
 {
-    snprintf(script, 1024, "%s/server.py", runtime);
+    snprintf(script, 1024, "%s/loader.py", runtime);
     *argv++ = python;
     *argv++ = script;
     *argv++ = "3";

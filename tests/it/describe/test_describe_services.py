@@ -1,19 +1,14 @@
 """Which servers a project gets (describe_services.py), and the hint where one is missing (harness/services.py)."""
 from __future__ import annotations
 
-import importlib.util
 import json
 import random
-import sys
 from pathlib import Path
 from typing import Any
 
 import describing
+import harness
 import pytest
-
-RUNNER = Path(__file__).resolve().parents[3] / "runner"
-sys.path.insert(0, str(RUNNER / "describe"))
-import describe_servers  # noqa: E402
 
 WORKFLOW = """
 jobs:
@@ -165,10 +160,5 @@ def test_any_compose_file_gives_services_that_can_start(tmp_path: Path) -> None:
     ("HTTPConnectionPool(host='localhost', port=8000): Connection refused", ""),
     ("assert 5432 == 6379", "")])
 def test_a_failure_to_connect_gets_a_hint(text: str, hint: str) -> None:
-    spec = importlib.util.spec_from_file_location("harness_services", RUNNER / "harness" / "services.py")
-    assert spec and spec.loader
-    module = importlib.util.module_from_spec(spec)
-    vars(module)["servers"] = describe_servers
-    spec.loader.exec_module(module)
-    said = module.explain([RuntimeError("no database"), OSError(text)])
+    said = harness.load("services").explain([RuntimeError("no database"), OSError(text)])
     assert hint in said and bool(said) == bool(hint)

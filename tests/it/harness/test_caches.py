@@ -3,17 +3,19 @@ import pathlib
 import subprocess
 import sys
 
-CACHES = pathlib.Path(__file__).resolve().parents[3] / "runner" / "harness" / "caches.py"
+import harness
+
 PROGRAM = """
-import inspect, os, sys, types
+import inspect, os, sys
 import linked_folder.module, linked_file
-caches = {"skip": types.SimpleNamespace(NOT_COLLECTED=())}
-exec(open(sys.argv[1]).read(), caches)
-caches["index_modules"]()
+sys.path.append(os.path.dirname(sys.argv[1]))
+import harness
+caches = harness.load("caches")
+caches.index_modules()
 ours = dict(inspect.modulesbyfile)
 inspect.modulesbyfile.clear()
 inspect._filesbymodname.clear()
-inspect.getmodule(caches["fill"].__code__)
+inspect.getmodule(caches.fill.__code__)
 assert ours == inspect.modulesbyfile and os.path.realpath("linked_file.py") in ours and inspect.os is os
 """
 
@@ -24,4 +26,4 @@ def test_modules_behind_links_have_their_real_paths(tmp_path: pathlib.Path) -> N
         (tmp_path / "real" / name).touch()
     (tmp_path / "linked_folder").symlink_to("real")
     (tmp_path / "linked_file.py").symlink_to("real/file.py")
-    subprocess.run([sys.executable, "-c", PROGRAM, CACHES], cwd=tmp_path, check=True)
+    subprocess.run([sys.executable, "-c", PROGRAM, harness.__file__], cwd=tmp_path, check=True)

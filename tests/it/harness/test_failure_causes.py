@@ -222,6 +222,22 @@ def test_any_name_of_the_library_is_as_under_plain_pytest(env, tmp_path, folder)
     assert not different, str(different)
 
 
+def test_the_harness_leaves_nothing_in_the_machinery_of_imports(jail):
+    names = ("testmesh_harness", "describe_skip", "_generators", "loader", "plugin")
+    for name in names:
+        jail.write(name + ".py", "IS_OURS = True")
+    result = jail.module(f"""
+import builtins, importlib, sys
+def test():
+    files = [getattr(module, "__file__", None) or "" for module in sys.modules.values()]
+    assert not [file for file in files if file.startswith("/opt/harness")]
+    assert not [finder for finder in sys.meta_path if "testmesh" in type(finder).__module__]
+    assert type(builtins.__import__) is type(len)
+    assert all(importlib.import_module(name).IS_OURS for name in {names})
+""")
+    assert result["outcome"] == "passed", result
+
+
 def test_names_inside_a_package_start_nothing_anew(jail):
     """It costs a second: only what an import could find by its bare name is worth that."""
     jail.write("shop/__init__.py", "")

@@ -7,11 +7,11 @@ import subprocess
 import sys
 from pathlib import Path
 
+import harness
 import pytest
 
 pytestmark = pytest.mark.harmless
 
-HARNESS = Path(__file__).parents[3] / "runner" / "harness"
 LISTED = {"files": [".env", "out/", "data/big.csv", "data/.lock", "pkg/local.py", "deep/er/x.bin", "a.db"],
           "modules": ["left_out"], "variables": ["TOKEN"], "git": True}
 # Runs each statement as code of a new project, in a fork: an audit hook cannot be removed.
@@ -20,9 +20,9 @@ import copy, glob, json, os, pickle, pkgutil, shutil, sqlite3, sys, tempfile
 from pathlib import Path
 from subprocess import run
 from unittest import mock
-sys.path.insert(0, sys.argv[1])
-import observer, withheld
-observer.withheld = withheld
+sys.path.append(os.path.dirname(sys.argv[1]))
+import harness
+observer, withheld = harness.load("observer"), harness.load("withheld")
 def library(): return os.getenv("TOKEN")
 def helper(name): return os.getenv(name)
 listed, statements = json.load(sys.stdin)
@@ -111,8 +111,9 @@ CASES = {
 
 def observe(python: str, folder: Path) -> dict[str, str]:
     """The path has no programs, since only the attempt to start one matters."""
-    done = subprocess.run([python, "-B", "-c", DRIVER, HARNESS], input=json.dumps([LISTED, list(CASES)]), cwd=folder,
-                          env={"PATH": str(folder)}, capture_output=True, text=True, check=True, timeout=120)
+    done = subprocess.run([python, "-B", "-c", DRIVER, harness.__file__], input=json.dumps([LISTED, list(CASES)]),
+                          cwd=folder, env={"PATH": str(folder)}, capture_output=True, text=True, check=True,
+                          timeout=120)
     assert "Traceback" not in done.stderr, done.stderr
     return dict(zip(CASES, done.stdout.splitlines()))
 

@@ -4,23 +4,21 @@ import re
 import subprocess
 import sys
 
+import harness
 import jobrun
 import pytest
 
 pytestmark = pytest.mark.ci
 
-HARNESS = pathlib.Path(__file__).resolve().parents[3] / "runner" / "harness"
 PROGRAM = """
-import os, sys, types, pytest
+import os, sys, pytest
 from _pytest import config
 
-def load(name):
-    module = types.ModuleType(name)
-    exec(open(os.path.join(%r, name + ".py")).read(), module.__dict__)
-    return module
+sys.path.append(os.path.dirname(%r))
+import harness
 
-payload, begin = load("payload"), load("prebuilt_config")
-beginning = begin.prepare(payload)
+payload = harness.load("payload")
+beginning = harness.load("prebuilt_config").prepare()
 assert beginning and sys.argv[0] == "-c"
 os.chdir(sys.argv[1])
 prepared, arguments, runs = sys.argv[2] == "prepared", sys.argv[3:], []
@@ -33,7 +31,7 @@ status = pytest.main(arguments)
 assert config.get_config is real
 print("made before:", [run is beginning.made for run in runs], file=sys.stderr)
 sys.exit(status)
-""" % str(HARNESS)
+""" % harness.__file__
 
 
 def run(folder: pathlib.Path, how: str, *arguments: str, python: str = sys.executable) -> "tuple[int, str, str]":

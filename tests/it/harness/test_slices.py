@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-import hashlib
-import pathlib
 import random
-import runpy
 
+import harness
 import pytest
 
-SLICES = runpy.run_path(str(pathlib.Path(__file__).parents[3] / "runner/harness/slices.py"),
-                        {"blake2b": hashlib.blake2b})
+SLICES = vars(harness.load("slices"))
 assign = SLICES["assign"]
 Test = tuple[str, str, list[str]]
 

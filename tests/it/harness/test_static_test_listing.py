@@ -1,18 +1,12 @@
 """What the source of an instructor's module says before any of it runs."""
 import ast
-import importlib.util
 import pathlib
-import runpy
 import textwrap
-import types
 
+import harness
 import pytest
 
-PATH = pathlib.Path(__file__).resolve().parents[3] / "runner/harness/source.py"
-SPEC = importlib.util.spec_from_file_location("source", PATH)
-source = importlib.util.module_from_spec(SPEC)
-source.skip = types.SimpleNamespace(**runpy.run_path(str(PATH.parents[1] / "describe/describe_skip.py")))
-SPEC.loader.exec_module(source)
+source = harness.load("source")
 
 
 def listed(text, *patterns):

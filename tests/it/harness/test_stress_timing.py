@@ -3,16 +3,16 @@ from __future__ import annotations
 
 import itertools
 import os
-import runpy
 import signal
 import subprocess
 from types import SimpleNamespace
 from typing import Any
 
+import harness
 import pytest
-from node import ROOT, wait_for
+from node import wait_for
 
-ROUNDS = runpy.run_path(os.path.join(ROOT, "runner", "harness", "rounds.py"))
+ROUNDS = vars(harness.load("rounds"))
 
 
 def judge(monkeypatch: pytest.MonkeyPatch, is_runnable: bool, step_s: float, looks: int, cpu_s: float = 0) -> Any:
