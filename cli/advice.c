@@ -1,5 +1,5 @@
 /* Rewrites the detail and the hint of a node's error response for users of the command line. Known
- * error codes get a hint from the table below; other hints pass unless they speak of HTTP. */
+ * error codes get a hint from the table below; other errors get the node's `advice`. */
 #include "cli/advice.h"
 
 #include "cli/text.h"
@@ -38,28 +38,21 @@ static const struct {
     {"node-too-slow", "`testmesh ls` shows whether an upload was accepted"},
 };
 
-/* Returns an owned copy of the node's hint without a last sentence for users of curl, or NULL. */
-static char *copy_hint(const json_t *problem)
-{
-    const char *hint = json_in_str(problem, "hint", NULL);
-    if (hint == NULL)
-        return NULL;
-    const char *end = strstr(hint, " With curl,");
-    return mem_strndup(hint, end != NULL ? (size_t)(end - hint) : strlen(hint));
-}
-
-/* Returns the node's hint, or NULL if only a user of the HTTP API could follow it. */
-static const char *filter_hint(const char *hint)
+/* Turns the hint of a release before 0.4.0, or of nginx, into advice. Returns it owned, or NULL if
+ * only a user of the HTTP API could follow the hint. */
+static char *advise_from_released(const char *hint)
 {
     static const char *const api_terms[] = {"GET /",  "POST /",   "PUT /",    "curl ",
                                             "Send {", "header",   "Content-", "Idempotency",
                                             "field",  "Percent-", "HTTP"};
-    if (hint != NULL && strstr(hint, "Retry-After") != NULL)
-        return "try again later";
-    for (size_t i = 0; hint != NULL && i < countof(api_terms); i++)
-        if (strstr(hint, api_terms[i]) != NULL)
+    const char *end = strstr(hint, " With curl,");
+    owned_mem char *advice = mem_strndup(hint, end != NULL ? (size_t)(end - hint) : strlen(hint));
+    if (strstr(advice, "Retry-After") != NULL)
+        return mem_strdup("try again later");
+    for (size_t i = 0; i < countof(api_terms); i++)
+        if (strstr(advice, api_terms[i]) != NULL)
             return NULL;
-    return hint;
+    return steal_ptr(&advice);
 }
 
 /* Appends the node's description of the error, with flags in place of API names. The detail of a
@@ -108,8 +101,10 @@ void advice_put(const struct advice_refusal *refusal, struct buf *out)
     const json_t *problem = refusal->problem;
     const char *code = json_in_str(problem, "code", "");
     const char *detail = json_in_str(problem, "detail", json_in_str(problem, "error", NULL));
-    owned_mem char *node_hint = copy_hint(problem);
-    const char *hint = filter_hint(node_hint);
+    const char *advice = json_in_str(problem, "advice", NULL);
+    owned_mem char *released =
+        advice == NULL ? advise_from_released(json_in_str(problem, "hint", "")) : NULL;
+    const char *hint = advice != NULL ? advice : released;
     if (put_token_error(refusal, code, out))
         return;
     for (size_t i = 0; i < countof(cli_hints); i++)
@@ -126,7 +121,7 @@ void advice_put(const struct advice_refusal *refusal, struct buf *out)
     } else {
         put_detail(code, detail, out);
     }
-    if (hint != NULL) {
+    if (hint != NULL && hint[0] != '\0') {
         buf_puts(out, "\n  hint: ");
         text_safe(hint, TEXT_BYTES_MAX, out);
     }

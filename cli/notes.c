@@ -7,7 +7,6 @@
 #include "cli/warnings.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
-#include "proto/base/str.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -16,8 +15,6 @@
 #define NAMES_SHOWN 3
 #define NAME_SHOWN  200
 #define NOTE_SHOWN  500
-#define AS_OF       "packages as of "
-#define NO_TESTS    "no tests found"
 
 struct note {
     const char *text, *subject;
@@ -133,14 +130,10 @@ static void put_ignored(struct list *list, bool all, struct buf *out)
     buf_puts(out, count > 0 ? "\n" : "");
 }
 
-static bool is_no_tests(const char *note) { return str_starts_with(note, NO_TESTS); }
-
-static bool is_date(const char *note) { return str_starts_with(note, AS_OF); }
-
-static const char *find_note(const struct result_project *project, bool (*matches)(const char *))
+static const char *find_note(const struct result_project *project, enum message message)
 {
     for (size_t i = 0; i < project->note_count; i++) {
-        if (matches(project->notes[i]))
+        if (project->note_messages[i] == message)
             return project->notes[i];
     }
     return NULL;
@@ -148,10 +141,13 @@ static const char *find_note(const struct result_project *project, bool (*matche
 
 const char *notes_no_tests(const struct result_project *project)
 {
-    return find_note(project, is_no_tests);
+    return find_note(project, MESSAGE_NO_TESTS);
 }
 
-const char *notes_date(const struct result_project *project) { return find_note(project, is_date); }
+const char *notes_date(const struct result_project *project)
+{
+    return find_note(project, MESSAGE_AS_OF);
+}
 
 static bool is_note(const struct result *result, const char *text, size_t len)
 {
@@ -222,7 +218,8 @@ void notes_put(const struct result *result, bool all, struct buf *out)
     for (size_t i = 0; i < result->project_count; i++) {
         const struct result_project *project = &result->projects[i];
         for (size_t j = 0; j < project->note_count; j++) {
-            if (all || !(is_no_tests(project->notes[j]) || is_date(project->notes[j])))
+            enum message message = project->note_messages[j];
+            if (all || (message != MESSAGE_NO_TESTS && message != MESSAGE_AS_OF))
                 add_note(&projects, project->notes[j], project->label);
         }
     }

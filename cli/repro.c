@@ -6,6 +6,7 @@
  *   run.sh        installs the packages, and runs the module with the variables of [env] */
 #include "cli/client.h"
 #include "cli/resolve.h"
+#include "cli/result.h"
 #include "cli/text.h"
 #include "cli/unpack.h"
 #include "cli/verb.h"
@@ -58,7 +59,8 @@ struct repro {
      * project's pytest plugins are loaded. NULL if the module is not run under that rule. */
     const char *own_plugins;
     bool keeps_own_tests;
-    char *placement; /* the rules that move and rename the project's files; owned, or NULL */
+    bool has_named_unset; /* the node has listed the variables that the recipe cannot set */
+    char *placement;      /* the rules that move and rename the project's files; owned, or NULL */
     const struct cli_parts *parts;
 };
 
@@ -102,7 +104,7 @@ static void warn_of_services(const json_t *project)
     const json_t *notes = json_object_get(project, "notes");
     for (size_t i = 0; i < json_array_size(notes); i++) {
         const char *note = json_string_value(json_array_get(notes, i));
-        if (note != NULL && str_starts_with(note, "the service "))
+        if (note != NULL && result_identify_note(project, i) == MESSAGE_SERVICE)
             print_note("starts no server. On the mesh, ", note);
     }
 }
@@ -121,6 +123,11 @@ static int find_module(struct repro *self, bool *is_instructors, struct err *err
     void *found = json_object_iter(json_object_get(document, "projects"));
     bool is_found = json_in_str(json_object_iter_value(found), "display_name", NULL) != NULL;
     warn_of_services(json_object_iter_value(found));
+    const char *unset = json_in_str(json_object_iter_value(found), "recipe_lacks", NULL);
+    self->has_named_unset = unset != NULL;
+    if (unset != NULL)
+        print_note("lacks variables that you can export (`testmesh show --recipe` says more): ",
+                   unset);
     if (json_object_get(json_object_iter_value(found), "mirror") != NULL)
         fputs("testmesh: note: this was a mirrored run, and run.sh lacks the caller's sent "
               "packages, import path and selection of tests; see pytest's option --mesh-replay\n",
@@ -216,8 +223,19 @@ static int take_recipe_row(void *arg, const struct ini_row *row, struct err *err
     return 0;
 }
 
-/* Appends the variables of the project's recipe as arguments for env(1). The comments of its last
- * section, [env], name the variables that it cannot set, such as secrets. */
+/* Releases before 0.4.0 name the variables that a recipe cannot set only in the comments of its
+ * last section, [env]. */
+static void warn_of_released_comments(const char *recipe)
+{
+    const char *at = strstr(recipe, "\n[env]\n");
+    while (at != NULL && (at = strstr(at, "\n# ")) != NULL) {
+        at += strlen("\n# ");
+        owned_mem char *comment = mem_strndup(at, strcspn(at, "\n"));
+        print_note("lacks a variable that you can export. ", comment);
+    }
+}
+
+/* Appends the variables of the project's recipe as arguments for env(1). */
 static int put_variables(const struct repro *self, struct buf *out, struct err *err)
 {
     owned_mem char *path = project_route(self, "recipes", "");
@@ -225,12 +243,8 @@ static int put_variables(const struct repro *self, struct buf *out, struct err *
     if (fetch_body(self, path, true, &recipe, err) != 0)
         return err->code;
     ini_read_all(buf_str(&recipe), take_recipe_row, out);
-    const char *at = strstr(buf_str(&recipe), "\n[env]\n");
-    while (at != NULL && (at = strstr(at, "\n# ")) != NULL) {
-        at += strlen("\n# ");
-        owned_mem char *comment = mem_strndup(at, strcspn(at, "\n"));
-        print_note("lacks a variable that you can export. ", comment);
-    }
+    if (!self->has_named_unset)
+        warn_of_released_comments(buf_str(&recipe));
     return 0;
 }
 

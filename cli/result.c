@@ -170,16 +170,27 @@ bool result_is_fetching(const struct result_fetch *self)
 }
 
 /* Copies a project's notes. They are only displayed, so items that are not strings are skipped. */
-static void read_notes(struct result_project *out, const json_t *notes)
+static void read_notes(struct result_project *out, const json_t *project)
 {
+    const json_t *notes = json_object_get(project, "notes");
     size_t i;
     json_t *note;
     out->notes = mem_new_array(json_array_size(notes), sizeof(*out->notes));
+    out->note_messages = mem_new_array(json_array_size(notes), sizeof(*out->note_messages));
     json_array_foreach((json_t *)(uintptr_t)notes, i, note)
     {
-        if (json_is_string(note))
-            out->notes[out->note_count++] = mem_strdup(json_string_value(note));
+        if (!json_is_string(note))
+            continue;
+        out->note_messages[out->note_count] = result_identify_note(project, i);
+        out->notes[out->note_count++] = mem_strdup(json_string_value(note));
     }
+}
+
+enum message result_identify_note(const json_t *project, size_t index)
+{
+    const json_t *code = json_array_get(json_object_get(project, "note_codes"), index);
+    const json_t *text = json_array_get(json_object_get(project, "notes"), index);
+    return message_identify(json_string_value(code), json_string_value(text));
 }
 
 static void read_faults(struct result_project *out, const json_t *faults)
@@ -219,7 +230,7 @@ static int read_project(struct result_project *out, const char *name, const json
     if (rc != 0)
         return rc;
     out->note = mem_strdup(find_note(object));
-    read_notes(out, json_object_get(object, "notes"));
+    read_notes(out, object);
     read_faults(out, json_object_get(object, "faults"));
     out->coverage = json_in_real(object, "coverage", -1);
     out->failed_skips = (uint64_t)json_in_int(object, "failed_skips", 0);
@@ -360,6 +371,7 @@ void result_fini(struct result *self)
         for (size_t j = 0; j < self->projects[i].note_count; j++)
             free(self->projects[i].notes[j]);
         free(self->projects[i].notes);
+        free(self->projects[i].note_messages);
         for (size_t j = 0; j < self->projects[i].fault_count; j++)
             free(self->projects[i].faults[j]);
         free(self->projects[i].faults);

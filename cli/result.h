@@ -6,6 +6,7 @@
 
 #include "proto/base/err.h"
 #include "proto/base/json.h"
+#include "proto/base/message.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -48,8 +49,9 @@ struct result_project {
     bool is_ungraded;      /* the instructor's tests could not grade it, so it has no mark */
     double points, earned; /* for tests in another grader's format; otherwise 0 */
     double time_s;
-    char *note;   /* the node's main message about the project, or "" */
-    char **notes; /* further observations, for example on its requirements */
+    char *note;                  /* the node's main message about the project, or "" */
+    char **notes;                /* further observations, for example on its requirements */
+    enum message *note_messages; /* of each note */
     size_t note_count;
     char **faults; /* errors that belong to no test: a line, then details */
     size_t fault_count;
@@ -121,5 +123,8 @@ const struct result_project *result_find(const struct result *self, const char *
 bool result_is_fetching(const struct result_fetch *self);
 
 #define owned_result __attribute__((cleanup(result_fini))) struct result
+
+/* Returns the message of a note in the JSON object of a project. */
+enum message result_identify_note(const json_t *project, size_t index);
 
 #endif

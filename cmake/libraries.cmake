@@ -14,7 +14,7 @@ pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
 pkg_check_modules(GIT2 REQUIRED IMPORTED_TARGET libgit2)
 pkg_check_modules(CMOCKA QUIET IMPORTED_TARGET cmocka)
 if(CMOCKA_FOUND) # The successors of what cmocka 2 deprecates, such as assert_in_range(), are not in version 1.
-    target_compile_definitions(PkgConfig::CMOCKA INTERFACE CMOCKA_DISABLE_DEPRECATION_WARNINGS)
+    target_compile_options(PkgConfig::CMOCKA INTERFACE -Wno-deprecated-declarations)
 endif()
 # The package is called msgpack in Debian 12 and msgpack-c since version 6.
 pkg_search_module(MSGPACK REQUIRED IMPORTED_TARGET msgpack-c msgpack)

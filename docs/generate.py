@@ -180,6 +180,17 @@ def errors() -> Blocks:
                                             for code, status, meaning, hint in rows))
 
 
+def messages() -> Blocks:
+    yield "# Messages"
+    yield ("The texts of messages may change in any release. Where a program may need to act on one, the "
+           "[API](api.md#project) gives its code, which never changes. [Errors](errors.md) have their own codes.")
+    _, *groups = re.split(r"/\* ---- (.+) ---- \*/", (ROOT / "proto/base/messages.tbl").read_text("utf-8"))
+    for title, text in zip(groups[::2], groups[1::2]):
+        yield "## " + title[0].upper() + title[1:]
+        rows = re.findall(rf'^MESSAGE\(\w+, "(.+?)", ({STRING})', text, re.M)
+        yield table("Code Meaning", ([f"`{code}`", unquote(meaning)] for code, meaning in rows))
+
+
 def families(source: str) -> Iterator[list[str]]:
     """The metrics of a C file. A running node would omit the labels of metrics that have no samples yet."""
     start = rf'(?i)_(counter|gauge|histogram|reasons)(?:\(\s*out)?,\s*"(\w+)",((?:\s*{STRING})+)'
@@ -203,7 +214,7 @@ def metrics() -> Blocks:
 
 def pages(program: str) -> dict[Path, str]:
     blocks = {"commands": commands(program), "options": options(program), "api": api(), "errors": errors(),
-              "metrics": metrics()}
+              "messages": messages(), "metrics": metrics()}
     notice = "<!-- Written by docs/generate.py. Do not edit. -->"
     return {REFERENCE / f"{name}.md": "\n\n".join([notice, *page]) + "\n" for name, page in blocks.items()}
 

@@ -21,7 +21,7 @@ function reason(doc, name) {
     );
   return (
     cause ||
-    project.notes?.find(note => note.startsWith('packages as of ')) ||
+    project.notes?.[project.note_codes?.indexOf('as-of')] ||
     (project.nota === null && finished(doc) && !doc.withheld
       ? `no mark${project.outcome === 'cancelled' ? ': cancelled' : ''}`
       : '')

@@ -10,7 +10,7 @@ export class Refusal extends Error {
     super(problem.notes?.length ? `${detail}. ${problem.notes.join(' ')}` : detail);
     this.status = status;
     this.code = problem.code;
-    this.hint = problem.hint?.split(' With curl,')[0];
+    this.hint = problem.advice ?? problem.hint;
     this.fields = problem.errors ?? [];
   }
 }

@@ -47,11 +47,17 @@ export const factsOf = item => [
   item.hidden && make('span', { className: 'cluster' }, 'hidden from students'),
 ];
 
-/** An import error names the test module that met it; that makes no other error of it. */
-const messageOf = ({ message = '', module }) =>
-  message.startsWith(module + ' cannot be imported: ')
-    ? message.slice(module.length).replace(' cannot be imported', 'Import failed').split(` at ${module}:`)[0]
-    : message;
+/** Results from before 0.4.0 have no code. */
+const codeOf = ({ code, message = '', module }) =>
+  code ?? (message.startsWith(module + ' cannot be imported: ') && 'import-failed');
+
+/** An import error names the test module before its cause and as its place. Those make no other error of it. */
+function messageOf(item) {
+  const { message = '', module } = item;
+  if (codeOf(item) !== 'import-failed') return message;
+  const [cause, place] = message.slice(message.indexOf(': ', module.length)).split(` ${module}:`);
+  return 'Import failed' + (place ? cause.slice(0, cause.lastIndexOf(' ')) : cause);
+}
 
 /** Tests that show no details come last. */
 export const grouped = items =>

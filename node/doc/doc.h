@@ -166,6 +166,7 @@ struct doc_project {
 struct doc_ignored {
     const char *path;
     const char *why;
+    const char *code; /* of `why` (proto/base/message.h); or NULL. Needs DOC_VERSION_CODES */
 };
 
 enum doc_kind { DOC_ZIP, DOC_GIT };
@@ -291,6 +292,9 @@ struct doc_plan {
     const char *requirements; /* which file was used and why; or NULL */
     const char *const *notes; /* for the user: what of it was not used, how to do better */
     size_t note_count;
+    /* For each note its code (proto/base/message.h) or ""; empty if none has one. Needs
+     * DOC_VERSION_CODES in `doc_req.version`. */
+    struct doc_words note_codes;
     struct doc_setup setup;
     /* It records a fault of the mesh, and loses to every plan that does not. Needs
      * DOC_VERSION_MINORITY in `doc_req.version`. */
@@ -379,6 +383,8 @@ struct doc_rec {
     const char *broken; /* a syntax error in the instructor's files, which this module met; or NULL */
     const char *missing; /* imports that failed, as in struct job_result; or NULL */
     const char *notes;  /* what a format or advice.py noted on the project, a line each; or NULL */
+    /* The codes of `message` and `notes`, for message_find(); or NULL. Needs DOC_VERSION_CODES. */
+    const char *codes;
     uint64_t collected;       /* of a sliced module: as in struct slices_report; or 0 */
     const uint32_t *slice_ms; /* with `collected`: the time of each of the SLICES; else NULL */
     const struct doc_found *found; /* of a batch of a search: what failed first; or NULL */
@@ -633,6 +639,7 @@ void delta_each_blob(const struct delta *self, doc_blob_fn *fn, void *arg);
 #define DOC_VERSION_TOOLS   7 /* the first that knows `doc_req.version` and `doc_plan.lacks_tools` */
 #define DOC_VERSION_KEYS    7 /* and `doc_req.key_hash` */
 #define DOC_VERSION_MINORITY 7 /* and `doc_plan.yields` */
+#define DOC_VERSION_CODES   7 /* and the codes of messages */
 
 /* The values of `doc_req.rules`. Each includes the one before. */
 #define DOC_RULES         1

@@ -39,6 +39,9 @@ struct doc_recipe {
     /* The hash of the whole recipe, stored as a testmesh.ini; or zero. Projects that are set up
      * alike share that file. */
     struct hash ini;
+    /* The variables of the run that `ini` cannot set, with commas; or NULL. Needs
+     * DOC_VERSION_CODES. */
+    const char *unset;
     /* With the option `mirror`, which reproduces the client's environment: a JSON object that
      * compares the node's wheels with the client's. Otherwise NULL. At most DOC_VERSIONS_MAX
      * bytes. */

@@ -48,6 +48,7 @@ FIELD_TABLE(doc_lacks);
 static const struct field doc_ignored_rows[] = {
     {"path", FIELD_TEXT(path, DOC_PATH_MAX), .flags = FIELD_ALWAYS},
     {"why", FIELD_TEXT(why, DOC_TEXT_MAX), .flags = FIELD_ALWAYS},
+    {"code", FIELD_TEXT(code, DOC_NAME_MAX)},
 };
 FIELD_TABLE(doc_ignored);
 #undef FIELD_STRUCT

@@ -112,6 +112,7 @@ static const struct field doc_recipe_rows[] = {
     {FIELD_INLINE(choices, doc_choices)},
     {"recipe", FIELD_TEXT(line, DOC_TEXT_MAX)},
     {"ini", FIELD_HASH(ini)},
+    {"unset", FIELD_TEXT(unset, DOC_TEXT_MAX)},
     {"compared", FIELD_TEXT(compared, DOC_VERSIONS_MAX)},
     {"built", FIELD_BOOL(is_built)},
 };
@@ -203,6 +204,7 @@ static const struct field doc_plan_rows[] = {
     {"env", FIELD_HASH(env)},
     {"requirements", FIELD_TEXT(requirements, DOC_TEXT_MAX)},
     {"notes", FIELD_TEXTS(notes, note_count, DOC_NOTES_MAX), .flags = FIELD_ASSERTED},
+    {"note_codes", FIELD_WORDS(note_codes)},
     {"setup", FIELD_OBJECT(setup, doc_setup)},
     {"yields", FIELD_BOOL(yields)},
     {"fault", FIELD_OBJECT(fault, doc_fault)},

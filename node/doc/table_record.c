@@ -275,6 +275,7 @@ static const struct field doc_rec_rows[] = {
     {"broken", FIELD_TEXT(broken, DOC_TEXT_MAX)},
     {"missing", FIELD_TEXT(missing, DOC_TEXT_MAX)},
     {"notes", FIELD_TEXT(notes, DOC_TEXT_MAX)},
+    {"codes", FIELD_TEXT(codes, DOC_TEXT_MAX)},
     {"found", FIELD_POINTER(found, doc_found)},
 };
 FIELD_TABLE(doc_rec, .after_copy = finish_record);

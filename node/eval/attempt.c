@@ -139,6 +139,7 @@ static void mask(const struct variables *secrets, struct job_result *result)
     variables_mask(secrets, &result->output.kept);
     variables_mask_text(secrets, result->verdict.message);
     variables_mask_text(secrets, result->verdict.notes);
+    variables_mask_text(secrets, result->verdict.codes);
     variables_mask_text(secrets, result->missing);
     variables_mask_text(secrets, result->fault.text);
 }
@@ -373,6 +374,8 @@ void attempt_over(struct attempt *attempt, struct job_result *result)
         rec.follows_loss = work->follows_loss && doc->req->is_lasting;
         if (doc_installs_as_author(doc->req) && result->verdict.notes[0])
             rec.notes = result->verdict.notes;
+        if (doc->req->version >= DOC_VERSION_CODES && result->verdict.codes[0])
+            rec.codes = result->verdict.codes;
         owned_mem char *why = add_disturbance(attempt, doc->req, result, &rec);
         excuse_missing_tools(doc->req, plan, &rec);
         if (doc->req->grading && doc->req->grading->seed)

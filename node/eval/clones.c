@@ -28,6 +28,7 @@ struct clone {
     bool needs_code;
     bool has_recipes;   /* only then may the document have the date of the commit */
     bool keeps_tags;
+    bool has_codes;
     char tags[GIT_TAGS_MAX + 1]; /* `found` borrows them */
     char *folder; /* of the child; gone at the end */
     struct fetch *fetch;
@@ -233,6 +234,8 @@ static void on_fetched(void *arg, struct intake_result *result, const struct fet
         return;
     }
     found_take(&self->found, buf_str(&source), result);
+    for (size_t i = 0; i < self->found.source.remark_count && !self->has_codes; i++)
+        self->found.remarks[i].code = NULL;
     self->found.source.committed_s = self->has_recipes ? facts->committed_s : 0;
     memcpy(self->tags, facts->tags, sizeof self->tags);
     self->found.source.tags = self->keeps_tags && *self->tags ? self->tags : NULL;
@@ -304,6 +307,7 @@ static int start_child(struct clone *self, const struct doc_req *req, struct err
     self->max_bytes = req->hand_in.max_bytes;
     self->needs_code = req->hand_in.needs_code;
     self->has_recipes = doc_has_recipes(req);
+    self->has_codes = req->version >= DOC_VERSION_CODES;
     self->keeps_tags = doc_installs_as_author(req);
     if (doc_hash_is_set(&req->secret))
         rc = secret_open(&owner->config.secrets, req, &secret, err);

@@ -45,7 +45,8 @@ static struct doc_ignored *rows_of(const char *name, const struct intake_note *n
     struct doc_ignored *rows = mem_new_array(kept + 1, sizeof *rows);
     for (size_t i = 0; i < kept; i++)
         rows[i] = (struct doc_ignored){.path = mem_printf("%s/%s", name, notes[i].path),
-                                       .why = mem_strdup(notes[i].why)};
+                                       .why = mem_strdup(notes[i].why),
+ .code = message_code(notes[i].message)};
     *row_count = kept;
     if (count - kept + more > 0 && kept < DOC_SOURCE_ROWS_MAX)
         rows[(*row_count)++] = (struct doc_ignored){

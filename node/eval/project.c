@@ -213,8 +213,30 @@ static void add_parts(const struct project *project, const struct prepared *prep
 }
 
 /* Stores the recipe, if the preparation has got that far. `plan` borrows from `line` then. */
+static bool has_codes(const struct project *project)
+{
+    const struct doc *doc = executor_doc(project->owner, project->eval);
+    return doc && doc->req && doc->req->version >= DOC_VERSION_CODES;
+}
+
+/* Sets the plan's `note_codes`. Returns the array that they borrow, owned. */
+static const char **add_note_codes(const struct describe *describe, struct doc_plan *plan)
+{
+    const char **codes = mem_new_array(plan->note_count + 1, sizeof *codes);
+    for (size_t i = 0; i < plan->note_count; i++) {
+        codes[i] = "";
+        for (size_t j = 0; j < describe->note_count; j++) {
+            if (plan->notes[i] != describe->notes[j] || describe->note_messages[j] == MESSAGE_NONE)
+                continue;
+            codes[i] = message_code(describe->note_messages[j]);
+            plan->note_codes = (struct doc_words){codes, plan->note_count};
+        }
+    }
+    return codes;
+}
+
 static void add_recipe(const struct project *project, const struct prepared *prepared,
-                       struct buf *line, struct doc_plan *plan)
+                       struct buf *line, struct buf *unset, struct doc_plan *plan)
 {
     const struct doc *doc = executor_doc(project->owner, project->eval);
     owned_buf versions = BUF_INIT;
@@ -229,7 +251,8 @@ static void add_recipe(const struct project *project, const struct prepared *pre
                                      .plan = plan,
                                      .versions = buf_str(&versions)};
     recipe_put_line(&text, line);
-    recipe_put_ini(&text, &ini);
+    recipe_put_ini(&text, &ini, unset);
+    plan->recipe.unset = has_codes(project) && unset->len > 0 ? buf_str(unset) : NULL;
     variables_mask(&project->secrets, &ini);
     plan->recipe.line = buf_str(line);
     keep_log(project->owner->config.store, &ini, &plan->recipe.ini);
@@ -283,7 +306,9 @@ static void tell_plan(struct project *project, const struct prepared *prepared, 
     if (plan.setup.outcome != OUTCOME_NONE)
         plan.setup.addr = self->config.address;
     owned_buf recipe = BUF_INIT;
-    add_recipe(project, prepared, &recipe, &plan);
+    owned_buf unset = BUF_INIT;
+    add_recipe(project, prepared, &recipe, &unset, &plan);
+    owned_mem const char **codes = has_codes(project) ? add_note_codes(&prepared->describe, &plan) : NULL;
     owned_buf log = BUF_INIT;
     put_set_up(prepared, &log);
     keep_log(self->config.store, &log, &plan.setup.log);

@@ -7,8 +7,8 @@
 #include <string.h>
 
 static const struct problem rows[] = {
-#define PROBLEM(code_, status_, title_, hint_)                                                     \
-    {.code = (code_), .status = (status_), .title = (title_), .hint = (hint_)},
+#define PROBLEM(code_, status_, title_, ...)                                                       \
+    {.code = (code_), .status = (status_), .title = (title_), .hint = __VA_ARGS__},
 #include "node/http/problems.tbl"
 #undef PROBLEM
 };
@@ -61,8 +61,10 @@ void problem_put(struct json_out *json, const struct err *err, const char *insta
     if (instance)
         json_out_key_str(json, "instance", instance);
     json_out_key_str(json, "code", err_name(err));
-    if (row && row->hint)
+    if (row && row->hint) {
         json_out_key_str(json, "hint", row->hint);
+        json_out_key_str(json, "advice", row->advice ? row->advice : row->hint);
+    }
     json_out_key_str(json, "error", detail);
 }
 

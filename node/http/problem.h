@@ -16,6 +16,7 @@ struct problem {
     int status;
     const char *title; /* the same words every time */
     const char *hint;  /* what the user can do; NULL for none */
+    const char *advice; /* replaces `hint` for users who write no HTTP; NULL if that suits them */
 };
 
 /* What is wrong with one field of the request. */
@@ -38,7 +39,7 @@ const struct problem *problem_of(const struct err *err);
 /* The status that `err` is answered with: its reason's, or its code's. */
 int problem_status(const struct err *err);
 
-/* Appends the document: type, title, status, detail, instance, code, hint, errors, error (a copy of
+/* Appends the document: type, title, status, detail, instance, code, hint, advice, errors, error (a copy of
  * detail for the clients of the first version). `instance` is the request's path, NULL for none. */
 void problem_write(struct buf *out, const struct err *err, const char *instance,
                    const struct problem_field *fields, size_t field_count);

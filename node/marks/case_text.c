@@ -3,6 +3,7 @@
 #include "node/marks/plain.h"
 #include "proto/base/credit.h"
 #include "proto/base/mem.h"
+#include "proto/base/message.h"
 
 #include <string.h>
 
@@ -35,7 +36,7 @@ bool case_text_is_in_output(const json_t *record)
 {
     const char *message = json_in_str(record, "message", "");
     const char *out = json_in_str(record, "stdout", "");
-    return (strcmp(message, CREDIT_PARTIAL) == 0 || strcmp(message, CREDIT_NEGATIVE) == 0) &&
+    return message_identify(json_in_str(record, "code", NULL), message) == MESSAGE_PARTIAL_CREDIT &&
            out[strspn(out, WHITESPACE)] != '\0';
 }
 

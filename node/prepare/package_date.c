@@ -73,7 +73,7 @@ static bool choose_retry(struct package_date *self, const struct package_date_im
     if (imports->failed <= imports->modules / 2)
         return false;
     if (imports->is_locked && *self->date && self->chooses_python &&
-        as_of_could_help(imports->error, true))
+        as_of_could_help(imports->error, imports->codes, true))
         (void)snprintf(self->note, sizeof self->note,
                        "most test modules cannot be imported; try --as-of %s, which keeps the "
                        "locked versions and prefers a Python of that time",

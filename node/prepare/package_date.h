@@ -40,6 +40,7 @@ struct package_date {
 struct package_date_imports {
     size_t modules, imported, failed;
     const char *error;      /* the error of a failed module; only its first line is used */
+    const char *codes;      /* of `error`, as in struct doc_rec */
     bool is_locked;         /* a lock file chose the packages, so the date is only suggested */
     uint64_t newer_pythons; /* bit N: Python 3.N may be tried after a SyntaxError */
 };

@@ -136,8 +136,13 @@ static void put_keys(const struct recipe_text *self, const json_t *project_ini, 
             *self->versions ? versions : json_in_str(project_ini, "constraints", NULL), out);
 }
 
+static void add_name(const char *name, struct buf *names)
+{
+    buf_printf(names, "%s%s", names->len > 0 ? ", " : "", name);
+}
+
 /* Appends a variable, with the first kind of quotes that the INI parser reads back unchanged. */
-static void put_variable(const char *name, const char *value, struct buf *out)
+static void put_variable(const char *name, const char *value, struct buf *out, struct buf *unset)
 {
     static const char *const quotes[] = {"", "\"", "'"};
     for (size_t i = 0; i < countof(quotes); i++) {
@@ -150,12 +155,13 @@ static void put_variable(const char *name, const char *value, struct buf *out)
         }
     }
     put_comment("The request must add the variable", name, out);
+    add_name(name, unset);
 }
 
 /* Appends the body of [env]. `named` has the variables of the project's own [env], and `all` also
  * has those detected in its other files. Changes both objects. */
 static void put_variables(const struct recipe_text *self, json_t *named, json_t *all,
-                          struct buf *out)
+                          struct buf *out, struct buf *unset)
 {
     const struct recipe_variables *variables = &self->recipe->variables;
     const char *name;
@@ -169,13 +175,18 @@ static void put_variables(const struct recipe_text *self, json_t *named, json_t 
         json_object_del(named, self->req->env.items[i]);
         json_object_del(all, self->req->env.items[i]);
         put_comment("The request must add the secret", self->req->env.items[i], out);
+        add_name(self->req->env.items[i], unset);
     }
     json_object_foreach(all, name, value)
     {
+        if (json_object_get(named, name))
+            continue;
         owned_mem char *assignment = mem_printf("%s = %s", name, json_in_str(all, name, ""));
-        put_comment("From the project", json_object_get(named, name) ? NULL : assignment, out);
+        put_comment("From the project", assignment, out);
+        add_name(name, unset);
     }
-    json_object_foreach(named, name, value) put_variable(name, json_in_str(named, name, ""), out);
+    json_object_foreach(named, name, value)
+        put_variable(name, json_in_str(named, name, ""), out, unset);
 }
 
 static json_t *parse_or_null(const char *json)
@@ -183,7 +194,7 @@ static json_t *parse_or_null(const char *json)
     return json ? json_in_parse(json, strlen(json), NULL) : NULL;
 }
 
-void recipe_put_ini(const struct recipe_text *self, struct buf *out)
+void recipe_put_ini(const struct recipe_text *self, struct buf *out, struct buf *unset)
 {
     owned_json *project_ini = parse_or_null(self->project->settings);
     owned_json *run = parse_or_null(self->recipe->project_settings);
@@ -205,7 +216,7 @@ void recipe_put_ini(const struct recipe_text *self, struct buf *out)
     buf_puts(out, "[testmesh]\n");
     put_keys(self, json_object_get(project_ini, "testmesh"), out);
     put_variables(self, json_object_get(project_ini, "env"), json_object_get(run, "env"),
-                  &variables);
+                  &variables, unset);
     if (variables.len > 0)
         buf_printf(out, "\n[env]\n%s", buf_str(&variables));
 }

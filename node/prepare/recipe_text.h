@@ -21,7 +21,8 @@ struct recipe_text {
 /* Appends the summary. Students may see it, so it quotes no command and no variable. */
 void recipe_put_line(const struct recipe_text *self, struct buf *out);
 
-/* Appends the testmesh.ini. Secret variables appear by name only. */
-void recipe_put_ini(const struct recipe_text *self, struct buf *out);
+/* Appends the testmesh.ini. Secret variables appear by name only. Appends the names of the
+ * variables that the file cannot set to `unset`, with commas. */
+void recipe_put_ini(const struct recipe_text *self, struct buf *out, struct buf *unset);
 
 #endif

@@ -52,6 +52,11 @@ enum stage_result stage_fail_modules(struct prepare_work *work, enum blame blame
 
 void stage_note(struct prepare_work *work, char *text_owned)
 {
+    stage_note_as(work, MESSAGE_NONE, text_owned);
+}
+
+void stage_note_as(struct prepare_work *work, enum message message, char *text_owned)
+{
     struct describe *describe = &work->self.describe;
     for (size_t i = 0; i < describe->note_count; i++) {
         /* Two lists of packages may cause the same note. */
@@ -62,6 +67,9 @@ void stage_note(struct prepare_work *work, char *text_owned)
     }
     describe->notes =
         mem_resize(describe->notes, describe->note_count + 1, sizeof *describe->notes);
+    describe->note_messages = mem_resize(describe->note_messages, describe->note_count + 1,
+                                         sizeof *describe->note_messages);
+    describe->note_messages[describe->note_count] = message;
     describe->notes[describe->note_count++] = text_owned;
 }
 

@@ -60,6 +60,9 @@ enum stage_result stage_fail_modules(struct prepare_work *work, enum blame blame
 /* Adds a note for the user, unless it is there already. */
 void stage_note(struct prepare_work *work, char *text_owned);
 
+/* The same for a note that programs act on. */
+void stage_note_as(struct prepare_work *work, enum message message, char *text_owned);
+
 /* Called after a build for this Python has failed; NULL is the first. If this node lacks a
  * compiler or the headers, the failure may not be the project's, and the driver decides what
  * follows at the end of the half. */

@@ -188,7 +188,7 @@ static void finish_discovery(struct prepare_work *work)
     weigh_lone_module(work);
     keep_with_filter(work);
     if (work->self.module_count == 0 && describe->near)
-        stage_note(work, steal_ptr(&describe->near));
+        stage_note_as(work, MESSAGE_NO_TESTS, steal_ptr(&describe->near));
     else if (!work->self.recipe.pytest.is_command)
         note_unrun(work);
 }

@@ -55,6 +55,7 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
         .imported = (size_t)json_in_int(report, "imported", 0),
         .failed = (size_t)json_in_int(report, "failed", 0),
         .error = error,
+        .codes = result->verdict.codes,
         .is_locked = work->self.describe.is_locked,
         .newer_pythons = find_newer_pythons(work)};
     struct package_date *aged = &work->choices.aged;

@@ -166,6 +166,7 @@ static enum stage_result use_env(struct prepare_work *work, const struct env *en
                               env->python_version));
     note_lines(work, env->left_out);
     write_job_file(work, "left-out", env->left_out);
+    write_job_file(work, "omitted", env->missing);
     return work->req->options.is_mirror ? read_mirror_comparison(work) : STAGE_DONE;
 }
 

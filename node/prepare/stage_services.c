@@ -92,7 +92,7 @@ static enum stage_result choose_services(struct prepare_work *work)
         self->services |= service_bit;
         lacking |= add_local_details(work, service_bit, wanted) ? 0 : service_bit;
         json_array_append(chosen, wanted);
-        stage_note(work, format_start_note(wanted));
+        stage_note_as(work, MESSAGE_SERVICE, format_start_note(wanted));
     }
     if (lacking) {
         owned_mem char *names = service_name_set(lacking);

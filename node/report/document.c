@@ -8,12 +8,14 @@
 #include "node/doc/doc_json.h"
 #include "node/doc/put.h"
 #include "node/marks/mark.h"
+#include "node/report/project_notes.h"
 #include "node/score/as_of.h"
 #include "node/score/skips.h"
 #include "node/score/suite_verdict.h"
 #include "proto/base/clock.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
+#include "proto/base/message.h"
 #include "proto/base/opt.h"
 #include "proto/base/str.h"
 #include "runner/intake/layout.h"
@@ -146,6 +148,7 @@ static void put_module(struct json_out *out, const struct summary_module *module
         json_out_key_str(out, "tier", tier[0] ? tier : NULL);
         json_out_key_int(out, "exit_code", module->rec->exit_code);
         doc_limit_encode(&module->rec->limit, out);
+        put_flag(out, "silent", !module->joined && !doc_hash_is_set(&module->rec->out));
         put_files_and_nodes(out, module);
         if (module->rec->python)
             json_out_key_str(out, "python", module->rec->python);
@@ -185,14 +188,6 @@ bool document_has_mean(enum summary_status status)
     return status == SUMMARY_DONE || status == SUMMARY_FAILED;
 }
 
-static void put_order_note(struct json_out *out, uint64_t count, const char *how)
-{
-    owned_mem char *note =
-        count > 0 ? mem_printf("tests that failed %s: %llu", how, (unsigned long long)count) : NULL;
-    if (note)
-        json_out_str(out, note);
-}
-
 static void put_faults(struct json_out *out, const struct summary_project *project)
 {
     if (project->fault_count == 0)
@@ -209,41 +204,6 @@ static void put_faults(struct json_out *out, const struct summary_project *proje
         json_out_close_object(out);
     }
     json_out_close_array(out);
-}
-
-static void put_new_lines(struct json_out *out, const char *text, struct buf *content)
-{
-    for (const char *at = text ? text : ""; *at; at += *at == '\n') {
-        owned_mem char *line = mem_strndup(at, strcspn(at, "\n"));
-        at += strlen(line);
-        if (strstr(buf_str(content), line))
-            continue;
-        buf_printf(content, "%s\n", line);
-        json_out_str(out, line);
-    }
-}
-
-/* Writes the notes that test formats and advice.py made while the modules ran. Modules often have
- * the same note, which is written only once. */
-static void put_module_notes(struct json_out *out, const struct summary *summary,
-                             const struct summary_project *project)
-{
-    owned_buf content = BUF_INIT;
-    for (size_t m = 0; m < project->module_count; m++) {
-        const struct summary_module *module = &summary->modules[project->first_module + m];
-        size_t count;
-        const struct doc_rec *const *recs = summary_records(module, &count);
-        for (size_t i = 0; i < count; i++)
-            put_new_lines(out, recs[i]->notes, &content);
-    }
-}
-
-static void put_date_note(struct json_out *out, const struct summary_project *project)
-{
-    owned_buf note = BUF_INIT;
-    as_of_put_note(project, &note);
-    if (note.len > 0)
-        json_out_str(out, buf_str(&note));
 }
 
 static void put_mirror_comparison(struct json_out *out, const char *text)
@@ -313,29 +273,12 @@ static void put_project(struct json_out *out, const struct view *view,
     if (project->python)
         json_out_key_str(out, "python", project->python);
     put_optional(out, "recipe", project->recipe);
+    put_optional(out, "recipe_lacks", project->unset);
     put_mirror_comparison(out, project->compared);
     if (project->as_of)
         json_out_key_str(out, "as_of", project->as_of);
-    json_out_key_array(out, "notes");
-    put_date_note(out, project);
-    for (size_t i = 0; i < project->note_count; i++)
-        json_out_str(out, project->notes[i]);
-    put_module_notes(out, summary, project);
-    if (project->repeated) {
-        owned_mem char *note = mem_printf("tests ran again because %s", project->repeated);
-        json_out_str(out, note);
-    }
     uint64_t elsewhere = count_elsewhere(view, project);
-    if (elsewhere > 0) {
-        owned_mem char *note =
-            mem_printf("tests left to the caller's machine: %llu", (unsigned long long)elsewhere);
-        json_out_str(out, note);
-    }
-    put_order_note(out, project->only_alone,
-                   "with other modules and passed when their module ran alone");
-    put_order_note(out, project->only_together,
-                   "without other modules and passed together with them");
-    json_out_close_array(out);
+    project_notes_put(summary, project, elsewhere, out);
     put_faults(out, project);
     if (project->coverage > 0)
         json_out_key_real(out, "coverage", (project->coverage - 1) / 1e2, 2);
@@ -405,22 +348,23 @@ struct rows {
     size_t shown, more;
 };
 
-static void put_row(struct rows *self, const char *path, const char *why)
+void document_put_row(struct json_out *out, const struct doc_ignored *row)
 {
-    json_out_open_object(self->out);
-    json_out_key_str(self->out, "path", path);
-    json_out_key_str(self->out, "why", why);
-    json_out_close_object(self->out);
+    json_out_open_object(out);
+    json_out_key_str(out, "path", row->path);
+    json_out_key_str(out, "why", row->why);
+    put_optional(out, "code", row->code);
+    json_out_close_object(out);
 }
 
 /* The remark that a project has no Python code is made during unpacking, before the format of the
  * tests is known. It does not apply to formats that run commands and so accept any language. Their
  * titles come from runner/formats/autograder.py and classroom.py. */
-bool document_shows_remark(const struct doc_grading *grading, const char *why)
+bool document_shows_remark(const struct doc_grading *grading, enum message message)
 {
     static const char *const titles[] = {"Gradescope autograder", "GitHub Classroom",
                                          "Classroom 50"};
-    if (!doc_has_format(grading) || strcmp(why, LAYOUT_NO_PYTHON) != 0)
+    if (!doc_has_format(grading) || message != MESSAGE_NO_PYTHON)
         return true;
     for (size_t i = 0; i < countof(titles); i++)
         if (str_starts_with(grading->formats[0], titles[i]))
@@ -431,13 +375,13 @@ bool document_shows_remark(const struct doc_grading *grading, const char *why)
 static void put_rows(struct rows *self, const struct doc_ignored *rows, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
-        if (!document_shows_remark(self->grading, rows[i].why))
+        if (!document_shows_remark(self->grading, message_identify(rows[i].code, rows[i].why)))
             continue;
         if (self->shown == DOC_IGNORED_MAX) {
             self->more += count - i;
             return;
         }
-        put_row(self, rows[i].path, rows[i].why);
+        document_put_row(self->out, &rows[i]);
         self->shown++;
     }
 }
@@ -452,7 +396,7 @@ static void put_timeout_remarks(struct rows *self, const struct summary *summary
         owned_mem char *why = mem_printf(
             "no project finishes it within %g s; if it needs more time, raise test_timeout",
             grading->test_timeout_ms / 1e3);
-        put_row(self, path, why);
+        document_put_row(self->out, &(struct doc_ignored){.path = path, .why = why});
         self->shown++;
     }
 }
@@ -480,7 +424,7 @@ static void put_all_rows(struct json_out *out, const struct view *view, bool rem
     }
     if (rows.more > 0) {
         owned_mem char *why = mem_printf("and %zu more", rows.more);
-        put_row(&rows, "", why);
+        document_put_row(out, &(struct doc_ignored){.path = "", .why = why});
     }
     json_out_close_array(out);
 }

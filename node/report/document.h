@@ -6,6 +6,7 @@
 #include "node/host/host.h"
 #include "node/report/changes.h"
 #include "node/report/view.h"
+#include "proto/base/message.h"
 
 /* Appends the JSON, without a newline. `live` is the progress of running work, and `stale_ms` is
  * how long the evaluation's leader has been silent. `only` selects projects and modules; NULL
@@ -38,7 +39,10 @@ void document_put_student(struct json_out *out, const char *project,
 
 /* Returns false if the remark `why`, made while unpacking, does not apply to the format of the
  * instructor's tests. `grading` may be NULL. */
-bool document_shows_remark(const struct doc_grading *grading, const char *why);
+bool document_shows_remark(const struct doc_grading *grading, enum message message);
+
+/* Writes a remark or an ignored file as an element of an open array. */
+void document_put_row(struct json_out *out, const struct doc_ignored *row);
 
 /* Writes "warnings" (reasons to doubt the marks) and "withheld" (why no marks are given). */
 void document_put_warnings(struct json_out *out, const struct view *view);

@@ -4,6 +4,7 @@
 #include "node/score/as_of.h"
 
 #include "proto/base/mem.h"
+#include "proto/base/message.h"
 
 #include <assert.h>
 #include <string.h>
@@ -50,26 +51,16 @@ static bool contains_any(const char *message, const char *const *parts, size_t c
     return false;
 }
 
-bool as_of_could_help(const char *message, bool is_locked)
+bool as_of_could_help(const char *message, const char *codes, bool is_locked)
 {
-    /* Causes that runner/harness/cause.py has found, and errors that no older version cures. */
-    static const char *const other_causes[] = {" installs it",
-                                               "--env",
-                                               "--service",
-                                               "--module-",
-                                               " seems to be generated",
-                                               "; it is in ",
-                                               " lists its package",
-                                               "waits for input",
-                                               " lacks the standard module",
-                                               "SyntaxError",
-                                               "FileNotFoundError",
-                                               "['git'"};
+    /* Python's words for errors that no older version cures. */
+    static const char *const other_causes[] = {"SyntaxError", "FileNotFoundError", "['git'"};
     static const char *const removed_modules[] = {
         "'imp'",      "'distutils'", "'pkg_resources'", "'setuptools'", "'cgi'",
         "'asyncore'", "'asynchat'",  "'smtpd'",         "'imghdr'",     "'pipes'",
         "'crypt'",    "'telnetlib'", "'audioop'",       "'lib2to3'",    "six.moves'"};
-    if (contains_any(message, other_causes, countof(other_causes)))
+    owned_mem char *known_cause = message_find(MESSAGE_KNOWN_CAUSE, codes, message);
+    if (known_cause || contains_any(message, other_causes, countof(other_causes)))
         return false;
     if (is_locked && strstr(message, "No module named"))
         return contains_any(message, removed_modules, countof(removed_modules));
@@ -117,12 +108,14 @@ void as_of_fill(struct summary_project *project, const struct summary_module *mo
     size_t failed = 0;
     for (size_t m = 0; m < project->module_count; m++)
         failed += has_failed_import(&modules[m], is_old) &&
-                  (!checks_cause || as_of_could_help(modules[m].rec->message, is_locked));
+                  (!checks_cause ||
+                   (!modules[m].rec->limit.name &&
+                    as_of_could_help(modules[m].rec->message, modules[m].rec->codes, is_locked)));
     if (2 * failed > project->module_count)
         memcpy(project->suggested_date, date, sizeof date);
 }
 
-void as_of_put_note(const struct summary_project *project, struct buf *out)
+enum message as_of_put_note(const struct summary_project *project, struct buf *out)
 {
     const char *date = project->suggested_date;
     if (project->as_of && project->todays_error)
@@ -134,4 +127,5 @@ void as_of_put_note(const struct summary_project *project, struct buf *out)
                    date);
     if (*date != '\0' && !project->is_url)
         buf_printf(out, ", or as_of = %s in testmesh.ini", date);
+    return project->as_of && project->todays_error ? MESSAGE_AS_OF : MESSAGE_NONE;
 }

@@ -5,6 +5,7 @@
 #define NODE_SCORE_AS_OF_H
 
 #include "node/score/summary.h"
+#include "proto/base/message.h"
 
 /* Writes the day of the commit in UTC, but none before mid-2019: earlier packages rarely run on a
  * supported Python. Returns false if `committed_s` is 0, or at most a year before `now_ms`. */
@@ -14,9 +15,10 @@ bool as_of_commit(uint32_t committed_s, uint64_t now_ms, char out[static DOC_DAT
  * date. The project must have a date. */
 void as_of_put(const struct summary_project *project, struct buf *out);
 
-/* Returns whether older packages could cure an import that failed with `message`. If the project
- * has a lock file (`is_locked`), a date changes only the version of Python. */
-bool as_of_could_help(const char *message, bool is_locked);
+/* Returns whether older packages could cure an import that failed with `message`. `codes` are
+ * as in struct doc_rec. If the project has a lock file (`is_locked`), a date changes only the
+ * version of Python. */
+bool as_of_could_help(const char *message, const char *codes, bool is_locked);
 
 /* Returns whether a date may affect the version of Python: several are available, and the request
  * names none. */
@@ -27,7 +29,8 @@ bool as_of_chooses_python(const struct doc_req *req);
 void as_of_fill(struct summary_project *project, const struct summary_module *modules,
                 const struct doc *doc);
 
-/* Appends the note on a date that testmesh has chosen or suggests; nothing if there is neither. */
-void as_of_put_note(const struct summary_project *project, struct buf *out);
+/* Appends the note on a date that testmesh has chosen or suggests; nothing if there is neither.
+ * Returns its message. */
+enum message as_of_put_note(const struct summary_project *project, struct buf *out);
 
 #endif

@@ -6,11 +6,9 @@
 #include "node/doc/doc_runs.h"
 #include "node/score/doubts.h"
 #include "proto/base/mem.h"
+#include "proto/base/message.h"
 
 #include <string.h>
-
-/* This text follows the file names in a note from runner/harness/standard_names.py. */
-#define NOT_IMPORTED ": not imported, because "
 
 #define NAMES_MAX 5 /* the most tests, or projects, that one warning names */
 
@@ -144,14 +142,12 @@ static void check_imports(struct doubts *self)
     uint32_t last_project = UINT32_MAX; /* each project is listed only once */
     for (size_t i = 0; i < summary->module_count + summary->control_module_count; i++) {
         const struct summary_module *module = &summary->modules[i];
-        const char *notes = module->rec ? module->rec->notes : NULL;
-        const char *end = notes ? strstr(notes, NOT_IMPORTED) : NULL;
-        if (!end || module->p == last_project)
+        const struct doc_rec *rec = module->rec;
+        owned_mem char *path =
+            rec ? message_find(MESSAGE_NOT_IMPORTED, rec->codes, rec->notes) : NULL;
+        if (!path || module->p == last_project)
             continue;
-        const char *line = memrchr(notes, '\n', (size_t)(end - notes));
-        line = line ? line + 1 : notes;
-        owned_mem char *file =
-            mem_printf("%.*s of %s", (int)(end - line), line, project_label(summary, module->p));
+        owned_mem char *file = mem_printf("%s of %s", path, project_label(summary, module->p));
         add_name(&files, file);
         last_project = module->p;
     }

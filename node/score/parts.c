@@ -173,6 +173,7 @@ struct parts_result *parts_join(const struct doc *doc, uint32_t p, uint32_t m, s
     whole->outcome = worst->outcome;
     whole->blame = worst->blame;
     whole->message = worst->message;
+    whole->codes = worst->codes;
     whole->exit_code = worst->exit_code;
     whole->limit = worst->limit;
     return steal_ptr(&self);

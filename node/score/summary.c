@@ -381,6 +381,8 @@ static void fill_project(struct summary *self, const struct doc *doc, uint32_t p
         project->ini = doc_hash_is_set(&plan->recipe.ini) ? &plan->recipe.ini : NULL;
         project->notes = plan->notes;
         project->note_count = plan->note_count;
+        project->note_codes = plan->note_codes;
+        project->unset = plan->recipe.unset;
         project->message = plan->setup.message;
         add_fault(project, &plan->fault);
         project->log = doc_hash_is_set(&plan->setup.log) ? &plan->setup.log : NULL;

@@ -149,6 +149,8 @@ struct summary_project {
     const char *as_of, *todays_error;   /* as in struct doc_choices */
     const char *const *notes; /* for the user */
     size_t note_count;
+    struct doc_words note_codes; /* as in struct doc_plan */
+    const char *unset;           /* as in struct doc_recipe */
     enum summary_phase phase; /* finished: planned and every module is */
     enum outcome outcome;     /* of the whole, when finished: the worst of its modules' */
     enum blame blame;

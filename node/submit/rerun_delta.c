@@ -16,6 +16,7 @@
 #include "node/submit/submit_options.h"
 #include "node/submit/submit_run.h"
 #include "proto/base/mem.h"
+#include "proto/base/message.h"
 #include "runner/intake/layout.h"
 
 #include <string.h>
@@ -274,10 +275,10 @@ struct rows {
     size_t count;
 };
 
-static void add_row(struct rows *self, const char *path, const char *why)
+static void add_row(struct rows *self, struct doc_ignored row)
 {
     if (self->count < DOC_IGNORED_MAX)
-        self->list[self->count++] = (struct doc_ignored){path, why};
+        self->list[self->count++] = row;
 }
 
 /* Whether a folder in an upload has the name of a project that was replaced. */
@@ -294,7 +295,8 @@ static bool is_replaced(const struct rerun *self, const char *folder)
  * describes the earlier upload as a whole, so any new upload outdates it. */
 static bool is_outdated(const struct rerun *self, const struct doc_ignored *row)
 {
-    if (strcmp(row->why, VERSIONS_LOST) == 0 || strstr(row->why, NO_EFFECT))
+    enum message message = message_identify(row->code, row->why);
+    if (message == MESSAGE_VERSIONS_LOST || message == MESSAGE_NO_EFFECT)
         return true;
     if (self->sent->project_count == 0)
         return false;
@@ -310,10 +312,10 @@ static void add_rows(const struct rerun *self, struct rows *to, const struct doc
 {
     for (size_t i = 0; i < sent_count; i++)
         if (sent[i].path[0] != '\0')
-            add_row(to, sent[i].path, sent[i].why);
+            add_row(to, sent[i]);
     for (size_t i = 0; i < earlier_count; i++)
         if (!is_outdated(self, &earlier[i]))
-            add_row(to, earlier[i].path, earlier[i].why);
+            add_row(to, earlier[i]);
 }
 
 /* Returns an owned remark on how an uploaded project was used. It names the uploaded folder or file
@@ -341,7 +343,7 @@ static void remark_on_sent(const struct rerun *self, struct rows *to)
         if (!entry->sent)
             continue;
         entry->remark = describe_sent(self, entry);
-        add_row(to, entry->project.name, entry->remark);
+        add_row(to, (struct doc_ignored){.path = entry->project.name, .why = entry->remark});
     }
 }
 
@@ -354,14 +356,15 @@ static void remark_on_ignored_options(const struct rerun *self, struct rows *to)
     enum submit_own own_tests = kept->counts_own  ? SUBMIT_OWN_COUNT
                                 : kept->keeps_own ? SUBMIT_OWN_KEEP
                                                   : SUBMIT_OWN_SKIP;
+    const char *code = message_code(MESSAGE_NO_EFFECT);
     if (!options)
         return;
     if (options->scale && options->scale != (kept->scale ? kept->scale : DOC_SCALE_DEFAULT))
-        add_row(to, "", "the option scale" NO_EFFECT);
+        add_row(to, (struct doc_ignored){"", "the option scale" NO_EFFECT, code});
     if (options->own_tests != SUBMIT_OWN_UNSET && options->own_tests != own_tests)
-        add_row(to, "", "the option own_tests" NO_EFFECT);
+        add_row(to, (struct doc_ignored){"", "the option own_tests" NO_EFFECT, code});
     if (options->test_timeout_s && options->test_timeout_s * 1000 != kept->test_timeout_ms)
-        add_row(to, "", "the option test_timeout_s" NO_EFFECT);
+        add_row(to, (struct doc_ignored){"", "the option test_timeout_s" NO_EFFECT, code});
 }
 
 /* ---- the new document ------------------------------------------------------------------------ */
@@ -379,7 +382,8 @@ static uint32_t keep_recipe(const struct rerun *self, const struct entry *entry,
         return 0;
     uint32_t row = rerun_kept_add(kept, &self->request->logs, plan);
     if (row == 0 && plan->module_count > 0)
-        add_row(new_remarks, entry->project.name, VERSIONS_LOST);
+        add_row(new_remarks, (struct doc_ignored){entry->project.name, VERSIONS_LOST,
+                                                  message_code(MESSAGE_VERSIONS_LOST)});
     return row;
 }
 

@@ -27,19 +27,11 @@ static void put_projects(struct json_out *out, const struct intake_result *resul
     json_out_close_object(out);
 }
 
-static void put_row(struct json_out *out, const char *path, const char *why)
-{
-    json_out_open_object(out);
-    json_out_key_str(out, "path", path);
-    json_out_key_str(out, "why", why);
-    json_out_close_object(out);
-}
-
 static void put_ignored(struct json_out *out, const struct doc_req *req)
 {
     json_out_key_array(out, "ignored");
     for (size_t i = 0; i < req->ignored_count; i++)
-        put_row(out, req->ignored[i].path, req->ignored[i].why);
+        document_put_row(out, &req->ignored[i]);
     json_out_close_array(out);
 }
 
@@ -49,10 +41,12 @@ static void put_remarks(struct json_out *out, const struct doc_req *req)
     json_out_key_array(out, "remarks");
     for (size_t i = 0; i < req->project_count; i++) /* includes the model solution */
         if (req->projects[i].failure)
-            put_row(out, req->projects[i].name, req->projects[i].failure);
+            document_put_row(out, &(struct doc_ignored){.path = req->projects[i].name,
+                                                        .why = req->projects[i].failure});
     for (size_t i = 0; i < req->remark_count; i++)
-        if (document_shows_remark(req->grading, req->remarks[i].why))
-            put_row(out, req->remarks[i].path, req->remarks[i].why);
+        if (document_shows_remark(req->grading,
+                                  message_identify(req->remarks[i].code, req->remarks[i].why)))
+            document_put_row(out, &req->remarks[i]);
     json_out_close_array(out);
 }
 

@@ -5,6 +5,7 @@
 #include "node/submit/stages.h"
 
 #include "proto/base/mem.h"
+#include "proto/base/message.h"
 
 #include <string.h>
 
@@ -189,7 +190,7 @@ static void choose_order(struct submit *self, const struct submit_facts *facts)
         req->is_lasting |= req->projects[p].lacks.access || req->projects[p].lacks.submodule;
     self->remarks = mem_resize(self->remarks, req->remark_count + 1, sizeof *self->remarks);
     for (size_t i = 0; i < req->remark_count; i++)
-        if (!strstr(req->remarks[i].why, OLD_ORDER))
+        if (message_identify(req->remarks[i].code, req->remarks[i].why) != MESSAGE_OLD_ORDER)
             self->remarks[count++] = req->remarks[i];
     if (!req->is_lasting) {
         free(self->old_order);
@@ -197,6 +198,8 @@ static void choose_order(struct submit *self, const struct submit_facts *facts)
         count -= count == DOC_IGNORED_MAX;
         self->remarks[count++] = (struct doc_ignored){.path = "", .why = self->old_order};
     }
+    for (size_t i = 0; i < count && req->version < DOC_VERSION_CODES; i++)
+        self->remarks[i].code = NULL;
     req->remarks = self->remarks;
     req->remark_count = count;
 }
@@ -221,6 +224,9 @@ static int announce_evaluation(struct submit *self, const struct submit_facts *f
     self->announced_req = *self->delta.req;
     self->announced_req.secret = self->sealed;
     self->announced_req.version = facts->version >= DOC_VERSION_TOOLS ? facts->version : 0;
+    /* The plans that a rerun keeps may have the keys of the earlier request's version. */
+    if (self->delta.plan_count > 0 && self->delta.req->version > self->announced_req.version)
+        self->announced_req.version = self->delta.req->version;
     self->announced_req.key_hash =
         self->input.key && facts->version >= DOC_VERSION_KEYS ? self->outcome.id : 0;
     choose_order(self, facts);

@@ -57,7 +57,7 @@ static struct doc_ignored *make_rows(const struct intake_note *notes, size_t cou
     size_t kept = count < DOC_IGNORED_MAX ? count : DOC_IGNORED_MAX - 1;
     struct doc_ignored *rows = mem_new_array(kept + 1, sizeof *rows);
     for (size_t i = 0; i < kept; i++)
-        rows[i] = (struct doc_ignored){.path = notes[i].path, .why = notes[i].why};
+        rows[i] = (struct doc_ignored){notes[i].path, notes[i].why, message_code(notes[i].message)};
     *rest = NULL;
     *row_count = kept;
     if (count - kept + more > 0 && kept < DOC_IGNORED_MAX) {
@@ -76,7 +76,8 @@ static void add_notes(struct draft *self, const struct submit_grading *grading)
                                                                    : DOC_IGNORED_MAX - count;
     struct doc_ignored *rows = mem_new_array(count + kept + 1, sizeof *rows);
     for (size_t i = 0; i < count; i++)
-        rows[i] = (struct doc_ignored){grading->notes[i].path, grading->notes[i].why};
+        rows[i] =
+            (struct doc_ignored){.path = grading->notes[i].path, .why = grading->notes[i].why};
     if (kept > 0)
         memcpy(rows + count, self->remarks, kept * sizeof *rows);
     free(self->remarks);

@@ -52,7 +52,7 @@ import json
 import os
 import sys
 
-from describe_advice import find_advice, reword_for_url
+from describe_advice import find_advice
 from describe_request import add_requested, read_request, expand_self_install
 from describe_backend import find_metadata
 from describe_full import find_full, note_unneeded
@@ -156,8 +156,7 @@ def describe(root, args=(), formats=None):
         promote_given(ini_files)
     if asked.is_mirror:
         return clean(describe_mirror(root, asked, ini_files))
-    found = describe_upload(root, lambda project: describe_folder(project, asked, packages, ini_files), asked.given)
-    reword_for_url(found)
+    found = describe_upload(root, lambda project: describe_folder(project, asked, packages, ini_files), asked)
     return clean(dict(found, notes=notes + found["notes"],
                       run=dict(found["run"] or {}, formats=names) if names else found["run"]))
 

@@ -6,25 +6,13 @@ table for that as run["advice"]:
     {"options": {module: "--group NAME" or "--extra NAME"},     modules in lower case
      "is_url": bool}                                            the sender cannot change a file
 """
-import re
 from typing import Any, Dict, List, Set, Tuple
 
 from describe_request import Request, extras_of, groups_of
 from describe_developers import EXTRA_MODULES, modules_of
 from describe_local import find_local_packages
 from describe_project import Project
-from describe_tox import INI_ADVICE
 from describe_tox_packages import read_active
-
-# The ends of notes that ask for the change of a file, and their replacements for the sender of a URL.
-URL_REWORDINGS = (
-    (re.escape(INI_ADVICE), ". --group and --extra can name packages, --setup steps and --env variables instead"),
-    (r"use \[env\] in testmesh\.ini", "use --env"),
-    (r"add a needed one to the list for tests", "--group or --extra installs a whole list"),
-    (r"send it alone", "send the link to that folder"),
-    (r"; (list the packages in a |export it with: |run `uv lock`|save it as plain text).*", ""),
-    (r": use (a package of|one from) the index.*", ""),
-)
 
 
 def find_advice(project: Project, request: Request, text: str, python: str) -> Dict[str, Any]:
@@ -51,18 +39,3 @@ def find_advice(project: Project, request: Request, text: str, python: str) -> D
             direct.update(dict.fromkeys(sorted(modules_of(name)), option))
             indirect.update(dict.fromkeys(EXTRA_MODULES.get(name, "").split(), option))
     return {"options": {**indirect, **direct}, "is_url": request.is_url}
-
-
-def reword_for_url(found: Dict[str, Any]) -> None:
-    """Rewords the notes and refusals of the description `found` in place, if the project was sent as a repository URL.
-    Such a user cannot follow advice to edit a file."""
-    def reword(text: str) -> str:
-        for pattern, replacement in URL_REWORDINGS:
-            text = re.sub(pattern, replacement, text)
-        return text
-
-    if not (found["run"] or {}).get("advice", {}).get("is_url"):
-        return
-    found["notes"] = list(map(reword, found["notes"]))
-    for each in filter(None, (found["requirements"], found["full"], found["grouped"], found["build"]["requires"])):
-        each["rows"] = [dict(row, words=reword(row["words"])) for row in each["rows"]]

@@ -14,7 +14,7 @@ from typing import Any, Dict, List, Optional, Set
 from describe_build import read_build_system
 from describe_computed import ENTRY_POINTS, PARTS, REQUIREMENTS, VERSION, find_computed
 from describe_locks import reduce_marker
-from describe_project import COMPUTED_NOTE, INPUT_ERRORS, LINES_MAX, Project, normalise, strings, table
+from describe_project import INPUT_ERRORS, LINES_MAX, Project, normalise, strings, table
 from describe_questions import Answer, ask_tool
 from describe_run import find_metadata_folder, stated_version
 
@@ -33,7 +33,7 @@ def find_metadata(project: Project, may_ask: bool) -> None:
     if computed and may_ask:
         read_backend(project, computed)
     if "requires" in project.metadata:
-        outdated = [COMPUTED_NOTE % "install_requires", COMPUTED_NOTE % "extras_require"]
+        outdated = [project.explain_computed("install_requires"), project.explain_computed("extras_require")]
         project.notes[:] = [note for note in project.notes if note not in outdated]
 
 

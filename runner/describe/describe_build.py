@@ -61,7 +61,8 @@ def find_build(project: Project, may_require: bool, is_as_author: bool = False) 
     is_package = table(project.pyproject, "tool", "poetry").get("package-mode") is not False
     requires, backend, path = read_build_system(project)
     mark = '#line 1 "pyproject.toml [build-system] requires"\n'
-    text, rows = read_lines(mark + "".join(" ".join(line.split()) + "\n" for line in requires), project.notes)
+    text, rows = read_lines(mark + "".join(" ".join(line.split()) + "\n" for line in requires), project.notes,
+                            is_url=project.is_url)
     return {"requires": {"text": text, "rows": rows}, "backend": backend, "path": path,
             "is_declared": is_as_author and has_build and is_package,
             "makes": made_by_build(project) if may_require and has_build else None}

@@ -113,8 +113,9 @@ class FullList:
 def note_unneeded(project: Project) -> None:
     names = sorted(project.unneeded - {""})
     if names:
+        remedy = project.remedy("add a needed one to the list for tests", "--group or --extra installs a whole list")
         project.note("the tests do not seem to need these packages for developers, so they are not installed "
-                     "(add a needed one to the list for tests): %s" % ", ".join(names))
+                     "(%s): %s" % (remedy, ", ".join(names)))
 
 
 def find_full(project: Project, found: Dict[str, Any]) -> List[Dict[str, str]]:

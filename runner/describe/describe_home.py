@@ -16,6 +16,7 @@ from collections import Counter
 from typing import Any, Callable, Dict, List, Optional
 
 from describe_project import Project, table
+from describe_request import Request
 from describe_settings import read_settings
 from describe_tests import list_sources
 
@@ -31,13 +32,12 @@ TESTS = re.compile(r"(?:.*/)?(test_[^/]*|[^/]*_test|tests)\.py")
 INNER_FOLDERS = ("src", "test", "tests")  # These are parts of a project, and never a project themselves.
 
 
-def describe_upload(top: str, describe: Callable[[Project], Description], has_given_tests: bool) -> Description:
+def describe_upload(top: str, describe: Callable[[Project], Description], asked: Request) -> Description:
     """Returns the description of the upload in `top`. The callback `describe` describes one of its folders.
 
-    `has_given_tests` means that an instructor has supplied tests. Those always run from the top, and no note names
-    them.
+    An instructor's tests always run from the top, and no note names them.
     """
-    upload = Project(top)
+    upload = Project(top, is_url=asked.is_url)
     sources = [path for path in list_sources(upload) if path.endswith(".py")]
     homes = {path: find_project_folder(upload, path) for path in {os.path.dirname(source) for source in sources}}
     test_counts = Counter(homes[os.path.dirname(path)] for path in sources if TESTS.fullmatch(path))
@@ -45,14 +45,15 @@ def describe_upload(top: str, describe: Callable[[Project], Description], has_gi
     found = describe(upload)
     folder = None if has_own_packages(upload, found) else majority(test_counts) or majority(code_counts)
     if folder:
-        project = Project(top, folder)
-        found = merge_descriptions(project, describe(project), found, has_given_tests)
+        project = Project(top, folder, asked.is_url)
+        found = merge_descriptions(project, describe(project), found, asked.given)
     read = found["requirements"]["files"] + (found["run"] or {}).get("paths", [])
     unread = [home + "/" for home in sorted(test_counts) if home and has_file(upload, home, PACKAGE_LISTS) and
               home != folder and not any((path + "/").startswith(home + "/") for path in read)]
     if unread:
         found["notes"].append("any packages listed in %s were not installed; to test such a folder with its own "
-                              "packages, send it alone" % abbreviate_list(unread))
+                              "packages, " % abbreviate_list(unread) +
+                              upload.remedy("send it alone", "send the link to that folder"))
     return found
 
 

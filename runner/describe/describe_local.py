@@ -22,7 +22,7 @@ class LocalPackage:
     reads its files."""
 
     def __init__(self, project: Project, folder: str) -> None:
-        self.inner = inner = Project(os.path.join(project.root, folder))
+        self.inner = inner = Project(os.path.join(project.root, folder), is_url=project.is_url)
         own = own_dependencies(inner)
         poetry = table(inner.pyproject, "tool", "poetry").get("name")
         self.name = own.name or (normalise(poetry) if isinstance(poetry, str) else None)

@@ -25,7 +25,6 @@ LIST_MAX = 8 << 20  # bytes of a .txt or .lock file, which may list the hash of 
 LINES_MAX = 10000
 NOTES_MAX = 40
 TEXT_MAX = 500
-COMPUTED_NOTE = "setup.py computes %s, and testmesh does not run it; list the packages in a requirements-test.txt"
 # A table for str.translate(): Unicode spaces, which installers reject, and zero-width characters.
 INVISIBLE_CHARACTERS = {0xa0: " ", 0x2007: " ", 0x202f: " ", 0x3000: " ", 0x200b: None, 0x200c: None, 0x200d: None,
                         0x2060: None, 0xfeff: None}
@@ -37,8 +36,10 @@ INPUT_ERRORS = (OSError, ValueError, TypeError, KeyError, AttributeError, IndexE
 class Project:
     """A project's folder, with a cache of its files and the state that is gathered while it is described."""
 
-    def __init__(self, top: str, folder: str = "") -> None:
-        """`top` is the upload, and `folder` the project's path in it. Files above the project are read as "../NAME"."""
+    def __init__(self, top: str, folder: str = "", is_url: bool = False) -> None:
+        """`top` is the upload, and `folder` the project's path in it. Files above the project are read as "../NAME".
+        `is_url`: it was sent as the URL of a repository."""
+        self.is_url = is_url
         self.top = os.path.realpath(top)
         self.folder = folder
         self.root = os.path.join(self.top, folder) if folder else self.top
@@ -65,6 +66,14 @@ class Project:
         text = text[:TEXT_MAX]
         if text not in self.notes and len(self.notes) < NOTES_MAX:
             self.notes.append(text)
+
+    def remedy(self, in_file: str, for_url: str = "") -> str:
+        """Chooses the end of a note. The sender of a URL cannot change a file."""
+        return for_url if self.is_url else in_file
+
+    def explain_computed(self, keyword: str) -> str:
+        return "setup.py computes %s, and testmesh does not run it" % keyword + \
+            self.remedy("; list the packages in a requirements-test.txt")
 
     def resolve(self, name: object) -> Optional[str]:
         """Returns the real path for a name that is relative to the project, or None if it leads out of the upload."""
@@ -279,4 +288,4 @@ def store_keyword(project: Project, keyword: ast.keyword, names: Dict[str, ast.e
             found[keyword.arg] = evaluate_literal(keyword.value, names)
         except INPUT_ERRORS:
             if keyword.arg.endswith(("require", "requires")):
-                project.note(COMPUTED_NOTE % keyword.arg)
+                project.note(project.explain_computed(keyword.arg))

@@ -37,7 +37,10 @@ ROWS_MAX = 100
 BYTES_MAX = 4 << 20
 
 SYNTAX_HINT = '(a line reads: name[extra]>=1.0 ; python_version > "3.8")'
-BAD_SOURCE = "packages are not installed from %s: use a package of the index, or include the code in the project"
+BAD_SOURCE = "packages are not installed from %s"
+# By the kind of a row: the remedy for a user who can change the file.
+REMEDIES = {"source": ": use a package of the index, or include the code in the project",
+            "url": ": use one from the index"}
 OUTSIDE = "the project does not contain this file"
 INDEX = "only the operator can select the package index"
 ALLOW_HINT = "a node uses another index than its own only if its operator allows that (--allow-index)"
@@ -145,7 +148,7 @@ def normalise_requirement(line: str, changes: List[str], least: Dict[str, str]) 
         raise RejectedLine("source", "requirement-source", BAD_SOURCE % line[:100], "")
     text = str(canonicalize_name(found.name))
     if text in least and is_too_old(found.specifier, least[text]):
-        if not found.marker or found.marker.evaluate():
+        if is_active(found):
             changes.append("%s%s is too old for %s; %s from %s on is used" % (
                 text, found.specifier, "testmesh" if text == "pytest" else "pytest",
                 "the nearest version" if text == "pytest" else "a version", least[text]))
@@ -163,9 +166,12 @@ def normalise_requirement(line: str, changes: List[str], least: Dict[str, str]) 
     if found.url:
         host = re.match(r"https://([^/?#]*)", found.url).group(1)[:100]  # type: ignore[union-attr]
         raise RejectedLine("url", "requirement-source",
-                           "packages from a URL, such as of %s, are not allowed on this node: "
-                           "use one from the index" % host, text)
+                           "packages from a URL, such as of %s, are not allowed on this node" % host, text)
     return text
+
+
+def is_active(found: Requirement) -> bool:
+    return not found.marker or found.marker.evaluate()
 
 
 def is_too_old(wanted: SpecifierSet, least: str) -> bool:
@@ -179,12 +185,11 @@ def least_versions(lines: List[str], usual: Dict[str, str]) -> Dict[str, str]:
     """Returns the minimum versions for a list: `usual`, unless its pytest is too old. Then pytest's dependencies are
     raised with it."""
     for line in lines:
-        changes: List[str] = []
         if line[:6].lower() == "pytest":
             with contextlib.suppress(RejectedLine):
-                normalise_requirement(line, changes, LEAST)
-        if any("too old" in message for message in changes):
-            return {**LEAST, **PYTEST_NEEDS}
+                found = Requirement(normalise_requirement(line, [], {}).partition(" --hash=")[0])
+                if found.name == "pytest" and is_too_old(found.specifier, PYTEST_LEAST) and is_active(found):
+                    return {**LEAST, **PYTEST_NEEDS}
     return usual
 
 
@@ -193,9 +198,10 @@ def mask_credentials(text: str) -> str:
     return re.sub(r"(?<=://)(?:[^/\s]*@|[^/\s:]*:(?!\d+\b)[^/\s]*(?=:?\s|$))", "***@", text)
 
 
-def read_lines(text: str, notes: List[str], least: Dict[str, str] = LEAST) -> Tuple[str, List[Dict[str, str]]]:
+def read_lines(text: str, notes: List[str], least: Dict[str, str] = LEAST,
+               is_url: bool = False) -> Tuple[str, List[Dict[str, str]]]:
     """Returns the requirements of `text` in plain form, and the rows for rejected lines. Harmless changes are reported
-    in `notes`. `least` has minimum versions by package."""
+    in `notes`. `least` has minimum versions by package. With `is_url`, the user cannot change the file."""
     items, rows, pre = set(), [], ""
     lines = list(logical_lines(text))
     least = least_versions([line for line, _ in lines], least)
@@ -219,6 +225,7 @@ def read_lines(text: str, notes: List[str], least: Dict[str, str] = LEAST) -> Tu
                 notes.extend("%s: %s" % (place, message) for message in changes)
         except RejectedLine as rejected:
             kind, reason, message, value = rejected.args
+            message += "" if is_url else REMEDIES.get(kind, "")
             row = {"kind": kind, "reason": reason, "place": place, "words": mask_credentials(message),
                    "value": mask_credentials(value)}
             if row not in rows:

@@ -123,7 +123,8 @@ class ListBuilder:
             return
         kind = document_kind(text)
         if kind:
-            self.project.note("%s is %s, not a list of packages; save it as plain text" % (name, kind))
+            self.project.note("%s is %s, not a list of packages" % (name, kind) +
+                              self.project.remedy("; save it as plain text"))
             return
         self.seen.add((name, into_constraints))
         self.files.append(name)
@@ -479,6 +480,6 @@ def find_requirements(project: Project) -> Optional[Dict[str, Any]]:
                     "constraints": "\n".join(lines.constraints) + "\n" if lines.constraints else ""}
     for name, command in OTHER_LOCKS:
         if project.exists(name):
-            project.note("%s %s; export it with: %s" % (name, NOT_INSTALLED, command))
+            project.note("%s %s%s" % (name, NOT_INSTALLED, project.remedy("; export it with: " + command)))
     return {"source": "none", "why": "no file lists required packages; the base environment is used",
             "files": [], "text": "", "constraints": ""}

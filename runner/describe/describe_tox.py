@@ -20,7 +20,6 @@ from describe_variables import note_names
 # 4.25 is the last version for Python 3.8. The script uses internals of tox, so test a version before you admit it.
 TOX = "tox>=4.25,<4.72"
 ITEMS_MAX = 1000
-INI_ADVICE = ". testmesh.ini can name packages (dependencies), steps (setup) and variables ([env]) instead"
 # These keys, mostly of plugins, give an environment packages that are missing from tox's answer.
 PACKAGE_KEY = re.compile(r"(?!(deps|dependency_groups|no_default_groups|constrain_package_deps)$)"
                          r"(\w*deps|\w*groups|pylock)")
@@ -89,7 +88,10 @@ def find_tox(project: Project, settings: Settings, request: Request) -> Tuple[Op
         return None, None
     if request.tox and not settings.names_requirements:
         return None, why
-    project.note(why if settings.names_requirements else why[:TEXT_MAX - len(INI_ADVICE)] + INI_ADVICE)
+    remedy = "" if settings.names_requirements else project.remedy(
+        ". testmesh.ini can name packages (dependencies), steps (setup) and variables ([env]) instead",
+        ". --group and --extra can name packages, --setup steps and --env variables instead")
+    project.note(why[:TEXT_MAX - len(remedy)] + remedy)
     return None, None
 
 

@@ -36,7 +36,7 @@ def add_overrides(project: Project, lists: List[Dict[str, Any]]) -> None:
     lines = ListBuilder(project)
     lines.put_list(strings(table(project.pyproject, "tool", "uv").get("override-dependencies")),
                    "[tool.uv] override-dependencies")
-    text, rows = read_lines(lines.text(), project.notes)
+    text, rows = read_lines(lines.text(), project.notes, is_url=project.is_url)
     for row in rows:
         project.note("%(place)s: ignored: %(words)s" % row)
     for found in lists:
@@ -69,7 +69,8 @@ def export_list(project: Project, lock: Dict[str, Any], found: Dict[str, Any]) -
     recorded = recorded_requirements(lock)
     changed = sorted(line for line in covered if requirement_key(line) not in recorded)
     if changed:
-        return "it was not made for the requirement %s; run `uv lock`" % changed[0].partition("#")[0].strip()
+        return "it was not made for the requirement " + changed[0].partition("#")[0].strip() + \
+            project.remedy("; run `uv lock`")
     answer = ask_tool(project, "uv", "the packages of uv.lock", ["uv"], {"options": options})
     if answer is None:
         return None

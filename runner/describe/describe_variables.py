@@ -86,7 +86,8 @@ def guess_values(project: Project, sources: List[Source], known: Set[str], is_gi
                           (branches, "read only to choose a branch and not guessed"),
                           (switches, "read by a skip condition and not guessed"),
                           (optional & from_jobs, "read with a default and not taken from the CI workflow")):
-        note_names(project, left_out, "{names} %s; to set a value, use [env] in testmesh.ini" % why)
+        note_names(project, left_out, "{names} %s; to set a value, use %s" % (
+            why, project.remedy("[env] in testmesh.ini", "--env")))
     return found
 
 

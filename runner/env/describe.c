@@ -201,6 +201,7 @@ int describe_decode(struct describe *self, const char *json, size_t len, struct 
     self->is_unsuitable = json_in_bool(root, "is_unsuitable", false);
     self->notes =
         take_strings(json_object_get(root, "notes"), NOTES_MAX, NOTE_MAX, false, &self->note_count);
+    self->note_messages = mem_new_array(self->note_count + 1, sizeof *self->note_messages);
     return 0;
 }
 
@@ -216,6 +217,7 @@ void describe_fini(struct describe *self)
     free_strings(self->candidates, self->candidate_count);
     free_strings(self->test_files, self->test_file_count);
     free_strings(self->notes, self->note_count);
+    free(self->note_messages);
     free_strings(self->build_path, self->build_path_count);
     free_question(&self->question);
     free_list(&self->build);

@@ -8,6 +8,7 @@
 #define ENV_DESCRIBE_H
 
 #include "proto/base/err.h"
+#include "proto/base/message.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -106,6 +107,7 @@ struct describe {
     char *refusal; /* why the request cannot be met, such as an unknown extra; or NULL */
     bool is_unsuitable; /* `refusal` is about compiled code that this node cannot load */
     char **notes;  /* for the user */
+    enum message *note_messages; /* of each note */
     size_t note_count;
     struct describe_question question; /* the first open one; the rest is provisional until then */
 };

@@ -14,7 +14,7 @@ from typing import Any, Iterable
 from . import records
 
 CATEGORY = "testmesh.advice"  # as in runner/job/record.h
-INSTALLS = "%s installs it"  # node/score/as_of.c looks for these words
+INSTALLS = "%s installs it"
 NO_GIT = "git failed in a test: the tests get the project's files, but no .git folder"
 SOURCE_MAX = 1 << 18  # bytes
 

@@ -19,7 +19,7 @@ from typing import Any, Dict, Iterable, Iterator, List, Optional, Tuple
 
 import describe_skip as skip
 
-from . import advice, interpreter, services
+from . import advice, interpreter, records, services
 
 CODE_SHOWN = 80
 PAYLOAD_PID = 2  # the pid of the tests' process if it is in a sandbox (runner/jail/confine.h)
@@ -77,6 +77,16 @@ Frame = Tuple[str, int, str]  # path relative to the project, line number, sourc
 adviser: Optional[advice.Adviser] = None
 
 
+class Known(str):
+    """A hint, or a message with such a hint, on a cause that older packages cannot cure."""
+
+
+def send_code(stream: Any, message: object) -> None:
+    """Call it with the message of each error that keeps a module from running."""
+    if isinstance(message, Known):
+        stream.send(records.CODED, "known-cause ")
+
+
 def is_url() -> bool:
     """Whether the project was given by its URL, so that the user can add options but cannot change a file."""
     return bool(adviser and adviser.is_url)
@@ -86,7 +96,7 @@ def hint_for_option(error: BaseException) -> str:
     """Names the option that installs a missing module; "" if there is none."""
     name = error.name if isinstance(error, ModuleNotFoundError) else None
     remedy = adviser.remedy(name) if adviser and isinstance(name, str) and "." not in name else ""
-    return "; " + remedy if remedy else ""
+    return Known("; " + remedy) if remedy else ""
 
 
 class Causes:
@@ -106,7 +116,8 @@ class Causes:
             message = self._explain_settings(error)
             if message:
                 return message, str(error)
-            message = self._strip_root(self._summarise(inner)).strip()
+            summary = self._summarise(inner)
+            message = type(summary)(self._strip_root(summary).strip())
         except Exception:
             message = type(inner).__name__
         try:
@@ -175,12 +186,12 @@ class Causes:
         if frame and frame[2] and isinstance(error, SystemExit):
             return "SystemExit: %s%s" % (frame[2], location)
         if frame and frame[2] and is_waiting_for_input(error):
-            return "%s%s waits for input, but there is none" % (frame[2], location)
+            return Known("%s%s waits for input, but there is none" % (frame[2], location))
         first = text.split("\n")[0]
-        return "%s%s%s%s%s" % (self._explain_shadowing(error), name, ": " + first if first else "", location,
-                               interpreter.explain_import(chain(error)) or self._hint_for_module(error) or
-                               hint_for_limit(error) or hint_for_service(error) or self._hint_for_file(error) or
-                               self._hint_for_variables(error))
+        hint = Known(interpreter.explain_import(chain(error))) or self._hint_for_module(error) or \
+            Known(hint_for_limit(error) or hint_for_service(error)) or self._hint_for_file(error) or \
+            Known(self._hint_for_variables(error)) or ""
+        return type(hint)("".join((self._explain_shadowing(error), name, ": " + first if first else "", location, hint)))
 
     def _hint_for_module(self, error: BaseException) -> str:
         """Says whether a missing module is in another folder, has a similar file name, or must be installed."""
@@ -199,11 +210,12 @@ class Causes:
             if file.endswith((".py", ".ipynb")) and not re.match(r"test_|conftest|__init__", file):
                 other += 1
         if exact and "" not in exact:
-            return "; it is in %s" % " and in ".join(exact[:3])
+            return Known("; it is in %s" % " and in ".join(exact[:3]))
         if alike and not exact:
             return "; %s %s there" % (" and ".join(alike[:3]), "is" if len(alike) == 1 else "are")
         alone = "" if other or exact else "; the project has no Python file except the tests"
-        return self._hint_for_left_out(error) or alone + self._hint_for_unlisted(error)
+        unlisted = self._hint_for_unlisted(error)
+        return self._hint_for_left_out(error) or type(unlisted)(alone + unlisted)
 
     def _hint_for_unlisted(self, error: ModuleNotFoundError) -> str:
         """Advises on a missing module that is neither Python's nor in the project. An import in an instructor's test
@@ -215,7 +227,7 @@ class Causes:
             return ""
         if name not in self.advice:
             try:
-                self.advice[name] = "; " + self._advise_on_module(name)
+                self.advice[name] = self._advise_on_module(name)
             except Exception:  # a test may have replaced open()
                 return ""
         return self.advice[name]
@@ -225,22 +237,20 @@ class Causes:
 
         package = next(iter(distributions(name=name)), None)
         if package is not None:
-            return "the package %s %s is installed, but has no module of that name" % (name, package.version)
+            return "; the package %s %s is installed, but has no module of that name" % (name, package.version)
         is_protobuf = name.endswith(("_pb2", "_pb2_grpc"))
         path = self._find_sign([(r"\.proto$", "")] if is_protobuf else GENERATED, re.escape(name))
-        if path and is_url():
-            return "%s seems to be generated (see %s): name the command with --setup" % (name, path)
         if path:
-            return "%s seems to be generated (see %s): name the command as `setup = COMMAND` in %stestmesh.ini" % (
-                name, path, "the instructor's " if self.is_given else "")
+            how = "with --setup" if is_url() else \
+                "as `setup = COMMAND` in %stestmesh.ini" % ("the instructor's " if self.is_given else "")
+            return Known("; %s seems to be generated (see %s): name the command %s" % (name, path, how))
         path = self._find_sign(LISTED, re.escape(name).replace("_", "[-_.]"))
-        if is_url():
-            return "%s lists its package, but that entry was not used" % path if path else \
-                "the project does not seem to list a package for %s" % name
         if path:
-            return "%s lists its package, but that entry was not used: choose the packages with `requirements` in " \
-                   "testmesh.ini" % path
-        return "if %s comes from a package, list that package in a requirements.txt" % name
+            remedy = "" if is_url() else ": choose the packages with `requirements` in testmesh.ini"
+            return Known("; %s lists its package, but that entry was not used%s" % (path, remedy))
+        if is_url():
+            return "; the project does not seem to list a package for %s" % name
+        return "; if %s comes from a package, list that package in a requirements.txt" % name
 
     def _find_sign(self, signs: Iterable[Tuple[str, str]], name: str) -> Optional[str]:
         """The first file that has one of the signs. `name` is the pattern that replaces NAME."""
@@ -294,14 +304,18 @@ class Causes:
     def _hint_for_left_out(self, error: ModuleNotFoundError) -> str:
         """Names the requirements that could not be installed, one of which may have had the missing module."""
         try:
-            with open(os.path.join(self.root, ".testmesh", "left-out"), encoding="utf-8") as file:
-                lines = [line.strip() for line in file if " is left out" in line]
+            omitted, notes = self._read_lines("omitted"), self._read_lines("left-out")
         except OSError:
             return ""
+        packages = [line for line in omitted if " # " not in line]  # see runner/env/omitted.h
         module = (error.name or "").split(".")[0].lower().replace("_", "-")
-        exact = next((line for line in lines if re.split(r"[^a-z0-9-]", line)[0] == module), None)
-        packages = ", ".join(line.partition(" is left out")[0] for line in lines[:5])
-        return "; " + (exact or "these could not be installed: " + packages) if lines else ""
+        exact = next((note for package in packages if re.split(r"[^a-z0-9-]", package)[0] == module
+                      for note in notes if note.startswith(package)), None)
+        return "; " + (exact or "these could not be installed: " + ", ".join(packages[:5])) if packages else ""
+
+    def _read_lines(self, name: str) -> List[str]:
+        with open(os.path.join(self.root, ".testmesh", name), encoding="utf-8") as file:
+            return file.read().splitlines()
 
     def _strip_root(self, text: str) -> str:
         return text.replace(self.root + os.sep, "")

@@ -167,6 +167,7 @@ class Guard(plugin.Recorder):
         own = job["formats"]["own"] if self.formats else ()
         self.owner = tampering.Owner(root, [path for path in self.modules if path not in own], job["given"]["files"])
         self.notes: list[str] = job["formats"]["notes"] if self.formats else []  # not sent yet
+        self.codes: list[str] = []  # of those notes, see proto/base/message.h
         self.has_settings = job["given"]["has_settings"]
         self.arguments = list(job["args"]) + plugin.as_arguments(self.modules)
         self.has_project_options = False  # the project's addopts has added arguments
@@ -186,6 +187,8 @@ class Guard(plugin.Recorder):
         """Sends the pending notes. Call it only while a module is current, since the node attributes them to one."""
         while self.notes:
             self.stream.send(r.WARNED, "", "Note", r.cut(self.notes.pop(0), r.MESSAGE_MAX), "", 0)
+        while self.codes:
+            self.stream.send(r.CODED, r.cut(self.codes.pop(0), r.BROKEN_MAX))
 
     def _report_missing(self, error: BaseException | None) -> None:
         if error is not None and self.reports_missing:

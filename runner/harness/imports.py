@@ -8,7 +8,7 @@ from typing import Any, Dict, Generator, List
 
 import pytest
 
-from . import plugin
+from . import cause, plugin
 from . import records as r
 
 
@@ -44,6 +44,8 @@ class Importer(plugin.Discoverer):
         report: Dict[str, object] = {"modules": len(outcomes), "imported": outcomes.count("passed"),
                                      "failed": outcomes.count("failed")}
         if self.errors:
-            report["error"] = r.cut(max(self.errors, key=self.errors.count), r.MESSAGE_MAX)
+            error = max(self.errors, key=self.errors.count)
+            cause.send_code(self.stream, error)
+            report["error"] = r.cut(error, r.MESSAGE_MAX)
         self.stream.send_blob(json.dumps(report).encode())
         self.stream.send(r.END, int(status), 0, 0, 0)

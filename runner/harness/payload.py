@@ -64,6 +64,7 @@ def run(job, fds, root):
     except BaseException as error:
         mismatch.end_if_ours(stream, error)
         message, text = cause.Causes(root).of(error)
+        cause.send_code(stream, message)
         stream.send(records.INTERNAL, records.cut(message + "\n\n" + text, records.LONGREPR_MAX))
         os.write(2, text.encode("utf-8", "backslashreplace"))
     for output in (sys.stdout, sys.stderr):

@@ -206,7 +206,9 @@ class Watcher:
         if not self.told:
             if not self.collected and not self.has_failures:
                 mismatch.end_if_ours(self.stream, error)
-            self.say("%s\n\n%s" % self.causes.of(error))
+            message, detail = self.causes.of(error)
+            causes.send_code(self.stream, message)
+            self.say("%s\n\n%s" % (message, detail))
 
     def pytest_exception_interact(self, call):
         if call.when == "collect" and not self.collected and not self.has_failures:
@@ -519,6 +521,7 @@ class Recorder:
             return
         if report.outcome == "failed" and self.collecting:
             message = self.causes.explain_collect_error(self.collecting) or message
+            causes.send_code(self.stream, message)
         if causes.adviser:
             causes.adviser.read_report(report, message, text)
         outcome = r.SKIPPED if report.outcome == "skipped" else r.FAILED

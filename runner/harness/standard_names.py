@@ -16,7 +16,6 @@ import pytest
 
 from . import loader, source
 
-# node/score/doubts_runs.c looks for this wording.
 NOT_IMPORTED = "%s: not imported, because %s; the tests get Python's own module %s"
 
 
@@ -100,6 +99,7 @@ class Finder:
             "the tests use none of the definitions there"
         files = " or ".join(os.path.relpath(file_of(folder, name), self.root) for folder in (meant or folders)[:2])
         self.recorder.notes.append(NOT_IMPORTED % (files, why, name))
+        self.recorder.codes.append("not-imported " + files)
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_load_initial_conftests(self) -> None:

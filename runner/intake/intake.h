@@ -10,6 +10,7 @@
 
 #include "proto/base/err.h"
 #include "proto/base/hash.h"
+#include "proto/base/message.h"
 #include "proto/base/student_facts.h"
 #include "runner/intake/archive.h"
 
@@ -26,6 +27,7 @@ struct given;
 struct intake_note {
     char *path;
     char *why;
+    enum message message;
 };
 
 struct intake_project {

@@ -17,6 +17,7 @@
 #define INTAKE_LAYOUT_H
 
 #include "proto/base/json.h"
+#include "proto/base/message.h"
 #include "runner/intake/archive.h"
 #include "runner/intake/documents.h"
 #include "runner/intake/intake.h"
@@ -26,11 +27,11 @@
 #define LAYOUT_NAME_MAX     100
 #define LAYOUT_NOTES_MAX    200 /* rows of each list; the rest is only counted */
 
-#define LAYOUT_NO_PYTHON "contains no Python files" /* a remark on a project */
 
 struct layout_note {
     char *path;
     char *why;
+    enum message message;
 };
 
 struct layout_notes {

@@ -126,6 +126,8 @@ static void write_notes(struct json_out *json, const char *key, const struct lay
         json_out_open_object(json);
         json_out_key_str(json, "path", notes->rows[i].path);
         json_out_key_str(json, "why", notes->rows[i].why);
+        if (notes->rows[i].message != MESSAGE_NONE)
+            json_out_key_str(json, "code", message_code(notes->rows[i].message));
         json_out_close_object(json);
     }
     json_out_close_array(json);
@@ -300,7 +302,8 @@ static int read_notes(const json_t *list, struct intake_note **notes, size_t *co
         const char *why = get_text(row, "why", TEXT_MAX);
         if (!is_path(path) || !why)
             return nonsense(err, "a note");
-        (*notes)[i] = (struct intake_note){mem_strdup(path), mem_strdup(why)};
+        (*notes)[i] = (struct intake_note){mem_strdup(path), mem_strdup(why),
+                                           message_identify(json_in_str(row, "code", NULL), NULL)};
         *count = i + 1;
     }
     return 0;

@@ -162,6 +162,9 @@ static size_t read_fields(struct cursor *in, struct record *out)
     case RECORD_MISSING:
         cursor_str(in, RECORD_BROKEN_MAX, &out->missing);
         return 1;
+    case RECORD_CODED:
+        cursor_str(in, RECORD_BROKEN_MAX, &out->coded);
+        return 1;
     case RECORD_TIMEOUT:
         cursor_uint(in, UINT32_MAX, &out->timeout.ms);
         return 1;

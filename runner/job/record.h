@@ -39,6 +39,7 @@
  *                                            any code of the project ran
  *  23 reports     index, 1 or 0, bytes       a piece of a test's serialised reports, before the
  *                                            `phase` of the last one; 1: that one is a failure
+ *  24 coded       text                       a line of `verdict_result.codes`, without its end
  */
 #ifndef RUNNER_JOB_RECORD_H
 #define RUNNER_JOB_RECORD_H
@@ -95,6 +96,7 @@ enum record_kind {
     RECORD_MISSING,
     RECORD_MISMATCH,
     RECORD_REPORTS,
+    RECORD_CODED,
     RECORD_KINDS,
 };
 
@@ -239,6 +241,7 @@ struct record {
             struct cursor_text broken;
         } checked;
         struct cursor_text missing;
+        struct cursor_text coded;
         struct {
             uint64_t index;
             struct record_credit told;

@@ -164,6 +164,7 @@ bool together_take(struct together *self, struct verdict *process, const struct 
             self->modules[0].verdict.given)
             return forward_to_module(self, process, record);
         __attribute__((fallthrough));
+    case RECORD_CODED:
     case RECORD_MISSING: /* an initial conftest.py fails outside of any turn, for all modules */
         for (size_t i = 0; i < self->count; i++)
             if (self->now == 0 || self->now == i + 1)

@@ -244,13 +244,13 @@ static void put_text(struct json_out *json, const char *key, struct cursor_text 
 }
 
 /* Keeps the first line, once: each process of a module may send it again. */
-static void add_note(struct verdict *self, struct cursor_text text)
+static void add_line(char lines[static VERDICT_MESSAGE], struct cursor_text text)
 {
     owned_mem char *line = mem_strndup(text.data, text.len);
-    size_t len = strlen(self->notes);
+    size_t len = strlen(lines);
     line[strcspn(line, "\n")] = '\0';
-    if (!strstr(self->notes, line))
-        snprintf(self->notes + len, sizeof self->notes - len, "%s\n", line);
+    if (!strstr(lines, line))
+        snprintf(lines + len, VERDICT_MESSAGE - len, "%s\n", line);
 }
 
 /* The categories of harness/handback.py have extra room, so that no flood of less important
@@ -268,11 +268,11 @@ static bool take_warned(struct verdict *self, const struct record *record)
     struct json_out json;
     owned_buf line = BUF_INIT;
     if (!self->given && cursor_text_is(record->warned.category, RECORD_ADVICE)) {
-        add_note(self, record->warned.message);
+        add_line(self->notes, record->warned.message);
         return false;
     }
     if (self->given && cursor_text_is(record->warned.category, "Note"))
-        add_note(self, record->warned.message);
+        add_line(self->notes, record->warned.message);
     buf_putc(&line, '#');
     json_out_init(&json, &line);
     json_out_open_object(&json);
@@ -378,6 +378,9 @@ bool verdict_take_record(struct verdict *self, const struct record *record)
         return false;
     case RECORD_CHECKED:
         return take_checked(self, record);
+    case RECORD_CODED:
+        add_line(self->codes, record->coded);
+        return false;
     case RECORD_MISSING:
         return take_missing(self, record->missing);
     case RECORD_TIMEOUT:

@@ -187,6 +187,7 @@ struct verdict {
     char broken[RECORD_BROKEN_MAX + 1];  /* as in struct job_result */
     char missing[RECORD_BROKEN_MAX + 2]; /* likewise */
     char notes[VERDICT_MESSAGE];         /* as in struct verdict_result */
+    char codes[VERDICT_MESSAGE];         /* likewise */
     struct verdict_function **functions; /* by id */
     size_t function_count;
     size_t function_capacity;
@@ -256,6 +257,7 @@ struct verdict_result {
     bool may_be_node_fault; /* it was lost, or failed before any collector or test could */
     char message[VERDICT_MESSAGE]; /* one line for people; empty where there is nothing to say */
     char notes[VERDICT_MESSAGE];   /* of a format, on the project: as many lines as fit */
+    char codes[VERDICT_MESSAGE];   /* of `message` and `notes`, for message_find() */
     struct job_counts counts;
     uint32_t deselected;
     uint32_t only_alone;    /* tests that failed among other modules and passed alone */
@@ -269,7 +271,7 @@ struct verdict_result {
 
 /* Judges, and appends one JSON line a test to `cases` ({"test", "outcome", "time", "message"?,
  * "longrepr"?, "stdout"?, "stderr"?, "log"?, "times"?, "phase"?, "other"?, "points"?, "earned"?,
- * "visibility"?, "title"?, "number"?, "hint"?}, then a newline), bounded by
+ * "visibility"?, "title"?, "number"?, "hint"?, "code"?}, then a newline), bounded by
  * VERDICT_CASES_BYTES. Behind them stands a line for each warning, "#" and then JSON
  * ({"test"?, "category", "message", "path", "line"}), which readers of tests pass over. `output` is
  * the end of what the job printed, shown where the job died without a word of its own; may be NULL.

@@ -169,9 +169,10 @@ void verdict_case_settle(struct verdict_case *self)
         return;
     self->worst = CASE_FAILED;
     self->worst_when = RECORD_CALL;
-    if (!self->texts[CASE_MESSAGE])
-        self->texts[CASE_MESSAGE] =
-            mem_strdup(credit.earned < 0 ? CREDIT_NEGATIVE : CREDIT_PARTIAL);
+    if (self->texts[CASE_MESSAGE])
+        return;
+    self->texts[CASE_MESSAGE] = mem_strdup(credit.earned < 0 ? CREDIT_NEGATIVE : CREDIT_PARTIAL);
+    self->message = MESSAGE_PARTIAL_CREDIT;
 }
 
 bool verdict_case_is_complete(const struct verdict_case *self)
@@ -265,6 +266,8 @@ void verdict_case_write(const struct verdict_case *self, bool texts, struct buf 
         if (self->texts[i])
             json_out_key_str(&json, keys[i], self->texts[i]);
     }
+    if (texts && self->message != MESSAGE_NONE)
+        json_out_key_str(&json, "code", message_code(self->message));
     json_out_close_object(&json);
     buf_putc(out, '\n');
 }

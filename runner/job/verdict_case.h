@@ -3,6 +3,7 @@
 #define RUNNER_JOB_VERDICT_CASE_H
 
 #include "proto/base/buf.h"
+#include "proto/base/message.h"
 #include "runner/job/record.h"
 #include "runner/job/verdict.h"
 
@@ -37,6 +38,7 @@ enum case_text {
 struct verdict_case {
     char *id;                /* owned; NULL until announced */
     char *texts[CASE_TEXTS]; /* owned; NULL for none */
+    enum message message;    /* of texts[CASE_MESSAGE] */
     struct buf reports;      /* owned; of harness/reporter.py, and opaque to the node */
     uint64_t duration_us;
     uint64_t phase_us[RECORD_SUBTEST];

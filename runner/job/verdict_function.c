@@ -181,6 +181,8 @@ static void add_missing_test(struct verdict *self, const struct verdict_function
     struct verdict_case *test = verdict_add_case(self, id, strlen(id));
     test->called = test->finished = test->is_missed = true;
     verdict_case_fail(test, text);
+    if (problem && strcmp(problem->id, self->module) == 0)
+        test->message = MESSAGE_IMPORT_FAILED;
     if (problem && !problem->is_told)
         test->texts[CASE_LONGREPR] = mem_strdup(problem->longrepr);
     else if (!problem && detail)

@@ -449,6 +449,7 @@ void verdict_conclude(struct verdict *self, const struct job_end *end, const cha
                                    .slices = self->slices,
                                    .exit_code = self->ended ? (int)self->exit_status : -1};
     memcpy(out->notes, self->notes, sizeof out->notes);
+    memcpy(out->codes, self->codes, sizeof out->codes);
     if (self->kind == JOB_SCRIPT) {
         judge_script(self, end, out);
         explain(self, end, out);

@@ -359,11 +359,13 @@ def test_a_refusal_names_the_flag(code: str, detail: str, said: str) -> None:
         assert said in client("ls", node=node).stderr
 
 
-def test_no_problem_is_explained_in_terms_of_http() -> None:
-    rows = re.findall(r'^PROBLEM\("(.*?)", (\d+), ".*?", (?:NULL|"(.*)")\)$',
+@pytest.mark.parametrize("is_older", [False, True])
+def test_no_problem_is_explained_in_terms_of_http(is_older: bool) -> None:
+    rows = re.findall(r'^PROBLEM\("(.*?)", (\d+), ".*?", (?:NULL|"(.*?)"(, ".*")?)\)$',
                       pathlib.Path(ROOT, "node/http/problems.tbl").read_text(encoding="utf-8"), re.M)
-    answers = {f"/{kind}/{number}": (int(status), {"code": code, "detail": "refused", "hint": hint or None})
-               for number, (code, status, hint) in enumerate(rows, 1) for kind in ("evaluation", "stress")}
+    answers = {f"/{kind}/{number}": (int(status), {"code": code, "detail": "refused", "hint": hint or None,
+                                                   "advice": None if is_older else advice[3:-1] if advice else hint})
+               for number, (code, status, hint, advice) in enumerate(rows, 1) for kind in ("evaluation", "stress")}
     with FakeNode(answers=answers) as node:
         node.server.RequestHandlerClass.disable_nagle_algorithm = True
         said = client("rm", *(str(number + 1) for number in range(len(rows))), node=node).stderr

@@ -209,11 +209,22 @@ static void check_done(struct sim *self, struct sim_node *node, const struct doc
     eval->vector = vector;
 }
 
+/* Whether all nodes that had the committed result are gone for good. */
+static bool is_commit_lost(const struct sim *self, const struct sim_eval *eval)
+{
+    for (unsigned i = 0; i < self->node_count; i++)
+        if (self->nodes[i].is_up && (eval->committed >> i & 1))
+            return false;
+    return true;
+}
+
 /* I8 at the end: every node shows the result that a majority committed, or the warning of twins. */
 void check_lasting(struct sim *self, const struct sim_node *node, const struct doc *doc)
 {
     const struct sim_eval *eval = load_find(self, doc->id);
     if (!eval || !eval->is_done_seen || !eval->req.is_lasting || doc->past || !doc_is_final(doc))
+        return;
+    if (doc_is_provisional(doc) && is_commit_lost(self, eval))
         return;
     if (doc->conflicts && has_twin(self, doc->id))
         SOMETIMES(TWINS);

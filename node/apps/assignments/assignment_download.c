@@ -257,7 +257,7 @@ static void note_left_out(struct edits *edits, const struct intake_result *sent,
                                   project->name));
     }
     for (size_t i = 0; i < sent->remark_count; i++)
-        if (document_shows_remark(grading, sent->remarks[i].why))
+        if (document_shows_remark(grading, sent->remarks[i].message))
             edits_note_about(edits, sent->remarks[i].path, sent->remarks[i].why);
     for (size_t i = 0; i < sent->ignored_count; i++)
         edits_note_about(edits, sent->ignored[i].path, sent->ignored[i].why);

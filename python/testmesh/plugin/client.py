@@ -59,9 +59,9 @@ class Unanswered(NoNode):
 class Refused(Exception):
     """The request was rejected. `code` is the node's error code, if any. `status` is 0 for an error on this side."""
 
-    def __init__(self, status: int, code: str, text: str) -> None:
-        super().__init__(text)
-        self.status, self.code = status, code
+    def __init__(self, status: int, code: str, detail: str, advice: str = "") -> None:
+        super().__init__(f"{detail}; {advice}" if advice else detail)
+        self.status, self.code, self.detail = status, code, detail
 
 
 class Form:
@@ -175,8 +175,8 @@ def _read_refusal(error: urllib.error.HTTPError) -> Refused:
             is_set = os.environ.get("TESTMESH_TOKEN", "").strip(TOKEN_SPACE)
             problem = {"title": f"{host} does not accept the token in TESTMESH_TOKEN" if is_set else
                        f"{host} requires a token: set TESTMESH_TOKEN", "code": problem.get("code", "")}
-        text = "; ".join(problem[key] for key in ("detail", "hint") if problem.get(key)) or problem["title"]
-        return Refused(error.code, str(problem.get("code", "")), text)
+        return Refused(error.code, str(problem.get("code", "")), str(problem.get("detail") or problem["title"]),
+                       problem.get("advice", problem.get("hint")))
     except (OSError, http.client.HTTPException, ValueError, KeyError, TypeError, AttributeError):
         return Refused(error.code, "", f"{host} responded with status {error.code}")
 

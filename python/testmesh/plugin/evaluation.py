@@ -228,7 +228,7 @@ class Evaluation:
                 self._send("/evaluation", text, archive, **self.name_field)
             return True
         except Refused as error:
-            is_older = lacks_exact(error) or (change.is_rerun and mode.by_refusal(error.code, str(error)))
+            is_older = lacks_exact(error) or (change.is_rerun and mode.by_refusal(error.code, error.detail))
             if error.status >= SERVER_ERROR or is_older:
                 raise
             return False  # if the request itself is wrong, the full upload will report that

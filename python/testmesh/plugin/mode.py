@@ -10,6 +10,8 @@ from __future__ import annotations
 import re
 from typing import Any, Iterable, NamedTuple, Sequence
 
+from testmesh.plugin import released
+
 NAMES_MAX = 10  # the most names that a message lists
 # The packages of an environment in which only pytest and this plugin were installed.
 BARE_PACKAGES = frozenset(("pytest", "pluggy", "iniconfig", "packaging", "pygments", "colorama", "tomli",
@@ -66,11 +68,11 @@ def by_runner(installed: frozenset[str], absent: Sequence[str]) -> str | None:
         if absent and installed <= BARE_PACKAGES else None
 
 
-def by_refusal(code: str, text: str) -> str | None:
-    """Finds out from a node's error code and message whether it could accept the run in detect mode."""
-    if code == "mesh-upgrading" or (code == "bad-option" and "unknown option" in text):
+def by_refusal(code: str, detail: str) -> str | None:
+    """Finds out from a node's error code and detail whether it could accept the run in detect mode."""
+    if code == "mesh-upgrading" or (code == "bad-option" and released.find_code(detail) == "unknown-option"):
         return "a node runs an older release"
-    return text.partition("; ")[0] if code == "python-missing" else None
+    return detail if code == "python-missing" else None
 
 
 def by_failure(failure: Failure, additions: Additions) -> str | None:

@@ -208,7 +208,7 @@ class MeshRun:
         except Fallback as reason:
             self._fall_back(str(reason))
         except Refused as error:
-            self._fall_back(mode.by_refusal(error.code, str(error)))
+            self._fall_back(mode.by_refusal(error.code, error.detail))
             if not self.reason:
                 raise
         finally:

@@ -13,6 +13,7 @@ from typing import Any
 
 import pytest
 
+from testmesh.plugin import released
 from testmesh.plugin.client import READ_TIMEOUT_S, Node, NoNode, Refused
 
 REQUESTS_AT_ONCE = 8
@@ -35,9 +36,10 @@ def fetch(node: Node, evaluation: str, document: dict[str, Any]) -> dict[str, st
                            {}) as response:
                 return PYTEST_LINES.sub("", response.read().decode(errors="replace")).strip("\n")
         except (OSError, http.client.HTTPException, NoNode, Refused) as error:
-            return "" if "printed nothing" in str(error) else f"mesh: the output is not available: {error}"
+            is_silent = released.find_code(str(error)) == "printed-nothing"
+            return "" if is_silent else f"mesh: the output is not available: {error}"
 
     log_paths = {path: f"{project}/{path}" for project, modules in document.get("module_results", {}).items()
-                 for path, module in modules.items() if module.get("outcome") != "cancelled"}
+                 for path, module in modules.items() if module.get("outcome") != "cancelled" and not module.get("silent")}
     with ThreadPoolExecutor(REQUESTS_AT_ONCE) as pool:
         return {path: text for path, text in zip(log_paths, pool.map(fetch_log, log_paths.values())) if text}

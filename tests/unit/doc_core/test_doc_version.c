@@ -138,6 +138,11 @@ static const struct {
     {"plans", "lacks_tools", 7},
     {"req", "key_hash", 7},
     {"plans", "yields", 7},
+    {"plans", "note_codes", 7},
+    {"plans", "unset", 7},
+    {"res", "codes", 7},
+    {"ignored", "code", 7},
+    {"remarks", "code", 7},
 };
 
 static unsigned version_of(const char *under, const char *key)

@@ -11,6 +11,7 @@ from typing import Callable
 
 import pytest
 
+from testmesh.plugin import released
 from testmesh.plugin.declared import find_settings_folder, read_settings
 from testmesh.plugin.ini import without_comment
 from testmesh.plugin.mirror.excuse import SKIP, excuse_of
@@ -23,7 +24,6 @@ MARKER = "mesh_local"
 MARKED = f"it has the marker {MARKER}"
 REASON, WARNING, NOTE = "testmesh.reason", "testmesh.warning", "testmesh.note"  # categories of the mesh's warnings
 # The beginning of a note of the node. It is dropped, because the plugin's last line has the same count.
-COUNT_NOTE = "tests left to the caller's machine"
 
 
 def flags_of(item: pytest.Item) -> str | None:
@@ -68,7 +68,8 @@ class LocalRunner:
                 summary.notes.append(record["message"])
         warnings[:] = [record for record in warnings if record["category"] not in (REASON, WARNING, NOTE)]
         for project in self.remote.results.document.get("projects", {}).values():
-            project["notes"] = [note for note in project["notes"] if not note.startswith(COUNT_NOTE)]
+            codes = project.pop("note_codes", None) or map(released.find_code, project["notes"])
+            project["notes"] = [note for note, code in zip(project["notes"], codes) if code != "left-to-caller"]
 
     def _find_reason(self, item: pytest.Item) -> str | None:
         if item.get_closest_marker(MARKER):

@@ -1,0 +1,102 @@
+#include "node/report/project_notes.h"
+
+#include "node/score/as_of.h"
+#include "proto/base/mem.h"
+#include "proto/base/message.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+struct notes {
+    struct json_out *out;
+    struct buf messages; /* a byte for each note written: its enum message */
+    bool has_code;
+};
+
+static void put_note(struct notes *self, enum message message, const char *text)
+{
+    json_out_str(self->out, text);
+    buf_putc(&self->messages, (char)message);
+    self->has_code |= message != MESSAGE_NONE;
+}
+
+static void put_owned(struct notes *self, enum message message, char *text_owned)
+{
+    put_note(self, message, text_owned);
+    free(text_owned);
+}
+
+static void put_date_note(struct notes *self, const struct summary_project *project)
+{
+    owned_buf note = BUF_INIT;
+    enum message message = as_of_put_note(project, &note);
+    if (note.len > 0)
+        put_note(self, message, buf_str(&note));
+}
+
+/* `seen` has the lines that have been written, because modules often have the same note. */
+static void put_new_lines(struct notes *self, const char *text, struct buf *seen)
+{
+    for (const char *at = text ? text : ""; *at; at += *at == '\n') {
+        owned_mem char *line = mem_strndup(at, strcspn(at, "\n"));
+        at += strlen(line);
+        if (strstr(buf_str(seen), line))
+            continue;
+        buf_printf(seen, "%s\n", line);
+        put_note(self, MESSAGE_NONE, line);
+    }
+}
+
+/* Writes the notes that test formats and advice.py made while the modules ran. */
+static void put_module_notes(struct notes *self, const struct summary *summary,
+                             const struct summary_project *project)
+{
+    owned_buf seen = BUF_INIT;
+    for (size_t m = 0; m < project->module_count; m++) {
+        const struct summary_module *module = &summary->modules[project->first_module + m];
+        size_t count;
+        const struct doc_rec *const *recs = summary_records(module, &count);
+        for (size_t i = 0; i < count; i++)
+            put_new_lines(self, recs[i]->notes, &seen);
+    }
+}
+
+static void put_order_note(struct notes *self, uint64_t count, const char *how)
+{
+    if (count > 0)
+        put_owned(self, MESSAGE_NONE, mem_printf("tests that failed %s: %" PRIu64, how, count));
+}
+
+static void put_codes(const struct notes *self)
+{
+    json_out_key_array(self->out, "note_codes");
+    for (size_t i = 0; i < self->messages.len; i++)
+        json_out_str(self->out, message_code((enum message)self->messages.data[i]));
+    json_out_close_array(self->out);
+}
+
+void project_notes_put(const struct summary *summary, const struct summary_project *project,
+                       uint64_t elsewhere, struct json_out *out)
+{
+    struct notes self = {.out = out, .messages = BUF_INIT};
+    json_out_key_array(out, "notes");
+    put_date_note(&self, project);
+    for (size_t i = 0; i < project->note_count; i++) {
+        const char *code = i < project->note_codes.count ? project->note_codes.items[i] : NULL;
+        put_note(&self, message_identify(code, project->notes[i]), project->notes[i]);
+    }
+    put_module_notes(&self, summary, project);
+    if (project->repeated)
+        put_owned(&self, MESSAGE_NONE, mem_printf("tests ran again because %s", project->repeated));
+    if (elsewhere > 0)
+        put_owned(&self, MESSAGE_LEFT_TO_CALLER,
+                  mem_printf("tests left to the caller's machine: %" PRIu64, elsewhere));
+    put_order_note(&self, project->only_alone,
+                   "with other modules and passed when their module ran alone");
+    put_order_note(&self, project->only_together,
+                   "without other modules and passed together with them");
+    json_out_close_array(out);
+    if (self.has_code)
+        put_codes(&self);
+    buf_fini(&self.messages);
+}
