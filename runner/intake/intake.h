@@ -13,6 +13,8 @@
 #include "proto/base/message.h"
 #include "proto/base/student_facts.h"
 #include "runner/intake/archive.h"
+#include "runner/intake/layout.h"
+#include "runner/intake/tar.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -20,9 +22,6 @@
 
 struct event_base;
 struct given;
-
-/* Every file and folder of a tree has this time: 1980-01-01 in UTC, the oldest a zip can say. */
-#define INTAKE_MTIME 315532800
 
 struct intake_note {
     char *path;
@@ -72,16 +71,6 @@ void intake_result_fini(struct intake_result *self);
  * Afterwards `overlay`, empty before, is what an intake of that folder with spec.overlay would have
  * given. Returns false, and changes nothing, when there is none. */
 bool intake_result_take_tests(struct intake_result *self, struct intake_result *overlay);
-
-#define INTAKE_PATHS_MAX 32
-
-/* What the folders of an upload are. */
-enum intake_layout {
-    INTAKE_LAYOUT_AUTO,  /* judged by what is in them */
-    INTAKE_LAYOUT_ONE,   /* parts of one project */
-    INTAKE_LAYOUT_CLASS, /* a project each, the instructor's tests apart */
-    INTAKE_LAYOUT_WHOLE, /* one project, whose top is that of the archive */
-};
 
 struct intake_spec {
     const char *zip_path;

@@ -20,7 +20,6 @@
 #include "proto/base/message.h"
 #include "runner/intake/archive.h"
 #include "runner/intake/documents.h"
-#include "runner/intake/intake.h"
 #include "runner/intake/layout_platform.h"
 
 #define LAYOUT_PROJECTS_MAX 4000 /* beside the instructor's tests */
@@ -98,6 +97,16 @@ void layout_download_fini(struct layout_download *self);
 /* Returns the student of a folder, borrowed; NULL where it is no such folder. */
 const struct layout_student *layout_download_student(const struct layout_download *self,
                                                      const char *folder, size_t len);
+
+#define INTAKE_PATHS_MAX 32
+
+/* What the folders of an upload are. */
+enum intake_layout {
+    INTAKE_LAYOUT_AUTO,  /* judged by what is in them */
+    INTAKE_LAYOUT_ONE,   /* parts of one project */
+    INTAKE_LAYOUT_CLASS, /* a project each, the instructor's tests apart */
+    INTAKE_LAYOUT_WHOLE, /* one project, whose top is that of the archive */
+};
 
 struct layout_spec {
     const char *name; /* for a project at the top of the archive; NULL for "project" */

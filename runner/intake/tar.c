@@ -1,7 +1,6 @@
 #include "runner/intake/tar.h"
 
 #include "proto/base/mem.h"
-#include "runner/intake/intake.h"
 
 #include <assert.h>
 #include <inttypes.h>

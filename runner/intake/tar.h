@@ -10,6 +10,9 @@
 #include "proto/base/buf.h"
 #include "runner/intake/archive.h"
 
+/* Every file and folder of a tree has this time: 1980-01-01 in UTC, the oldest a zip can say. */
+#define INTAKE_MTIME 315532800
+
 #define TAR_BLOCK 512u
 /* Long names come in a pax header of up to this many blocks: its own, and its records. */
 #define TAR_PAX_MAX (2 * (ARCHIVE_LINK_MAX + 64))
