@@ -36,9 +36,9 @@ int unpack_project(struct unpack *self, const json_t *project, struct err *err) 
 /* An instructor's tests, and how they are laid over a project. A zeroed one has no tests. */
 struct unpack_overlay {
     const struct buf *tests; /* a bundle, or NULL */
-    const char *placement;   /* the rules of runner/intake/placement.h, or NULL */
+    const char *placement;   /* the rules of runner/intake/given/placement.h, or NULL */
     bool replaces_tests;     /* the project's own folder of tests is deleted */
-    bool reserves_names;     /* see runner/intake/reserved.h */
+    bool reserves_names;     /* see runner/intake/given/reserved.h */
 };
 
 /* Unpacks a bundle into `folder`, which must not exist. Errors: ERR_UNPROCESSABLE, ERR_IO. */

@@ -308,10 +308,10 @@ struct doc_plan {
     struct doc_recipe recipe; /* must be zeroed without doc_has_recipes() */
     struct doc_words replacing; /* the instructor's files that replace or shadow different ones */
     /* For each of them the version of the project's Python module that it displaces, or ""
-     * (runner/intake/clashes.h). Empty without `doc_grading.has_evidence`. */
+     * (runner/intake/given/clashes.h). Empty without `doc_grading.has_evidence`. */
     struct doc_words replaced;
     /* A sign that the instructor's files were written for another place, and its remedy
-     * (runner/intake/misplaced.h); or NULL. Both need `doc_grading.has_evidence`. */
+     * (runner/intake/given/misplaced.h); or NULL. Both need `doc_grading.has_evidence`. */
     const char *misplaced, *remedy;
     /* A build has failed on a node without compilers or headers, so failed tests give no mark: the
      * message; or NULL. Needs DOC_VERSION_TOOLS in `doc_req.version`. */

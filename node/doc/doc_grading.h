@@ -93,7 +93,7 @@ struct doc_grading {
     const char *const *formats; /* the titles of the formats that the survey found */
     size_t format_count;
     /* Where a project's files go when the tests are laid over it, as "key=value" lines for
-     * runner/intake/placement.h; or NULL. */
+     * runner/intake/given/placement.h; or NULL. */
     const char *placement;
     /* For each module, the number of its complete run (1 … module_count), or 0. The modules of a
      * complete run share one process. NULL if there are no such runs. Needs

@@ -5,7 +5,7 @@
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
 #include "runner/git/reason.h"
-#include "runner/intake/documents.h"
+#include "runner/intake/layout/documents.h"
 
 #include <event2/event.h>
 #include <inttypes.h>

@@ -5,7 +5,7 @@
 #define NODE_MARKS_STUDENT_H
 
 #include "node/score/summary.h"
-#include "runner/intake/layout_platform.h"
+#include "runner/intake/layout/layout_platform.h"
 
 #define STUDENT_TEXT (STUDENT_FACT_MAX + 1)
 

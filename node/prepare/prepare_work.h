@@ -100,7 +100,7 @@ struct prepare_work {
     const char *placement; /* the rules of placement.h; or NULL */
     char *unit;            /* DIR/<unit> */
     char *src;
-    char *settings; /* the layer of runner/intake/ini_files.h; absent without a testmesh.ini */
+    char *settings; /* the layer of runner/intake/given/ini_files.h; absent without a testmesh.ini */
 
     /* Written by prepare_host.c. */
     struct prepare_work *next; /* of all */

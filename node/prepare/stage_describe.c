@@ -10,7 +10,7 @@
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
 #include "runner/cache/cache_manifest.h"
-#include "runner/intake/ini_files.h"
+#include "runner/intake/given/ini_files.h"
 #include "runner/services/services.h"
 
 #include <assert.h>

@@ -3,7 +3,7 @@
  * combined. The strings below only serve to make the hashes differ. */
 #include "node/prepare/unit_name.h"
 
-#include "runner/intake/ini_files.h"
+#include "runner/intake/given/ini_files.h"
 
 #include <string.h>
 

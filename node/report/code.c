@@ -7,7 +7,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/saved.h"
 #include "proto/base/utf8.h"
-#include "runner/intake/patch.h"
+#include "runner/intake/bundle/patch.h"
 
 #include <string.h>
 

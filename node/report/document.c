@@ -18,7 +18,7 @@
 #include "proto/base/message.h"
 #include "proto/base/opt.h"
 #include "proto/base/str.h"
-#include "runner/intake/layout.h"
+#include "runner/intake/layout/layout.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -5,7 +5,7 @@
 #include "node/report/project_files.h"
 #include "node/report/report.h"
 #include "proto/base/mem.h"
-#include "runner/intake/patch.h"
+#include "runner/intake/bundle/patch.h"
 
 #include <fcntl.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* Withholds the marks if the instructor's files seem to be placed where the tests cannot work.
  *
- * A "witness" is a project whose plan has a sign of that (runner/intake/misplaced.h). The sign
+ * A "witness" is a project whose plan has a sign of that (runner/intake/given/misplaced.h). The sign
  * counts only if some test with points fails for every witness. If the solution is a witness, it
  * decides alone. Otherwise half of the class must be witnesses. A single project and the attempts
  * at an assignment then get only a warning, so that no student decides about another's mark. */

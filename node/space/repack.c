@@ -9,7 +9,7 @@
 
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
-#include "runner/intake/patch.h"
+#include "runner/intake/bundle/patch.h"
 
 #include <fcntl.h>
 #include <string.h>

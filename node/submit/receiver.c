@@ -6,10 +6,10 @@
 
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
-#include "runner/intake/documents.h"
-#include "runner/intake/foreign.h"
-#include "runner/intake/nested.h"
-#include "runner/intake/tar.h"
+#include "runner/intake/archive/foreign.h"
+#include "runner/intake/bundle/tar.h"
+#include "runner/intake/layout/documents.h"
+#include "runner/intake/layout/nested.h"
 
 #include <assert.h>
 #include <fcntl.h>

@@ -5,8 +5,8 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "runner/git/reason.h"
-#include "runner/intake/fold.h"
-#include "runner/intake/layout.h"
+#include "runner/intake/layout/fold.h"
+#include "runner/intake/layout/layout.h"
 
 #include <string.h>
 

@@ -17,7 +17,7 @@
 #include "node/submit/submit_run.h"
 #include "proto/base/mem.h"
 #include "proto/base/message.h"
-#include "runner/intake/layout.h"
+#include "runner/intake/layout/layout.h"
 
 #include <string.h>
 

@@ -7,7 +7,7 @@
 #include "node/marks/student.h"
 #include "proto/base/json.h"
 #include "proto/base/mem.h"
-#include "runner/intake/fold.h"
+#include "runner/intake/layout/fold.h"
 
 #include <string.h>
 

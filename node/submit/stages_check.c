@@ -4,7 +4,7 @@
 
 #include "node/submit/submit_run.h"
 #include "proto/base/mem.h"
-#include "runner/intake/solution.h"
+#include "runner/intake/given/solution.h"
 
 #include <string.h>
 

@@ -6,7 +6,7 @@
 #include "node/submit/repositories.h"
 #include "proto/base/mem.h"
 #include "proto/base/path.h"
-#include "runner/intake/nested.h"
+#include "runner/intake/layout/nested.h"
 
 #include <string.h>
 

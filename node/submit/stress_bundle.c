@@ -1,7 +1,7 @@
 #include "node/submit/stress_bundle.h"
 
 #include "proto/base/mem.h"
-#include "runner/intake/bundle.h"
+#include "runner/intake/bundle/bundle.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -8,7 +8,7 @@
 #include "proto/base/array.h"
 #include "proto/base/ini.h"
 #include "proto/base/mem.h"
-#include "runner/intake/placement.h"
+#include "runner/intake/given/placement.h"
 #include "runner/services/services.h"
 
 #include <assert.h>

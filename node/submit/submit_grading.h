@@ -6,7 +6,7 @@
 
 #include "node/submit/submit_options.h"
 #include "proto/base/opt.h"
-#include "runner/intake/given.h"
+#include "runner/intake/given/given.h"
 
 /* The default time limit for one of the instructor's tests. */
 #define SUBMIT_TEST_TIMEOUT_MS 30000

@@ -27,7 +27,7 @@ enum ini_kind {
     INI_SOLUTION,
     INI_TEST_TIMEOUT,
     INI_SCALE,
-    INI_PLACEMENT, /* keys that say where submitted files go (runner/intake/placement.h) */
+    INI_PLACEMENT, /* keys that say where submitted files go (runner/intake/given/placement.h) */
 };
 
 struct ini_key {

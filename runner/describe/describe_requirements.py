@@ -21,7 +21,7 @@ from describe_tools import TEST_NAMES
 
 INCLUDE_DEPTH = 8
 INCLUDE_FILES = 40
-GIVEN_PATHS = ".testmesh/given"  # the hashed paths of an instructor's files (runner/intake/reserved.h)
+GIVEN_PATHS = ".testmesh/given"  # the hashed paths of an instructor's files (runner/intake/given/reserved.h)
 
 TEST_GROUPS = TEST_NAMES + ("dev",)
 TEST_FILES = tuple(

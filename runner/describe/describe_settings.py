@@ -16,7 +16,7 @@
     [env]
     NAME = value                              a variable for the tests
 
-The file is parsed in C, which also notes unknown keys (runner/intake/ini_files.h). An invalid value is a note with its
+The file is parsed in C, which also notes unknown keys (runner/intake/given/ini_files.h). An invalid value is a note with its
 line, never a reason not to run. Only an instructor's upload is refused for it: see find_mistake()."""
 import datetime
 import json
@@ -76,7 +76,7 @@ def load_files(root: str, path: str) -> List[Dict[str, Any]]:
 
 def promote_given(files: List[Dict[str, Any]]) -> None:
     """Makes the instructor's file apply as if it were at the top, even from a folder such as tests/, by setting its
-    "place". The choice of that file must match runner/intake/given.c."""
+    "place". The choice of that file must match runner/intake/given/given.c."""
     path = min((file["path"] for file in files if file["is_given"] and file["path"].count("/") <= 1),
                key=lambda path: len(path.encode()), default=None)
     for file in files:

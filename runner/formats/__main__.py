@@ -3,7 +3,7 @@ tests. If the module must share a process with others (a complete run), they all
 
     python describe.zip/testmesh_formats [--own-plugins=yes|no] MODULE [PYTEST_ARGUMENT...]      in the project's tree
 
-The option has the value of that key, and needs a tree with the list of runner/intake/reserved.h.
+The option has the value of that key, and needs a tree with the list of runner/intake/given/reserved.h.
 """
 from __future__ import annotations
 

@@ -4,8 +4,8 @@
 #define GIT_EXPORT_H
 
 #include "runner/git/objects.h"
-#include "runner/intake/bundle.h"
-#include "runner/intake/layout.h"
+#include "runner/intake/bundle/bundle.h"
+#include "runner/intake/layout/layout.h"
 
 struct export
 {

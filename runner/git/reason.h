@@ -11,7 +11,7 @@
  *   repo-rate-limit     the host asks for patience    repo-unreachable  no connection, or it broke
  *   repo-certificate    the host's is not trusted     repo-timeout      no bytes, or no time left
  *
- * Beside these: the reasons of runner/intake/layout.h for what is in the tree. */
+ * Beside these: the reasons of runner/intake/layout/layout.h for what is in the tree. */
 #ifndef GIT_REASON_H
 #define GIT_REASON_H
 

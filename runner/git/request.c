@@ -3,7 +3,7 @@
 #include "proto/base/file.h"
 #include "proto/base/json.h"
 #include "proto/base/mem.h"
-#include "runner/intake/limits.h"
+#include "runner/intake/archive/limits.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

@@ -7,7 +7,7 @@
 #include "proto/base/json.h"
 #include "runner/git/address.h"
 #include "runner/git/url.h"
-#include "runner/intake/archive.h"
+#include "runner/intake/archive/archive.h"
 
 /* A pipe takes so many bytes before anybody reads. */
 #define REQUEST_MAX ((size_t)60 << 10)

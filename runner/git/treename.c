@@ -1,7 +1,7 @@
 #include "runner/git/treename.h"
 
 #include "proto/base/utf8.h"
-#include "runner/intake/name.h"
+#include "runner/intake/archive/name.h"
 
 #include <string.h>
 

@@ -21,8 +21,8 @@ from typing import Any, Callable, Collection, Iterator, Sequence
 import _pytest.config
 import pytest
 
-GIVEN = ".testmesh/given"  # lists the hash of the path of each file of the instructor (runner/intake/reserved.h)
-# pytest's settings files, each with the text that makes it count; as in runner/intake/given.c.
+GIVEN = ".testmesh/given"  # lists the hash of the path of each file of the instructor (runner/intake/given/reserved.h)
+# pytest's settings files, each with the text that makes it count; as in runner/intake/given/given.c.
 SETTINGS = {"pytest.toml": b"", ".pytest.toml": b"", "pytest.ini": b"", ".pytest.ini": b"",
             "pyproject.toml": b"[tool.pytest", "tox.ini": b"[pytest]", "setup.cfg": b"[tool:pytest]"}
 HIDDEN_SUFFIX = ".testmesh-aside"

@@ -2,11 +2,11 @@
 
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
+#include "runner/intake/archive/name.h"
+#include "runner/intake/bundle/patch.h"
+#include "runner/intake/given/reserved.h"
 #include "runner/intake/intake.h"
-#include "runner/intake/layout_internal.h"
-#include "runner/intake/name.h"
-#include "runner/intake/patch.h"
-#include "runner/intake/reserved.h"
+#include "runner/intake/layout/layout_internal.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -4,9 +4,9 @@
 #define INTAKE_EXTRACT_H
 
 #include "proto/base/opt.h"
-#include "runner/intake/archive.h"
-#include "runner/intake/bundle.h"
-#include "runner/intake/placement.h"
+#include "runner/intake/archive/archive.h"
+#include "runner/intake/bundle/bundle.h"
+#include "runner/intake/given/placement.h"
 
 struct extract {
     const char *root; /* absolute; borrowed */

@@ -2,15 +2,15 @@
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "runner/cache/cache_share.h"
-#include "runner/intake/bundle_walk.h"
-#include "runner/intake/clashes.h"
+#include "runner/intake/archive/limits.h"
+#include "runner/intake/bundle/bundle_walk.h"
 #include "runner/intake/extract.h"
-#include "runner/intake/ini_files.h"
+#include "runner/intake/given/clashes.h"
+#include "runner/intake/given/ini_files.h"
+#include "runner/intake/given/reserved.h"
 #include "runner/intake/intake.h"
-#include "runner/intake/limits.h"
 #include "runner/intake/lockin.h"
 #include "runner/intake/manifest.h"
-#include "runner/intake/reserved.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -3,8 +3,8 @@
 #include "proto/base/file.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
+#include "runner/intake/archive/limits.h"
 #include "runner/intake/helper.h"
-#include "runner/intake/limits.h"
 #include "runner/intake/manifest.h"
 
 #include <stdio.h>

@@ -12,9 +12,9 @@
 #include "proto/base/hash.h"
 #include "proto/base/message.h"
 #include "proto/base/student_facts.h"
-#include "runner/intake/archive.h"
-#include "runner/intake/layout.h"
-#include "runner/intake/tar.h"
+#include "runner/intake/archive/archive.h"
+#include "runner/intake/bundle/tar.h"
+#include "runner/intake/layout/layout.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -2,8 +2,8 @@
 
 #include "proto/base/json.h"
 #include "proto/base/mem.h"
-#include "runner/intake/given.h"
-#include "runner/intake/name.h"
+#include "runner/intake/archive/name.h"
+#include "runner/intake/given/given.h"
 
 #include <string.h>
 

@@ -4,9 +4,9 @@
 #define INTAKE_MANIFEST_H
 
 #include "proto/base/buf.h"
-#include "runner/intake/bundle.h"
+#include "runner/intake/bundle/bundle.h"
 #include "runner/intake/intake.h"
-#include "runner/intake/layout.h"
+#include "runner/intake/layout/layout.h"
 
 /* More than the longest manifest has: each of at most 2,000 projects and 400 notes a few KiB. */
 #define MANIFEST_MAX ((size_t)16 << 20)

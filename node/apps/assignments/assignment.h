@@ -63,7 +63,7 @@ struct assignment_tests {
     enum doc_marking rules; /* the version of the marking rules; also stays */
     uint32_t scale;
     bool has_solution;
-    bool takes_documents; /* the solution has only documents (runner/intake/documents.h) */
+    bool takes_documents; /* the solution has only documents (runner/intake/layout/documents.h) */
 };
 
 struct assignment {

@@ -14,7 +14,7 @@
 #include "node/report/document.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
-#include "runner/intake/documents.h"
+#include "runner/intake/layout/documents.h"
 
 #include <assert.h>
 #include <string.h>

@@ -9,7 +9,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/base/u64.h"
-#include "runner/intake/layout.h"
+#include "runner/intake/layout/layout.h"
 
 #include <string.h>
 #include <strings.h>

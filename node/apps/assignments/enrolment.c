@@ -10,7 +10,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/saved.h"
 #include "proto/base/utf8.h"
-#include "runner/intake/fold.h"
+#include "runner/intake/layout/fold.h"
 
 #include <ctype.h>
 #include <string.h>

@@ -4,7 +4,7 @@
 #include "node/apps/assignments/stages.h"
 
 #include "node/apps/assignments/derived_doc.h"
-#include "runner/intake/documents.h"
+#include "runner/intake/layout/documents.h"
 
 static int apply_refusal(struct submit *self, const struct submit_facts *facts,
                          struct submit_effect *out, struct err *err)

@@ -11,7 +11,7 @@
 #include "node/apps/exports/sheet.h"
 #include "node/doc/arena.h"
 #include "proto/base/people.h"
-#include "runner/intake/layout_platform.h"
+#include "runner/intake/layout/layout_platform.h"
 
 /* Each column but `mark` may be SHEET_NONE. */
 struct columns {

@@ -9,7 +9,7 @@
 
 #include "proto/base/buf.h"
 #include "proto/base/err.h"
-#include "runner/intake/codepage.h"
+#include "runner/intake/archive/codepage.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -9,7 +9,7 @@
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/base/rand.h"
-#include "runner/intake/patch.h"
+#include "runner/intake/bundle/patch.h"
 
 #include <fcntl.h>
 #include <inttypes.h>

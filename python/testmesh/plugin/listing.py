@@ -1,4 +1,4 @@
-"""Computes the digests of files and of a whole upload, exactly as a node does (runner/intake/listing.h).
+"""Computes the digests of files and of a whole upload, exactly as a node does (runner/intake/bundle/listing.h).
 
 The plugin finds changed files by the former, and verifies by the latter that the node has assembled the same tree.
 """

@@ -1,6 +1,6 @@
 /* The input is new settings, a zero byte, and the previous settings. The new lines stay as they
  * are, and a second replacement inherits nothing more. */
-#include "runner/intake/inherit.h"
+#include "runner/intake/given/inherit.h"
 
 #include "proto/base/mem.h"
 

@@ -1,5 +1,5 @@
 /* A project's testmesh.ini from any bytes: Python gets valid JSON in the promised form. */
-#include "runner/intake/ini_files.h"
+#include "runner/intake/given/ini_files.h"
 
 #include <assert.h>
 #include <stdint.h>

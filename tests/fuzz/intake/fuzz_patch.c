@@ -1,6 +1,6 @@
 /* Reads any bytes as a listed bundle, and as two listings. A listing has one encoding, and a patch
  * gives its tree with the whole base and with the trimmed one. */
-#include "runner/intake/patch.h"
+#include "runner/intake/bundle/patch.h"
 
 #include "proto/base/file.h"
 #include "proto/base/mem.h"

@@ -1,10 +1,10 @@
 /* Whatever a testmesh.ini names as the solution, each Python file ends in exactly one of the two
  * bundles, and both can be compared. */
-#include "runner/intake/solution.h"
+#include "runner/intake/given/solution.h"
 
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
-#include "runner/intake/clashes.h"
+#include "runner/intake/given/clashes.h"
 
 #include <fcntl.h>
 #include <stdio.h>

@@ -1,9 +1,9 @@
 /* Any bytes as an archive of any kind: what comes out is sorted, well named, and within what was
  * unpacked. */
 #include "proto/base/mem.h"
-#include "runner/intake/foreign.h"
-#include "runner/intake/name.h"
-#include "runner/intake/unpack.h"
+#include "runner/intake/archive/foreign.h"
+#include "runner/intake/archive/name.h"
+#include "runner/intake/layout/unpack.h"
 
 #include <assert.h>
 #include <fcntl.h>

@@ -1,8 +1,8 @@
 /* Any bytes as an archive: what the walk accepts is sorted, in bounds, apart, and well named; and
  * the layout gives every entry to one project at most. */
 #include "proto/base/mem.h"
-#include "runner/intake/layout.h"
-#include "runner/intake/name.h"
+#include "runner/intake/archive/name.h"
+#include "runner/intake/layout/layout.h"
 
 #include <assert.h>
 #include <stdint.h>

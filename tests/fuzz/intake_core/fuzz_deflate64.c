@@ -1,7 +1,7 @@
 /* Any bytes as a Deflate64 stream: the result does not depend on the sizes of the reads. */
 #include "proto/base/buf.h"
 #include "proto/base/mem.h"
-#include "runner/intake/deflate64.h"
+#include "runner/intake/archive/deflate64.h"
 
 #include <assert.h>
 #include <stdint.h>

@@ -2,7 +2,7 @@
  * are still a tree of plain names, and each belongs to one project at most. */
 #include "proto/base/mem.h"
 #include "proto/base/utf8.h"
-#include "runner/intake/layout.h"
+#include "runner/intake/layout/layout.h"
 
 #include <assert.h>
 #include <stdint.h>

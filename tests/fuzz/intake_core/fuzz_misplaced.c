@@ -1,7 +1,7 @@
 /* The first line as the path of a file, and the rest as Python: a file that the project has at the
  * top is never misplaced, whatever the sources say. */
 #include "proto/base/mem.h"
-#include "runner/intake/misplaced.h"
+#include "runner/intake/given/misplaced.h"
 
 #include <assert.h>
 #include <stdint.h>

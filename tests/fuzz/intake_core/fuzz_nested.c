@@ -1,8 +1,8 @@
 /* Any names, a line each, as an upload; what is behind an empty line lies in each archive that is
  * opened. No file is lost, and what comes out is a tree. */
 #include "proto/base/mem.h"
-#include "runner/intake/archive_list.h"
-#include "runner/intake/nested.h"
+#include "runner/intake/archive/archive_list.h"
+#include "runner/intake/layout/nested.h"
 
 #include <assert.h>
 #include <string.h>

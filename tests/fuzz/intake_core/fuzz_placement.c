@@ -1,8 +1,8 @@
 /* Any rules, and after a NUL any paths with a NUL between them: an item never leaves the project,
  * and keeps at least its depth, so that a link that stayed inside still does. */
 #include "proto/base/mem.h"
-#include "runner/intake/name.h"
-#include "runner/intake/placement.h"
+#include "runner/intake/archive/name.h"
+#include "runner/intake/given/placement.h"
 
 #include <assert.h>
 #include <string.h>

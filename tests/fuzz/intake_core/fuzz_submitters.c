@@ -1,7 +1,7 @@
 /* Any bytes as Gradescope's list of submitters: every fact is a short text that can be shown. */
 #include "proto/base/mem.h"
 #include "proto/base/utf8.h"
-#include "runner/intake/submitters.h"
+#include "runner/intake/layout/submitters.h"
 
 #include <assert.h>
 #include <stdint.h>

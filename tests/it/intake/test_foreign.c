@@ -1,5 +1,5 @@
 /* An archive is tried in a process of its own, since it may bring down whoever reads it. */
-#include "runner/intake/unpack.h"
+#include "runner/intake/layout/unpack.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

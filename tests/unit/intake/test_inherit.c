@@ -1,4 +1,4 @@
-#include "runner/intake/inherit.h"
+#include "runner/intake/given/inherit.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

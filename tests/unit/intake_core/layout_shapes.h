@@ -5,7 +5,7 @@
 
 #include "proto/base/buf.h"
 #include "proto/base/mem.h"
-#include "runner/intake/layout.h"
+#include "runner/intake/layout/layout.h"
 
 #include <stdio.h>
 #include <string.h>

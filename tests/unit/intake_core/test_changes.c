@@ -1,6 +1,6 @@
 #include "proto/base/mem.h"
-#include "runner/intake/archive_list.h"
-#include "runner/intake/changes.h"
+#include "runner/intake/archive/archive_list.h"
+#include "runner/intake/archive/changes.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-#include "runner/intake/codepage.h"
+#include "runner/intake/archive/codepage.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 #include "proto/base/buf.h"
 #include "proto/base/mem.h"
-#include "runner/intake/layout.h"
+#include "runner/intake/layout/layout.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

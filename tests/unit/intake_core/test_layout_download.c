@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "runner/intake/layout_platform.h"
+#include "runner/intake/layout/layout_platform.h"
 #include "tests/unit/intake_core/layout_shapes.h"
 
 static const struct {

@@ -1,5 +1,5 @@
 /* The signs that an instructor's files were written for another place. */
-#include "runner/intake/misplaced.h"
+#include "runner/intake/given/misplaced.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
 #include "proto/base/utf8.h"
-#include "runner/intake/fold.h"
-#include "runner/intake/layout.h"
-#include "runner/intake/name.h"
+#include "runner/intake/archive/name.h"
+#include "runner/intake/layout/fold.h"
+#include "runner/intake/layout/layout.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 #include "proto/base/mem.h"
-#include "runner/intake/archive_list.h"
-#include "runner/intake/nested.h"
+#include "runner/intake/archive/archive_list.h"
+#include "runner/intake/layout/nested.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
 /* The submitters of each submission, as Gradescope's metadata lists them. */
 #include "proto/base/buf.h"
 #include "proto/base/mem.h"
-#include "runner/intake/submitters.h"
+#include "runner/intake/layout/submitters.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 #include "proto/base/mem.h"
-#include "runner/intake/tar.h"
+#include "runner/intake/bundle/tar.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
