@@ -30,6 +30,8 @@ NODE_ORDER = ["pool.h",
               "host", "space", "slots", "env_transfer",  # daemon
               "http", "request", "report", "submit", "metrics", "api",  # API
               "apps"]
+# The folders of runner/intake/, likewise. The files on top drive them.
+INTAKE_ORDER = ["archive", "bundle", "layout", "given"]
 # Each application, and the other applications that it may use.
 APPS = {"scripts": [], "accounts": [], "exports": [], "assignments": ["accounts", "exports"]}
 ROOMS = ("proto", "loadbalance", "runner", "node", "cli")
@@ -192,14 +194,15 @@ def test_no_name_is_defined_in_two_rooms():
 
 @functools.lru_cache(maxsize=None)
 def references():
-    """{source: the sources whose symbols it uses} for node/. A shared header hides such uses from the includes."""
+    """{source: the sources whose symbols it uses} for node/ and runner/intake/. A shared header hides such uses from the
+    includes."""
     if not os.path.isdir(BUILD):
         pytest.skip(f"{os.path.relpath(BUILD, ROOT)} is not built")
     with open(os.path.join(BUILD, "compile_commands.json"), encoding="utf-8") as file:
         built = {re.search(r" -o (\S+)", row["command"])[1]: os.path.relpath(row["file"], ROOT)
                  for row in json.load(file)}
     objects = [path for path, source in built.items()
-               if source.startswith("node/") and os.path.exists(os.path.join(BUILD, path))]
+               if source.startswith(("node/", "runner/intake/")) and os.path.exists(os.path.join(BUILD, path))]
     text = subprocess.check_output(["nm", "-g", "-A", "-P", *objects], cwd=BUILD, text=True)
     found = re.findall(r"^(\S+): (\S+) (\w)", text, re.M)
     homes = {name: built[path] for path, name, kind in found if kind != "U"}
@@ -249,6 +252,17 @@ def test_the_applications_are_above_the_core(graph):
     pairs = [(path, used) for path, files in graph().items() for used in files]
     assert any(path == "node/main.c" and used.startswith("node/apps/") for path, used in pairs)
     assert not [pair for pair in pairs if not respects_the_apps(*pair)]
+
+
+@pytest.mark.parametrize("graph", [includes, references])
+def test_the_folders_of_intake_are_in_order(graph):
+    def rank(path):
+        return INTAKE_ORDER.index(path.split("/")[2]) if path.count("/") > 2 else len(INTAKE_ORDER)
+
+    pairs = [(path, used) for path, files in graph().items() for used in files
+             if path.startswith("runner/intake/") and used.startswith("runner/intake/")]
+    assert any(rank(path) > rank(used) for path, used in pairs)
+    assert not [(path, used) for path, used in pairs if rank(path) < rank(used)]
 
 
 def test_a_wrong_use_of_an_application_would_be_found():

@@ -18,6 +18,7 @@
 
 #include "proto/base/json.h"
 #include "proto/base/message.h"
+#include "proto/base/student_facts.h"
 #include "runner/intake/archive/archive.h"
 #include "runner/intake/layout/documents.h"
 #include "runner/intake/layout/layout_platform.h"
