@@ -32,6 +32,7 @@ def find_metadata(project: Project, may_ask: bool) -> None:
         computed -= read_sdist(project, computed)
     if computed and may_ask:
         read_backend(project, computed)
+    project.records.clear()  # The metadata overrides the settings.
     if "requires" in project.metadata:
         outdated = [project.explain_computed("install_requires"), project.explain_computed("extras_require")]
         project.notes[:] = [note for note in project.notes if note not in outdated]

@@ -5,7 +5,7 @@ It serves environment.yml, and lines of `conda list` in a requirements file.
 import re
 from typing import List, Optional, Set, Tuple
 
-from describe_project import Project, strings, table
+from describe_project import Project, read_once, strings, table
 from describe_workflow import load_yaml
 
 # Conda packages that are not Python packages, or that every environment has anyway.
@@ -56,6 +56,7 @@ def conda_line(text: str) -> Tuple[str, Optional[str]]:
     return name + operator + version, change
 
 
+@read_once
 def read_conda_environment(project: Project) -> Tuple[str, List[str], List[str]]:
     """Returns the file name, the Conda packages and the pip lines of environment.yml; all empty without that file."""
     name = project.find("environment.yml") or project.find("environment.yaml")

@@ -3,10 +3,11 @@
 With a date, the node installs the packages as they were on that day, so that an old project still works. describe.py
 calls find_date() before it chooses the Python.
 """
-from typing import Any, Dict, List, NamedTuple, Optional, Tuple
+from typing import List, NamedTuple, Optional, Tuple
 
 from describe_request import Request
 from describe_project import Project
+from describe_requirements import PackageList
 
 LOCK_FILES = ("uv.lock", "pylock.toml", "poetry.lock", "pdm.lock", "Pipfile.lock")
 # By minor version N, the day in October of the year 2011 + N on which Python 3.N was released.
@@ -35,9 +36,9 @@ def find_date(project: Project, ini_value: Optional[str], request: Request) -> D
     return Date(day, False, order_pythons(request, day))
 
 
-def is_locked(lists: List[Dict[str, Any]]) -> bool:
+def is_locked(lists: List[PackageList]) -> bool:
     """Whether a lock file is a source of one of the requirement lists. An unused lock file does not count."""
-    return any(name in found["source"] for found in lists for name in LOCK_FILES)
+    return any(name in found.source for found in lists for name in LOCK_FILES)
 
 
 def order_pythons(request: Request, day: str) -> List[str]:

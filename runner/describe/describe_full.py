@@ -6,14 +6,14 @@ packages. The node tries the full list first. A failure to install the additions
 """
 import os
 import re
-from typing import Any, Dict, List, Set
+from typing import List, Optional, Set
 
 from describe_conda import conda_lines, read_conda_environment
 from describe_developers import select_needed
 from describe_local import find_local_packages
 from describe_locks import read_lock_pins
 from describe_project import Project
-from describe_requirements import NOT_INSTALLED, TEST_FILES, ListBuilder, own_dependencies, test_groups
+from describe_requirements import NOT_INSTALLED, TEST_FILES, ListBuilder, PackageList, own_dependencies, test_groups
 from describe_run import django_settings, django_version
 from describe_sources import name_of
 from describe_tests import find_pytest_settings
@@ -47,11 +47,11 @@ class FullList:
     """Collects the lines that are added to the basic list `found`. `names` has all packages listed so far, and `used`
     the sources of the additions, for display."""
 
-    def __init__(self, project: Project, found: Dict[str, Any]) -> None:
+    def __init__(self, project: Project, found: PackageList) -> None:
         self.project = project
         self.lines = ListBuilder(project)
-        self.files = set(found["files"])
-        self.names = package_names(found["text"])
+        self.files = set(found.files or ())
+        self.names = package_names(found.text)
         self.used: List[str] = []
         self.for_developers: List[Group] = []
         self.has_test_list = any("test" in name.lower() for name in self.files)
@@ -66,7 +66,7 @@ class FullList:
         """Adds the requirements from the tool settings of the project or of a local package, whose path is then
         `prefix`. Groups that are not named for tests are deferred to put_for_developers()."""
         own = own_dependencies(project)
-        standard = [Group(name, lines, name.split()[-1]) for name, _, lines in test_groups(project, own)]
+        standard = [group for _, group in test_groups(project, own)]
         groups = standard[:1] + [group for group in standard if group.name != "dev"][:1]
         for group in groups + [group for tool in TOOL_READERS for group in tool(project)]:
             group = Group(prefix + group.source, own.resolve(group.lines), group.name)
@@ -118,13 +118,11 @@ def note_unneeded(project: Project) -> None:
                      "(%s): %s" % (remedy, ", ".join(names)))
 
 
-def find_full(project: Project, found: Dict[str, Any]) -> List[Dict[str, str]]:
-    """Returns the full list as the only item of a list, or [] if it would add nothing to the basic list `found`."""
-    if found["source"] == "testmesh.ini":
-        return []
-    full = FullList(project, found)
+def find_full(project: Project, found: PackageList) -> Optional[PackageList]:
+    """Returns the full list, or None if it would add nothing to the basic list `found`."""
+    full, basic_files = FullList(project, found), found.files or []
     own = own_dependencies(project)
-    if not own.base and not any(name.lower().endswith(".txt") for name in found["files"]):
+    if not own.base and not any(name.lower().endswith(".txt") for name in basic_files):
         for name in find_misnamed_files(project):
             full.put_file(name)
     if own.base and own.source not in full.files:
@@ -132,7 +130,7 @@ def find_full(project: Project, found: Dict[str, Any]) -> List[Dict[str, str]]:
     if not any(project.find(name) for name in TEST_FILES) and project.exists(LOCAL_FILE):
         full.put_file(LOCAL_FILE)
     full.put_project(project)
-    for part in find_local_packages(project, found["text"]):
+    for part in find_local_packages(project, found.text):
         full.put_project(part.inner, part.path + " ")
     full.put_for_developers()
     for_pytest = any(key.upper() == "DJANGO_SETTINGS_MODULE" for key in find_pytest_settings(project)[2])
@@ -141,13 +139,12 @@ def find_full(project: Project, found: Dict[str, Any]) -> List[Dict[str, str]]:
         django = [] if "django" in full.names else ["Django" if full.names else django_version(project)]
         full.put(django + ["pytest-django"], "manage.py" if is_managed else "DJANGO_SETTINGS_MODULE")
     lock, pins = read_lock_pins(project)
-    has_versions = any(name.lower().endswith((".txt", "uv.lock", "pylock.toml")) for name in found["files"])
-    if not full.used and (has_versions or not pins or not found["text"]):
-        return []
+    has_versions = any(name.lower().endswith((".txt", "uv.lock", "pylock.toml")) for name in basic_files)
+    if not full.used and (has_versions or not pins or not found.text):
+        return None
     full.lines.put_settings()
     project.notes[:] = [note for note in project.notes if NOT_INSTALLED not in note]
-    named = ([found["source"]] if found["source"] != "none" else []) + full.used
+    named = ([found.source] if found.source != "none" else []) + full.used
     pinned = '#line 1 "%s"\n%s\n' % (lock, "\n".join(pins)) if pins else ""
-    return [{"source": " + ".join(named[:4] + ([lock] if pins else [])),
-             "why": "%s in the project" % " and ".join(named[:4]),
-             "text": found["text"] + full.lines.text(), "constraints": found["constraints"] + pinned}]
+    return PackageList(" + ".join(named[:4] + ([lock] if pins else [])), "%s in the project" % " and ".join(named[:4]),
+                       found.text + full.lines.text(), found.constraints + pinned)

@@ -1,15 +1,15 @@
 """Builds the "grouped" requirement list, with all groups and extras that the project's own tool installs for tests.
 
-It is the longest of the three lists of describe.py. A node installs it completely, or else falls back to the shorter
-ones (node/prepare/recipe.c).
+It is the longest of the three lists of describe_lists.py. A node installs it completely, or else falls back to the
+shorter ones (node/prepare/recipe.c).
 """
 import re
-from typing import Any, Dict, Iterator, List
+from typing import Dict, Iterator, List, Optional
 
 from describe_full import package_names
 from describe_developers import select_needed
 from describe_project import INPUT_ERRORS, Project, normalise, strings, table
-from describe_requirements import ListBuilder, dependency_groups, expand_group, own_dependencies
+from describe_requirements import ListBuilder, PackageList, dependency_groups, expand_group, own_dependencies
 from describe_sources import name_of, with_sources
 from describe_tests import find_pytest_settings
 from describe_tools import TEST_NAMES, Group, poetry_extras
@@ -49,7 +49,7 @@ def read_hatch(project: Project) -> Iterator[Group]:
         yield from (read_extra(project, normalise(extra)) for extra in strings(found.get("features")))
 
 
-def choose_groups(project: Project, found: Dict[str, Any], text: str) -> Iterator[Group]:
+def choose_groups(project: Project, found: PackageList, text: str) -> Iterator[Group]:
     """Yields the groups that are installed whole, and then the needed packages of the extra and the group `dev`.
     `found` is the basic requirement list, and `text` has the lines listed so far."""
     names = dict.fromkeys([*TEST_NAMES, *(uv_default_groups(project) if uses_uv(project) else ())])
@@ -57,7 +57,7 @@ def choose_groups(project: Project, found: Dict[str, Any], text: str) -> Iterato
     whole += read_hatch(project)
     yield from whole
     listed = package_names(text) | {name_of(line) for group in whole for line in group.lines}
-    has_test_list = "pytest" in listed or any("test" in name.lower() for name in found["files"]) or \
+    has_test_list = "pytest" in listed or any("test" in name.lower() for name in found.files or ()) or \
         any(group.lines for group in whole if group.name in TEST_NAMES)
     has_test_group = any(read_group(project, name).lines for name in TEST_NAMES)
     for group in [read_extra(project, "dev")] + ([] if has_test_group else [read_group(project, "dev")]):
@@ -79,22 +79,20 @@ def implies(line: str, other: str) -> bool:
         return False
 
 
-def find_grouped(project: Project, lists: List[Dict[str, Any]]) -> List[Dict[str, Any]]:
-    """Returns the grouped list as the only item of a list, or [] if it would add nothing. `lists` are the shorter
-    requirement lists, the longest first."""
-    fullest, lines = lists[0], ListBuilder(project)
+def find_grouped(project: Project, basic: PackageList, fullest: PackageList) -> Optional[PackageList]:
+    """Returns the grouped list, or None if it would add nothing to `fullest`, which is the full or the basic list."""
+    lines = ListBuilder(project)
     present: Dict[str, List[str]] = {}
-    for line in fullest["text"].splitlines():
+    for line in fullest.text.splitlines():
         present.setdefault(name_of(line), []).append(line)
-    for group in choose_groups(project, lists[-1], fullest["text"]):
+    for group in choose_groups(project, basic, fullest.text):
         if not all(any(other == line or implies(other, line) for other in present.get(name_of(line), ()))
                    for line in group.lines):
             lines.put_list(group.lines, group.source)
     if not lines.files:
-        return []
+        return None
     project.unneeded -= package_names(lines.text())
     lines.put_settings()
-    named = ([fullest["source"]] if fullest["source"] != "none" else []) + lines.files
-    return [{"source": " + ".join(named), "why": "%s in the project" % " and ".join(named),
-             "text": fullest["text"] + lines.text(),
-             "constraints": fullest["constraints"] + "".join(line + "\n" for line in lines.constraints)}]
+    named = ([fullest.source] if fullest.source != "none" else []) + lines.files
+    return PackageList(" + ".join(named), "%s in the project" % " and ".join(named), fullest.text + lines.text(),
+                       fullest.constraints + "".join(line + "\n" for line in lines.constraints))

@@ -13,14 +13,13 @@ stays in place, and all paths of the description are relative to the top. run["h
 import os
 import re
 from collections import Counter
-from typing import Any, Callable, Dict, List, Optional
+from typing import Callable, List, Optional
 
 from describe_project import Project, table
 from describe_request import Request
+from describe_result import Description
 from describe_settings import read_settings
 from describe_tests import list_sources
-
-Description = Dict[str, Any]
 
 NAMES_SHOWN = 5
 PACKAGE_LISTS = re.compile(
@@ -47,13 +46,13 @@ def describe_upload(top: str, describe: Callable[[Project], Description], asked:
     if folder:
         project = Project(top, folder, asked.is_url)
         found = merge_descriptions(project, describe(project), found, asked.given)
-    read = found["requirements"]["files"] + (found["run"] or {}).get("paths", [])
+    read = (found.lists.basic.files or []) + found.run.get("paths", [])
     unread = [home + "/" for home in sorted(test_counts) if home and has_file(upload, home, PACKAGE_LISTS) and
               home != folder and not any((path + "/").startswith(home + "/") for path in read)]
     if unread:
-        found["notes"].append("any packages listed in %s were not installed; to test such a folder with its own "
-                              "packages, " % abbreviate_list(unread) +
-                              upload.remedy("send it alone", "send the link to that folder"))
+        remedy = upload.remedy("send it alone", "send the link to that folder")
+        found.notes.append("any packages listed in %s were not installed; to test such a folder with its own "
+                           "packages, %s" % (abbreviate_list(unread), remedy))
     return found
 
 
@@ -81,13 +80,13 @@ def majority(counts: "Counter[str]") -> Optional[str]:
 def has_own_packages(upload: Project, found: Description) -> bool:
     """Whether the top is a project itself. A pyproject.toml that only configures tools or lists one member of a
     workspace does not make it one."""
-    if found["tox"] or any(question["tool"] == "tox" for question in found["questions"]):
+    if found.tox or any(question["tool"] == "tox" for question in found.questions):
         return True
     members = table(upload.pyproject, "tool", "uv", "workspace").get("members")
     if members and "project" not in upload.pyproject:
-        return len((found["run"] or {}).get("paths", [])) > 1
+        return len(found.run.get("paths", [])) > 1
     tool = table(upload.pyproject, "tool")
-    return bool(found["name"] or found["requirements"]["files"] or upload.setup_py is not None or "poetry" in tool or
+    return bool(found.source.name or found.lists.basic.files or upload.setup_py is not None or "poetry" in tool or
                 read_settings(upload).names_requirements or
                 any(PACKAGE_LISTS.fullmatch(name) and name not in ("pyproject.toml", "setup.cfg")
                     for name in os.listdir(upload.root)))
@@ -99,27 +98,27 @@ def merge_descriptions(project: Project, inner: Description, outer: Description,
     def from_top(paths: List[str]) -> List[str]:
         return [os.path.normpath(os.path.join(project.folder, path)) for path in paths]
 
-    run = inner["run"] or {}
-    outside = [path for path in outer["candidates"] if not path.startswith(project.folder + "/")]
-    runs_there = bool(inner["tox"]) or bool(inner["candidates"]) and not outer["pytest"]["section"] and \
+    run, tests, source = inner.run, inner.tests, inner.source
+    outside = [path for path in outer.tests.candidates if not path.startswith(project.folder + "/")]
+    runs_there = bool(inner.tox) or bool(tests.candidates) and not outer.tests.settings["section"] and \
         not project.exists(project.ancestors[-1] + "conftest.py")
     run["home"] = {"folder": project.folder, "runs_there": runs_there, "outside": outside}
-    run["paths"] = from_top(["."] + (["src"] if inner["src_layout"] else []) + run.get("paths", []))
-    found: Description = dict(inner, run=run, simple=inner["simple"] and runs_there and not outside,
-                              manage=inner["manage"] and from_top([inner["manage"]])[0])
+    run["paths"] = from_top(["."] + (["src"] if source.has_src_layout else []) + run.get("paths", []))
     if runs_there:
-        found["candidates"] = from_top(inner["candidates"]) + outside
+        tests = tests._replace(candidates=from_top(tests.candidates) + outside, files=outer.tests.files,
+                               is_simple=tests.is_simple and not outside)
         run["tests"] = from_top(run["tests"]) + outside if run.get("tests") else []
     else:
-        found.update({key: outer[key] for key in ("pytest", "candidates", "candidates_cut", "near")})
-        run["tests"] = (outer["run"] or {}).get("tests", [])
-    for key in ("requirements", "full", "grouped"):
-        if found[key] and found[key]["source"] != "none":
-            found[key]["source"] = "%s/: %s" % (project.folder, found[key]["source"])
+        tests = outer.tests._replace(is_simple=False, error_filter=tests.error_filter, divides=tests.divides)
+        run["tests"] = outer.run.get("tests", [])
+    for found in inner.lists.longest_first():
+        if found.source != "none":
+            found.source = "%s/: %s" % (project.folder, found.source)
     notes = ["the project is in %s/: its settings and packages are read there" % project.folder]
     if runs_there and outside and not has_given_tests:
         notes.append("tests outside of %s/ run from the top folder: %s" % (project.folder, abbreviate_list(outside)))
-    return dict(found, notes=notes + inner["notes"], test_files=outer["test_files"])
+    return inner._replace(tests=tests, source=source._replace(manage=source.manage and from_top([source.manage])[0]),
+                          notes=notes + inner.notes)
 
 
 def abbreviate_list(names: List[str]) -> str:

@@ -7,7 +7,7 @@ import json
 import re
 from typing import Any, Dict, List, Set, Tuple, Union
 
-from describe_project import INPUT_ERRORS, Project, normalise, strings, table
+from describe_project import INPUT_ERRORS, Project, normalise, read_once, strings, table
 from describe_sources import tables
 
 PINS_MAX = 2000
@@ -91,6 +91,7 @@ def pylock_lines(lock: Dict[str, Any], for_tests: Tuple[str, ...]) -> List[str]:
     return lines
 
 
+@read_once
 def read_lock_pins(project: Project) -> Tuple[str, List[str]]:
     """Returns the file name and the pins of poetry.lock, pdm.lock or Pipfile.lock. If a package has several versions,
     only those with a marker are pinned."""

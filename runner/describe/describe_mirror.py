@@ -149,7 +149,7 @@ def list_index_rows(project: Project) -> List[Dict[str, str]]:
     urls = set()
     for up in project.ancestors:
         owner = Project(project.top, os.path.normpath("/%s/%s" % (project.folder, up)).strip("/"))
-        rows = read_lines((find_requirements(owner) or {})["text"], [])[1]
+        rows = read_lines(find_requirements(owner).text, [])[1]
         urls |= {row["value"].partition(" ")[0] for row in rows if row["kind"] in ("index", "offer")}
         urls |= {index["url"] for _, index in declared_indexes(owner)}
     rows = read_lines("".join(INDEX_MARK + url + "\n" for url in sorted(urls) if not PUBLIC_INDEX.match(url)), [])[1]

@@ -5,10 +5,11 @@ note for the user, and not an exception. setup.py is parsed, but never run.
 """
 import ast
 import configparser
+import functools
 import os
 import re
 import stat
-from typing import Any, Dict, List, Optional, Set
+from typing import Any, Callable, Dict, List, Optional, Set, TypeVar
 
 from describe_document import document_text
 
@@ -31,6 +32,19 @@ INVISIBLE_CHARACTERS = {0xa0: " ", 0x2007: " ", 0x202f: " ", 0x3000: " ", 0x200b
 # The exceptions that malformed project files can cause.
 INPUT_ERRORS = (OSError, ValueError, TypeError, KeyError, AttributeError, IndexError, RecursionError,
                 MemoryError, SyntaxError, configparser.Error)
+
+Record = TypeVar("Record")
+
+
+def read_once(read: Callable[["Project"], Record]) -> Callable[["Project"], Record]:
+    """Decorates the reader of a source, so that it runs once for each project. Callers must not change its result."""
+    @functools.wraps(read)
+    def recall(project: "Project") -> Record:
+        if read not in project.records:
+            project.records[read] = read(project)
+        return project.records[read]
+
+    return recall
 
 
 class Project:
@@ -57,6 +71,7 @@ class Project:
         self.tag: Dict[str, str] = {}  # the "tag" and "version" of the commit, if it is tagged with a version
         self.unneeded: Set[str] = set()  # development packages that are left out of all requirement lists
         self.texts: Dict[str, Optional[str]] = {}
+        self.records: Dict[Callable[..., Any], Any] = {}  # the results of the read_once() readers
         self.pyproject = self.toml("pyproject.toml") or {}
         self.setup_cfg = self.ini("setup.cfg")
         self.setup_py = read_setup_py(self)

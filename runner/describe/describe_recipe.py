@@ -6,7 +6,7 @@ The node writes it from the project's own settings (quote_settings), and adds th
 from typing import Any, Dict, List
 
 from describe_project import Project
-from describe_requirements import ListBuilder
+from describe_requirements import ListBuilder, PackageList
 from describe_settings import NAME, Settings, nearest_files, read_requirements
 
 
@@ -18,7 +18,7 @@ def quote_settings(project: Project, settings: Settings, has_given_tests: bool) 
             "env": {} if has_given_tests else settings.env}
 
 
-def add_constraints(project: Project, settings: Settings, lists: List[Dict[str, Any]]) -> None:
+def add_constraints(project: Project, settings: Settings, lists: List[PackageList]) -> None:
     """Appends the files and lines of the key `constraints` to the constraints of each requirement list."""
     files, items = read_requirements(project, settings.texts.get("constraints", ""))
     lines = ListBuilder(project)
@@ -26,4 +26,4 @@ def add_constraints(project: Project, settings: Settings, lists: List[Dict[str, 
         lines.put_file(name, into_constraints=True)
     lines.flush(items, NAME + " constraints", 1, into_constraints=True)
     for each in lists:
-        each["constraints"] += "".join(line + "\n" for line in lines.constraints)
+        each.constraints += "".join(line + "\n" for line in lines.constraints)

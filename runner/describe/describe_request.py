@@ -4,12 +4,12 @@ The arguments carry the options of the user's request and facts about the node. 
 they can call for extras, dependency groups and pytest-cov.
 """
 import re
-from typing import Any, Dict, List, NamedTuple, Optional, Sequence, Tuple
+from typing import Dict, List, NamedTuple, Optional, Sequence, Tuple
 
 from describe_local import find_local_packages
 from describe_project import Project, normalise, table
 from describe_reader import choose_python, parse_self_install
-from describe_requirements import ListBuilder, dependency_groups, expand_group, own_dependencies
+from describe_requirements import ListBuilder, PackageList, dependency_groups, expand_group, own_dependencies
 from describe_tools import convert_table, poetry_extras
 
 
@@ -97,7 +97,7 @@ def expand_self_install(project: Project, packages: List[str]) -> Tuple[List[str
     return (own_dependencies(project).base or poetry) + extras + others, True
 
 
-def add_requested(project: Project, request: Request, lists: List[Dict[str, Any]],
+def add_requested(project: Project, request: Request, lists: List[PackageList],
                   packages: List[str]) -> Optional[str]:
     """Appends the requested extras and groups, `packages` and, for coverage, pytest-cov to each requirement list.
 
@@ -106,7 +106,7 @@ def add_requested(project: Project, request: Request, lists: List[Dict[str, Any]
     lines = ListBuilder(project)
     if packages:
         lines.put_list(packages, "the format of the tests")
-    owners = [project] + [part.inner for part in find_local_packages(project, lists[0]["text"])] \
+    owners = [project] + [part.inner for part in find_local_packages(project, lists[0].text)] \
         if request.extras or request.groups else []
     for kind, names, find in (("extra", request.extras, extras_of), ("dependency group", request.groups, groups_of)):
         known = [find(owner) for owner in owners]
@@ -117,6 +117,6 @@ def add_requested(project: Project, request: Request, lists: List[Dict[str, Any]
                     kind, name, ", ".join(sorted({key for rows in known for key in rows})) or "none")
             lines.put_list([line for rows in found for line in rows], "%s %s" % (kind, name))
     for each in lists:
-        has_cov = re.search(r"(?im)^[^\S\n]*pytest[-_.]cov\b(?![-_.])", each["text"] + lines.text())
-        each["text"] += lines.text() + ('#line 1 "coverage"\npytest-cov\n' if request.coverage and not has_cov else "")
+        has_cov = re.search(r"(?im)^[^\S\n]*pytest[-_.]cov\b(?![-_.])", each.text + lines.text())
+        each.text += lines.text() + ('#line 1 "coverage"\npytest-cov\n' if request.coverage and not has_cov else "")
     return None

@@ -7,17 +7,19 @@ for messages. The text is still untrusted; describe_reader.py checks it afterwar
 import hashlib
 import os
 import re
+from dataclasses import dataclass
 from typing import Any, Dict, Iterator, List, Optional, Set, Tuple
 
 from describe_conda import conda_line
 from describe_locks import pylock_lines, uv_pins
 from describe_project import (
-    INPUT_ERRORS, LINES_MAX, LIST_MAX, INVISIBLE_CHARACTERS, Project, normalise, strings, table, text_or_none,
+    INPUT_ERRORS, INVISIBLE_CHARACTERS, LINES_MAX, LIST_MAX, Project, normalise, read_once, strings, table,
+    text_or_none,
 )
 from describe_reader import INDEX_MARK, parse_self_install
 from describe_settings import read_settings
 from describe_sources import NAME, general_indexes, name_of, with_sources
-from describe_tools import TEST_NAMES
+from describe_tools import TEST_NAMES, Group
 
 INCLUDE_DEPTH = 8
 INCLUDE_FILES = 40
@@ -78,6 +80,19 @@ def document_kind(text: str) -> Optional[str]:
 
 
 # ---------------------------------------------------------------- lines for an installer
+
+@dataclass
+class PackageList:
+    """A list of packages that a node may install. Its lines have `#line` marks until it is in plain form."""
+    source: str  # its sources, for display; "none" if it has none
+    why: str
+    text: str = ""
+    constraints: str = ""
+    files: Optional[List[str]] = None  # the files and settings that were read; only a basic list has them
+    overrides: Optional[str] = None    # these two come from describe_uv.py
+    is_resolved: Optional[bool] = None
+    rows: Optional[List[Dict[str, str]]] = None  # the rejected lines, see describe_reader.py
+
 
 class ListBuilder:
     """Collects requirement lines (`parts`) and `constraints`, with marks for their origin. `files` names the
@@ -267,6 +282,7 @@ def cfg_list(project: Project, value: Optional[str]) -> List[str]:
     return lines
 
 
+@read_once
 def own_dependencies(project: Project) -> Dependencies:
     """Returns the project's dependencies. Computed metadata from the build backend overrides the settings."""
     own = stated_dependencies(project)
@@ -337,6 +353,7 @@ def expand_group(project: Project, groups: Dict[str, Any], name: str, depth: int
     return found[:LINES_MAX]
 
 
+@read_once
 def dependency_groups(project: Project) -> Dict[str, Any]:
     groups = {normalise(key): value for key, value in
               table(project.pyproject, "dependency-groups").items() if isinstance(key, str)}
@@ -346,18 +363,17 @@ def dependency_groups(project: Project) -> Dict[str, Any]:
     return groups
 
 
-def test_groups(project: Project, own: Dependencies) -> Iterator[Tuple[str, str, List[str]]]:
-    """Yields (short label, label with file, lines) for the groups, and then the extras, that are named in
-    TEST_GROUPS."""
+def test_groups(project: Project, own: Dependencies) -> Iterator[Tuple[str, Group]]:
+    """Yields the groups, and then the extras, that are named in TEST_GROUPS, each after the name of its file."""
     groups = dependency_groups(project)
     for name in TEST_GROUPS:
         found = own.resolve(expand_group(project, groups, name))
         if found:
-            yield "[dependency-groups] %s" % name, "pyproject.toml [dependency-groups] %s" % name, found
+            yield "pyproject.toml", Group("[dependency-groups] " + name, found, name)
     for name in TEST_GROUPS:
         found = own.expand(name)
         if found:
-            yield "extra %s" % name, "%s extra %s" % (own.source, name), found
+            yield own.source, Group("extra " + name, found, name)
 
 
 def put_dependencies(project: Project, lines: ListBuilder) -> List[str]:
@@ -367,10 +383,11 @@ def put_dependencies(project: Project, lines: ListBuilder) -> List[str]:
     if own.base:
         lines.put_list(own.base, own.source)
         used.append("%s dependencies" % own.source)
-    found = min(test_groups(project, own), key=lambda group: group[0].endswith(" dev"), default=None)
+    found = min(test_groups(project, own), key=lambda pair: pair[1].name == "dev", default=None)
     if found:
-        lines.put_list(found[2], found[1])
-        return used + [found[0]]
+        file, group = found
+        lines.put_list(group.lines, "%s %s" % (file, group.source))
+        return used + [group.source]
     return used + put_tox(project, lines)
 
 
@@ -463,9 +480,8 @@ def from_own(project: Project, lines: ListBuilder) -> Found:
 RULES = (from_testmesh_ini, from_uv_lock, from_pylock, from_requirements_files, from_own)
 
 
-def find_requirements(project: Project) -> Optional[Dict[str, Any]]:
-    """Returns the basic list: its "text" and "constraints", the "files" that were read, and "source" and "why" for
-    display."""
+def find_requirements(project: Project) -> PackageList:
+    """Returns the basic list."""
     for rule in RULES:
         lines = ListBuilder(project)
         try:
@@ -476,10 +492,8 @@ def find_requirements(project: Project) -> Optional[Dict[str, Any]]:
         if found:
             if rule not in (from_testmesh_ini, from_requirements_files):  # pip does not read those settings
                 lines.put_settings()
-            return {"source": found[0], "why": found[1], "files": lines.files, "text": lines.text(),
-                    "constraints": "\n".join(lines.constraints) + "\n" if lines.constraints else ""}
+            return PackageList(*found, lines.text(), "".join(line + "\n" for line in lines.constraints), lines.files)
     for name, command in OTHER_LOCKS:
         if project.exists(name):
             project.note("%s %s%s" % (name, NOT_INSTALLED, project.remedy("; export it with: " + command)))
-    return {"source": "none", "why": "no file lists required packages; the base environment is used",
-            "files": [], "text": "", "constraints": ""}
+    return PackageList("none", "no file lists required packages; the base environment is used", files=[])

@@ -16,15 +16,15 @@
     [env]
     NAME = value                              a variable for the tests
 
-The file is parsed in C, which also notes unknown keys (runner/intake/given/ini_files.h). An invalid value is a note with its
-line, never a reason not to run. Only an instructor's upload is refused for it: see find_mistake()."""
+The file is parsed in C, which also notes unknown keys (runner/intake/given/ini_files.h). An invalid value is a note
+with its line, never a reason not to run. Only an instructor's upload is refused for it: see find_mistake()."""
 import datetime
 import json
 import os
 import re
 from typing import Any, Dict, List, NamedTuple, Optional, Sequence, Tuple
 
-from describe_project import Project, strings
+from describe_project import Project, read_once, strings
 from describe_reader import read_lines
 from packaging.requirements import InvalidRequirement, Requirement
 from packaging.specifiers import InvalidSpecifier, SpecifierSet
@@ -108,6 +108,7 @@ def read_own_key(project: Project, key: str) -> Optional[str]:
     return next((row.text for row in rows if row), None)
 
 
+@read_once
 def read_settings(project: Project) -> Settings:
     parsed = nearest_files(project)
     found, env = read_values(project, parsed[-1]) if parsed else ({}, {})

@@ -8,6 +8,7 @@ import re
 from typing import Any, Dict, List
 
 from describe_project import Project
+from describe_requirements import PackageList
 from describe_run import find_metadata_folder
 
 ENTRIES_MAX = 2000
@@ -38,13 +39,13 @@ def may_affect_collection(project: Project, folder: str, name: str) -> bool:
     return os.path.islink(path) or DOCTEST.fullmatch(name) is not None
 
 
-def is_simple(project: Project, settings: Dict[str, Any], run: Dict[str, Any], lists: List[Dict[str, Any]]) -> bool:
+def is_simple(project: Project, settings: Dict[str, Any], run: Dict[str, Any], lists: List[PackageList]) -> bool:
     """Whether pytest would collect only by its default patterns. `settings` are pytest's, `run` is the result of
     find_run(), and `lists` are the requirement lists."""
     # With a metadata folder, the project may itself be a pytest plugin.
     is_plugin = find_metadata_folder(project) or "pytest11" in run["own"].get("entry_points", {})
     if settings["section"] is not None or run["tests"] or is_plugin or "PYTEST_" in str(run["env"]) or \
-            run.get("command") or any(PLUGIN.search(found["text"]) for found in lists):
+            run.get("command") or any(PLUGIN.search(found.text) for found in lists):
         return False
     seen = 0
     for folder, folders, files in os.walk(project.root):

@@ -10,7 +10,7 @@ from typing import Any, Dict, List, Tuple
 
 from packaging.markers import Marker
 
-from describe_project import INPUT_ERRORS, Project, normalise, table
+from describe_project import INPUT_ERRORS, Project, normalise, read_once, table
 from describe_reader import INDEX_MARK
 
 PUBLIC_INDEX = re.compile(r"https?://pypi\.(python\.)?org(/|$)")
@@ -30,6 +30,7 @@ def tables(value: object) -> List[Dict[str, Any]]:
     return [item for item in (value if isinstance(value, list) else [value]) if isinstance(item, dict)]
 
 
+@read_once
 def read_pipfile(project: Project) -> Dict[str, Any]:
     return table(project.toml("Pipfile") if project.exists("Pipfile") else None)
 

@@ -5,7 +5,7 @@ Each function in TOOL_READERS yields the groups of its tools, from which describ
 from typing import Any, Dict, Iterator, List, NamedTuple
 
 from describe_poetry import platform_marker, python_marker, to_specifier
-from describe_project import Project, normalise, strings, table
+from describe_project import Project, normalise, read_once, strings, table
 from describe_sources import apply_source, read_pipfile, tables
 
 TEST_NAMES = ("test", "tests", "testing")
@@ -48,6 +48,7 @@ def convert_table(project: Project, found: Dict[str, Any], optional: bool = Fals
             if optional or entry.get("optional") is not True for line in convert_entry(project, name, entry)]
 
 
+@read_once
 def poetry_extras(project: Project) -> Dict[str, List[str]]:
     poetry = table(project.pyproject, "tool", "poetry")
     packages = {normalise(name): value for name, value in table(poetry, "dependencies").items()}

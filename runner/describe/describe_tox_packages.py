@@ -4,14 +4,14 @@ The environment selects the packages. The project's lock file or pinned requirem
 """
 import contextlib
 import re
-from typing import Any, Dict, Iterator, List, Tuple
+from typing import Dict, Iterator, List, Tuple
 
 from describe_request import extras_of, groups_of
 from describe_groups import uv_default_groups
 from describe_locks import read_lock_pins, pylock_lines, uv_pins
 from describe_project import INPUT_ERRORS, Project, normalise, strings
 from describe_reader import read_lines
-from describe_requirements import TEST_GROUPS, ListBuilder, from_requirements_files, own_dependencies
+from describe_requirements import TEST_GROUPS, ListBuilder, PackageList, from_requirements_files, own_dependencies
 from describe_tools import from_poetry
 from describe_tox import Tox
 from describe_tox_run import ROOT
@@ -19,9 +19,7 @@ from packaging.requirements import Requirement
 from packaging.specifiers import SpecifierSet
 
 
-def tox_requirements(project: Project, tox: Tox) -> Dict[str, Any]:
-    """Returns the list: its "text" and "constraints", the "files" that were read, and "source" and "why" for
-    display."""
+def tox_requirements(project: Project, tox: Tox) -> PackageList:
     lines, values = ListBuilder(project), tox.values
     lines.files.append(tox.file)
     if not values.get("is_synced"):  # tox-uv ignores these keys if it installs with `uv sync`.
@@ -33,8 +31,8 @@ def tox_requirements(project: Project, tox: Tox) -> Dict[str, Any]:
         lines.put(["pytest-django"], "Django's test command")
     lines.put_settings()
     pinned = put_pins(project, lines, str(values.get("python")))
-    return {"source": tox.file + (pinned and " + " + pinned), "why": "the tox environment " + tox.name,
-            "files": lines.files, "text": lines.text(), "constraints": "".join(row + "\n" for row in lines.constraints)}
+    return PackageList(tox.file + (pinned and " + " + pinned), "the tox environment " + tox.name, lines.text(),
+                       "".join(row + "\n" for row in lines.constraints), lines.files)
 
 
 def put_project_lists(project: Project, tox: Tox, lines: ListBuilder) -> None:

@@ -1,5 +1,5 @@
-"""Replaces the requirements that uv.lock covers by the output of `uv export`. describe.py calls follow_uv() when the
-requirement lists are complete.
+"""Replaces the requirements that uv.lock covers by the output of `uv export`. describe_lists.py calls follow_uv() when
+the requirement lists are complete.
 
 A list that consists only of the export has "is_resolved", and is installed as it is. Further lines, such as pytest-cov
 for a request with coverage, are resolved together with it. Without an export, the lock only constrains the versions.
@@ -15,7 +15,7 @@ from describe_local import find_local_packages
 from describe_project import INPUT_ERRORS, Project, normalise, strings, table
 from describe_questions import ask_tool
 from describe_reader import INDEX_MARK, choose_python, read_lines
-from describe_requirements import ListBuilder, dependency_groups, expand_group, own_dependencies
+from describe_requirements import ListBuilder, PackageList, dependency_groups, expand_group, own_dependencies
 from describe_sources import is_applicable, name_of, tables
 
 PIN = re.compile(r"[\w.-]+==")
@@ -24,7 +24,7 @@ FALLBACK = "uv.lock only constrains the versions, and the packages are resolved 
 RequirementKey = Tuple[str, FrozenSet[str], SpecifierSet]  # the name, extras and versions of a requirement
 
 
-def follow_uv(project: Project, lists: List[Dict[str, Any]], python: str) -> None:
+def follow_uv(project: Project, lists: List[PackageList], python: str) -> None:
     """Applies uv's overrides and export to the requirement lists in place, before they are normalised. `python` is the
     chosen version, or ""."""
     if "override-dependencies" in table(project.pyproject, "tool", "uv"):
@@ -32,7 +32,7 @@ def follow_uv(project: Project, lists: List[Dict[str, Any]], python: str) -> Non
     apply_export(project, lists, python)
 
 
-def add_overrides(project: Project, lists: List[Dict[str, Any]]) -> None:
+def add_overrides(project: Project, lists: List[PackageList]) -> None:
     lines = ListBuilder(project)
     lines.put_list(strings(table(project.pyproject, "tool", "uv").get("override-dependencies")),
                    "[tool.uv] override-dependencies")
@@ -40,11 +40,11 @@ def add_overrides(project: Project, lists: List[Dict[str, Any]]) -> None:
     for row in rows:
         project.note("%(place)s: ignored: %(words)s" % row)
     for found in lists:
-        found["overrides"] = text
+        found.overrides = text
 
 
-def apply_export(project: Project, lists: List[Dict[str, Any]], python: str) -> None:
-    lists = [found for found in lists if '#line 1 "uv.lock"' in found["constraints"]]
+def apply_export(project: Project, lists: List[PackageList], python: str) -> None:
+    lists = [found for found in lists if '#line 1 "uv.lock"' in found.constraints]
     lock = project.toml(project.nearest("uv.lock") or "") if lists else None
     if not lock:
         return
@@ -59,10 +59,10 @@ def apply_export(project: Project, lists: List[Dict[str, Any]], python: str) -> 
             project.note(FALLBACK % failure)
 
 
-def export_list(project: Project, lock: Dict[str, Any], found: Dict[str, Any]) -> Optional[str]:
+def export_list(project: Project, lock: Dict[str, Any], found: PackageList) -> Optional[str]:
     """Replaces the lines of the list `found` that the lock covers by the exported pins. Returns the reason if the
     export cannot be used. While uv's answer is pending, the list is unchanged."""
-    lines = found["text"].splitlines()
+    lines = found.text.splitlines()
     options, covered = choose_export(project, lock, set(lines))
     if not covered:
         return None
@@ -80,8 +80,8 @@ def export_list(project: Project, lock: Dict[str, Any], found: Dict[str, Any]) -
     indexes = {name_of(line): line[line.index(" " + INDEX_MARK):] for line in lines if " " + INDEX_MARK in line}
     pins = [line + indexes.get(name_of(line), "") for line in exported if PIN.match(line)]
     others = ["#" if line in covered else line for line in lines]  # the lines keep their numbers
-    found["text"] = "\n".join([*others, '#line 1 "the export of uv.lock"', *pins, ""])
-    found["is_resolved"] = not any(map(name_of, others)) and not any(" @ " in line for line in exported) and \
+    found.text = "\n".join([*others, '#line 1 "the export of uv.lock"', *pins, ""])
+    found.is_resolved = not any(map(name_of, others)) and not any(" @ " in line for line in exported) and \
         not is_part_of_pytest(project, lock)
     return None
 

@@ -44,6 +44,11 @@ def build(commit: str, folder: str) -> None:
     # e463c74 and a4f7142 wait only 5 s for a sandbox to start, which is too short on a machine busy with tests.
     subprocess.run(["sed", "-i", "/define PROBE_WALL_MS/s/5000/60000/", "runner/jail/jail_probe.c"], cwd=folder,
                    check=True)
+    compile_tree(folder)
+
+
+def compile_tree(folder: str) -> None:
+    """Builds folder/build/testmesh."""
     # Nobody waits for this program: the cheapest build will do, and its warnings are history.
     # Debian 13's msgpack-c names a relative include folder, which the oldest release does not expect.
     for command in (["cmake", "-G", "Ninja", "-B", "build", "-DTESTMESH_TESTS=OFF", "-DCMAKE_C_FLAGS=-O0 -w",

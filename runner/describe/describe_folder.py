@@ -1,0 +1,112 @@
+"""Describes one folder of an upload as a project. The order of the steps is the order of their notes."""
+import os
+from typing import Any, Dict, List, Optional
+
+from describe_advice import find_advice
+from describe_backend import find_metadata
+from describe_build import choose_tag, find_build, name_versions
+from describe_date import find_date, is_locked
+from describe_lists import add_versions, choose_lists, choose_rules, in_plain_form, keep_own
+from describe_local import source_roots
+from describe_project import Project
+from describe_python import find_python, may_need_newer
+from describe_questions import load_answers
+from describe_recipe import quote_settings
+from describe_request import Request, add_requested, expand_self_install
+from describe_requirements import own_dependencies
+from describe_result import Description, Source, Tests
+from describe_run import find_run, find_tests, manifest_command
+from describe_services import find_services
+from describe_settings import read_settings
+from describe_setup import find_setup
+from describe_simple import count_source_bytes, is_simple
+from describe_tests import explain_no_tests, find_candidates, find_error_filter, find_test_files, pytest_settings
+from describe_tox import Tox, find_tox
+from describe_variables import find_variables
+
+
+def has_src_layout(project: Project) -> bool:
+    src = os.path.join(project.root, "src")
+    if not os.path.isdir(src) or os.path.lexists(os.path.join(src, "__init__.py")):
+        return False
+    try:
+        with os.scandir(src) as entries:
+            for _, entry in zip(range(1000), entries):
+                if entry.name.endswith(".py") or entry.is_dir() and not entry.name.endswith("-info"):
+                    return True
+    except OSError:
+        pass
+    return False
+
+
+def start_run(project: Project, asked: Request, tox: Optional[Tox], settings: Dict[str, Any],
+              candidates: List[str]) -> Dict[str, Any]:
+    if not tox:
+        return find_run(project, settings, candidates, asked.given)
+    run = tox.start_run(project)
+    if asked.has_own_command:
+        run["tests"] = find_tests(project, settings, candidates, tox.run.is_django)
+    return run
+
+
+def describe_folder(project: Project, asked: Request, packages: List[str],
+                    ini_files: List[Dict[str, Any]]) -> Description:
+    """`packages` are the requirements of an instructor's tests, and `ini_files` every testmesh.ini of the upload."""
+    project.ini_files, project.has_recipes = ini_files, asked.has_recipes
+    project.answers = load_answers(project.top, asked.answers)
+    testmesh = read_settings(project)
+    rules = choose_rules(asked, testmesh)
+    project.tag = choose_tag(asked.tags) if rules.is_as_author else {}
+    if rules.has_recipes:
+        find_metadata(project, may_ask=not asked.given)
+    date = find_date(project, testmesh.as_of, asked)
+
+    settings = pytest_settings(project)
+    tox, tox_refusal = find_tox(project, testmesh, asked)
+    if tox and tox.run.test_paths:
+        settings["testpaths"] = tox.run.test_paths
+    candidates, is_cut = find_candidates(project, settings)
+
+    lists = choose_lists(project, rules, tox)
+    own = own_dependencies(project)
+    run = start_run(project, asked, tox, settings, candidates)
+    packages, is_installed = expand_self_install(project, packages) if asked.has_real_runners else (packages, False)
+    refusal = add_requested(project, asked, lists.longest_first(), packages) or tox_refusal
+
+    services = find_services(project, testmesh.services, asked, lists.basic.text)
+    stated = tox.variables(project, services.env) if tox else services.env
+    run["env"].update(find_variables(project, stated, testmesh, asked.given, services.stopped,
+                                     tox.passes if tox else None))
+    run.update(testmesh.run)
+    run["paths"] = keep_own(project, lists) + source_roots(project) + run.get("paths", [])
+
+    python = find_python(project, asked, testmesh, own.python, date.pythons)
+    in_use = python.version or "".join(date.pythons[:1])
+    add_versions(project, rules, lists, testmesh, in_use)
+    plain = in_plain_form(project, rules, lists)
+    build = find_build(project, rules.detects_packages, rules.is_as_author)
+    if build["is_declared"]:
+        run["build"] = name_versions(project)
+    if rules.is_as_author:
+        run["advice"] = find_advice(project, asked, (plain.full or plain.basic).text, in_use)
+
+    modules = run["tests"] or candidates
+    tests = Tests(
+        settings=settings, candidates=modules, is_cut=is_cut, divides=testmesh.divides,
+        files=[] if tox and asked.paths else find_test_files(project, modules),
+        is_simple=bool(candidates) and not is_cut and
+        is_simple(project, settings, run, lists._replace(basic=plain.basic).longest_first()),
+        error_filter=find_error_filter(project, modules) if rules.has_recipes and not asked.given else None,
+        near=explain_no_tests(project, settings, modules))
+    source = Source(
+        name=own.name, python_bytes=count_source_bytes(project), has_src_layout=has_src_layout(project),
+        may_need_newer=not project.questions and may_need_newer(project, asked, python),
+        is_editable=testmesh.is_editable or is_installed, build=build,
+        manage=manifest_command(project) if not tox or tox.leaves_out_collectstatic else None,
+        setup=find_setup(project, testmesh, asked.given) or (tox.run.setup if tox else None))
+    return Description(
+        source=source, tests=tests, lists=plain, is_locked=is_locked([plain.basic, plain.full or plain.basic]),
+        python=python._replace(is_wish=python.is_wish and not (tox and python.version)), date=date,
+        tox=tox.name if tox else None, run=run if any(run.values()) else {}, services=services.wanted,
+        settings=quote_settings(project, testmesh, asked.given), questions=list(project.questions.values()),
+        refusal=None if project.questions else refusal, notes=project.notes)

@@ -1,0 +1,100 @@
+"""Chooses the lists of packages of a project. A node installs the longest one that works (node/prepare/recipe.c).
+
+This is the one place that decides which sources count. The other modules read a source, or build one list.
+"""
+from dataclasses import replace
+from typing import List, NamedTuple, Optional
+
+from describe_full import find_full, note_unneeded
+from describe_groups import find_grouped
+from describe_local import drop_local_lines, find_local_packages, has_module
+from describe_project import Project
+from describe_reader import LEAST, LEAST_OF_RECIPES, read_lines
+from describe_recipe import add_constraints
+from describe_request import Request
+from describe_requirements import PackageList, find_requirements, own_dependencies
+from describe_settings import Settings
+from describe_tox import Tox
+from describe_tox_packages import tox_requirements
+from describe_uv import follow_uv
+
+
+class Rules(NamedTuple):
+    """The choices that testmesh makes for a project. Each generation of requests keeps those of its release, and a
+    testmesh.ini that names the packages turns them off."""
+    detects_packages: bool  # Sources other than testmesh.ini count.
+    follows_uv: bool        # uv's overrides and its export of uv.lock apply.
+    is_as_author: bool      # The project is built, and gets all of its groups for tests.
+    has_recipes: bool       # as in Request
+
+
+def choose_rules(asked: Request, testmesh: Settings) -> Rules:
+    detects = not testmesh.names_requirements
+    return Rules(detects_packages=detects, follows_uv=detects and asked.has_recipes,
+                 is_as_author=detects and asked.is_as_author and not asked.given, has_recipes=asked.has_recipes)
+
+
+class Lists(NamedTuple):
+    """Each list contains the one before it, and is None if it would add nothing."""
+    basic: PackageList
+    full: Optional[PackageList] = None
+    grouped: Optional[PackageList] = None
+
+    def longest_first(self) -> List[PackageList]:
+        return [each for each in reversed(self) if each]
+
+
+def choose_lists(project: Project, rules: Rules, tox: Optional[Tox]) -> Lists:
+    if tox:
+        return Lists(tox_requirements(project, tox))
+    basic = find_requirements(project)
+    full = find_full(project, basic) if rules.detects_packages else None
+    grouped = find_grouped(project, basic, full or basic) if rules.is_as_author else None
+    note_unneeded(project)
+    return Lists(basic, full, grouped)
+
+
+def keep_own(project: Project, lists: Lists) -> List[str]:
+    """Takes the packages that the upload holds itself out of the lists. Returns the folders to import them from."""
+    parts = find_local_packages(project, lists.longest_first()[0].text)
+    names = [part.name for part in parts if part.name]
+    own_name = own_dependencies(project).name
+    if own_name and has_module(project, own_name):
+        names.append(own_name)
+    for found in lists.longest_first():
+        found.text = drop_local_lines(found.text, names, project)
+        found.constraints = drop_local_lines(found.constraints, names, project)
+        for part in parts:
+            if part.needs:
+                needs = "\n".join(line for line in part.needs if "\n" not in line)
+                found.text = drop_local_lines('%s#line 1 "%s"\n%s\n' % (found.text, part.path, needs), names, project)
+    return [part.path for part in parts]
+
+
+def add_versions(project: Project, rules: Rules, lists: Lists, testmesh: Settings, python: str) -> None:
+    """Applies uv.lock and the key `constraints` to the complete lists. `python` is the chosen version, or ""."""
+    if rules.follows_uv:
+        follow_uv(project, lists.longest_first(), python)
+    add_constraints(project, testmesh, lists.longest_first())
+
+
+def in_plain_form(project: Project, rules: Rules, lists: Lists) -> Lists:
+    """Returns the lists as an installer may see them. A rejected line outside of the basic list costs only a note."""
+    least = LEAST_OF_RECIPES if rules.has_recipes else LEAST
+
+    def check(found: PackageList, notes: List[str]) -> PackageList:
+        text, rows = read_lines(found.text, notes, least, project.is_url)
+        constraints, more = read_lines(found.constraints, notes, least, project.is_url)
+        return replace(found, text=text, constraints=constraints, rows=rows + more)
+
+    def check_longer(found: PackageList) -> PackageList:
+        plain = check(found, [])
+        return replace(plain, rows=[row if row in (basic.rows or ()) or row["kind"] == "offer" else
+                                    dict(row, kind="spare") for row in plain.rows or ()])
+
+    basic = check(lists.basic, project.notes)
+    full = lists.full and check_longer(lists.full)
+    if full:  # If not all of its lines go together, the first ones have the most weight.
+        first = basic.text.splitlines(True)
+        full.text = "".join(first + [line for line in full.text.splitlines(True) if line not in first])
+    return Lists(basic, full, lists.grouped and check_longer(lists.grouped))

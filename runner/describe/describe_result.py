@@ -1,0 +1,72 @@
+"""The description of a project, and its JSON, which runner/env/describe.c reads. describe.py documents the keys."""
+from typing import Any, Dict, List, NamedTuple, Optional
+
+from describe_date import Date
+from describe_lists import Lists
+from describe_python import PythonChoice
+from describe_requirements import PackageList
+
+
+class Tests(NamedTuple):
+    settings: Dict[str, Any]  # pytest's
+    candidates: List[str]
+    is_cut: bool
+    files: List[str]
+    is_simple: bool
+    error_filter: Optional[str]
+    near: Optional[str]
+    divides: bool
+
+
+class Source(NamedTuple):
+    """The project's own code, and the steps that prepare it."""
+    name: Optional[str]
+    python_bytes: int
+    has_src_layout: bool
+    may_need_newer: bool
+    is_editable: bool
+    build: Dict[str, Any]
+    manage: Optional[str]
+    setup: Optional[Dict[str, Any]]
+
+
+class Description(NamedTuple):
+    source: Source
+    tests: Tests
+    lists: Lists
+    is_locked: bool
+    python: PythonChoice
+    date: Date
+    tox: Optional[str]
+    run: Dict[str, Any]  # for the harness; empty if it has nothing to say
+    services: List[Dict[str, Any]]
+    settings: Dict[str, Any]
+    questions: List[Dict[str, Any]]
+    refusal: Optional[str]
+    notes: List[str]
+
+
+def list_as_json(found: Optional[PackageList]) -> Optional[Dict[str, Any]]:
+    return {key: value for key, value in vars(found).items() if value is not None} if found else None
+
+
+def as_json(found: Description) -> Dict[str, Any]:
+    source, tests, lists, python = found.source, found.tests, found.lists, found.python
+    return {
+        "name": source.name, "python_bytes": source.python_bytes, "src_layout": source.has_src_layout,
+        "may_need_newer": source.may_need_newer, "editable": source.is_editable, "build": source.build,
+        "manage": source.manage, "setup": source.setup,
+
+        "pytest": tests.settings, "candidates": tests.candidates, "candidates_cut": tests.is_cut,
+        "test_files": tests.files, "simple": tests.is_simple, "error_filter": tests.error_filter, "near": tests.near,
+        "divides": tests.divides,
+
+        "requirements": list_as_json(lists.basic), "full": list_as_json(lists.full),
+        "grouped": list_as_json(lists.grouped), "is_locked": found.is_locked,
+
+        "requires_python": python.requires, "python": python.version or None, "is_python_wish": python.is_wish,
+        "as_of": found.date.day, "is_date_open": found.date.is_open,
+
+        "tox": found.tox, "run": found.run or None, "services": found.services or None, "settings": found.settings,
+        "questions": found.questions, "refusal": found.refusal, "notes": found.notes,
+    }
