@@ -180,8 +180,8 @@ def errors() -> Blocks:
                                             for code, status, meaning, hint in rows))
 
 
-def messages() -> Blocks:
-    yield "# Messages"
+def codes() -> Blocks:
+    yield "# Codes of messages"
     yield ("The texts of messages may change in any release. Where a program may need to act on one, the "
            "[API](api.md#project) gives its code, which never changes. [Errors](errors.md) have their own codes.")
     _, *groups = re.split(r"/\* ---- (.+) ---- \*/", (ROOT / "proto/base/messages.tbl").read_text("utf-8"))
@@ -214,7 +214,7 @@ def metrics() -> Blocks:
 
 def pages(program: str) -> dict[Path, str]:
     blocks = {"commands": commands(program), "options": options(program), "api": api(), "errors": errors(),
-              "messages": messages(), "metrics": metrics()}
+              "codes": codes(), "metrics": metrics()}
     notice = "<!-- Written by docs/generate.py. Do not edit. -->"
     return {REFERENCE / f"{name}.md": "\n\n".join([notice, *page]) + "\n" for name, page in blocks.items()}
 

@@ -85,7 +85,7 @@ def check_decisions(node: Node, program: str, ids: dict[str, str]) -> None:
     assert "not-imported" in [row["kind"] for row in node.evaluation(ids["plain"])["warnings"]]
     first, second = (node.evaluation(id)["remarks"] for id in (ids["rerun"], rerun(node, ids["rerun"], 20)))
     assert "scale" in str(first) and "scale" not in str(second)
-    feedback = node.get(f"/evaluation/{ids['scored']}/export?as=junit").body.decode()
+    feedback = node.get(f"/evaluation/{ids['scored']}/gradescope.json?project=ana").body.decode()
     assert "only zero is right" in feedback
 
 

@@ -33,7 +33,7 @@ def test_a_class_is_shown_and_nothing_starts(node: Node) -> None:
     assert list(found["projects"]) == sorted(calculators.PUPILS)
     assert [name for name, project in found["projects"].items() if not project["python_files"]] == ["Max Lopes"]
     assert found["tests"] == [calculators.MODULE]
-    assert {"path": "Max Lopes", "why": "contains no Python files"} in found["remarks"]
+    assert {"path": "Max Lopes", "why": "contains no Python files", "code": "no-python"} in found["remarks"]
     assert "Moodle" in found["remarks"][0]["why"]
     assert node.get_json("/evaluation") == before
 

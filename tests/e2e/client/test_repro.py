@@ -48,7 +48,7 @@ def test_it_has_the_variables_and_the_placement_and_names_what_it_lacks(node: No
     (module,) = node.wait_done(id)["module_results"]["ana"]
     assert "placement" not in node.get_json(f"/evaluation/{id}?for=students")
     code, text = repro(node, str(tmp_path / "r"), id, "ana", module)
-    assert code == 0 and "secret: API_KEY" in text and "set-up step: touch made" in text, text
+    assert code == 0 and "says more): API_KEY" in text and "set-up step: touch made" in text, text
     again = subprocess.run([tmp_path / "r/run.sh", "-q"], capture_output=True, text=True, env=environment())
     assert again.returncode == 0 and "1 passed" in again.stdout, again
 

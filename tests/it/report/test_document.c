@@ -27,7 +27,7 @@ static int submitted(void **unused)
 {
     (void)unused;
     static const char *const names[PROJECTS] = {"a", "b", "c", "d", "e", "f", "g", "h", "i", "j"};
-    static const struct doc_ignored remark = {"a", "the same folder as b"};
+    static const struct doc_ignored remark = {.path = "a", .why = "the same folder as b"};
     struct doc_project projects[PROJECTS];
     for (size_t p = 0; p < PROJECTS; p++)
         projects[p] = (struct doc_project){.name = names[p], .source = "https://h.example/x/y"};
@@ -38,7 +38,7 @@ static int submitted(void **unused)
                           .remarks = &remark,
                           .remark_count = 1};
     for (size_t i = 0; i < countof(rows); i++)
-        rows[i] = (struct doc_ignored){"x/.venv", "an environment"};
+        rows[i] = (struct doc_ignored){.path = "x/.venv", .why = "an environment"};
     doc = doc_new(7);
     hear((struct delta){.req = &req});
     return 0;

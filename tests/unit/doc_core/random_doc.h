@@ -23,8 +23,8 @@ static const struct doc_project random_projects[] = {
     {.name = "dan", .source = "https://github.com/x/z"}, /* to be cloned */
 };
 static const char *const random_args[] = {"-k", "not slow"};
-static const struct doc_ignored random_ignored[] = {{"anna/.git", "version control"}};
-static const struct doc_ignored random_remarks[] = {{"anna", "the same sources as b\303\266b"}};
+static const struct doc_ignored random_ignored[] = {{"anna/.git", "version control", NULL}};
+static const struct doc_ignored random_remarks[] = {{"anna", "the same sources as b\303\266b", NULL}};
 static const char *const random_given[] = {"tests/test_a.py", "tests/test_b.py"};
 static const struct doc_points random_points[] = {{.what = "test_a.py", .milli = 5000},
                                                   {.what = "@slow", .milli = 1, .is_of_format = true}};

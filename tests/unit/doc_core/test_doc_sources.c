@@ -319,7 +319,7 @@ static void long_lists_are_cut(void **unused)
     struct doc_ignored many[DOC_SOURCE_ROWS_MAX + 1];
     struct doc_source source = commit(1, 5);
     for (size_t i = 0; i < countof(many); i++)
-        many[i] = (struct doc_ignored){"a", "b"};
+        many[i] = (struct doc_ignored){"a", "b", NULL};
     source.ignored = source.remarks = many;
     source.ignored_count = countof(many);
     source.remark_count = countof(many) - 1;

@@ -37,7 +37,7 @@ static void what_is_written_is_read(void **unused)
         {.name = names[0], .folder = folder, .file_count = 3, .python_count = 2, .size_bytes = 40},
         {.name = names[1], .folder = folder, .failure = failure, .reason = "special-file"},
     };
-    struct layout_note row = {folder, "cache"};
+    struct layout_note row = {folder, "cache", MESSAGE_NONE};
     struct layout layout = {.projects = projects,
                             .project_count = 2,
                             .ignored = {.rows = &row, .count = 1, .more = 4},

@@ -89,7 +89,8 @@ static void a_lock_gets_a_date_only_if_another_python_could_help(void **unused)
                  {2, "No module named 'yaml'", false},
                  {2, "cannot import name 'Mapping' from 'collections' (/usr/lib/python3", true},
                  {2, "cannot import name 'a' from 'b' (/env/site-packages/b.py)", false},
-                 {2, "KeyError: 'KEY'; set it with --env", false}};
+                 {2, "KeyError: 'KEY'; the environment variable KEY is not set", false},
+                 {2, "ImportError: see --env-file", true}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct doc_req req = a_year_later;
         req.pythons = (struct doc_words){(const char *const[]){"3.12", "3.9"}, cases[i].pythons};

@@ -96,7 +96,7 @@ static void unused_lines_are_named_once_all_tests_are_known(void **unused)
     course.req.options = (struct doc_options){.paths = paths, .path_count = 1};
     expect("20 0");
     ROWS(struct doc_ignored, course.req.remarks, course.req.remark_count,
-         {"testmesh.ini", "line 1: unknown"}, {"p0", "late"});
+         {"testmesh.ini", "line 1: unknown", NULL}, {"p0", "late", NULL});
     expect("20 0 unused-line");
     expect_warning("testmesh.ini, line 1: unknown\n");
     CLASS("", NULL, "");

@@ -19,8 +19,8 @@ static const struct doc_project class[] = {
     {.name = "max", .source = "class.zip", .bundle = {{3}}, .tree = {{3}}},
     {.name = "rui", .source = "class.zip", .failure = "its zip is damaged"},
 };
-static const struct doc_ignored left_out[] = {{"ana/.venv", "an environment"},
-                                              {"max/.venv", "an environment"}};
+static const struct doc_ignored left_out[] = {{"ana/.venv", "an environment", NULL},
+                                              {"max/.venv", "an environment", NULL}};
 static const struct doc_module modules[] = {{"test_a.py", 1}, {"test_b.py", 1}};
 
 static struct doc *earlier;
