@@ -50,7 +50,7 @@ static int read_input(struct buf *out, struct err *err)
             return errno == EBADF ? 0 : err_set(err, ERR_IO, "standard input: %m");
         buf_added(out, (size_t)got);
         if (out->len > INPUT_MAX)
-            return err_set(err, ERR_TOO_LARGE, "standard input is too large");
+            return err_set(err, ERR_TOO_LARGE, "standard input has more than 4 MiB");
     }
     return 0;
 }

@@ -61,6 +61,7 @@ struct repro {
     bool keeps_own_tests;
     bool has_named_unset; /* the node has listed the variables that the recipe cannot set */
     char *placement;      /* the rules that move and rename the project's files; owned, or NULL */
+    char *start;          /* the folder in which the instructor's tests start; owned, or NULL */
     const struct cli_parts *parts;
 };
 
@@ -137,6 +138,7 @@ static int find_module(struct repro *self, bool *is_instructors, struct err *err
     const json_t *module = json_object_get(modules, self->module);
     *is_instructors = json_in_bool(module, "given", false);
     self->keeps_own_tests = json_in_bool(document, "keeps_own_tests", false);
+    self->start = *is_instructors ? str_dup_or_null(json_in_str(document, "folder", NULL)) : NULL;
     self->placement = str_dup_or_null(json_in_str(document, "placement", NULL));
     if (*is_instructors && json_in_int(document, "marking_rules", 0) > 0)
         self->own_plugins = json_in_bool(document, "own_plugins", false) ? "yes" : "no";
@@ -293,13 +295,21 @@ static int write_script(const struct repro *self, bool is_instructors, struct er
                "    fi\n"
                "    touch env/ready\n"
                "fi\n"
-               "cd project\n"
-               "%s"
-               "PYTHONPATH=\"" PROJECT_PATH "\" exec env -- %s../env/bin/python %s ",
-               is_known ? self->python : "3", flags,
+               "cd project\n",
+               is_known ? self->python : "3", flags);
+    owned_buf up = BUF_INIT; /* from the start of the tests to run.sh */
+    buf_puts(&up, "../");
+    if (self->start != NULL) {
+        buf_puts(&text, "cd ./");
+        put_quoted(self->start, &text);
+        buf_putc(&text, '\n');
+        for (const char *at = self->start; at != NULL; at = strchr(at + 1, '/'))
+            buf_puts(&up, "../");
+    }
+    buf_printf(&text, "%sPYTHONPATH=\"" PROJECT_PATH "\" exec env -- %s%senv/bin/python %s%s ",
                is_instructors ? "export PYTHONHASHSEED=\"${PYTHONHASHSEED:-0}\"\n" : "",
-               buf_str(&variables),
-               has_format_runner ? "../formats.zip/testmesh_formats" : "-m pytest");
+               buf_str(&variables), buf_str(&up), has_format_runner ? buf_str(&up) : "",
+               has_format_runner ? "formats.zip/testmesh_formats" : "-m pytest");
     if (has_format_runner && self->own_plugins != NULL)
         buf_printf(&text, "--own-plugins=%s ", self->own_plugins);
     put_quoted(self->module, &text);
@@ -348,6 +358,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
                           .parts = parts};
     bool is_created = project != NULL && create_folder(&repro, &err) == 0;
     free(repro.placement);
+    free(repro.start);
     if (!is_created)
         return verb_fail(&err);
     owned_buf line = BUF_INIT;

@@ -1,4 +1,7 @@
 # Warnings and hardening, for every target alike. Not -Wpedantic: it objects to %m in printf formats.
+include(CheckCCompilerFlag)
+include(CheckCSourceCompiles)
+
 add_library(testmesh_flags INTERFACE)
 target_compile_definitions(testmesh_flags INTERFACE _GNU_SOURCE _FILE_OFFSET_BITS=64
     TESTMESH_VERSION="${PROJECT_VERSION}")
@@ -29,7 +32,15 @@ elseif(TESTMESH_TSAN)
     target_compile_options(testmesh_flags INTERFACE -fsanitize=thread)
     target_link_options(testmesh_flags INTERFACE -fsanitize=thread)
 elseif(CMAKE_BUILD_TYPE MATCHES "Rel")
-    target_compile_definitions(testmesh_flags INTERFACE _FORTIFY_SOURCE=2)
+    # Level 3 also checks buffers whose size is known only at run time.
+    set(CMAKE_REQUIRED_FLAGS "-O2 -Werror -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3")
+    check_c_source_compiles("#include <string.h>\nint main(void) { return 0; }" HAS_FORTIFY_3)
+    unset(CMAKE_REQUIRED_FLAGS)
+    target_compile_options(testmesh_flags INTERFACE -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=$<IF:$<BOOL:${HAS_FORTIFY_3}>,3,2>)
+endif()
+check_c_compiler_flag("-Werror -fstack-clash-protection" HAS_STACK_CLASH_PROTECTION)
+if(HAS_STACK_CLASH_PROTECTION)
+    target_compile_options(testmesh_flags INTERFACE -fstack-clash-protection)
 endif()
 if(TESTMESH_FUZZ)
     target_compile_options(testmesh_flags INTERFACE -fsanitize=fuzzer-no-link)

@@ -7,17 +7,19 @@ install(TARGETS testmesh RUNTIME COMPONENT program)
 
 # The program knows its options best.
 set(texts ${CMAKE_CURRENT_BINARY_DIR}/texts)
-install(CODE "
-    file(MAKE_DIRECTORY ${texts})
-    execute_process(COMMAND $<TARGET_FILE:testmesh> manual OUTPUT_FILE ${texts}/testmesh.1 COMMAND_ERROR_IS_FATAL ANY)
+install(CODE "set(texts [[${texts}]])" COMPONENT service)
+install(CODE [=[
+    set(program [[$<TARGET_FILE:testmesh>]])
+    file(MAKE_DIRECTORY "${texts}")
+    execute_process(COMMAND "${program}" manual OUTPUT_FILE "${texts}/testmesh.1" COMMAND_ERROR_IS_FATAL ANY)
     foreach(shell bash zsh fish)
-        execute_process(COMMAND $<TARGET_FILE:testmesh> completion \${shell} OUTPUT_FILE ${texts}/\${shell}
+        execute_process(COMMAND "${program}" completion ${shell} OUTPUT_FILE "${texts}/${shell}"
                         COMMAND_ERROR_IS_FATAL ANY)
-    endforeach()" COMPONENT service)
+    endforeach()]=] COMPONENT service)
 set(manual ${texts}/testmesh.1)
 set(zsh_folder site-functions)
 if(TESTMESH_DEBIAN)
-    install(CODE "execute_process(COMMAND gzip -9nf ${manual} COMMAND_ERROR_IS_FATAL ANY)" COMPONENT service)
+    install(CODE "execute_process(COMMAND gzip -9nf [[${manual}]] COMMAND_ERROR_IS_FATAL ANY)" COMPONENT service)
     set(manual ${manual}.gz)
     set(zsh_folder vendor-completions) # Debian's zsh reads site-functions only below /usr/local
 endif()

@@ -189,6 +189,21 @@ static int open_envs(struct node *self, struct err *err)
     return 0;
 }
 
+static void find_newest_python(struct node *self, struct engine_config *config)
+{
+    size_t count;
+    const struct python *pythons = env_store_pythons(self->envs, &count), *newest = pythons;
+    for (size_t i = 1; i < count; i++)
+        newest = strverscmp(pythons[i].version, newest->version) > 0 ? &pythons[i] : newest;
+    for (size_t i = 0; i < newest->bind_count; i++)
+        self->newest_binds[i] = (struct job_bind){newest->binds[i], newest->binds[i]};
+    self->newest = (struct job_environment){.python = newest->executable,
+                                            .binds = self->newest_binds,
+                                            .bind_count = newest->bind_count};
+    config->newest = &self->newest;
+    config->newest_version = newest->version;
+}
+
 static int open_engine(struct node *self, struct err *err)
 {
     struct engine_config config = {.runtime_dir = self->runtime_dir,
@@ -200,6 +215,7 @@ static int open_engine(struct node *self, struct err *err)
                                    .cores = self->slots.gauge.cores,
                                    .uid_first = (unsigned)self->options.uid_base,
                                    .helper = self->program};
+    find_newest_python(self, &config);
     if (!self->is_sandboxed) {
         env_store_probe_tests(self->envs, self->runtime_dir, config.uid_first,
                               &self->unsandboxed.tests);

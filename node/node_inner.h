@@ -16,7 +16,9 @@
 #include "node/slots/slots.h"
 #include "node/unsandboxed.h"
 #include "node/way_out.h"
+#include "runner/env/python.h"
 #include "runner/jail/jail.h"
+#include "runner/job/engine.h"
 
 struct event;
 struct event_base;
@@ -43,6 +45,8 @@ struct node {
     struct way_out way_out;
     struct env_store *envs;
     struct engine *engine;
+    struct job_environment newest; /* for `engine_config`; it borrows from `envs` */
+    struct job_bind newest_binds[PYTHON_BINDS_MAX];
     struct prepare_host *prepare;
     struct host *host;
     struct space *space;

@@ -120,6 +120,7 @@ def plan(files: list[str], tools: str, compile_commands: str) -> list[Check]:
     mypy = ["flock", tools, os.path.join(tools, "mypy"), "--cache-dir", os.path.join(BUILD, "mypy")]
     return [check for check in (
         Check("clang-format", in_c, [["clang-format", "--dry-run", *in_c]]),
+        Check("unbounded", in_c, [[sys.executable, os.path.join(ROOT, "tests", "unbounded.py"), *in_c]]),
         Check("ruff", in_python, [[os.path.join(tools, "ruff"), "check", "--no-cache", "--output-format=concise",
                                    *in_python]]),
         Check("mypy", typed, [[*mypy, *some] for some in by_folder(typed)]),

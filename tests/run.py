@@ -38,7 +38,7 @@ import xml.etree.ElementTree as xml
 
 import parts
 import surroundings
-from lib import cpu_time, sandbox_probe
+from lib import cpu_time, sandbox_probe, stretched
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 BUILD = os.path.join(ROOT, "build")
@@ -55,6 +55,7 @@ FUZZ_S = 1  # after all seeds
 FUZZ_RUNS = 3000  # or so many inputs, where that is sooner; not with --full
 FUZZ_FULL_S = 60
 FUZZ_MEMORY_MB = 2048
+FUZZ_BYTES = 1 << 17  # of an input, so that no stretched seed is cut
 FUZZ_SHOWN = 4000  # the end says it all; before it stand thousands of lines of progress
 LANES = 5  # jobs beside each other, which wait more than they work; each lane has its own users (tests/lib/node.py)
 VENV = threading.Lock()
@@ -276,7 +277,8 @@ def run_fuzzer(path, seconds, runs):
     seeds = glob.glob(os.path.join(ROOT, "tests", "fuzz", "*", name[len("fuzz_"):]))
     begin = time.monotonic()
     with tempfile.TemporaryDirectory() as found:
-        argv = [path, f"-max_total_time={seconds}", f"-runs={runs}", "-timeout=10", "-print_final_stats=1",
+        stretched.write([file for folder in seeds for file in glob.glob(folder + "/*")], found)
+        argv = [path, f"-max_len={FUZZ_BYTES}", f"-max_total_time={seconds}", f"-runs={runs}", "-timeout=10", "-print_final_stats=1",
                 "-print_funcs=0", f"-rss_limit_mb={FUZZ_MEMORY_MB}", f"-artifact_prefix={LOGS}/{name}-", found]
         code, output, result.cpu_seconds = run_command(argv + seeds, name + ".log", seconds + 60)
     result.seconds = time.monotonic() - begin

@@ -136,10 +136,11 @@ struct doc_fault {
     int32_t exit_code;
 };
 
-/* Facts of a clone that can leave its project without a mark. They need `doc_req.is_lasting`. */
+/* Facts of an upload or a clone that can leave its project without a mark. They need `doc_req.is_lasting`. */
 struct doc_lacks {
     bool access;    /* the host refused the sender's token, or a rerun has to do without it */
     bool submodule; /* the repository has one, whose files are not in the bundle */
+    bool room;      /* its `failure` is a limit on uploads or clones. Needs DOC_VERSION_LIMITS */
 };
 
 struct doc_project {
@@ -299,6 +300,8 @@ struct doc_plan {
     /* It records a fault of the mesh, and loses to every plan that does not. Needs
      * DOC_VERSION_MINORITY in `doc_req.version`. */
     bool yields;
+    /* `setup` is a limit other than the sandbox's, so there is no mark. Needs DOC_VERSION_LIMITS. */
+    bool is_over_limit;
     struct doc_fault fault; /* of the collection, where no module tells it */
     bool is_undivided;      /* all modules go to one session */
     /* The next three need `doc_req.pythons`, and bind every node that prepares the project. */
@@ -378,6 +381,7 @@ struct doc_rec {
     size_t late_count;
     const char *repeated;  /* why an earlier run did not count; or NULL. Needs `doc_req.rules` */
     bool follows_loss;     /* an earlier attempt began and was lost. Needs `doc_req.is_lasting` */
+    bool is_over_limit;    /* as in struct doc_plan; `message` names the limit */
     const char *disturbed; /* how the machine disturbed this run; likewise */
     const char *skips;     /* why tests were skipped; or NULL. Needs doc_has_recipes() */
     const char *broken; /* a syntax error in the instructor's files, which this module met; or NULL */
@@ -640,6 +644,8 @@ void delta_each_blob(const struct delta *self, doc_blob_fn *fn, void *arg);
 #define DOC_VERSION_KEYS    7 /* and `doc_req.key_hash` */
 #define DOC_VERSION_MINORITY 7 /* and `doc_plan.yields` */
 #define DOC_VERSION_CODES   7 /* and the codes of messages */
+#define DOC_VERSION_SOLUTION 7 /* and `doc_grading.solution_decides` */
+#define DOC_VERSION_LIMITS  7 /* and the flags `is_over_limit` */
 
 /* The values of `doc_req.rules`. Each includes the one before. */
 #define DOC_RULES         1

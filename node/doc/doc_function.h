@@ -36,6 +36,14 @@ struct doc_function {
     /* In the model solution: the Python module whose absence made a test fail, or NULL. It is
      * stored only with `doc_grading.has_evidence`. */
     const char *lacks;
+
+    /* The remaining members are stored only with `doc_grading.solution_decides`. */
+    bool fails;        /* in the model solution: a test failed, and earned no partial score */
+    const char *error; /* the first line of that failure, for the first few functions; or NULL */
+    /* A test failed for a file that lies elsewhere in the project; or NULL. It has three lines: the
+     * path as it was opened, the file's place, and a folder from which that path leads there or "".
+     */
+    const char *sought;
 };
 
 #define DOC_CASE_GOOD    '.'

@@ -16,15 +16,16 @@
 
 struct arena;
 
-#define DOC_GIVEN_MAX     4096    /* the instructor's test modules, and likewise Python files */
-#define DOC_GRADING_ROWS  4096    /* rules for points, and likewise rules that hide tests */
-#define DOC_POINTS_MAX    1000000 /* thousandths of a point, in one rule */
-#define DOC_WEIGHTS_MAX   65536   /* weights that a rerun inherits */
-#define DOC_SCALE_MAX     1000
-#define DOC_SCALE_DEFAULT 20
-#define DOC_FORMATS_MAX   32
-#define DOC_LISTED_MAX    4096  /* functions that the survey lists */
-#define DOC_PLACEMENT_MAX 65536 /* bytes */
+#define DOC_GIVEN_MAX       4096    /* the instructor's test modules, and likewise Python files */
+#define DOC_GRADING_ROWS    4096    /* rules for points, and likewise rules that hide tests */
+#define DOC_POINTS_MAX      1000000 /* thousandths of a point, in one rule */
+#define DOC_WEIGHTS_MAX     65536   /* weights that a rerun inherits */
+#define DOC_SCALE_MAX       1000
+#define DOC_SCALE_DEFAULT   20
+#define DOC_GIVEN_FILES_MAX 1000 /* Python files of new tests; each job gets their paths */
+#define DOC_FORMATS_MAX     32
+#define DOC_LISTED_MAX      4096  /* functions that the survey lists */
+#define DOC_PLACEMENT_MAX   65536 /* bytes */
 
 /* The module ".hidden/PATH" is the hidden part of the module PATH. A rule that selects PATH applies
  * to both. */
@@ -116,6 +117,14 @@ struct doc_grading {
      * run may have more functions, or fewer. */
     const char *const *listed;
     size_t listed_count;
+
+    /* The remaining members need the protocol version DOC_VERSION_SOLUTION. */
+    /* Any failure of the solution withholds the marks, and so does a data file that the class
+     * cannot find (node/score/doubts_solution.c). Needs DOC_MARKING_REAL_RUNNERS. */
+    bool solution_decides;
+    /* The instructor's files are placed below this folder of each project, and the tests start
+     * there; or NULL. The paths in this struct do not include it. */
+    const char *folder;
 };
 
 /* Says whether the survey found a format. Returns false if `self` is NULL. */

@@ -28,6 +28,8 @@ unsigned doc_req_version(const struct doc_req *req)
         {req->is_lasting || req->order_ms != 0, DOC_VERSION_LASTING},
         {req->grading && (req->grading->has_evidence || req->grading->listed_count > 0),
          DOC_VERSION_LASTING},
+        {req->grading && (req->grading->solution_decides || req->grading->folder),
+         DOC_VERSION_SOLUTION},
         {req->key_hash != 0, DOC_VERSION_KEYS},
         {req->version != 0, req->version},
         {req->user.id || req->user.name || req->user.is_limited, DOC_VERSION_USER},

@@ -40,6 +40,7 @@ FIELD_TABLE(doc_fault, .is_set = has_fault_text);
 static const struct field doc_lacks_rows[] = {
     {"lacks_access", FIELD_BOOL(access)},
     {"lacks_submodule", FIELD_BOOL(submodule)},
+    {"lacks_room", FIELD_BOOL(room)},
 };
 FIELD_TABLE(doc_lacks);
 #undef FIELD_STRUCT

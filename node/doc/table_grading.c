@@ -118,6 +118,8 @@ static const struct field doc_grading_rows[] = {
     {"trusts_tests", FIELD_BOOL(trusts_tests)},
     {"evidence", FIELD_BOOL(has_evidence)},
     {"listed", FIELD_TEXTS(listed, listed_count, DOC_LISTED_MAX), .flags = FIELD_ASSERTED},
+    {"solution_decides", FIELD_BOOL(solution_decides)},
+    {"folder", FIELD_TEXT(folder, DOC_PATH_MAX)},
 };
 FIELD_TABLE(doc_grading, .after_read = check_grading, .after_copy = finish_grading);
 #undef FIELD_STRUCT

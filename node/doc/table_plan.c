@@ -207,6 +207,7 @@ static const struct field doc_plan_rows[] = {
     {"note_codes", FIELD_WORDS(note_codes)},
     {"setup", FIELD_OBJECT(setup, doc_setup)},
     {"yields", FIELD_BOOL(yields)},
+    {"over_limit", FIELD_BOOL(is_over_limit)},
     {"fault", FIELD_OBJECT(fault, doc_fault)},
     {"undivided", FIELD_BOOL(is_undivided)},
     {"python", FIELD_TEXT(python, DOC_NAME_MAX)},

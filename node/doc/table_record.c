@@ -65,6 +65,9 @@ static const struct field function_details_rows[] = {
     {"name", FIELD_TEXT(name, DOC_TEXT_MAX)},
     {"skips", FIELD_TEXT(skips, DOC_TEXT_MAX)},
     {"lacks", FIELD_TEXT(lacks, DOC_TEXT_MAX)},
+    {"fails", FIELD_BOOL(fails)},
+    {"error", FIELD_TEXT(error, DOC_TEXT_MAX)},
+    {"sought", FIELD_TEXT(sought, DOC_TEXT_MAX)},
     {FIELD_INLINE(credit, credit)},
 };
 FIELD_TABLE(function_details);
@@ -265,6 +268,7 @@ static const struct field doc_rec_rows[] = {
     {"python", FIELD_TEXT(python, DOC_NAME_MAX)},
     {"repeated", FIELD_TEXT(repeated, DOC_TEXT_MAX)},
     {"follows_loss", FIELD_BOOL(follows_loss)},
+    {"over_limit", FIELD_BOOL(is_over_limit)},
     {"disturbed", FIELD_TEXT(disturbed, DOC_TEXT_MAX)},
     {"skips", FIELD_TEXT(skips, DOC_TEXT_MAX)},
     {FIELD_CUSTOM(.write = write_slice_times, .read = read_slice_times, .copy = copy_slice_times)},

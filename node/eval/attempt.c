@@ -9,7 +9,9 @@
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
+#include "proto/base/utf8.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -55,6 +57,7 @@ struct functions {
     struct doc_function *all;
     const char **late;
     struct opt_list lacking; /* owns `doc_function.lacks` */
+    struct opt_list evidence; /* owns `doc_function.error` and `doc_function.sought` */
 };
 
 static void functions_fini(struct functions *self)
@@ -62,13 +65,14 @@ static void functions_fini(struct functions *self)
     free(self->all);
     free(self->late);
     opt_list_fini(&self->lacking);
+    opt_list_fini(&self->evidence);
 }
 
 static void list_functions(struct functions *self, const struct job_result *result,
                            struct doc_rec *rec)
 {
-    size_t count =
-        result->function_count < DOC_FUNCTIONS_MAX ? result->function_count : DOC_FUNCTIONS_MAX;
+    size_t count = result->function_count;
+    assert(count <= DOC_FUNCTIONS_MAX);
     self->all = mem_new_array(count + 1, sizeof *self->all);
     self->late = mem_new_array(DOC_LATE_MAX, sizeof *self->late);
     for (size_t i = 0; i < count; i++) {
@@ -131,6 +135,53 @@ static void add_details(struct functions *self, const struct job_result *result,
     rec->missing = result->missing[0] ? result->missing : NULL;
     if (req->grading->has_evidence && rec->p == doc_student_count(req) + DOC_CONTROL_SOLUTION)
         lacking_mark(&result->cases, module, self->all, rec->function_count, &self->lacking);
+}
+
+#define EVIDENCE_MAX 32  /* texts of one module */
+#define ERROR_BYTES  400
+
+/* Returns a copy without secrets, which `self` owns; NULL if it has enough texts. */
+static const char *keep_evidence(struct functions *self, const struct variables *secrets, const char *text)
+{
+    if (!text || !*text || self->evidence.count == EVIDENCE_MAX)
+        return NULL;
+    opt_list_add(&self->evidence, text);
+    variables_mask_text(secrets, self->evidence.items[self->evidence.count - 1]);
+    return self->evidence.items[self->evidence.count - 1];
+}
+
+/* The keys that came with `doc_grading.solution_decides`. */
+static void add_evidence(struct functions *self, const struct job_result *result,
+                         const struct variables *secrets, bool is_solution)
+{
+    for (size_t i = 0; i < result->function_count; i++) {
+        const struct job_function *from = &result->functions[i];
+        struct doc_function *to = &self->all[i];
+        to->sought = keep_evidence(self, secrets, from->sought);
+        to->fails = is_solution && from->error;
+        if (!to->fails)
+            continue;
+        owned_mem char *line = mem_strndup(from->error, strcspn(from->error, "\n"));
+        variables_mask_text(secrets, line);
+        owned_buf start = BUF_INIT;
+        utf8_repair(line, strlen(line), ERROR_BYTES, &start);
+        to->error = keep_evidence(self, secrets, buf_str(&start));
+    }
+}
+
+/* Leaves the project without a mark if the run has exceeded a limit other than the sandbox's. */
+static void check_limits(const struct doc_req *req, const struct job_result *result, struct doc_rec *rec)
+{
+    const char *excess = result->verdict.excess;
+    for (size_t i = 0; i < result->function_count; i++) {
+        const struct job_function *function = &result->functions[i];
+        size_t tests = strlen(function->cases);
+        if (tests > DOC_CASES_MAX && tests > (size_t)function->good + function->bad)
+            excess = "a function with skipped tests has more than 65536 tests, which is the limit";
+    }
+    rec->is_over_limit = excess && req->version >= DOC_VERSION_LIMITS;
+    if (excess)
+        rec->message = excess;
 }
 
 static void mask(const struct variables *secrets, struct job_result *result)
@@ -380,6 +431,10 @@ void attempt_over(struct attempt *attempt, struct job_result *result)
         excuse_missing_tools(doc->req, plan, &rec);
         if (doc->req->grading && doc->req->grading->seed)
             add_details(&functions, result, doc->req, plan->modules[work->m].path, &rec);
+        if (doc->req->grading && doc->req->grading->solution_decides && rec.function_count > 0)
+            add_evidence(&functions, result, &attempt->project->secrets,
+                         rec.p == doc_student_count(doc->req) + DOC_CONTROL_SOLUTION);
+        check_limits(doc->req, result, &rec);
         attempt_end(attempt, WORK_DONE, BLAME_NONE,
                     &(struct delta){.id = work->eval, .res = &rec, .res_count = 1});
     }

@@ -34,6 +34,7 @@ struct clone {
     struct fetch *fetch;
     bool has_token;
     bool had_token;  /* a rerun has none, but its original may have had one */
+    bool knows_limits; /* the request has DOC_VERSION_LIMITS */
     bool is_lasting; /* only then may the document have `lacks` */
     uint64_t pause_key;
     uint64_t paused_ms;   /* in all, since its evaluation last got a repository with this key */
@@ -222,6 +223,7 @@ static void on_fetched(void *arg, struct intake_result *result, const struct fet
     if (!result) {
         found_fail(&self->found, buf_str(&source), err);
         self->found.source.lacks.access = self->is_lasting && lacks_access(self, err);
+        self->found.source.lacks.room = self->knows_limits && intake_reason_is_limit(err->reason);
         return;
     }
     reset_waits(self);
@@ -303,6 +305,7 @@ static int start_child(struct clone *self, const struct doc_req *req, struct err
                           "the mesh did not begin to clone it within %" PRIu64 " s of the hand-in, "
                           "and it may have changed since", wait_ms / 1000);
     self->is_lasting = req->is_lasting;
+    self->knows_limits = req->version >= DOC_VERSION_LIMITS;
     self->had_token = req->projects[self->work.p].lacks.access;
     self->max_bytes = req->hand_in.max_bytes;
     self->needs_code = req->hand_in.needs_code;

@@ -172,13 +172,17 @@ static const char **list_notes(const struct prepared *prepared, const char *firs
         all[(*count)++] = describe->notes[i];
     if (module_count == 0 && prepared->module_count > 0)
         all[(*count)++] = "it has tests, but none in the files and folders that were chosen";
-    *count = *count < DOC_NOTES_MAX ? *count : DOC_NOTES_MAX;
+    if (*count > DOC_NOTES_MAX) { /* the last ones are from the later stages, and say more */
+        memmove(&all[DOC_NOTES_MAX / 2], &all[*count - DOC_NOTES_MAX / 2], DOC_NOTES_MAX / 2 * sizeof *all);
+        all[DOC_NOTES_MAX / 2] = "further notes are left out here: a project may have 64";
+        *count = DOC_NOTES_MAX;
+    }
     return all;
 }
 
-/* The keys that came with `doc_req.rules`. `notes` are the plan's, with room for one more. */
+/* The keys that came with `doc_req.rules`. */
 static void add_rules(const struct project *project, const struct prepared *prepared,
-                      const char **notes, struct doc_plan *plan)
+                      struct doc_plan *plan)
 {
     const struct doc *doc = executor_doc(project->owner, project->eval);
     if (!doc || !doc->req || !doc->req->rules || plan->setup.outcome != OUTCOME_NONE)
@@ -189,18 +193,17 @@ static void add_rules(const struct project *project, const struct prepared *prep
     bool fits = job_options_fits_one_process(plan->modules, plan->module_count);
     plan->fault = own->fault;
     plan->is_undivided = fits && (is_asked || own->is_undivided);
-    if (!fits && is_asked)
-        plan->setup = (struct doc_setup){
-            .outcome = OUTCOME_SETUP_FAILED,
-            .blame = BLAME_PROJECT,
-            .message = "the suite is too large for one process: the limit is 1000 test modules, "
-                       "whose paths have 96 KiB in total"};
-    else if (!fits && own->is_undivided && plan->note_count < DOC_NOTES_MAX)
-        notes[plan->note_count++] = "the suite is too large for one process, so its coverage "
-                                    "threshold and its tests without a file are not checked";
+    if (fits || !(is_asked || own->is_undivided))
+        return;
+    plan->is_over_limit = doc->req->version >= DOC_VERSION_LIMITS;
+    plan->setup = (struct doc_setup){
+        .outcome = OUTCOME_SETUP_FAILED,
+        .blame = BLAME_PROJECT,
+        .message = "the suite is too large for one process: the limit is 1000 test modules, "
+                   "whose paths have 96 KiB in total"};
 }
 
-/* `plan` may borrow from `division` then. `notes` are as for add_rules(). */
+/* `plan` may borrow from `division` then. `notes` are the plan's, with room for one more. */
 static void add_parts(const struct project *project, const struct prepared *prepared,
                       const char **notes, struct division *division, struct doc_plan *plan)
 {
@@ -213,10 +216,10 @@ static void add_parts(const struct project *project, const struct prepared *prep
 }
 
 /* Stores the recipe, if the preparation has got that far. `plan` borrows from `line` then. */
-static bool has_codes(const struct project *project)
+static bool has_version(const struct project *project, uint32_t version)
 {
     const struct doc *doc = executor_doc(project->owner, project->eval);
-    return doc && doc->req && doc->req->version >= DOC_VERSION_CODES;
+    return doc && doc->req && doc->req->version >= version;
 }
 
 /* Sets the plan's `note_codes`. Returns the array that they borrow, owned. */
@@ -252,7 +255,7 @@ static void add_recipe(const struct project *project, const struct prepared *pre
                                      .versions = buf_str(&versions)};
     recipe_put_line(&text, line);
     recipe_put_ini(&text, &ini, unset);
-    plan->recipe.unset = has_codes(project) && unset->len > 0 ? buf_str(unset) : NULL;
+    plan->recipe.unset = has_version(project, DOC_VERSION_CODES) && unset->len > 0 ? buf_str(unset) : NULL;
     variables_mask(&project->secrets, &ini);
     plan->recipe.line = buf_str(line);
     keep_log(project->owner->config.store, &ini, &plan->recipe.ini);
@@ -296,7 +299,8 @@ static void tell_plan(struct project *project, const struct prepared *prepared, 
         plan.misplaced = project->prepared->misplaced;
         plan.remedy = project->prepared->remedy;
     }
-    add_rules(project, prepared, notes, &plan);
+    plan.is_over_limit = prepared->is_over_limit && plan.setup.message && has_version(project, DOC_VERSION_LIMITS);
+    add_rules(project, prepared, &plan);
     __attribute__((cleanup(divide_fini))) struct division division = {0};
     add_parts(project, prepared, notes, &division, &plan);
     if (plan.python && prepared->env && *prepared->env->missing)
@@ -308,7 +312,7 @@ static void tell_plan(struct project *project, const struct prepared *prepared, 
     owned_buf recipe = BUF_INIT;
     owned_buf unset = BUF_INIT;
     add_recipe(project, prepared, &recipe, &unset, &plan);
-    owned_mem const char **codes = has_codes(project) ? add_note_codes(&prepared->describe, &plan) : NULL;
+    owned_mem const char **codes = has_version(project, DOC_VERSION_CODES) ? add_note_codes(&prepared->describe, &plan) : NULL;
     owned_buf log = BUF_INIT;
     put_set_up(prepared, &log);
     keep_log(self->config.store, &log, &plan.setup.log);

@@ -63,21 +63,20 @@ static struct job_points *list_points(const struct doc_grading *grading, size_t 
     return points;
 }
 
-#define FILES_MAX 1000 /* limits the list of files that is sent with each job */
-
-/* Returns an owned list of the instructor's modules and other files. If there are too many, the
- * list is empty, which stands for the whole folder of tests. */
+/* Returns an owned list of the instructor's modules and other files. If there are too many, it has
+ * only the Python files. Tests of earlier releases may have more of those: their list is empty,
+ * which stands for the whole folder of tests. */
 static const char **list_files(const struct doc_grading *grading, size_t *count)
 {
-    const char **files =
-        mem_new_array(grading->module_count + grading->file_count + 1, sizeof *files);
+    size_t total = grading->module_count + grading->file_count;
+    const char **files = mem_new_array(total + 1, sizeof *files);
     *count = 0;
-    if (grading->module_count + grading->file_count > FILES_MAX)
-        return files;
     for (size_t i = 0; i < grading->module_count; i++)
-        files[(*count)++] = grading->modules[i];
+        if (total <= DOC_GIVEN_FILES_MAX || str_ends_with(grading->modules[i], ".py"))
+            files[(*count)++] = grading->modules[i];
     for (size_t i = 0; i < grading->file_count; i++)
         files[(*count)++] = grading->files[i];
+    *count = *count <= DOC_GIVEN_FILES_MAX ? *count : 0;
     return files;
 }
 
@@ -95,10 +94,9 @@ static const char **list_hidden(const struct doc_grading *grading, size_t *count
  * suite. All nodes must compute the same value, in every release. */
 static uint64_t derive_seed(uint64_t secret, enum suite suite_id)
 {
-    char text[40];
-    int len = snprintf(text, sizeof text, "%" PRIu64 " %s", secret,
-                       suite_id == SUITE_HIDDEN ? "hidden" : "visible");
-    return secret ? hash_u64(text, (size_t)len) | 1 : 0;
+    owned_mem char *text =
+        mem_printf("%" PRIu64 " %s", secret, suite_id == SUITE_HIDDEN ? "hidden" : "visible");
+    return secret ? hash_u64(text, strlen(text)) | 1 : 0;
 }
 
 const struct job_given *suite_rules_init(struct suite_rules *self,
@@ -119,6 +117,7 @@ const struct job_given *suite_rules_init(struct suite_rules *self,
     given->has_credit = doc_has_format(grading);
     given->loads_own_plugins = grading->loads_own_plugins;
     given->has_real_runners = doc_has_real_runners(grading);
+    given->folder = grading->folder;
     given->keeps_ids = doc_keeps_ids(grading);
     given->seed = derive_seed(grading->seed, given->is_whole ? SUITE_VISIBLE : suite_id);
     if (given->is_whole && suite_id == SUITE_HIDDEN)

@@ -263,7 +263,8 @@ static int fill_cells(struct builder *self, struct err *err)
     number_columns(self);
     if (projects > 0 && out->test_count > MATRIX_CELLS_MAX / projects)
         return err_refuse(err, ERR_UNPROCESSABLE, "matrix-too-large",
-                          "%zu projects have %zu different tests", projects, out->test_count);
+                          "%zu projects have %zu different tests; a matrix may have %zu cells",
+                          projects, out->test_count, MATRIX_CELLS_MAX);
     size_t count = projects * out->test_count;
     out->letters = mem_new(count + 1);
     out->messages = mem_new_array(count + 1, sizeof *out->messages);

@@ -36,20 +36,42 @@ static bool may_hide_in(const struct doc_grading *grading, const struct doc_hidd
            (!row->is_of_format && doc_selector_module_len(grading, row->what) == 0);
 }
 
-/* Whether the id has been made up by a hook, so that it may stand for any function of the module.
- * Only the tests of formats have spaces in their names. */
+/* Whether the survey has listed functions of the module, but not the one of this test. */
+static bool is_unlisted(const struct doc_grading *grading, const char *module, const char *name)
+{
+    size_t len = strcspn(name, "[");
+    bool knows_module = false;
+    for (size_t i = 0; i < grading->listed_count; i++) {
+        const char *listed = doc_test_name(module, grading->listed[i]);
+        if (listed && strncmp(listed, name, len) == 0 && listed[len] == '\0')
+            return false;
+        knows_module = knows_module || listed;
+    }
+    return knows_module && grading->listed_count < DOC_LISTED_MAX;
+}
+
+/* Whether the test matches no function, so that it may stand for any function of the module. The
+ * tests of formats have names of their own. */
 static bool is_unmatched(const struct doc_grading *grading, const char *module, const char *test)
 {
-    const char *name = doc_test_name(visibility_plain_id(module), visibility_plain_id(test));
-    if (!doc_is_given(grading, module) || strcmp(test, module) == 0)
+    if (!test || !doc_is_given(grading, module))
         return false;
-    return !name || (!doc_has_format(grading) && name[strcspn(name, " [")] == ' ');
+    const char *name = doc_test_name(visibility_plain_id(module), visibility_plain_id(test));
+    return !name || (!doc_has_format(grading) &&
+                     (name[strcspn(name, " [")] == ' ' || is_unlisted(grading, module, name)));
+}
+
+const char *visibility_id_of(const json_t *record, const char *module)
+{
+    const char *id = json_in_str(record, "test", module);
+    bool is_collector = strcmp(json_in_str(record, "phase", ""), "collect") == 0;
+    return is_collector && strcmp(id, module) == 0 ? NULL : id;
 }
 
 enum visibility visibility_of(const struct doc_grading *grading, enum audience audience,
                               const char *module, const char *test, enum visibility reported)
 {
-    const char *name = doc_test_name(module, test), *function = name ? name : "";
+    const char *name = test ? doc_test_name(module, test) : NULL, *function = name ? name : "";
     bool may_be_any = count_rows(grading, audience) > 0 && is_unmatched(grading, module, test);
     enum visibility by_format = resolve_visibility(reported, audience), by_others = VISIBILITY_ALL;
     bool has_setting = false;

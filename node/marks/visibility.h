@@ -21,10 +21,13 @@ enum audience {
 };
 
 /* Returns the visibility of a test for `audience`, which is never VISIBILITY_PUBLISHED. `grading`
- * may be NULL. `test` is a whole node id or the module's path, and `reported` is from its
- * record. */
+ * may be NULL. `test` is a whole node id or NULL for the module itself, and `reported` is from its
+ * record. A test that matches no function is as hidden as the most hidden test of its module. */
 enum visibility visibility_of(const struct doc_grading *grading, enum audience audience,
                               const char *module, const char *test, enum visibility reported);
+
+/* Returns the `test` of a stored record for visibility_of(), borrowed. */
+const char *visibility_id_of(const json_t *record, const char *module);
 
 /* Returns a test's visibility for students, or VISIBILITY_PUBLISHED if publishing reveals it. */
 enum visibility visibility_over_time(const struct doc_grading *grading, const char *module,

@@ -388,8 +388,10 @@ static void keep_request(struct prepare_work *work, const struct prepare_spec *s
     work->tags = arena_text(work->arena, spec->tags, DOC_NAME_MAX);
     work->compares = work->has_given_tests && spec->given_count > 0 && spec->req->grading->seed;
     work->keeps_own = work->compares && spec->req->grading->keeps_own;
-    if (spec->overlay_path && spec->req && spec->req->grading)
+    if (spec->overlay_path && spec->req && spec->req->grading) {
         work->placement = arena_text(work->arena, spec->req->grading->placement, DOC_PLACEMENT_MAX);
+        work->folder = arena_text(work->arena, spec->req->grading->folder, DOC_PATH_MAX);
+    }
     if (work->has_given_tests && spec->given_count > 0 && (req.given_setup || req.options.setup))
         keep_given_files(work, spec->req->grading);
     if (spec->secrets)

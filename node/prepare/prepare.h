@@ -136,6 +136,7 @@ struct prepared {
     char *misplaced, *remedy;  /* as in struct doc_plan */
     struct opt_list placed;    /* notes about files that are taken for others (placement.h) */
     char *lost_tests;          /* its folder of tests, if the instructor's replaced it; or NULL */
+    bool is_over_limit; /* its failure is a limit other than the sandbox's */
     char *lacks_tools;         /* as in struct doc_plan; it outlasts a restart */
     struct prepare_work *work; /* private */
 };

@@ -97,6 +97,7 @@ struct prepare_work {
     const char *tags;      /* as in struct doc_project; in `arena` */
     bool is_search;
     bool was_planned_with_tools; /* it has a plan, and that has no `lacks_tools` */
+    const char *folder;    /* as in struct doc_grading; or NULL */
     const char *placement; /* the rules of placement.h; or NULL */
     char *unit;            /* DIR/<unit> */
     char *src;

@@ -107,7 +107,8 @@ void stage_use_candidates(struct prepare_work *work)
     size_t count = work->given_count > 0 ? work->given_count : describe->candidate_count;
     owned_mem uint64_t *sizes = mem_new_array(count, sizeof *sizes);
     for (size_t i = 0; i < count; i++) {
-        owned_mem char *path = mem_printf("%s/%s", work->src, paths[i]);
+        owned_mem char *path =
+            mem_printf("%s/%s/%s", work->src, work->folder ? work->folder : ".", paths[i]);
         struct stat st;
         sizes[i] = lstat(path, &st) ? 0 : (uint64_t)st.st_size;
     }

@@ -172,8 +172,7 @@ static void keep_with_filter(struct prepare_work *work)
     bool has_followers = false;
     for (size_t i = 0; path && i + 1 < self->module_count; i++)
         has_followers |= strcmp(self->modules[i].path, path) == 0;
-    if (!has_followers || work->req->options.dist != DOC_DIST_AS_SET || self->describe.divides ||
-        !job_options_fits_one_process(self->modules, self->module_count))
+    if (!has_followers || work->req->options.dist != DOC_DIST_AS_SET || self->describe.divides)
         return;
     self->is_undivided = true;
     stage_note(work, mem_printf("the suite runs in one process, because importing %s turns "

@@ -106,6 +106,8 @@ static void put_arguments(const struct prepare_work *work, struct buf *out)
         buf_puts(out, "--coverage\n");
     if (work->has_given_tests)
         buf_puts(out, "--given\n");
+    if (work->folder)
+        buf_printf(out, "--folder=%s\n", work->folder);
     if (work->has_given_tests && !work->has_real_runners)
         buf_puts(out, "--imitated\n");
     if (options->is_mirror)

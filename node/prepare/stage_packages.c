@@ -103,9 +103,12 @@ static enum stage_result start(struct prepare_work *work)
         write_job_file(work, "run.json", work->self.recipe.project_settings);
     free(work->self.requirements);
     work->self.requirements = recipe_name_list(list);
-    if (env_store_read(envs, list, packages->is_strict, &wanted, &notes, &err))
-        return is_trial(work) ? end_trial(work, err.text)
-                              : stage_fail_modules(work, BLAME_PROJECT, err.text);
+    if (env_store_read(envs, list, packages->is_strict, &wanted, &notes, &err)) {
+        if (is_trial(work))
+            return end_trial(work, err.text);
+        work->self.is_over_limit = strcmp(err_name(&err), "requirement-limit") == 0;
+        return stage_fail_modules(work, BLAME_PROJECT, err.text);
+    }
     note_lines(work, buf_str(&notes));
     struct env_request request = {.requirements = buf_str(&wanted),
                                   .constraints = list->constraints,

@@ -38,6 +38,8 @@ static void put_task(const struct prepare_work *work, struct buf *out)
     put_strings(&json, "modules",
                 (struct doc_words){(const char *const *)work->given, work->given_count});
     put_strings(&json, "files", work->given_files);
+    if (work->folder)
+        json_out_key_str(&json, "given_folder", work->folder);
     json_out_key_bool(&json, "has_formats", work->has_formats);
     json_out_close_object(&json);
 }

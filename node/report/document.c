@@ -535,6 +535,8 @@ void document_put(struct buf *text, const struct view *view, const struct host_l
     put_flag(&out, "keeps_own_tests", summary->grading && summary->grading->keeps_own);
     if (summary->grading && !view->is_student)
         put_optional(&out, "placement", summary->grading->placement);
+    if (summary->grading && !view->is_student)
+        put_optional(&out, "folder", summary->grading->folder);
     put_run_info(&out, summary);
     if (stale_ms > 0)
         json_out_key_uint(&out, "stale_ms", stale_ms);

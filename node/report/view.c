@@ -122,8 +122,8 @@ static void hide_module(struct view *self, struct summary_module *module, unsign
 {
     if (!visibility_hides_in(self->full.grading, self->audience, module))
         return;
-    if (visibility_of(self->full.grading, self->audience, module->path, module->path,
-                      VISIBILITY_ALL) == VISIBILITY_COUNT) {
+    if (visibility_of(self->full.grading, self->audience, module->path, NULL, VISIBILITY_ALL) ==
+        VISIBILITY_COUNT) {
         char *name = arena_take(self->arena, NAME_BYTES);
         snprintf(name, NAME_BYTES, "hidden tests %u", ++*nameless);
         module->path = name;
@@ -346,9 +346,10 @@ struct view_test view_test(struct view *self, const struct summary_module *modul
     const struct summary_module *full = full_module(self, module);
     owned_json *record = record_owned ? record_owned : record_of_module(self, module);
     const char *name = json_in_str(record, "test", full->path);
+    const char *id = record_owned ? visibility_id_of(record, full->path) : NULL;
     const struct credit credit = case_credit_read(record);
     enum visibility visibility =
-        visibility_of(self->full.grading, self->audience, full->path, name, credit.visibility);
+        visibility_of(self->full.grading, self->audience, full->path, id, credit.visibility);
     if (module->is_masked && (visibility != VISIBILITY_ALL || strcmp(name, full->path) == 0))
         return (struct view_test){0};
     char letter = cell_letter(json_in_str(record, "outcome", ""));
@@ -368,7 +369,7 @@ struct view_test view_test(struct view *self, const struct summary_module *modul
         test.cost_e5 = scores_to_mark(get_scores(self), full, score.points - score.earned);
     }
     test.is_hidden =
-        !self->is_student && visibility_of(self->full.grading, AUDIENCE_STUDENT, full->path, name,
+        !self->is_student && visibility_of(self->full.grading, AUDIENCE_STUDENT, full->path, id,
                                            credit.visibility) != VISIBILITY_ALL;
     return test;
 }

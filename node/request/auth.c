@@ -105,7 +105,7 @@ struct auth *auth_new(const char *token_file, const char *operator_file, struct 
         return NULL;
     }
     for (size_t i = 0; i < self->operators.count; i++)
-        strcpy(self->operators.list[i].viewer.name, "operator");
+        memcpy(self->operators.list[i].viewer.name, "operator", sizeof "operator");
     self->accounts = accounts_new();
     self->local_keys.count = 1;
     memcpy(self->local_keys.key[0].bytes, self->operators.list[0].hash.bytes, KEYS_BYTES);

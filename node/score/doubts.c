@@ -433,6 +433,7 @@ void doubts_find(struct summary *summary, const struct doc *doc, const struct we
         check_pools(&self);
         doubts_check_class(&self);
         doubts_check_misplaced(&self);
+        doubts_check_solution(&self);
         check_worth(&self);
         if (!is_broken)
             check_functions(&self);

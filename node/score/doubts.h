@@ -50,6 +50,10 @@ void doubts_distrust(struct doubts *self, const char *kind, const char *path, co
  * passes (doubts_class.c). */
 void doubts_check_class(struct doubts *self);
 
+/* Checks for failures of the solution, or else for a file that the class cannot find
+ * (doubts_solution.c). It replaces the other checks' rules about the solution. */
+void doubts_check_solution(struct doubts *self);
+
 /* Checks for files of the instructor that replace submitted ones (doubts_files.c). */
 void doubts_check_files(struct doubts *self);
 

@@ -87,11 +87,12 @@ void doubts_check_class(struct doubts *self)
     if (!doc_has_real_runners(summary->grading) || summary->withheld)
         return;
     const struct summary_project *solution = summary_control(summary, DOC_CONTROL_SOLUTION);
-    uint32_t key = solution ? symptoms_of(summary, solution).imports[0] : 0;
+    bool is_narrow = solution && !summary->grading->solution_decides;
+    uint32_t key = is_narrow ? symptoms_of(summary, solution).imports[0] : 0;
     if (key)
         report_failed_import(self, solution, key, "the solution",
                              "nobody submitted that module as a part of the solution");
-    else if (solution && summary->grading->has_evidence)
+    else if (is_narrow && summary->grading->has_evidence)
         check_solution(self, solution);
     owned_mem struct symptoms *all = mem_new_array(summary->project_count + 1, sizeof *all);
     for (size_t p = 0; p < summary->project_count; p++)

@@ -1,9 +1,10 @@
 /* Withholds the marks if the instructor's files seem to be placed where the tests cannot work.
  *
- * A "witness" is a project whose plan has a sign of that (runner/intake/given/misplaced.h). The sign
- * counts only if some test with points fails for every witness. If the solution is a witness, it
- * decides alone. Otherwise half of the class must be witnesses. A single project and the attempts
- * at an assignment then get only a warning, so that no student decides about another's mark. */
+ * A "witness" is a project whose plan has a sign of that (runner/intake/given/misplaced.h). The
+ * sign counts only if some test with points fails for every witness. If the solution is a witness,
+ * it decides alone. Otherwise half of the class must be witnesses. A single project and the
+ * attempts at an assignment then get only a warning, so that no student decides about another's
+ * mark. */
 #include "node/score/doubts.h"
 
 #include "node/score/symptoms.h"
@@ -83,7 +84,7 @@ void doubts_check_misplaced(struct doubts *self)
     const struct summary *summary = self->summary;
     const struct summary_project *solution = summary_control(summary, DOC_CONTROL_SOLUTION);
     const struct summary_project *empty = summary_control(summary, DOC_CONTROL_EMPTY);
-    if (summary->withheld)
+    if (summary->withheld || (solution && summary->grading->solution_decides))
         return;
     if (solution && find_sign(self, solution->p)) {
         if (count_most_failing(self, solution) > 0)

@@ -160,6 +160,47 @@ static void check_imports(struct doubts *self)
                            name_list));
 }
 
+static void check_newer_python(struct doubts *self)
+{
+    const struct summary *summary = self->summary;
+    struct names projects = {0};
+    uint32_t last_project = UINT32_MAX;
+    for (size_t i = 0; i < summary->module_count; i++) {
+        const struct summary_module *module = &summary->modules[i];
+        owned_mem char *found =
+            module->rec ? message_find(MESSAGE_MAYBE_NEWER, module->rec->codes, NULL) : NULL;
+        if (found && module->p != last_project)
+            add_name(&projects, project_label(summary, module->p));
+        last_project = found ? module->p : last_project;
+    }
+    if (projects.count == 0)
+        return;
+    owned_mem char *name_list = finish_names(&projects);
+    doubts_warn(self, "syntax-errors", "",
+                mem_printf("The code of %s has a syntax error. If your course uses a newer Python, "
+                           "the operator adds it with `uv python install` and a restart, and "
+                           "`python` in testmesh.ini chooses it.",
+                           name_list));
+}
+
+/* The download of a class becomes one project if its students have no folders. */
+static void check_single_project(struct doubts *self)
+{
+    const struct summary *summary = self->summary;
+    const struct doc_req *req = self->doc->req;
+    if (!req->grading->solution_decides || summary->project_count != 1 || req->kind != DOC_ZIP ||
+        summary->hand_in.assignment || req->projects[0].files < 2)
+        return;
+    for (size_t i = 0; i < summary->module_count; i++)
+        if (!summary->modules[i].rec || !summary->modules[i].rec->missing)
+            return;
+    if (summary->module_count > 0)
+        doubts_warn(self, "one-project", "",
+                    mem_strdup("The upload was taken for one project, and the tests cannot import "
+                               "its code. If it has the files of several students, each student "
+                               "needs a folder."));
+}
+
 /* Returns whether the request has options or variables that could deselect tests. Otherwise the
  * tests themselves have left out any deselected test, as load_tests() may. */
 static bool may_select(const struct doc_req *req)
@@ -193,6 +234,8 @@ void doubts_check_runs(struct doubts *self)
 {
     const struct summary *summary = self->summary;
     check_imports(self);
+    check_newer_python(self);
+    check_single_project(self);
     if (!self->weights->grading->runs)
         return;
     check_agreement(self);

@@ -357,8 +357,22 @@ static void check_lacks(struct summary_project *self, struct doc_lacks lacks, bo
     if (self->needs_submodule)
         self->message = "no mark: a submodule is missing and tests were skipped; upload a clone "
                         "with its submodules";
-    self->is_ungraded = lacks.access || self->needs_submodule;
+    self->is_ungraded = lacks.access || lacks.room || self->needs_submodule;
     self->has_nota = !self->is_ungraded;
+}
+
+/* A limit other than the sandbox's says nothing about the project either. */
+static void check_limits(struct summary_project *self, const struct summary_module *modules, const struct doc_plan *plan)
+{
+    const char *limit = plan && plan->is_over_limit ? plan->setup.message : NULL;
+    for (size_t i = 0; !limit && i < self->module_count; i++)
+        limit = modules[i].rec && modules[i].rec->is_over_limit ? modules[i].rec->message : NULL;
+    if (!limit || !self->has_nota)
+        return;
+    self->message = limit;
+    self->is_over_limit = true;
+    self->is_ungraded = true;
+    self->has_nota = false;
 }
 
 static void fill_project(struct summary *self, const struct doc *doc, uint32_t p)
@@ -393,6 +407,7 @@ static void fill_project(struct summary *self, const struct doc *doc, uint32_t p
     if (plan && !project->has_nota && !project->message)
         project->message = plan->lacks_tools;
     check_lacks(project, from.lacks, doc->req->options.has_strict_verdicts);
+    check_limits(project, &self->modules[project->first_module], plan);
     as_of_fill(project, &self->modules[project->first_module], doc);
     project->marks = summary_marks_of(&project->tally, self->scale);
     project->tests_passed = summary_good(&project->tally);

@@ -58,6 +58,7 @@ bool loss_decode(const char *json, size_t len, struct store_loss *out)
         out->kind++;
     if (out->kind == LOSS_OF_BLOB && hash_from_hex(&out->blob, json_in_str(object, "blob", "")))
         return false;
-    int file_len = snprintf(out->file, sizeof out->file, "%s", json_in_str(object, "file", ""));
-    return out->id > 0 && out->kind < LOSS_KINDS && file_len < LOSS_FILE_MAX;
+    const char *file = json_in_str(object, "file", "");
+    snprintf(out->file, sizeof out->file, "%s", file);
+    return out->id > 0 && out->kind < LOSS_KINDS && strlen(file) < LOSS_FILE_MAX;
 }

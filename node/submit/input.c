@@ -14,6 +14,7 @@ void submit_input_fini(struct submit_input *self)
 {
     free(self->key);
     free(self->filename);
+    free(self->folder);
     free(self->name);
     free(self->by);
     submit_options_fini(&self->options);

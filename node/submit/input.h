@@ -44,6 +44,7 @@ struct submit_input {
     char *filename; /* the client's name for the archive of projects */
     char *name;
     char *by;
+    char *folder; /* the key `folder` of the tests, once they are known; or NULL */
     struct submit_options options;
     struct variables env; /* secret environment variables for the tests */
     struct opt_list unknown_fields;
@@ -54,6 +55,7 @@ struct submit_input {
     uint64_t rerun_of; /* the evaluation to rerun or, for other kinds, to take files from */
 
     uint64_t assignment;    /* SUBMIT_CHECK: the assignment that gets these tests; or 0 */
+    uint64_t tests;         /* SUBMIT_CUSTOM: the evaluation that holds the assignment's tests */
     uint64_t seed;          /* the random seed for the tests; 0 draws a new one */
     enum doc_marking rules; /* with `seed`: the marking rules of the tests being replaced */
     struct delta draft;     /* SUBMIT_CUSTOM: a request that the stages complete */

@@ -146,9 +146,10 @@ static int merge_projects(struct rerun *self, struct err *err)
             take_sent(self, &self->entries[earlier_of[i]], &sent->projects[i]);
     }
     if (self->count > DOC_PROJECTS_MAX - DOC_CONTROLS)
-        return err_refuse(err, ERR_UNPROCESSABLE, "archive-too-many-projects",
-                          "the earlier evaluation and this upload have %zu projects in total",
-                          self->count);
+        return err_refuse(
+            err, ERR_UNPROCESSABLE, "archive-too-many-projects",
+            "the earlier evaluation and this upload have %zu projects in total; the limit is %d",
+            self->count, DOC_PROJECTS_MAX - DOC_CONTROLS);
     qsort(self->entries, self->count, sizeof *self->entries, by_name);
     return 0;
 }

@@ -224,8 +224,11 @@ static int announce_evaluation(struct submit *self, const struct submit_facts *f
     self->announced_req = *self->delta.req;
     self->announced_req.secret = self->sealed;
     self->announced_req.version = facts->version >= DOC_VERSION_TOOLS ? facts->version : 0;
-    /* The plans that a rerun keeps may have the keys of the earlier request's version. */
-    if (self->delta.plan_count > 0 && self->delta.req->version > self->announced_req.version)
+    /* What a rerun keeps may have the keys of the earlier request's version. */
+    bool keeps_keys = self->delta.plan_count > 0;
+    for (size_t p = 0; p < self->delta.req->project_count; p++)
+        keeps_keys |= self->delta.req->projects[p].lacks.room;
+    if (keeps_keys && self->delta.req->version > self->announced_req.version)
         self->announced_req.version = self->delta.req->version;
     self->announced_req.key_hash =
         self->input.key && facts->version >= DOC_VERSION_KEYS ? self->outcome.id : 0;

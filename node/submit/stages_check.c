@@ -9,6 +9,8 @@
 #include <string.h>
 
 /* The instructor's tests; NULL if there are none. */
+#define SUBMIT_RESULTS_MAX 200000 /* as many as a final result can carry to the other nodes */
+
 static const struct intake_project *tests_of(const struct submit *self)
 {
     const struct intake_result *tests = &self->unpacked[SUBMIT_TESTS];
@@ -22,8 +24,7 @@ static int check_controls(const struct submit *self, const struct given *given, 
     if (self->grading.doc.module_count > 0 || !needs_tests)
         return 0;
     return err_refuse(err, ERR_UNPROCESSABLE, "unprocessable",
-                      "there is no test module (test_*.py or *_test.py) among the instructor's "
-                      "tests, so there is nothing to check");
+                      "no file of the instructor's defines a test, so there is nothing to check");
 }
 
 /* Checks that each path of the option `paths` exists in the upload. Repositories are not checked,
@@ -66,6 +67,20 @@ static int check_settings(struct submit *self, const struct submit_facts *facts,
         grading->doc.listed = doc_words_of(&grading->listed).items;
         grading->doc.listed_count = grading->doc.hidden_count > 0 ? grading->listed.count : 0;
     }
+    grading->doc.solution_decides =
+        facts->version >= DOC_VERSION_SOLUTION && doc_has_real_runners(&grading->doc);
+    if (grading->doc.folder && !grading->doc.solution_decides)
+        return err_refuse(err, ERR_UNPROCESSABLE, "bad-settings",
+                          "%.200s: folder needs test modules, the current rules of marking, and "
+                          "release 0.4.0 on all nodes",
+                          grading->path);
+    size_t projects = self->unpacked[SUBMIT_PROJECTS].project_count + DOC_CONTROLS;
+    if (projects * grading->doc.module_count > SUBMIT_RESULTS_MAX)
+        return err_refuse(
+            err, ERR_UNPROCESSABLE, "tests-refused",
+            "%zu projects and %zu test modules give more than %d results, which is the "
+            "limit of an evaluation; send the class in parts",
+            projects - DOC_CONTROLS, grading->doc.module_count, SUBMIT_RESULTS_MAX);
     submit_grading_note_rules(grading, input->seed != 0);
     if (submit_run_check(&(struct doc_req){.options = input->options.doc, .grading = &grading->doc},
                          err))

@@ -9,6 +9,7 @@
 #include "node/store/ext.h"
 #include "node/submit/submit_run.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 
 #include <assert.h>
 #include <string.h>
@@ -113,6 +114,8 @@ static int read_earlier(struct submit *self, const struct submit_event *event,
     size_t count = doc_student_count(event->doc->req);
     if (input->options.layout == INTAKE_LAYOUT_AUTO && count > 1)
         input->options.layout = INTAKE_LAYOUT_CLASS;
+    if (event->doc->req->grading)
+        input->folder = str_dup_or_null(event->doc->req->grading->folder);
     if (!input->rerun.options)
         rerun_logs_init(&input->rerun.logs, event->doc);
     return find_changed(self, event->doc, err);

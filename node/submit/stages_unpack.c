@@ -6,6 +6,8 @@
 #include "node/submit/repositories.h"
 #include "proto/base/mem.h"
 #include "proto/base/path.h"
+#include "runner/intake/given/given.h"
+#include "runner/intake/given/placement.h"
 #include "runner/intake/layout/nested.h"
 
 #include <string.h>
@@ -67,6 +69,9 @@ static int unpack_archive(struct submit *self, const struct submit_facts *facts,
                           "allowed with an instructor's tests");
     if (!input->has_archive[archive])
         return 0;
+    const struct intake_result *tests = &self->unpacked[SUBMIT_TESTS];
+    if (!input->folder && tests->project_count > 0 && tests->projects[0].given)
+        self->input.folder = placement_read_folder(tests->projects[0].given->settings);
     if (!self->top_name)
         self->top_name = top_name(input->filename);
     *out = (struct submit_effect){
@@ -78,6 +83,7 @@ static int unpack_archive(struct submit *self, const struct submit_facts *facts,
                    .overlay = archive == SUBMIT_TESTS,
                    .has_tests = input->has_archive[SUBMIT_TESTS] || input->kind == SUBMIT_RERUN ||
                                 input->kind == SUBMIT_CUSTOM,
+                   .folder = input->folder,
                    .layout = archive == SUBMIT_SOLUTION ? INTAKE_LAYOUT_ONE : input->options.layout,
                    .is_exact = input->options.is_exact,
                    .paths = input->options.doc.paths,

@@ -12,7 +12,7 @@
 
 #define BEGIN &submit_stage_admit, &submit_stage_look_up_key
 #define UNPACK                                                                                     \
-    &submit_stage_unpack_projects, &submit_stage_unpack_tests, &submit_stage_unpack_solution
+    &submit_stage_unpack_tests, &submit_stage_unpack_projects, &submit_stage_unpack_solution
 #define CHECK                                                                                      \
     &submit_stage_survey, &submit_stage_check, &submit_stage_derive_solution,                      \
         &submit_stage_add_controls, &submit_stage_conceal

@@ -8,6 +8,7 @@
 #include "proto/base/array.h"
 #include "proto/base/ini.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 #include "runner/intake/given/placement.h"
 #include "runner/services/services.h"
 
@@ -140,7 +141,7 @@ static int take_points(struct submit_grading *self, const struct ini_row *row, s
     if (check_file(self, row, err))
         return err->code;
     if (!add_points(self, row->key, points))
-        return refuse_row(self, row, "exceeds the number of rows that a section may have", err);
+        return refuse_row(self, row, "exceeds the limit of 4096 rows in a section", err);
     return 0;
 }
 
@@ -152,7 +153,7 @@ static int take_hidden(struct submit_grading *self, const struct ini_row *row, s
     if (check_file(self, row, err))
         return err->code;
     if (!add_hidden(self, row->key, (struct doc_hidden){.is_named = is_named, .line = row->line}))
-        return refuse_row(self, row, "exceeds the number of rows that a section may have", err);
+        return refuse_row(self, row, "exceeds the limit of 4096 rows in a section", err);
     return 0;
 }
 
@@ -179,7 +180,8 @@ static int take_test_timeout(struct submit_grading *self, const struct ini_row *
 {
     uint64_t ms;
     if (!submit_read_timeout(row->value, &ms))
-        return refuse_row(self, row, "must be a time such as 10s or 2m, or \"none\"", err);
+        return refuse_row(self, row, "must be a time such as 10s or 2m, at most 24h, or \"none\"",
+                          err);
     self->doc.test_timeout_ms = (uint32_t)ms;
     return 0;
 }
@@ -218,6 +220,18 @@ static int take_setup(struct submit_grading *self, const struct ini_row *row, st
     free(self->setup);
     self->setup = *row->value ? mem_strdup(row->value) : NULL;
     return 0;
+}
+
+/* Returns NULL, or the static reason to refuse the row. */
+static const char *take_placement(struct submit_grading *self, const struct ini_row *row)
+{
+    bool is_folder = strcasecmp(row->key, "folder") == 0;
+    self->has_submission |= strcasecmp(row->key, "submission") == 0;
+    if (is_folder && self->doc.format_count > 0)
+        return "cannot be used with the format of another grader";
+    if (self->has_submission && self->folder)
+        return "cannot be used here: folder also acts as submission, so set only one of them";
+    return placement_add(&self->placement, row->key, row->value);
 }
 
 static void note_unknown(struct submit_grading *self, const struct ini_row *row)
@@ -267,7 +281,7 @@ static int take_row(void *arg, const struct ini_row *row, struct err *err)
         why = self->solution_problem;
         break;
     case INI_PLACEMENT:
-        why = placement_add(&self->placement, row->key, row->value);
+        why = take_placement(self, row);
         break;
     case INI_PYTHON:
         free(self->python);
@@ -383,6 +397,13 @@ static int take_given(struct submit_grading *self, const struct given *given, st
     self->doc.file_count = given->file_count;
     self->doc.has_settings = given->has_pytest;
     self->doc.test_timeout_ms = SUBMIT_TEST_TIMEOUT_MS;
+    size_t python_count = given->file_count;
+    for (size_t i = 0; i < given->module_count; i++)
+        python_count += str_ends_with(given->modules[i], ".py");
+    if (python_count > DOC_GIVEN_FILES_MAX)
+        return err_refuse(err, ERR_UNPROCESSABLE, "tests-refused",
+                          "the tests have %zu Python files; the limit is %d", python_count,
+                          DOC_GIVEN_FILES_MAX);
     if (take_survey(self, given->survey, err))
         return err->code;
     if (given->module_count == 0)
@@ -393,6 +414,7 @@ static int take_given(struct submit_grading *self, const struct given *given, st
     if (!given->settings)
         return 0;
     self->doc.settings_path = self->path = given->settings_path;
+    self->doc.folder = self->folder = placement_read_folder(given->settings);
     self->inherited_line = given->inherited_line;
     if (self->inherited_line == 1)
         submit_grading_note(self, "there is no testmesh.ini, so the previous one is inherited");
@@ -498,6 +520,7 @@ void submit_grading_fini(struct submit_grading *self)
         free(self->notes[i].why);
     }
     free(self->python);
+    free(self->folder);
     free(self->setup);
     free(self->points);
     free(self->hidden);

@@ -19,6 +19,8 @@ struct submit_note {
 struct submit_grading {
     struct opt_list variables; /* NAME=VALUE, of the section [env] */
     char *python;              /* the key `python` of testmesh.ini, or NULL */
+    char *folder;              /* the key `folder`, or NULL */
+    bool has_submission;       /* the key `submission` has been read */
     char *setup;               /* the key `setup`, or NULL */
     char as_of[DOC_DATE_TEXT]; /* the key `as_of`, or "" */
     uint32_t services;         /* the key `services`, as a bit set */

@@ -24,7 +24,8 @@ struct draft {
 
 /* Returns an owned array of the projects, followed by the controls (the empty project and the
  * solution). */
-static struct doc_project *make_projects(const struct submit *self)
+static struct doc_project *make_projects(const struct submit *self,
+                                         const struct submit_facts *facts)
 {
     const struct intake_result *result = &self->unpacked[SUBMIT_PROJECTS];
     const char *archive = self->input.filename ? self->input.filename : "upload.zip";
@@ -43,6 +44,8 @@ static struct doc_project *make_projects(const struct submit *self)
                                            .is_clusters = from->is_clusters,
                                            .student = from->student,
                                            .is_listed = from->is_listed};
+        projects[i].lacks.room =
+            facts->version >= DOC_VERSION_LIMITS && intake_reason_is_limit(from->reason);
         if (from->is_patch)
             projects[i].base = self->changed.base;
     }
@@ -162,7 +165,8 @@ static void draft_init(struct draft *self, const struct submit *submit,
     const struct submit_input *input = &submit->input;
     const struct intake_result *result = &submit->unpacked[SUBMIT_PROJECTS];
     const struct intake_result *tests = &submit->unpacked[SUBMIT_TESTS];
-    *self = (struct draft){.projects = make_projects(submit), .grading = submit->grading.doc};
+    *self =
+        (struct draft){.projects = make_projects(submit, facts), .grading = submit->grading.doc};
     self->req =
         (struct doc_req){.created_ms = facts->now_ms,
                          .kind = input->kind == SUBMIT_REPOSITORIES ? DOC_GIT : DOC_ZIP,

@@ -206,8 +206,10 @@ int submit_run_check(const struct doc_req *req, struct err *err)
         if (!job_arg_allowed(options->pytest_args[i]))
             return err_refuse(err, ERR_UNPROCESSABLE, "bad-option",
                               "options: pytest_args: \"%.80s\" is not allowed with an "
-                              "instructor's tests",
-                              options->pytest_args[i]);
+                              "instructor's tests%s",
+                              options->pytest_args[i],
+                              strlen(options->pytest_args[i]) > 512 ? ": the limit is 512 bytes"
+                                                                    : "");
     if (options->directory)
         return refuse_option(err, "directory", "is not allowed with an instructor's tests");
     if (options->is_mirror)

@@ -6,6 +6,7 @@
 
 #include "proto/base/buf.h"
 #include "proto/base/json.h"
+#include "proto/base/mem.h"
 #include "proto/base/saved.h"
 
 #include <assert.h>
@@ -39,6 +40,13 @@ static int refuse_line(const struct reader *self, const char *why)
         return err_set(self->err, ERR_INVALID, "line %u: %s", self->line, why);
     struct ini_row row = {"", "", why, why, .line = self->line, .kind = INI_MISTAKE};
     return self->fn(self->arg, &row, self->err);
+}
+
+static int refuse_value(const struct reader *self)
+{
+    owned_mem char *why =
+        mem_printf("the value is too long: it may have %zu bytes", self->value_max);
+    return refuse_line(self, why);
 }
 
 static bool is_blank(char c) { return c == ' ' || c == '\t'; }
@@ -142,7 +150,7 @@ static int parse_section(struct reader *self, const char *text, size_t len)
     if (!end)
         return refuse_line(self, "a section's name ends with ]");
     if ((size_t)(end - text) > INI_NAME_MAX)
-        return refuse_line(self, "the section's name is too long");
+        return refuse_line(self, "the section's name has more than 1024 bytes");
     self->section_line = self->line;
     buf_clear(&self->section);
     append_unquoted(&self->section, text + 1, (size_t)(end - text) - 1);
@@ -185,8 +193,10 @@ static int parse_key(struct reader *self, const char *text, size_t len, size_t i
     assert(self->key_line == 0 && len > 0);
     enum ini_kind section = ini_keys_find(buf_str(&self->section), "")->kind;
     size_t key_len = key_length(text, len, section);
-    if (key_len > INI_NAME_MAX || len - key_len > self->value_max)
-        return refuse_line(self, "the line is too long");
+    if (key_len > INI_NAME_MAX)
+        return refuse_line(self, "the line is too long: a key may have 1024 bytes");
+    if (len - key_len > self->value_max)
+        return refuse_value(self);
     buf_clear(&self->key);
     buf_clear(&self->value);
     buf_clear(&self->text);
@@ -212,7 +222,7 @@ static int parse_line(struct reader *self, const char *line, size_t len)
         return 0;
     if (self->key_line > 0 && indent > self->key_indent) {
         if (self->value.len + len > self->value_max)
-            return refuse_line(self, "the value is too long");
+            return refuse_value(self);
         buf_putc(&self->value, '\n');
         for (size_t i = 0; i <= self->empty_lines; i++)
             buf_putc(&self->text, '\n');

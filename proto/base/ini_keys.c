@@ -28,6 +28,7 @@ static const struct ini_key keys[] = {
     {"testmesh", "test_timeout", .kind = INI_TEST_TIMEOUT},
     {"testmesh", "scale", .kind = INI_SCALE},
     {"testmesh", "submission", .kind = INI_PLACEMENT},
+    {"testmesh", "folder", .kind = INI_PLACEMENT},
     {"testmesh", "accept", .kind = INI_PLACEMENT},
     {"testmesh", NULL, .kind = INI_UNKNOWN_KEY},
     {"env", NULL, .kind = INI_ENV},

@@ -117,7 +117,7 @@ static int set_choice(const struct setting *self, int *out)
 static int add_item(const struct setting *self, const char *item, struct opt_list *list)
 {
     if (list->count == OPT_LIST_MAX)
-        return refuse(self, "too many values");
+        return refuse(self, "more than 64 values");
     if (*item == '\0')
         return refuse(self, "must not be empty");
     opt_list_add(list, item);
@@ -152,7 +152,7 @@ int opt_row_set(const struct opt_row *row, const struct opt_place *place, const 
     const struct setting self = {.row = row, .place = place, .value = text, .err = err};
     void *at = (char *)target + row->offset;
     if (strlen(text) > OPT_VALUE_MAX)
-        return refuse(&self, "too long");
+        return refuse(&self, "longer than 4096 bytes");
     switch (row->type) {
     case OPT_STRING:
         set_string(text, at);

@@ -88,7 +88,7 @@ def describe(root, args=(), formats=None):
     names, packages, notes = formats.survey_project(root, asked.has_real_runners) if formats else ([], [], [])
     ini_files = load_files(root, asked.settings)
     if asked.has_real_runners:
-        promote_given(ini_files)
+        promote_given(ini_files, asked.folder)
     if asked.is_mirror:
         return clean(describe_mirror(root, asked, ini_files))
     found = describe_upload(root, lambda project: describe_folder(project, asked, packages, ini_files), asked)

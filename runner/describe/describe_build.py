@@ -33,7 +33,7 @@ def read_build_system(project: Project) -> Tuple[List[str], str, List[str]]:
     requires = strings(system.get("requires")) or ["setuptools>=64"]
     path = [part for part in strings(system.get("backend-path"))
             if not os.path.isabs(part) and ".." not in part.split("/")]
-    return requires, backend, path[:8]
+    return requires, backend, project.first(path, 8, "entries of backend-path")
 
 
 def choose_tag(tags: List[str]) -> Dict[str, str]:

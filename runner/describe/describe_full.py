@@ -24,14 +24,13 @@ MISNAMED_FILE = re.compile(r"(requirements?|reqs|requeriments?|requisitos|depend
                            r"([ _-]*(\(\d+\)|copy|\d|final|v\d))?(\.txt)*$", re.I)
 IGNORED_FOLDER = re.compile(r"\.|(docs?|documentation|examples?|scripts|docker|deploy)$", re.I)
 LOCAL_FILE = "requirements/local.txt"
-FOLDERS_MAX = 200
 
 
 def find_misnamed_files(project: Project) -> List[str]:
     """Returns the requirements files with unusual names at the top, or else each requirements.txt one folder below."""
     found: List[str] = []
     below = []
-    for entry in sorted(os.scandir(project.root), key=lambda entry: entry.name)[:FOLDERS_MAX]:
+    for entry in sorted(os.scandir(project.root), key=lambda entry: entry.name):
         if entry.is_file() and MISNAMED_FILE.match(entry.name) and entry.name.lower() != "requirements.txt":
             found.append(entry.name)
         elif entry.is_dir(follow_symlinks=False) and not IGNORED_FOLDER.match(entry.name):

@@ -43,6 +43,9 @@ def describe_upload(top: str, describe: Callable[[Project], Description], asked:
     code_counts = Counter(homes[os.path.dirname(path)] for path in sources if not TESTS.fullmatch(path))
     found = describe(upload)
     folder = None if has_own_packages(upload, found) else majority(test_counts) or majority(code_counts)
+    if asked.folder and any(has_file(upload, os.path.join(asked.folder, inner), PACKAGE_LISTS)
+                            for inner in ("", "test", "tests")):
+        folder = asked.folder
     if folder:
         project = Project(top, folder, asked.is_url)
         found = merge_descriptions(project, describe(project), found, asked.given)
@@ -57,7 +60,8 @@ def describe_upload(top: str, describe: Callable[[Project], Description], asked:
 
 
 def has_file(upload: Project, folder: str, names: "re.Pattern[str]") -> bool:
-    return any(map(names.fullmatch, os.listdir(os.path.join(upload.root, folder))))
+    path = os.path.join(upload.root, folder)
+    return os.path.isdir(path) and any(map(names.fullmatch, os.listdir(path)))
 
 
 def find_project_folder(upload: Project, folder: str) -> str:

@@ -73,7 +73,7 @@ def member_folders(project: Project) -> List[str]:
     for pattern in strings(workspace.get("members")):
         if not os.path.isabs(pattern) and ".." not in pattern.split("/"):
             found += sorted(path for path in glob.iglob(os.path.join(project.root, pattern))
-                            if path not in left_out)[:MEMBERS_MAX]
+                            if path not in left_out)[:MEMBERS_MAX + 1]
     poetry = table(project.pyproject, "tool", "poetry")
     for sources in (table(uv, "sources"), table(poetry, "dependencies"), table(poetry, "dev-dependencies"),
                     *(table(group, "dependencies") for group in table(poetry, "group").values()),
@@ -100,8 +100,11 @@ def find_local_packages(project: Project, text: str) -> List[LocalPackage]:
     folders = [*member_folders(project), *find_sole_project(project), *map(parse_folder_line, text.splitlines())]
     for folder in folders:  # The loop appends the path dependencies of each package.
         place = resolve_folder(project, folder)
-        if place is None or place == "." or place in parts or len(parts) >= MEMBERS_MAX:
+        if place is None or place == "." or place in parts:
             continue
+        if len(parts) == MEMBERS_MAX:
+            project.note("only the first %d local packages are used, which is the limit" % MEMBERS_MAX)
+            break
         try:
             part = parts[place] = LocalPackage(project, place)
             folders += [os.path.join(as_written(place), other) for other in member_folders(part.inner)]
@@ -122,7 +125,7 @@ def source_roots(project: Project) -> List[str]:
     folders = table(project.setup_py or {}, "package_dir")
     named += [folders.get("")] + re.findall(r"(?m)^[^\S\n]*=\s*(\S+)", (project.setup_cfg or {}).get(
         "options", {}).get("package_dir") or "")
-    places = [resolve_folder(project, folder) for folder in named[:MEMBERS_MAX]]
+    places = [resolve_folder(project, folder) for folder in project.first(named, MEMBERS_MAX, "local packages")]
     return sorted({place for place in places if place not in (None, "src")})  # type: ignore[type-var]
 
 

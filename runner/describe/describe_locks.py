@@ -10,7 +10,6 @@ from typing import Any, Dict, List, Set, Tuple, Union
 from describe_project import INPUT_ERRORS, Project, normalise, read_once, strings, table
 from describe_sources import tables
 
-PINS_MAX = 2000
 VALUE = r"""(?:"[^"]*"|'[^']*'|\w+)"""
 COMPARISON = re.compile(r"(%s)\s*(not\s+in\b|\bin\b|[<>=!~]=*)\s*(%s)" % (VALUE, VALUE))
 
@@ -35,7 +34,7 @@ def uv_pins(project: Project, lock: Dict[str, Any]) -> List[str]:
                          % package["name"])
     return [format_pin(package["name"], package["version"],
                        " or ".join("(%s)" % marker for marker in strings(package.get("resolution-markers"))))
-            for package in from_index][:PINS_MAX]
+            for package in from_index]
 
 
 def reduce_marker(marker: str, chosen: Dict[str, Set[str]]) -> Union[bool, str]:
@@ -107,7 +106,7 @@ def read_lock_pins(project: Project) -> Tuple[str, List[str]]:
         if versions:
             return name, [format_pin(key, version, str(marker) if len(found) > 1 else "")
                           for key, found in versions.items() for version, marker in found.items()
-                          if len(found) == 1 or marker][:PINS_MAX]
+                          if len(found) == 1 or marker]
     try:
         lock = json.loads(project.read("Pipfile.lock") or "{}") if project.exists("Pipfile.lock") else {}
     except INPUT_ERRORS as error:
@@ -115,4 +114,4 @@ def read_lock_pins(project: Project) -> Tuple[str, List[str]]:
         return "", []
     return "Pipfile.lock", [format_pin(key, value["version"][2:], "") for key, value in
                             {**table(lock, "develop"), **table(lock, "default")}.items()
-                            if str(table(value).get("version")).startswith("==")][:PINS_MAX]
+                            if str(table(value).get("version")).startswith("==")]

@@ -9,7 +9,7 @@ import functools
 import os
 import re
 import stat
-from typing import Any, Callable, Dict, List, Optional, Set, TypeVar
+from typing import Any, Callable, Dict, List, Optional, Sequence, Set, TypeVar
 
 from describe_document import document_text
 
@@ -34,6 +34,7 @@ INPUT_ERRORS = (OSError, ValueError, TypeError, KeyError, AttributeError, IndexE
                 MemoryError, SyntaxError, configparser.Error)
 
 Record = TypeVar("Record")
+Item = TypeVar("Item")
 
 
 def read_once(read: Callable[["Project"], Record]) -> Callable[["Project"], Record]:
@@ -77,10 +78,19 @@ class Project:
         self.setup_py = read_setup_py(self)
 
     def note(self, text: str) -> None:
-        """Adds a remark for the user. Duplicates and notes beyond NOTES_MAX are dropped."""
-        text = text[:TEXT_MAX]
-        if text not in self.notes and len(self.notes) < NOTES_MAX:
-            self.notes.append(text)
+        """Adds a remark for the user, once. A long one loses its middle, because its reason is at the end."""
+        text = text if len(text) <= TEXT_MAX else text[:TEXT_MAX // 3] + "…" + text[-(TEXT_MAX * 2 // 3):]
+        if text in self.notes:
+            return
+        if len(self.notes) >= NOTES_MAX:  # The first and the last ones stay.
+            self.notes[NOTES_MAX // 2:NOTES_MAX // 2 + 2] = ["further notes are left out here: the limit is %d" % NOTES_MAX]
+        self.notes.append(text)
+
+    def first(self, items: Sequence[Item], limit: int, what: str) -> List[Item]:
+        """Returns at most `limit` items. If there are more, a note says so."""
+        if len(items) > limit:
+            self.note("only the first %d of %d %s are used, which is the limit" % (limit, len(items), what))
+        return list(items[:limit])
 
     def remedy(self, in_file: str, for_url: str = "") -> str:
         """Chooses the end of a note. The sender of a URL cannot change a file."""

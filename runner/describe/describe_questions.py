@@ -51,7 +51,7 @@ def ask_tool(project: Project, tool: str, purpose: str, packages: Sequence[str],
     if key in project.answers:
         return project.answers[key]
     if len(project.answers) >= ANSWERS_MAX or len(identity) > ARGUMENTS_MAX:
-        return {"error": "the questions about this project are too many or too long"}
+        return {"error": "the project exceeds the limit of %d questions of %d KiB" % (ANSWERS_MAX, ARGUMENTS_MAX >> 10)}
     if key not in project.questions:
         text, rows = read_lines("".join(" ".join(line.split()) + "\n" for line in packages), [])
         project.questions[key] = {"key": key, "tool": tool, "folder": project.folder, "arguments": arguments,

@@ -231,9 +231,12 @@ def read_lines(text: str, notes: List[str], least: Dict[str, str] = LEAST,
             if row not in rows:
                 rows.append(row)
     plain = pre + "".join(item + "\n" for item in sorted(items))
-    if len(items) > ITEMS_MAX or len(plain) > BYTES_MAX:
+    limits = [(len(items), ITEMS_MAX, "packages"), (len(plain), BYTES_MAX, "bytes"),
+              (len(rows), ROWS_MAX, "lines that name an index, a URL or an option")]
+    excess = next(("more than %d %s" % (limit, what) for count, limit, what in limits if count > limit), None)
+    if excess:
         rows.insert(0, {"kind": "wrong", "reason": "requirement-limit", "value": "", "place": "the requirements",
-                        "words": "more than %d packages; list only the required ones" % ITEMS_MAX})
+                        "words": excess + "; list only the required ones"})
         plain = ""
     return plain, rows[:ROWS_MAX]
 

@@ -40,6 +40,7 @@ class Request(NamedTuple):
     has_real_runners: bool  # with `given`: graders run as in the original; false for their earlier imitations
     is_as_author: bool   # The project is installed as its author would do it: built, and with all test groups.
     is_url: bool         # with `is_as_author`: the project was sent as the URL of a repository
+    folder: str          # with `given`: the instructor's files are placed below this folder
     tags: List[str]      # with `is_url`: the git tags of its commit
 
 
@@ -55,7 +56,8 @@ def read_request(args: Sequence[str]) -> Request:
                    "".join(values("as-of")), values("dated-python"),
                    "".join(values("settings")), "".join(values("answers")), "--recipes" in args, "--mirror" in args,
                    "".join(values("directory")), "--imitated" not in args,
-                   "--as-author" in args, "--url" in args, "".join(values("tags")).split())
+                   "--as-author" in args, "--url" in args, "".join(values("folder")),
+                   "".join(values("tags")).split())
 
 
 def requested_python(request: Request, required: Optional[str]) -> str:

@@ -130,7 +130,8 @@ class ListBuilder:
         if (name, into_constraints) in self.seen:
             return
         if depth >= INCLUDE_DEPTH or len(self.seen) >= INCLUDE_FILES:
-            self.project.note("%s was left out: too many files include one another" % name)
+            self.project.note("%s was left out: the limit is %d files, which include one another %d levels deep" % (
+                name, INCLUDE_FILES, INCLUDE_DEPTH))
             return
         text = self.project.read(name)
         if text is None:
@@ -266,7 +267,7 @@ def dynamic_list(project: Project, value: object) -> List[str]:
     """Returns the lines of the files in a value of [tool.setuptools.dynamic], such as {file = "requirements.txt"}."""
     names = value.get("file") if isinstance(value, dict) else None
     found = []
-    for name in strings([names] if isinstance(names, str) else names)[:INCLUDE_FILES]:
+    for name in strings([names] if isinstance(names, str) else names):
         found += [line for line in strings(project.read(name)) if not line.startswith(("#", "-"))]
     return found
 
@@ -416,7 +417,7 @@ def from_testmesh_ini(project: Project, lines: ListBuilder) -> Found:
     settings = read_settings(project)
     if not settings.names_requirements:
         return None
-    for name in settings.files[:INCLUDE_FILES]:
+    for name in settings.files:
         lines.put_file(name)
     if settings.items:
         lines.put_list(settings.items, "testmesh.ini")

@@ -9,7 +9,7 @@ import re
 from typing import Any, Dict, List, Optional
 
 from describe_project import Project, strings, table, text_or_none
-from describe_tests import (SOURCES_MAX, PYTHON_FILES, CONFIG_FILES, TEST_FUNCTION, count_tests, find_candidates,
+from describe_tests import (PYTHON_FILES, CONFIG_FILES, TEST_FUNCTION, count_tests, find_candidates,
                             list_sources, without_imported)
 from describe_workflow import find_test_jobs
 
@@ -77,7 +77,7 @@ def find_nonstandard_tests(project: Project, settings: Dict[str, Any], is_django
     """Returns the test files in the folders that pytest searches, whatever its file patterns are. For Django these are
     the files test*.py. Otherwise they have unittest classes, or test functions and a name that suggests tests."""
     found = []
-    for path in find_candidates(project, dict(settings, python_files=["*.py"]))[0][:SOURCES_MAX]:
+    for path in find_candidates(project, dict(settings, python_files=["*.py"]))[0]:
         text = project.read(path) or ""
         if is_django:
             if path.rpartition("/")[2].startswith("test") and DEFINITION.search(text):
@@ -151,7 +151,7 @@ def unittest_files(project: Project, settings: Dict[str, Any], candidates: List[
     Other folders are often kept apart on purpose, for example for tests that need a network."""
     folders = {"", *map(os.path.dirname, candidates)}
     paths = set(find_candidates(project, dict(settings, python_files=["test*.py"]))[0]) - set(candidates)
-    found = [path for path in sorted(paths)[:SOURCES_MAX]
+    found = [path for path in sorted(paths)
              if os.path.dirname(path) in folders and count_tests(project.read(path) or "", only_unittest=True)]
     return without_imported(project, found, candidates)
 

@@ -94,8 +94,9 @@ def add_service(project: Project, found: Services, server: Server, containers: L
     taken = {each.port for each in SERVERS} | {port for other in found.wanted for port in other["ports"]}
     numbers = {int(number) for one in containers for text in one.ports
                for number in re.findall(r"(?<![\d.])\d{4,5}(?![\d.])", text, re.A)}
-    ports = sorted(port for port in numbers - taken if 1024 <= port < 65536)[:NAMES_MAX]
-    hosts = list(dict.fromkeys(host for one in containers for host in one.hosts if HOST.fullmatch(host)))[:NAMES_MAX]
+    ports = project.first(sorted(port for port in numbers - taken if 1024 <= port < 65536), NAMES_MAX, "ports")
+    hosts = project.first(list(dict.fromkeys(host for one in containers for host in one.hosts if HOST.fullmatch(host))),
+                          NAMES_MAX, "host names")
     details = ["user %s with database %s" % pair for pair in pairs[:ACCOUNTS_MAX]] + \
         ["host %s" % host for host in hosts] + ["port %d" % port for port in [server.port] + ports]
     found.wanted.append({
@@ -147,7 +148,7 @@ def compose_files(project: Project) -> List[str]:
             continue
         paths += [os.path.join(folder, name) for name in sorted(names, key=lambda name: (len(name), name))
                   if COMPOSE.fullmatch(name)]
-    return paths[:COMPOSE_MAX]
+    return project.first(paths, COMPOSE_MAX, "Compose files")
 
 
 def read_compose(project: Project) -> List[Container]:
@@ -172,7 +173,7 @@ def read_container(project: Project, file: str, name: str, service: Dict[str, An
         return REFERENCE.sub(lambda at: "$" if at[0] == "$$" else values.get(at[1] or at[2]) or at[3] or "", text)
 
     settings: Dict[str, str] = {}
-    for entry in as_list(service.get("env_file"))[:COMPOSE_MAX]:
+    for entry in project.first(as_list(service.get("env_file")), COMPOSE_MAX, "env files of a container"):
         settings.update(read_variables(project, os.path.normpath(os.path.join(os.path.dirname(file),
                                                                            text_of(entry, "path")))))
     written = service.get("environment")

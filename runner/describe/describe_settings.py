@@ -74,10 +74,11 @@ def load_files(root: str, path: str) -> List[Dict[str, Any]]:
         return list(json.load(file))
 
 
-def promote_given(files: List[Dict[str, Any]]) -> None:
+def promote_given(files: List[Dict[str, Any]], folder: str) -> None:
     """Makes the instructor's file apply as if it were at the top, even from a folder such as tests/, by setting its
-    "place". The choice of that file must match runner/intake/given/given.c."""
-    path = min((file["path"] for file in files if file["is_given"] and file["path"].count("/") <= 1),
+    "place". The choice of that file must match runner/intake/given/given.c. Its files lie below `folder`."""
+    depth = 1 + (folder.count("/") + 1 if folder else 0)
+    path = min((file["path"] for file in files if file["is_given"] and file["path"].count("/") <= depth),
                key=lambda path: len(path.encode()), default=None)
     for file in files:
         if file["path"] == path:
@@ -160,19 +161,20 @@ def check_value(row: Row) -> Optional[str]:
     """Returns why the row is invalid, or None if it is valid."""
     key, value = row.key.lower(), unquote(row.text)
     if row.section == "env":
-        return None if re.fullmatch(r"[A-Za-z_]\w*", row.key, re.A) else '"%s" is not the name of a variable' % row.key
+        return None if re.fullmatch(r"[A-Za-z_]\w*", row.key, re.A) else \
+            '"%.100s" is not the name of a variable' % row.key
     if key == "python" and not is_specifier(read_python(value)):
-        return "python = %s is not valid; write for example >=3.10" % value
+        return "python = %.100s is not valid; write for example >=3.10" % value
     if key == "install" and value.lower() not in ("editable", ""):
-        return "install = %s is not valid; the only value is editable" % value
+        return "install = %.100s is not valid; the only value is editable" % value
     if key == "dist" and value.lower() not in ("load", "loadfile", ""):
-        return "dist = %s is not valid; the values are load and loadfile" % value
+        return "dist = %.100s is not valid; the values are load and loadfile" % value
     if key == "preload" and value and value.lower() not in BOOLEANS:
-        return "preload = %s is not valid; the values are yes and no" % value
+        return "preload = %.100s is not valid; the values are yes and no" % value
     if key == "tox" and not re.fullmatch(r"[\w.-]*", value, re.A):
-        return "tox = %s is not valid; name one environment, or none" % value
+        return "tox = %.100s is not valid; name one environment, or none" % value
     if key == "as_of" and value and not read_date(value):
-        return "as_of = %s is not valid; write for example 2020-08-07" % value
+        return "as_of = %.100s is not valid; write for example 2020-08-07" % value
     return None
 
 
@@ -193,7 +195,7 @@ def find_mistake(path: str, rows: Sequence[Sequence[Any]]) -> Optional[str]:
     for row in read_section(rows, "testmesh").values():
         why = check_value(row) or check_packages(row)
         if why:
-            return "%s, line %d: %s" % (path, row.line, why)
+            return "%.150s, line %d: %s" % (path, row.line, why)
     return None
 
 

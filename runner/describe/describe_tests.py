@@ -246,7 +246,7 @@ def explain_no_tests(project: Project, settings: Dict[str, Any], candidates: Lis
 def without_imported(project: Project, paths: List[str], modules: List[str]) -> List[str]:
     """Returns `paths` without the files whose tests already run because one of the test `modules` imports them."""
     importers: Dict[str, List[str]] = {}  # a word of an import statement -> the texts that have it
-    for text in (project.read(module) or "" for module in modules[:SOURCES_MAX] if paths):
+    for text in (project.read(module) or "" for module in modules if paths):
         for word in set(re.findall(r"\w+", " ".join(re.findall(r"(?m)^[ \t]*(?:from|import) .*", text)))):
             importers.setdefault(word, []).append(text)
 
@@ -274,7 +274,7 @@ def sets_error_filter(node: ast.AST) -> bool:
 
 def find_error_filter(project: Project, candidates: List[str]) -> Optional[str]:
     """Returns the first module whose import turns warnings into errors for the rest of pytest's collection, or None."""
-    for path in candidates[:SOURCES_MAX]:
+    for path in candidates:
         text = project.read(path) or ""
         try:
             if any(re.search(name + ERROR_ACTION, text) for name in FILTERS) and sets_error_filter(ast.parse(text)):
@@ -296,5 +296,5 @@ def find_test_files(project: Project, candidates: List[str]) -> List[str]:
 
     others = [path for path in sorted(set(list_sources(project)) - set(candidates))
               if path.lower().endswith(".py") and os.path.basename(path) != "conftest.py" and has_tests(path)]
-    return [path for path in candidates[:SOURCES_MAX] if TEST_FUNCTION.search(project.read(path) or "")] + \
+    return [path for path in candidates if TEST_FUNCTION.search(project.read(path) or "")] + \
         without_imported(project, others, candidates)

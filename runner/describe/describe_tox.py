@@ -19,7 +19,6 @@ from describe_variables import note_names
 
 # 4.25 is the last version for Python 3.8. The script uses internals of tox, so test a version before you admit it.
 TOX = "tox>=4.25,<4.72"
-ITEMS_MAX = 1000
 # These keys, mostly of plugins, give an environment packages that are missing from tox's answer.
 PACKAGE_KEY = re.compile(r"(?!(deps|dependency_groups|no_default_groups|constrain_package_deps)$)"
                          r"(\w*deps|\w*groups|pylock)")
@@ -147,7 +146,7 @@ def rank_refused(values: Dict[str, Any]) -> Tuple[bool, bool]:
 
 
 def bounded_list(value: object) -> List[Any]:
-    return value[:ITEMS_MAX] if isinstance(value, list) else []
+    return value if isinstance(value, list) else []
 
 
 def commands_of(values: Dict[str, Any], *keys: str) -> List[List[str]]:

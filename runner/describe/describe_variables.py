@@ -106,7 +106,7 @@ def find_sources(project: Project, passes: Optional[Callable[[str], bool]]) -> L
     sources = [Source("the job %s of %s" % (job.name, job.file), True,
                       {name: job.env[name] for name in filter(passes, job.env)}) for job in jobs]
     sources += [Source(name, False, read_dotenv(project, name)) for name in example_files(project)]
-    return [source._replace(values={key: value for key, value in list(source.values.items())[:NAMES_MAX]
+    return [source._replace(values={key: value for key, value in project.first(list(source.values.items()), NAMES_MAX, "variables of a file")
                                     if len(value) <= VALUE_MAX and re.fullmatch(r"[A-Za-z_]\w*", key, re.A)})
             for source in sources]
 
@@ -132,7 +132,7 @@ def example_files(project: Project) -> List[str]:
         matches = list(filter(None, map(EXAMPLE.fullmatch, list_folder(project, folder))))
         if not project.exists(folder + ".env"):
             found += [folder + match.string for match in sorted(matches, key=lambda match: not any(match.groups()))]
-    return list(filter(project.exists, found))[:8]
+    return project.first(list(filter(project.exists, found)), 8, "files with example variables")
 
 
 def read_dotenv(project: Project, name: str) -> Dict[str, str]:
@@ -145,7 +145,7 @@ def read_dotenv(project: Project, name: str) -> Dict[str, str]:
         else:
             text = single if single is not None else re.split(r"\s#", plain)[0].strip()
         text = REFERENCE.sub(lambda match: values.get(match[1], match[2] or ""), text, 32)
-        if len(text) <= VALUE_MAX and len(values) < NAMES_MAX:
+        if len(text) <= VALUE_MAX and len(values) <= NAMES_MAX:
             values[key] = text
     return values
 

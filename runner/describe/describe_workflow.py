@@ -13,7 +13,6 @@ from describe_project import INPUT_ERRORS, Project, strings, table
 YAML_MAX = 128 << 10  # characters
 NODES_MAX = 50000  # with aliases expanded
 DEPTH_MAX = 40
-WORKFLOWS_MAX = 20
 WORKFLOWS = ".github/workflows"
 GITLAB = ".gitlab-ci.yml"
 RUNS_PYTHON_TESTS = re.compile(r"(?<![\w.-])(py\.?test|unittest|(manage\.py|django-admin|django)\s+test|coverage\s+run)"
@@ -108,7 +107,7 @@ def workflow_files(project: Project) -> List[str]:
             names = os.listdir(os.path.join(project.root, up + WORKFLOWS))
             paths += [up + WORKFLOWS + "/" + name for name in names if name.endswith((".yml", ".yaml"))]
     paths.sort(key=lambda path: ("test" not in path, path))
-    return [path for path in paths[:WORKFLOWS_MAX] + [up + GITLAB for up in project.ancestors] if project.exists(path)]
+    return [path for path in paths + [up + GITLAB for up in project.ancestors] if project.exists(path)]
 
 
 class Ranked(NamedTuple):

@@ -107,7 +107,8 @@ static int use_lists(struct build *self, char *requirements_owned, char *constra
                  &omitted->lines);
     omitted->found_ms = clock_wall_ms();
     if (omitted->lines.len > ENV_MISSING_MAX)
-        return err_set(err, ERR_TOO_LARGE, "too many of the requirements cannot be installed");
+        return err_set(err, ERR_TOO_LARGE,
+                       "the requirements that cannot be installed have more than 64 KiB");
     return save_omitted(self, err);
 }
 

@@ -78,7 +78,7 @@ static bool is_configured(const struct env_settings *settings, const char *url)
 
 static int refuse_row(const struct describe_row *row, struct err *err)
 {
-    return err_refuse(err, ERR_UNPROCESSABLE, row->reason, "%s: %s", row->place, row->words);
+    return err_refuse(err, ERR_UNPROCESSABLE, row->reason, "%.150s: %s", row->place, row->words);
 }
 
 /* Returns whether this index, or an equivalent one, can be used. For an additional index that the

@@ -71,7 +71,7 @@ int requirements_check(const char *text, struct err *err)
     struct line line;
     if (strlen(text) > REQUIREMENTS_MAX_BYTES)
         return err_refuse(err, ERR_TOO_LARGE, "requirement-limit",
-                          "the list of packages is too large");
+                          "the list of packages has more than 4 MiB");
     if (strncmp(text, REQUIREMENTS_PRE, strlen(REQUIREMENTS_PRE)) == 0)
         text += strlen(REQUIREMENTS_PRE);
     while (next_line(&text, &line)) {

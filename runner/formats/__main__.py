@@ -13,6 +13,7 @@ import importlib.util
 import json
 import os
 import sys
+from pathlib import Path
 from typing import Any, Sequence
 
 PACKAGE = "testmesh_formats"
@@ -56,8 +57,10 @@ def run(module: str, arguments: Sequence[str], grades: Any, plugins: Sequence[ob
     sys.path[:0] = [] if state["is_isolated"] else [root]
     paths = ["--continue-on-collection-errors", *state["run"]] if state["run"] else [jobs.untwin(module)]
     if own_plugins and not state["is_isolated"]:
-        plugins = [*plugins, *importlib.import_module(PACKAGE + "._own_plugins").list_plugins(
-            root, list(map(jobs.untwin, modules)), False, own_plugins == "yes", state["notes"].append)]
+        own = importlib.import_module(PACKAGE + "._own_plugins")
+        top = next(str(folder) for folder in (Path(root), *Path(root).parents) if (folder / own.GIVEN).exists())
+        paths_from_top = [os.path.relpath(jobs.untwin(each), top) for each in modules]
+        plugins = [*plugins, *own.list_plugins(top, paths_from_top, False, own_plugins == "yes", state["notes"].append)]
     status = pytest.main(["--rootdir", root, *(["--noconftest"] if state["is_isolated"] else []), *paths, *arguments],
                          plugins=[PartFilter(), *plugins, *frame.list_plugins()])
     return int(status), state["notes"]

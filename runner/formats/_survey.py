@@ -29,6 +29,7 @@ from . import AFTER_PUBLISHED, HIDDEN, NO_MESSAGES, PACKAGE, TWIN, VAULT, VISIBL
 from ._python import Suite
 
 POINTS_MAX = 1000  # the most points of one test or module; DOC_POINTS_MAX in C
+FUNCTIONS_MAX = 4096  # of one module; DOC_FUNCTIONS_MAX in C
 LISTED_MAX, LISTED_BYTES = 4096, 512  # the most test ids in a report (DOC_LISTED_MAX), and the longest id
 ALL = "the assignment"  # the name of the row with the total points; WEIGHTS_ALL in C
 SECOND = ".second/"  # the reserved prefix for the second run of visible modules; DOC_SECOND in C
@@ -138,7 +139,11 @@ def list_functions(tree: Tree, modules: Sequence[str], named: Mapping[str, Mappi
     for path in modules:
         is_python = all(part.is_ordinary for part in named.get(path, {}).values())
         seen = [entry.name for entry in suite.list_tests(path) if entry.name not in known.get(TWIN + path, ())]
-        ids += [path + "::" + name for name in dict.fromkeys(known.get(path, []) + (seen if is_python else []))]
+        names = dict.fromkeys(known.get(path, []) + (seen if is_python else []))
+        if len(names) > FUNCTIONS_MAX:
+            raise Refusal("%.200s has %d test functions; the limit of a module is %d" % (
+                _job.untwin(path), len(names), FUNCTIONS_MAX))
+        ids += [path + "::" + name for name in names]
     return [each for each in ids if len(ascii(each)) <= LISTED_BYTES][:LISTED_MAX]
 
 
@@ -231,11 +236,27 @@ def write_results(tree: Tree, found: Mapping[str, Found], out: int) -> dict[str,
     return report
 
 
+def find_unusual_modules(tree: Tree) -> dict[str, Any]:
+    """If no file is named like a test module, returns the report's lists with each file that defines a test as one."""
+    suite = Suite(tree)
+    python = sorted((path for path in tree.paths if path.lower().endswith(".py")), key=os.fsencode)
+    modules = [] if tree.modules or not tree.has_real_runners else [
+        path for path in python if path.endswith(".py") and os.path.basename(path) != "conftest.py" and
+        suite.list_tests(path)]
+    return {"modules": modules, "files": [path for path in python if path not in modules]} if modules else {}
+
+
+def shorten(text: str) -> str:
+    """Cuts the middle of a long message, because its reason follows the user's text."""
+    data = text.encode("utf-8", "replace")
+    return text if len(data) <= 490 else "…".join(part.decode("utf-8", "ignore") for part in (data[:150], data[-330:]))
+
+
 def report_error(tree: Tree, error: Exception) -> dict[str, str]:
     """Returns the report for an exception: a "refusal" if the tests are the cause, and otherwise a "fault" of
     testmesh."""
     if isinstance(error, Refusal):
-        return {"refusal": str(error)}
+        return {"refusal": shorten(str(error))}
     frames = [(frame, line) for frame, line in traceback.walk_tb(error.__traceback__)
               if frame.f_globals.get("__name__", "").startswith(PACKAGE)]
     # By convention, formats keep the file that they are reading in a variable `path`.
@@ -259,7 +280,9 @@ def survey(root: str, question: Mapping[str, Any], out: int) -> dict[str, Any]:
         warnings = [text for each in found.values() for text in each.warnings]
         used = {key for name in found for key in getattr(FORMATS[name], "KEYS", ())}
         found = {name: each for name, each in found.items() if each.title}
-        report = write_results(tree, found, out) if found else {}
+        report = write_results(tree, found, out) if found else find_unusual_modules(tree)
+        if "modules" in report and not found:
+            warnings.append("no file is named like a test module, so these run: " + ", ".join(report["modules"][:10]))
         with contextlib.suppress(RecursionError):  # pytest may still run such a file
             report["functions"] = list_functions(tree, report.get("modules", tree.modules), name_modules(found))
     except Exception as error:

@@ -148,7 +148,7 @@ def normalise_script(script: bytes) -> bytes:
 
 def run_script(job: Job) -> _shell.Result:
     def stop(number: int, frame: object) -> NoReturn:
-        raise Failure("run_autograder exceeds its time limit")
+        raise Failure("run_autograder exceeds its time limit (%d s, unless testmesh.ini sets test_timeout)" % SECONDS)
 
     env = _shell.make_environment(job.root)
     tools = env["PATH"].split(os.pathsep)[0]
@@ -176,6 +176,8 @@ def read_results(done: _shell.Result) -> list[_results.Result]:
         end = _shell.describe_crash("run_autograder writes no results.json, and", done)
         first = find_first_error(done)
         raise ValueError(end if first in end else "%s; its first error: %s" % (end, first))
+    if os.path.getsize(RESULTS) > 2 * _shell.OUTPUT_MAX:
+        raise ValueError("the results.json of run_autograder has more than %d MiB" % (2 * _shell.OUTPUT_MAX >> 20))
     try:
         with open(RESULTS, "rb") as file:
             return _results.read(file.read(2 * _shell.OUTPUT_MAX))

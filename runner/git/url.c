@@ -27,7 +27,7 @@ static int take_name(struct git_url *self, const char *before, const char *name,
 {
     size_t lens[] = {strlen(before), strlen(name), strlen(after)};
     if (lens[0] + lens[1] + lens[2] > GIT_NAME_MAX)
-        return REFUSED("the name of the branch and the folder is too long");
+        return REFUSED("the names of the branch and the folder have more than 384 bytes");
     self->want = GIT_WANT_NAME;
     memcpy(self->name, before, lens[0]);
     memcpy(self->name + lens[0], name, lens[1]);
@@ -42,7 +42,7 @@ static int read_version(struct git_url *self, const struct git_page *page, struc
     while (len > 0 && page->name[len - 1] == '/')
         len--;
     if (!git_name_unescape(page->name, len, name, sizeof name))
-        return REFUSED("the name of the branch is too long or contains an invalid escape");
+        return REFUSED("the name of the branch has more than 384 bytes or contains an invalid escape");
     size_t hex = git_count_hex(name);
     bool is_whole = name[hex] == '\0';
     if (!git_name_is_valid(name))
@@ -110,7 +110,7 @@ static int read_path(struct git_url *self, const char *at, struct err *err)
         if (!is_part(at, part))
             return REFUSED("the path must have the form /owner/name");
         if (++parts > GIT_PARTS_MAX || len + part + 1 > GIT_URL_PATH_MAX)
-            return REFUSED("the path is too long");
+            return REFUSED("the path has more than 512 bytes or 20 parts");
         if (len > 0)
             self->path[len++] = '/';
         memcpy(self->path + len, at, part);

@@ -79,12 +79,18 @@ adviser: Optional[advice.Adviser] = None
 
 class Known(str):
     """A hint, or a message with such a hint, on a cause that older packages cannot cure."""
+    code = "known-cause"
+
+
+class MaybeNewer(str):
+    """The message of a student's syntax error, on a node that has no newer Python to try."""
+    code = "maybe-newer-python"
 
 
 def send_code(stream: Any, message: object) -> None:
     """Call it with the message of each error that keeps a module from running."""
-    if isinstance(message, Known):
-        stream.send(records.CODED, "known-cause ")
+    if isinstance(message, (Known, MaybeNewer)):
+        stream.send(records.CODED, message.code + " ")
 
 
 def is_url() -> bool:
@@ -139,7 +145,7 @@ class Causes:
             return hint_for_option(error) or self._hint_for_left_out(error) or self._hint_for_unlisted(error)
         path = error.filename if isinstance(error, FileNotFoundError) else None
         if not isinstance(path, str) or self._project_path(path) is None:
-            return self._hint_for_script(error) or self._hint_for_variables(error)
+            return self._hint_for_file(error) or self._hint_for_script(error) or self._hint_for_variables(error)
         return self._hint_for_file(error) or \
             "; the project does not contain it, and a file of tests that runs alone starts with a fresh copy"
 
@@ -161,12 +167,8 @@ class Causes:
 
     def _hint_for_file(self, error: BaseException) -> str:
         """Names the project's files that have the name of a missing one, but lie in another folder."""
-        path = error.filename if isinstance(error, FileNotFoundError) else None
-        if not isinstance(path, str) or self._project_path(path) is None:
-            return ""
         try:
-            found = [each for each in walk_files(self.root)
-                     if os.path.basename(each) == os.path.basename(path) and each != self._project_path(path)]
+            found = find_elsewhere(self.root, error)[1]
         except Exception:  # a test may have replaced the functions for files
             return ""
         return "; a file of that name is at %s" % " and at ".join(found[:3]) if found else ""
@@ -176,8 +178,9 @@ class Causes:
         if isinstance(error, SyntaxError) and error.filename:
             location = " at %s:%s" % (self._project_path(error.filename) or error.filename, error.lineno or 1)
             code = (error.text or "").strip()[:CODE_SHOWN]
-            return "%s: %s%s%s%s" % (name, error.msg, location, ": " + code if code else "",
-                                     interpreter.explain_syntax(error, self.is_given))
+            kind = MaybeNewer if self.is_given and name == "SyntaxError" and not interpreter.newer else str
+            return kind("%s: %s%s%s%s" % (name, error.msg, location, ": " + code if code else "",
+                                          interpreter.explain_syntax(error, self.is_given)))
         text = str(error).strip()
         if name == "UsageError":
             return explain_usage(text)
@@ -380,6 +383,17 @@ class Causes:
                     path = os.path.join(folder, name)
                     with open(path, "rb") as file:
                         yield os.path.relpath(path, self.root), file.read(1 << 20)
+
+
+def find_elsewhere(root: str, error: BaseException) -> Tuple[str, List[str]]:
+    """If `error` is about a missing file of the project, or at a relative path, returns that path and the project's
+    other files of the same name."""
+    path = error.filename if isinstance(error, FileNotFoundError) else None
+    path = os.fspath(path) if isinstance(path, os.PathLike) else path
+    if not isinstance(path, str) or os.path.isabs(path) and not path.startswith(os.path.dirname(root) + os.sep):
+        return "", []
+    return path, [each for each in walk_files(root) if os.path.basename(each) == os.path.basename(path) and
+                  os.path.join(root, each) != os.path.abspath(path)]
 
 
 def demanded_variables(error: BaseException) -> List[str]:

@@ -62,7 +62,7 @@ def run(root: str, job: dict[str, Any], record_fd: int) -> dict[str, Any]:
         with opened(root, os.O_DIRECTORY) as top:
             copy.folder(top, output, "", lambda path: path in folders or is_protected(path))
             shutil.rmtree(os.path.join(root, payload.VAULT), ignore_errors=True)
-            for path in given.intersection(task["modules"]):
+            for path in given.intersection(os.path.join(task.get("given_folder", ""), each) for each in task["modules"]):
                 if path.endswith(".py"):
                     os.unlink(os.path.join(root, path))
             error = run_in_child(root, task, (output, record_fd))
@@ -84,9 +84,10 @@ def list_given(root: str, task: dict[str, Any]) -> set[str]:
         with open(os.path.join(root, payload.VAULT, "formats.json"), "rb") as file:
             paths = set(json.load(file)["given"])
     else:
-        paths = {*task["modules"], *task["files"]}
-        for top in filter(TESTS.fullmatch, {path.split("/")[0] for path in paths}):
-            paths.update(list_files(root, top))
+        folder, named = task.get("given_folder", ""), {*task["modules"], *task["files"]}
+        paths = {os.path.join(folder, path) for path in named}
+        for top in filter(TESTS.fullmatch, {path.split("/")[0] for path in named}):
+            paths.update(list_files(root, os.path.join(folder, top)))
     return {path for path in paths if os.path.isfile(os.path.join(root, path))}
 
 

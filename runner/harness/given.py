@@ -44,7 +44,7 @@ def run(job: dict[str, Any], root: str, stream: Any) -> int:
         if job["given"]["has_real_runners"]:
             recorder.helpers.append(own_plugins.Blocker(own_plugins.Origins(root), lambda note: None))
     else:
-        payload.pose_as_pytest(root, recorder.arguments)
+        payload.pose_as_pytest(root, recorder.arguments, job["given"]["folder"])
         trees = trees_of(root, job["sources"])
         imported = {name for tree in trees for name in source.list_imports(tree)}
         sys.path.extend(source.find_code(root, imported, recorder.owner.is_given))
@@ -169,7 +169,8 @@ class Guard(plugin.Recorder):
         self.notes: list[str] = job["formats"]["notes"] if self.formats else []  # not sent yet
         self.codes: list[str] = []  # of those notes, see proto/base/message.h
         self.has_settings = job["given"]["has_settings"]
-        self.arguments = list(job["args"]) + plugin.as_arguments(self.modules)
+        self.named = [os.path.relpath(path, job["given"]["folder"] or ".") for path in self.modules]  # from the cwd
+        self.arguments = list(job["args"]) + plugin.as_arguments(self.named)
         self.has_project_options = False  # the project's addopts has added arguments
         self.monitor = tampering.HookMonitor(self.owner, self.has_settings)
         # By (nodeid, phase): how the project tried to skip or xfail the test, or None.
@@ -190,9 +191,14 @@ class Guard(plugin.Recorder):
         while self.codes:
             self.stream.send(r.CODED, r.cut(self.codes.pop(0), r.BROKEN_MAX))
 
-    def _report_missing(self, error: BaseException | None) -> None:
-        if error is not None and self.reports_missing:
-            missing.report_imports(self.stream, self.owner, self.module, error)
+    def _report_missing(self, error: BaseException | None, nodeid: str | None = None) -> None:
+        """`nodeid` is that of the failed test, or None for the import of a module or a conftest.py."""
+        if error is None or not self.reports_missing:
+            return
+        missing.report_imports(self.stream, self.owner, self.module, error)
+        sought = missing.find_sought(self.owner.root[:-1], error)
+        if sought:
+            self.stream.send(r.SOUGHT, self._index(nodeid, r.CALL) + 1 if nodeid else 0, sought)
 
     def _tell_problem(self, report: Any) -> None:
         if report.failed:
@@ -226,7 +232,7 @@ class Guard(plugin.Recorder):
                     setattr(option, name, getattr(requested, name, None))
         super().pytest_cmdline_main(config)
         plugin.run_all_in_order(option, keeps_seeds=False)
-        config.args = list(self.modules)
+        config.args = list(self.named)
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_configure(self, config: pytest.Config) -> None:
@@ -324,7 +330,7 @@ class Guard(plugin.Recorder):
             if hasattr(report, "wasxfail"):
                 del report.wasxfail
         if report.failed:
-            self._report_missing(self.error)
+            self._report_missing(self.error, report.nodeid)
         self.error = None
         super().pytest_runtest_logreport(report)
 

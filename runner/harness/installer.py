@@ -27,6 +27,7 @@ import ask_backend_hooks as backends
 PLACE = ".testmesh"
 BYTES_MAX = 128 << 20
 FILES_MAX = 10000
+LIMITS = "the limit is %d files and %d MiB" % (FILES_MAX, BYTES_MAX >> 20)
 ANSWER_MAX = 32768
 WALK_MAX = 100000
 PR_SET_DUMPABLE = 4
@@ -63,7 +64,7 @@ def install(root, run, job, stream):
             if changed_at(root, path) != time:
                 copy(root, path, layer, PLACE + "/renewed/")
     except TooMuch:
-        return {"error": "the installed project is too large"}
+        return {"error": "the installed project is too large: " + LIMITS}
     except (OSError, zipfile.BadZipFile, ValueError, KeyError, configparser.Error) as error:
         return {"error": "the wheel that the build of the project created is invalid: %s" % error}
     return {"installed": layer.files}
@@ -84,7 +85,7 @@ def collect_static(root: str, job: Dict[str, Any], stream: Any) -> Dict[str, Any
     try:
         copy_new(root, before, layer)
     except TooMuch:
-        return {"error": "the static files are too large"}
+        return {"error": "the static files are too large: " + LIMITS}
     return {"collected": layer.files}
 
 

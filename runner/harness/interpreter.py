@@ -2,8 +2,9 @@
 
 cause.py appends them to the message of a failure.
 """
+import functools
 import sys
-from typing import Iterable
+from typing import Iterable, Tuple
 
 # Standard modules that a build or a distribution may leave out, each with the Debian package that has it.
 PACKAGED = {"tkinter": "python3-tk", "_tkinter": "python3-tk", "turtle": "python3-tk", "_gdbm": "python3-gdbm",
@@ -14,14 +15,39 @@ OPTIONAL = {*PACKAGED, "_bz2", "_ctypes", "_curses", "_curses_panel", "_dbm", "_
             "_zstd", "curses", "pyexpat", "readline", "sqlite3", "zlib"}
 VERSION = "%d.%d" % sys.version_info[:2]
 
+PARSE = "import sys; compile(open(sys.argv[1], 'rb').read(), sys.argv[1], 'exec')"
+
+newer: Tuple[str, ...] = ()  # the program and the minor version of the node's newest Python, unless this one is as new
+
+
+def use_newest(program: str, version: str) -> None:
+    global newer
+    newer = (program, "3." + version.split(".")[1]) if program and int(version.split(".")[1]) > sys.version_info[1] \
+        else ()
+
+
+@functools.lru_cache(maxsize=None)
+def is_parsed_by_newer(path: str) -> bool:
+    try:
+        import subprocess
+
+        return subprocess.run([newer[0], "-I", "-S", "-c", PARSE, path], stdin=subprocess.DEVNULL, env={},
+                              capture_output=True, timeout=10).returncode == 0
+    except Exception:  # a test may have replaced these functions, or used up a limit
+        return False
+
 
 def explain_syntax(error: BaseException, is_given: bool) -> str:
-    """The end of the message for a SyntaxError in a file; else "". `is_given`: the tests are an instructor's."""
+    """The end of the message for a SyntaxError in a file; else "". `is_given`: the tests are an instructor's, so a
+    student reads the message."""
     if type(error) is not SyntaxError or not str(error.filename).endswith(".py"):
         return ""
-    choice = "the instructor chooses one with `python` in testmesh.ini" if is_given else "choose one with --python"
-    return "; the code may need a newer Python than %s: %s, and the operator adds one with `uv python install` and a " \
-           "restart of the node" % (VERSION, choice)
+    if newer:
+        choice = "the instructor chooses it with `python` in testmesh.ini" if is_given else "choose it with --python"
+        return "; the code needs a newer Python than %s, such as %s: %s" % (VERSION, newer[1], choice) \
+            if is_parsed_by_newer(error.filename) else ""
+    return "" if is_given else "; the code may need a newer Python than %s: the operator adds one with `uv python " \
+        "install` and a restart of the node, and --python chooses it" % VERSION
 
 
 def explain_import(errors: Iterable[BaseException]) -> str:

@@ -21,7 +21,9 @@ given: Set[str] = set()  # the paths of the instructor's files
 def watch(job: Dict[str, Any], folder: str) -> None:
     global root
     root = folder + os.sep
-    given.update(root + path for path in (job["given"]["files"] if job["given"] else ()))
+    if job["given"]:  # the paths lack the folder until the job has begun
+        folder = "" if "sent" in job else job["given"]["folder"]
+        given.update(os.path.join(root, folder, path) for path in job["given"]["files"])
 
 
 def end_if_ours(stream: Any, error: BaseException) -> None:

@@ -56,3 +56,21 @@ def report_imports(stream: Any, owner: Any, module: str, error: BaseException) -
         is_given = owner.is_given(path) or re.fullmatch(details.get("given_code", ""), file)
         if is_given and " " not in name and text.isprintable():
             stream.send(records.MISSING, text.encode()[:records.BROKEN_MAX].decode(errors="ignore"))
+
+
+def find_sought(root: str, error: BaseException) -> str:
+    """Describes a missing file behind `error` that lies elsewhere in the project, as `doc_function.sought` in
+    node/doc/doc_function.h; "" if there is none."""
+    try:
+        for each in cause.chain(cause.unwrap(error)):
+            path, found = cause.find_elsewhere(root, each)
+            if found:
+                starts = [os.path.dirname(file) for file, _ in cause.walk_frames(each.__traceback__)][::-1]
+                starts += [os.path.join(root, os.path.dirname(file)) for file in cause.walk_files(root)]
+                start = next((folder for folder in starts if folder.startswith(root + os.sep) and
+                              os.path.isfile(os.path.join(folder, path))), "")
+                lines = [path.replace(root + os.sep, ""), found[0], start[len(root) + 1:].rstrip("/")]
+                return "\n".join(records.cut(line.replace("\n", " "), 300).replace("\n", " ") for line in lines)
+    except Exception:  # a test may have replaced the functions for files
+        pass
+    return ""

@@ -7,7 +7,7 @@ import gc
 import os
 import sys
 
-from . import advice, archives, cause, compiler, fresh, mismatch, records, script, source, syntax, warm
+from . import advice, archives, cause, compiler, fresh, interpreter, mismatch, records, script, source, syntax, warm
 
 SITE = "/work/.site"  # the testmesh.pth of every environment reads this folder (runner/env/build_command.c)
 TOP = "{testmesh:root}"  # as in runner/describe/describe_tox_run.py
@@ -24,6 +24,7 @@ def run(job, fds, root):
     if job["script"]:
         script.run(job, root)
     stream = records.Stream(fds[0], job.get("sent", 0))
+    interpreter.use_newest(*job["newest_python"])
     status = 3
     if job["kind"] in NEED_PYTEST:
         mismatch.watch(job, root)
@@ -104,6 +105,8 @@ def begin(job, root, stream):
 
             shutil.rmtree(os.path.join(root, VAULT), ignore_errors=True)  # a build runs the project's code, too
         return {}
+    if given["folder"]:
+        add_folder(job, given["folder"])
     more = read_run(root).get("formats", ())
     if given["has_formats"] or more:
         from . import formats
@@ -120,6 +123,18 @@ def begin(job, root, stream):
     for module in modules:
         stream.send(records.CHECKED, records.cut(checker.find_error(job["needs"][module]), records.BROKEN_MAX))
     return checker.trees
+
+
+def add_folder(job, folder):
+    """Makes the instructor's paths relative to the project's top. The recorder takes the folder out of the ids again."""
+    def from_top(paths):
+        return [os.path.join(folder, path) for path in paths]
+
+    job["given"].update({key: from_top(job["given"][key]) for key in ("files", "hidden")})
+    if job["together"]:
+        job["together"]["modules"] = from_top(job["together"]["modules"])
+    else:
+        job["module"] = os.path.join(folder, job["module"])
 
 
 def read_given(job, root, stream, trees):

@@ -165,8 +165,9 @@ class _Ids:
     """Node ids relative to the project's root: pytest's are relative to its rootdir, which is where
     a configuration file was found."""
 
-    def __init__(self, root):
+    def __init__(self, root, folder):
         self.root = root
+        self.folder = folder and folder + "/"  # of the instructor's files; no id has it
         self.prefix = ""
         self.names = {}  # of the caller's tests, see selection.py
 
@@ -176,7 +177,8 @@ class _Ids:
             self.prefix = base.replace(os.sep, "/") + "/"
 
     def of(self, nodeid, fallback):
-        return self.names.get(nodeid) or (self.prefix + nodeid if nodeid else fallback)
+        text = self.names.get(nodeid) or (self.prefix + nodeid if nodeid else fallback)
+        return text[len(self.folder):] if text.startswith(self.folder) else text
 
 
 class Watcher:
@@ -280,7 +282,7 @@ class Recorder:
         self.causes = causes.Causes(root, bool(job["given"]))
         self.collecting = None  # what a collector raised
         self.troubled = {}      # nodeid -> a collector that failed, or skipped itself
-        self.ids = _Ids(root)
+        self.ids = _Ids(root, job["given"]["folder"] if job["given"] else "")
         self.module = module = job["module"]
         self.path = os.path.join(root, module)
         self.paths = {self.path}  # of the modules of this process

@@ -4,11 +4,12 @@ What is read and bounded again by runner/job/record.c; the kinds and bounds are 
 """
 import os
 import struct
+from _blake2 import blake2b
 
 VERSION = 1
 (BEGIN, COLLECTED, REMOVED, COUNTED, PHASE, PROBLEM, INTERNAL, END, MODULE, BLOB, LISTED,
  TURN, STAGE, LOGGED, WARNED, COVERED, CHECKED, TIMEOUT, CREDIT, SLICED, SPENT, MISSING, MISMATCH, REPORTS,
- CODED) = range(25)
+ CODED, SOUGHT) = range(26)
 SETUP, CALL, TEARDOWN, SUBTEST = range(4)
 PASSED, SKIPPED, XFAILED, XPASSED, FAILED = range(5)
 COLLECTS, RUNS, OVER, LEAVES, NOBODY, SHARING, SHARED = range(7)
@@ -62,13 +63,15 @@ def cut(text, limit):
         text = text.replace("\0", "\\0")
     if len(text) * 4 <= limit:
         return text
-    size = len(text)
+    size, whole = len(text), text
     if size > 2 * limit:
         text = text[:limit] + text[-limit:]
     data = text.encode("utf-8", "backslashreplace")
     if len(data) <= limit and size == len(text):
         return data.decode("utf-8")
     mark = "\n[... cut, %d characters in all ...]\n" % size
+    if limit == ID_MAX:  # shortened ids stay distinct
+        mark = "[... cut, %s ...]" % blake2b(whole.encode("utf-8", "backslashreplace"), digest_size=16).hexdigest()
     keep = (limit - len(mark)) // 2
     head = data[:keep].decode("utf-8", "ignore")
     return head + mark + data[-keep:].decode("utf-8", "ignore")

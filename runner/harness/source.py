@@ -20,7 +20,6 @@ FUNCTIONS, CLASSES = ("test",), ("Test",)  # pytest's own patterns
 # Besides pytest's marks, these decorators are known to keep a test function a test.
 KNOWN_DECORATORS = frozenset("patch given settings example skip skipIf skipUnless expectedFailure "
                              "override_settings weight partial_credit visibility hide_errors number tags".split())
-FOLDERS_MAX = 2000
 BLOCKS = ("body", "orelse", "finalbody", "handlers", "cases")  # the fields of a statement that hold statements
 SYNTAX_ERRORS = ("SyntaxError", "IndentationError", "TabError")
 Definition = Union[ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef]
@@ -234,13 +233,11 @@ def find_places(root: str, names: Sequence[str], is_given: Callable[[str], bool]
     places: dict[str, list[str]] = {name: [] for name in names}
     if not names:
         return places
-    for count, (folder, inner, _) in enumerate(os.walk(root)):
+    for folder, inner, _ in os.walk(root):
         # The result is put on sys.path, so skip folders that may be the remains of a virtual environment.
         inner[:] = sorted(name for name in inner if skip.is_searched(name) and name not in ("venv", "env")
                           and not is_given(os.path.join(folder, name)))
         for name in names:
             if _has_module(folder, name):
                 places[name].append(folder)
-        if count >= FOLDERS_MAX:
-            return {}
     return places

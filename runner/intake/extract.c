@@ -102,29 +102,32 @@ static int make_way(struct extract *self, const struct tar_item *item, const cha
 /* Takes every folder away that has this name but for its case. */
 static int clear_folder(const struct extract *self, const char *name, struct err *err)
 {
-    DIR *dir = opendir(self->root);
+    owned_mem char *top = mem_printf("%s/%s", self->root, placement_given_folder(self->placement));
+    DIR *dir = opendir(top);
     if (!dir)
         return failed(err, "read the folder of", name);
     int rc = 0;
     for (const struct dirent *entry; !rc && (entry = readdir(dir)) != NULL;) {
         if (strcasecmp(entry->d_name, name) != 0)
             continue;
-        owned_mem char *path = mem_printf("%s/%s", self->root, entry->d_name);
+        owned_mem char *path = mem_printf("%s/%s", top, entry->d_name);
         rc = file_remove_tree(path, err);
     }
     closedir(dir);
     return rc;
 }
 
-static bool is_tests_folder(const char *path)
+/* Whether it is a folder of tests at the top of the instructor's files. */
+static bool is_tests_folder(const struct extract *self, const char *path, const char *base)
 {
-    const struct layout_folder folder = {.path = path, .len = strlen(path)};
-    return !strchr(path, '/') && layout_is_tests(&folder);
+    const char *top = placement_given_folder(self->placement);
+    const struct layout_folder folder = {.path = base, .len = strlen(base)};
+    return (size_t)(base - path) == strlen(top) + (*top != '\0') && layout_is_tests(&folder);
 }
 
 static int make_folder(struct extract *self, const char *path, const char *base, struct err *err)
 {
-    int rc = self->replaces_tests && is_tests_folder(path) ? clear_folder(self, path, err) : 0;
+    int rc = self->replaces_tests && is_tests_folder(self, path, base) ? clear_folder(self, base, err) : 0;
     if (rc)
         return rc;
     if (mkdirat(self->folder_fd, base, 0755) && !(self->replace && errno == EEXIST))
@@ -200,7 +203,9 @@ static int check_item(struct extract *self, const struct tar_item *item, struct 
 
 static int place_item(const struct extract *self, struct tar_item *item, struct err *err)
 {
-    owned_mem char *path = placement_path(self->placement, item->path);
+    const char *folder = placement_given_folder(self->placement);
+    owned_mem char *path = self->replace ? mem_printf("%s%s%s", folder, *folder ? "/" : "", item->path)
+                                         : placement_path(self->placement, item->path);
     if (strlen(path) >= sizeof item->path)
         return err_set(err, ERR_TOO_LARGE, "the path %.200s is too long", path);
     strcpy(item->path, path);
@@ -225,7 +230,7 @@ static int add_item(struct extract *self, struct tar_item *item, struct bundle_r
     int rc = check_item(self, item, err);
     if (!rc && is_needless_starter(self, item))
         return copy_content(reader, -1, item->size_bytes, err);
-    if (!rc && self->placement && !self->replace)
+    if (!rc && self->placement)
         rc = place_item(self, item, err);
     if (!rc)
         rc = enter_folder(self, item->path, &base, err);
@@ -251,7 +256,9 @@ static int read_tar(void *arg, void *out, size_t len, struct err *err)
 
 static int make_placement_folder(struct extract *self, struct err *err)
 {
-    const char *folder = placement_folder(self->placement), *base;
+    const char *folder = self->replace ? placement_given_folder(self->placement)
+                                       : placement_folder(self->placement);
+    const char *base;
     for (size_t len = 0; folder[len];) {
         len += 1 + strcspn(folder + len + 1, "/");
         owned_mem char *path = mem_strndup(folder, len);
@@ -264,7 +271,7 @@ static int make_placement_folder(struct extract *self, struct err *err)
 int extract_bundle(struct extract *self, int fd, const struct hash *want, struct err *err)
 {
     opt_list_fini(&self->settings);
-    if (!self->replace && make_placement_folder(self, err))
+    if (make_placement_folder(self, err))
         return err->code;
     struct bundle_reader reader;
     bundle_reader_init(&reader, fd);

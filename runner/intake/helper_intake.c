@@ -2,6 +2,8 @@
  * each as a tar. */
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
+#include "proto/base/path.h"
+#include "proto/base/saved.h"
 #include "proto/base/utf8.h"
 #include "runner/intake/archive/changes.h"
 #include "runner/intake/archive/foreign.h"
@@ -9,6 +11,7 @@
 #include "runner/intake/bundle/edit.h"
 #include "runner/intake/given/given.h"
 #include "runner/intake/given/inherit.h"
+#include "runner/intake/given/placement.h"
 #include "runner/intake/given/solution.h"
 #include "runner/intake/layout/layout_internal.h"
 #include "runner/intake/layout/nested.h"
@@ -296,6 +299,44 @@ static int write_bundles(struct task *self, struct err *err)
     return rc ? rc : check_tests(&self->layout, err);
 }
 
+/* Returns owned: the key `folder` of the tests that lie among the projects; or NULL. */
+static char *find_folder_key(struct task *self)
+{
+    const struct layout_project *tests = self->layout.projects;
+    while (tests < self->layout.projects + self->layout.project_count && !tests->is_tests)
+        tests++;
+    for (size_t i = self->layout.has_tests ? tests->first : 0; self->layout.has_tests && i < tests->end; i++) {
+        const struct archive_entry *entry = &self->archive.entries[i];
+        if (entry->kind != ARCHIVE_FILE || entry->fault ||
+            strcasecmp(path_base_name(entry->path), "testmesh.ini") != 0)
+            continue;
+        owned_mem char *bytes = mem_new(GIVEN_SETTINGS_MAX);
+        owned_buf text = BUF_INIT;
+        saved_text(bytes, peek(self, entry, bytes, GIVEN_SETTINGS_MAX), &text);
+        return placement_read_folder(buf_str(&text));
+    }
+    return NULL;
+}
+
+/* The settings of tests that lie among the projects may change what belongs to a project. */
+static int find_layout(struct task *self, struct err *err)
+{
+    owned_mem bool *skipped = mem_new_array(self->archive.count + 1, sizeof *skipped);
+    for (size_t i = 0; i < self->archive.count; i++)
+        skipped[i] = self->archive.entries[i].skipped;
+    if (layout_find(&self->layout, &self->archive, &self->spec, err))
+        return err->code;
+    owned_mem char *folder = find_folder_key(self);
+    if (!folder)
+        return 0;
+    layout_fini(&self->layout);
+    for (size_t i = 0; i < self->archive.count; i++)
+        self->archive.entries[i].skipped = skipped[i];
+    struct layout_spec spec = self->spec;
+    spec.folder = folder;
+    return layout_find(&self->layout, &self->archive, &spec, err);
+}
+
 static int run(struct task *self, struct err *err)
 {
     const struct archive_limits *limits = &self->spec.limits;
@@ -309,7 +350,7 @@ static int run(struct task *self, struct err *err)
     lockin(self->out_fd, largest + largest / 8 + (64u << 20));
     if ((rc = spool_open(&self->spool, self->out_fd, err)) || (rc = read_upload(self, err)) ||
         (rc = add_base(self, err)) || (rc = put_in_folders(self, err)) ||
-        (rc = layout_find(&self->layout, &self->archive, &self->spec, err)))
+        (rc = find_layout(self, err)))
         return rc;
     take_notes(self);
     if (!self->spec.overlay)
@@ -391,6 +432,8 @@ static bool parse_arguments(struct task *self, int argc, char **argv)
             self->spec.overlay = true;
         else if (strcmp(argv[at], "--has-tests") == 0)
             self->spec.has_tests = true;
+        else if (strcmp(argv[at], "--folder") == 0 && at + 1 < argc)
+            self->spec.folder = argv[++at];
         else if (strcmp(argv[at], "--path") == 0 && at + 1 < argc &&
                  self->spec.path_count < INTAKE_PATHS_MAX)
             self->spec.paths[self->spec.path_count++] = argv[++at];
@@ -430,6 +473,7 @@ int helper_intake_main(int argc, char **argv)
         .spec.limits = ARCHIVE_LIMITS_DEFAULT};
     if (!parse_arguments(&task, argc, argv)) {
         fputs("usage: intake [--overlay] [--layout one|class] [--has-tests] [--name NAME] "
+              "[--folder FOLDER] "
               "[--limits N,...] [--path PATH]... [--list] [--base BUNDLE | --listed-base BUNDLE "
               "[--patch BUNDLE]] [--removed PATH]... [--exact] ZIP OUT_DIR\n",
               stderr);

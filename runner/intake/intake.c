@@ -3,6 +3,7 @@
 #include "proto/base/file.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 #include "runner/intake/archive/limits.h"
 #include "runner/intake/helper.h"
 #include "runner/intake/manifest.h"
@@ -90,7 +91,7 @@ struct intake *intake_start(struct event_base *base, const struct intake_spec *s
     struct archive_limits limits = spec->limits_set ? spec->limits : ARCHIVE_LIMITS_DEFAULT;
     owned_mem char *text = limits_format(&limits);
     owned_mem const char **argv = mem_new_array(
-        ARGUMENTS_MAX + 2 * INTAKE_PATHS_MAX + 2 * spec->removed_count, sizeof *argv);
+        ARGUMENTS_MAX + 2 + 2 * INTAKE_PATHS_MAX + 2 * spec->removed_count, sizeof *argv);
     size_t count = 0;
     argv[count++] = "intake";
     argv[count++] = "--limits";
@@ -103,6 +104,10 @@ struct intake *intake_start(struct event_base *base, const struct intake_spec *s
         argv[count++] = "--overlay";
     if (spec->has_tests)
         argv[count++] = "--has-tests";
+    if (spec->folder) {
+        argv[count++] = "--folder";
+        argv[count++] = spec->folder;
+    }
     if (spec->layout != INTAKE_LAYOUT_AUTO) {
         argv[count++] = "--layout";
         argv[count++] = spec->layout == INTAKE_LAYOUT_ONE     ? "one"
@@ -165,4 +170,9 @@ void intake_cancel(struct intake *self)
     helper_drop(self->helper);
     tidy(self);
     intake_free(self);
+}
+
+bool intake_reason_is_limit(const char *reason)
+{
+    return reason && (str_starts_with(reason, "archive-too-") || strcmp(reason, "repo-too-large") == 0);
 }

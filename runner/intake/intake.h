@@ -62,6 +62,9 @@ struct intake_result {
     uint32_t paths_found;         /* a bit for each of spec.paths that is in any of them */
 };
 
+/* Whether `intake_project.reason`, or the reason of a failed clone, is a limit. NULL is none. */
+bool intake_reason_is_limit(const char *reason);
+
 void intake_result_fini(struct intake_result *self);
 
 /* In a class (INTAKE_LAYOUT_CLASS) a folder of tests beside the students' folders is the
@@ -80,6 +83,7 @@ struct intake_spec {
     /* The request has a field `tests`, too. It wins: the result has no `tests`, and a remark names
      * the folder that is left out. */
     bool has_tests;
+    const char *folder; /* as in layout_spec */
     enum intake_layout layout; /* not looked at for an overlay */
     /* For INTAKE_LAYOUT_WHOLE: no file is skipped, accents stay as they are written, and no link
      * is added for another spelling. */

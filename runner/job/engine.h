@@ -34,6 +34,8 @@ enum engine_isolation {
     ENGINE_UNSANDBOXED, /* the operator's own risk: plain processes, project copied to a folder */
 };
 
+struct job_environment;
+
 struct engine_config {
     const char *runtime_dir; /* where the harness is written to; absolute; read-only later */
     const char *temp_dir;    /* for unsandboxed copies; NULL: /tmp */
@@ -48,6 +50,10 @@ struct engine_config {
     unsigned uid_first;   /* as root: servers run as uids from here; 0: JAIL_UID_BASE */
     const char *helper;   /* jailed, as root: path of the program that has `--helper jail` */
     const struct restrictions *restrictions; /* unsandboxed, or NULL; must outlive the engine */
+    /* The node's newest Python, without packages, and its version; or NULL. Every job can run it, to
+     * see whether it accepts a file with a syntax error. Both must outlive the engine. */
+    const struct job_environment *newest;
+    const char *newest_version;
 };
 
 struct job_bind {
@@ -99,7 +105,7 @@ struct job_script {
     bool is_stderr_apart;  /* else both streams are one, in the order in which they were written */
 };
 
-#define JOB_LAYERS_MAX 6
+#define JOB_LAYERS_MAX 7
 #define JOB_ARGS_MAX   512
 
 /* One row of the instructor's points: a test function (a pattern as after "::", "test_add" or
@@ -142,6 +148,7 @@ struct job_given {
     bool loads_own_plugins; /* as in struct doc_grading */
     bool has_real_runners; /* doc_has_real_runners() */
     bool keeps_ids;        /* doc_keeps_ids() */
+    const char *folder;    /* as in struct doc_grading; or NULL */
 };
 
 /* The modules of a project that run in one process, in the order of pytest. */
@@ -233,7 +240,8 @@ struct job_function {
     /* As in struct doc_function; the texts are borrowed. */
     uint32_t rule;
     bool is_missed;
-    const char *name, *cases, *skips;
+    const char *name, *cases, *skips, *sought;
+    const char *error; /* the message of the first test that failed without a partial score */
     struct credit credit;
 };
 

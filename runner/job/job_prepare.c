@@ -130,10 +130,14 @@ static int give_file_rules(struct job *self, struct err *err)
     const struct job_environment *environment = &self->spec.environment;
     if (!restrictions_have(config->restrictions, RESTRICTION_FILES))
         return 0;
-    owned_mem struct jail_bind *paths = mem_new_array(environment->bind_count + 3, sizeof *paths);
+    size_t newest_count = config->newest ? config->newest->bind_count : 0;
+    owned_mem struct jail_bind *paths =
+        mem_new_array(environment->bind_count + newest_count + 3, sizeof *paths);
     size_t count = 0;
     for (; count < environment->bind_count; count++)
         paths[count].source = environment->binds[count].source;
+    for (size_t i = 0; i < newest_count; i++)
+        paths[count++].source = config->newest->binds[i].source;
     paths[count++].source = config->runtime_dir;
     paths[count++] = (struct jail_bind){.source = config->temp_dir, .writable = true};
     if (self->spec.output_dir)
@@ -291,7 +295,7 @@ int job_prepare(struct job *self, struct err *err)
     if (in_jail && (code = build_sandbox(self, &sandbox, err)) != 0)
         return code;
     verdict_write_known(&self->verdict, &known);
-    const char *temp = self->engine->config.temp_dir;
+    const struct engine_config *config = &self->engine->config;
     struct wire_job job = {
         .id = self->id,
         .spec = spec,
@@ -300,7 +304,9 @@ int job_prepare(struct job *self, struct err *err)
         .known = &known,
         .whole = job_is_whole(self) ? &self->together : NULL,
         .mark = self->outputs.token,
-        .temp_dir = in_jail ? NULL : temp,
+        .temp_dir = in_jail ? NULL : config->temp_dir,
+        .newest_python = config->newest ? config->newest->python : NULL,
+        .newest_version = config->newest_version,
         .may_move = self->preload.may_move,
         .has_cgroup = self->has_cgroup,
         .cgroup_count = self->cgroup_count,

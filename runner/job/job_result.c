@@ -168,6 +168,7 @@ void job_judge_again(struct verdict *verdict, struct job_result *result)
     buf_clear(&result->cases);
     verdict_conclude(verdict, &result->end, end_of(&result->output.kept), &result->cases,
                      &result->verdict);
+    result->verdict.excess = verdict->excess;
     result->functions = verdict->sums;
     result->function_count = verdict->sums ? verdict->function_count : 0;
     memcpy(result->broken, verdict->broken, sizeof result->broken);

@@ -165,6 +165,10 @@ static size_t read_fields(struct cursor *in, struct record *out)
     case RECORD_CODED:
         cursor_str(in, RECORD_BROKEN_MAX, &out->coded);
         return 1;
+    case RECORD_SOUGHT:
+        cursor_uint(in, RECORD_INDEX_MAX + 1, &out->sought.test);
+        cursor_str(in, RECORD_TITLE_MAX, &out->sought.text);
+        return 2;
     case RECORD_TIMEOUT:
         cursor_uint(in, UINT32_MAX, &out->timeout.ms);
         return 1;

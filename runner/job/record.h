@@ -40,6 +40,8 @@
  *  23 reports     index, 1 or 0, bytes       a piece of a test's serialised reports, before the
  *                                            `phase` of the last one; 1: that one is a failure
  *  24 coded       text                       a line of `verdict_result.codes`, without its end
+ *  25 sought      index + 1 or 0, text       a test, or the module's import, failed for a file that
+ *                                            lies elsewhere: `doc_function.sought`
  */
 #ifndef RUNNER_JOB_RECORD_H
 #define RUNNER_JOB_RECORD_H
@@ -97,6 +99,7 @@ enum record_kind {
     RECORD_MISMATCH,
     RECORD_REPORTS,
     RECORD_CODED,
+    RECORD_SOUGHT,
     RECORD_KINDS,
 };
 
@@ -242,6 +245,10 @@ struct record {
         } checked;
         struct cursor_text missing;
         struct cursor_text coded;
+        struct {
+            uint64_t test;
+            struct cursor_text text;
+        } sought;
         struct {
             uint64_t index;
             struct record_credit told;

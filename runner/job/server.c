@@ -207,7 +207,9 @@ static struct child *start_jailed(struct server *self, struct event_base *base, 
     struct jail_bind binds[64];
     const char *argv[ARGUMENTS_MAX];
     char script[1024];
-    if (from->bind_count >= countof(binds)) {
+    const struct job_environment *newest = self->config->newest;
+    size_t count = from->bind_count + 1;
+    if (count + (newest ? newest->bind_count : 0) > countof(binds)) {
         err_set(err, ERR_INVALID, "an environment of too many folders");
         return NULL;
     }
@@ -216,12 +218,20 @@ static struct child *start_jailed(struct server *self, struct event_base *base, 
             (struct jail_bind){.source = from->binds[i].source, .target = from->binds[i].target};
     binds[from->bind_count] =
         (struct jail_bind){.source = self->config->runtime_dir, .target = JAIL_RUNTIME};
+    for (size_t i = 0; newest && i < newest->bind_count; i++) {
+        size_t at = 0;
+        while (at < count && strcmp(binds[at].target, newest->binds[i].target) != 0)
+            at++;
+        if (at == count)
+            binds[count++] = (struct jail_bind){.source = newest->binds[i].source,
+                                                .target = newest->binds[i].target};
+    }
     fill_arguments(self, from->python, JAIL_RUNTIME, script, argv);
     struct jail_spec spec = {
         .runtime_dir = self->config->runtime_dir,
         .helper = self->config->helper,
         .binds = binds,
-        .bind_count = from->bind_count + 1,
+        .bind_count = count,
         .network = JAIL_NETWORK_NONE,
         .is_template = true,
         .uid = uid,

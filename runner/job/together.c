@@ -56,6 +56,7 @@ struct job_end together_end(struct together *self, size_t module, const struct v
     verdict->ended = process->ended;
     verdict->exit_status = process->exit_status;
     verdict->tampered = process->tampered;
+    verdict->excess = process->excess ? process->excess : verdict->excess;
     disturbance_add(&verdict->disturbance, process->disturbance);
     buf_append(&verdict->internal, buf_str(&process->internal), process->internal.len);
     bool is_bystander = self->now > 0 && self->now != module + 1;
@@ -136,8 +137,13 @@ static bool forward_to_module(struct together *self, struct verdict *process,
     process->turns += record->kind == RECORD_TURN;
     process->running = verdict->running;
     process->tampered = verdict->tampered;
-    if (self->bytes > TOGETHER_BYTES)
-        return mark_tampered(process, "more tests than one process may have");
+    if (verdict->tampered && verdict->tampered == verdict->excess)
+        process->excess = verdict->excess;
+    if (self->bytes > TOGETHER_BYTES) {
+        process->excess = "the ids and messages of the tests in one process have more than 32 MiB, "
+                          "which is the limit; give the parameters short ids";
+        return mark_tampered(process, process->excess);
+    }
     return has_finished;
 }
 
@@ -165,6 +171,7 @@ bool together_take(struct together *self, struct verdict *process, const struct 
             return forward_to_module(self, process, record);
         __attribute__((fallthrough));
     case RECORD_CODED:
+    case RECORD_SOUGHT:
     case RECORD_MISSING: /* an initial conftest.py fails outside of any turn, for all modules */
         for (size_t i = 0; i < self->count; i++)
             if (self->now == 0 || self->now == i + 1)

@@ -32,6 +32,7 @@ void verdict_fini(struct verdict *self)
     }
     for (size_t i = 0; i < self->module_count; i++)
         free(self->modules[i].path);
+    free(self->sought);
     free(self->cases);
     free(self->problems);
     free(self->modules);
@@ -58,6 +59,12 @@ static bool tampered(struct verdict *self, const char *why)
     return false;
 }
 
+static bool exceed(struct verdict *self, const char *limit)
+{
+    self->excess = self->tampered ? self->excess : limit;
+    return tampered(self, limit);
+}
+
 struct verdict_case *verdict_add_case(struct verdict *self, const char *id, size_t len)
 {
     self->cases =
@@ -77,8 +84,11 @@ static bool take_collected(struct verdict *self, const struct record *record)
         if (!cursor_str(&ids, RECORD_ID_MAX, &id))
             return tampered(self, "unreadable ids");
         self->id_bytes += id.len;
-        if (self->case_count > RECORD_INDEX_MAX || self->id_bytes > VERDICT_IDS_BYTES)
-            return tampered(self, "more tests than one module may have");
+        if (self->case_count == RECORD_INDEX_MAX)
+            return exceed(self, "the module has more than 1000000 tests, which is the limit");
+        if (self->id_bytes > VERDICT_IDS_BYTES)
+            return exceed(self, "the ids of the module's tests have more than 8 MiB, which is the "
+                                "limit; give the parameters short ids");
         verdict_add_case(self, id.data, id.len);
     }
     return false;
@@ -154,8 +164,13 @@ static bool is_known_problem(const struct verdict *self, const struct record *re
 
 static bool take_problem(struct verdict *self, const struct record *record)
 {
-    if (self->problem_count == PROBLEMS_MAX || is_known_problem(self, record))
+    if (is_known_problem(self, record))
         return false;
+    if (self->problem_count == PROBLEMS_MAX) {
+        self->excess = "more than 256 classes of the module fail or skip themselves during "
+                       "collection, which is the limit";
+        return false;
+    }
     self->problems = mem_grow(self->problems, &self->problem_capacity, self->problem_count + 1,
                               sizeof(*self->problems));
     self->problems[self->problem_count++] = (struct verdict_problem){
@@ -181,7 +196,8 @@ static bool take_module(struct verdict *self, const struct record *record)
 {
     self->id_bytes += record->module.path.len;
     if (self->module_count == MODULES_MAX || self->id_bytes > VERDICT_IDS_BYTES)
-        return tampered(self, "more modules than a project may have");
+        return exceed(self, "the project exceeds the limit of 20000 test modules, whose paths "
+                            "have 8 MiB in total");
     self->modules = mem_grow(self->modules, &self->module_capacity, self->module_count + 1,
                              sizeof(*self->modules));
     self->modules[self->module_count++] = (struct verdict_module){
@@ -318,6 +334,18 @@ static bool take_missing(struct verdict *self, struct cursor_text text)
     return false;
 }
 
+static bool take_sought(struct verdict *self, const struct record *record)
+{
+    if (record->sought.test > self->case_count)
+        return tampered(self, "an unknown test misses a file");
+    char **kept = record->sought.test > 0 ? &self->cases[record->sought.test - 1].sought : &self->sought;
+    if (!*kept && record->sought.text.len <= room_for_texts(self)) {
+        *kept = mem_strndup(record->sought.text.data, record->sought.text.len);
+        self->text_bytes += record->sought.text.len;
+    }
+    return false;
+}
+
 /* Whether the records prove it. From then on, the project cannot trade its mark for a mismatch. */
 static bool has_run_project(const struct verdict *self)
 {
@@ -357,7 +385,7 @@ bool verdict_take_record(struct verdict *self, const struct record *record)
         return take_module(self, record);
     case RECORD_BLOB:
         if (self->blob.len + record->blob.piece.len > BLOB_MAX)
-            return tampered(self, "a report that is too large");
+            return exceed(self, "a report of the run has more than 16 MiB, which is the limit");
         buf_append(&self->blob, record->blob.piece.data, record->blob.piece.len);
         return false;
     case RECORD_LISTED:
@@ -381,6 +409,8 @@ bool verdict_take_record(struct verdict *self, const struct record *record)
     case RECORD_CODED:
         add_line(self->codes, record->coded);
         return false;
+    case RECORD_SOUGHT:
+        return take_sought(self, record);
     case RECORD_MISSING:
         return take_missing(self, record->missing);
     case RECORD_TIMEOUT:

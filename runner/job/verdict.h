@@ -139,6 +139,9 @@ struct verdict {
         *module; /* borrowed; the path that a module-wide error is filed under; may be NULL */
     struct record_order order;
     const char *tampered; /* static text, NULL while all records fit */
+    /* Static text that names a limit which the run has exceeded, other than the sandbox's; or NULL.
+     * If it is also `tampered`, no further record is read. */
+    const char *excess;
     bool begun;
     bool is_mismatch; /* `internal` is a failure of the harness, which is the fault of the mesh */
     bool is_counted; /* the collection came to its end */
@@ -186,6 +189,7 @@ struct verdict {
     const struct job_given *given;
     char broken[RECORD_BROKEN_MAX + 1];  /* as in struct job_result */
     char missing[RECORD_BROKEN_MAX + 2]; /* likewise */
+    char *sought; /* owned; as in struct verdict_case, of the module's import */
     char notes[VERDICT_MESSAGE];         /* as in struct verdict_result */
     char codes[VERDICT_MESSAGE];         /* likewise */
     struct verdict_function **functions; /* by id */
@@ -266,6 +270,7 @@ struct verdict_result {
     struct slices_report slices;
     struct disturbance disturbance; /* the gravest among the failures */
     bool tampered;
+    const char *excess; /* as in struct verdict */
     int exit_code; /* pytest's exit status; -1 when it said none. Of a script, as a shell has it */
 };
 

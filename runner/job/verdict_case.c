@@ -291,6 +291,7 @@ void verdict_case_fini(struct verdict_case *self)
 {
     buf_fini(&self->reports);
     free(self->id);
+    free(self->sought);
     for (unsigned i = 0; i < CASE_TEXTS; i++)
         free(self->texts[i]);
 }

@@ -38,6 +38,7 @@ enum case_text {
 struct verdict_case {
     char *id;                /* owned; NULL until announced */
     char *texts[CASE_TEXTS]; /* owned; NULL for none */
+    char *sought; /* owned; as in struct doc_function, or NULL */
     enum message message;    /* of texts[CASE_MESSAGE] */
     struct buf reports;      /* owned; of harness/reporter.py, and opaque to the node */
     uint64_t duration_us;

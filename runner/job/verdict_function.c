@@ -108,8 +108,12 @@ static struct verdict_function *find_or_add_function(struct verdict *self, const
 {
     uint64_t id = hash_u64(name, len);
     struct verdict_function *function = byid_find(self->functions, self->function_count, id);
-    if (function || self->function_count == VERDICT_FUNCTIONS_MAX)
+    if (function)
         return function;
+    if (self->function_count == VERDICT_FUNCTIONS_MAX) {
+        self->excess = "the module has more than 4096 test functions, which is the limit";
+        return NULL;
+    }
     function = mem_new(sizeof(*function));
     *function = (struct verdict_function){.sum = {.id = id}, .name = mem_strndup(name, len)};
     const struct job_points points = find_points(self, function->name, record);
@@ -123,7 +127,7 @@ static struct verdict_function *find_or_add_function(struct verdict *self, const
 void verdict_list(struct verdict *self, const struct record *record)
 {
     struct cursor_text name = record->listed.name;
-    if (!self->given || self->case_count > 0 || self->listed_count == VERDICT_FUNCTIONS_MAX)
+    if (!self->given || self->case_count > 0 || self->listed_count > VERDICT_FUNCTIONS_MAX)
         return;
     struct verdict_function *function = find_or_add_function(self, name.data, name.len, record);
     if (!function)
@@ -224,18 +228,29 @@ static void add_credit(struct credit *sum, struct credit test)
     sum->visibility = test.visibility > sum->visibility ? test.visibility : sum->visibility;
 }
 
-static void add_case(struct verdict_function *function, const struct verdict_case *test,
-                     const char *module)
+static void add_failure(const struct verdict *self, struct job_function *sum,
+                        const struct verdict_case *test)
+{
+    const char *message = test->texts[CASE_MESSAGE];
+    if (!sum->error && verdict_case_credit(test).earned <= 0)
+        sum->error = message ? message : "";
+    if (!sum->sought)
+        sum->sought = test->is_missed ? self->sought : test->sought;
+    sum->bad++;
+}
+
+static void add_case(const struct verdict *self, struct verdict_function *function,
+                     const struct verdict_case *test)
 {
     static const char letters[] = {[CASE_PASSED] = '.',  [CASE_SKIPPED] = 's', [CASE_XFAILED] = 'x',
                                    [CASE_XPASSED] = '.', [CASE_FAILED] = 'F',  [CASE_ERROR] = 'F'};
     char letter = letters[test->worst];
-    const char *parameters = strchr(test->id + strnlen(test->id, strlen(module)), '[');
+    const char *parameters = strchr(test->id + strnlen(test->id, strlen(self->module)), '[');
     buf_putc(&function->cases, letter);
     if (letter == '.')
         function->sum.good++;
     else if (letter == 'F')
-        function->sum.bad++;
+        add_failure(self, &function->sum, test);
     else if (parameters)
         buf_printf(&function->skips, "%.*s\n", (int)strcspn(parameters, "\n"), parameters);
     function->sum.is_missed = function->sum.is_missed || test->is_missed;
@@ -262,7 +277,7 @@ void verdict_sum_functions(struct verdict *self)
     for (size_t i = 0; i < self->case_count; i++) {
         struct verdict_function *function = find_case_function(self, order[i]);
         if (function && !order[i]->removed)
-            add_case(function, order[i], self->module);
+            add_case(self, function, order[i]);
     }
     self->sums = mem_new_array(self->function_count + 1, sizeof(*self->sums));
     for (size_t i = 0; i < self->function_count; i++) {

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#define VERDICT_FUNCTIONS_MAX 4096 /* per module; further functions are not scored */
+#define VERDICT_FUNCTIONS_MAX 4096 /* per module; with more there is no mark */
 
 struct verdict_function {
     struct job_function sum; /* its totals; must be first, because lookups read its id there */

@@ -169,6 +169,11 @@ static bool judge_records(const struct verdict *self, const struct job_end *end,
                           struct verdict_result *out)
 {
     char text[VERDICT_MESSAGE];
+    if (self->tampered && self->tampered == self->excess) {
+        say(out, OUTCOME_ERROR, BLAME_PROJECT, self->excess);
+        out->tampered = true;
+        return true;
+    }
     if (self->tampered || end->foreign_record) {
         snprintf(text, sizeof(text), "the results were manipulated: %s",
                  self->tampered ? self->tampered : "another process sent some of them");
@@ -450,6 +455,8 @@ void verdict_conclude(struct verdict *self, const struct job_end *end, const cha
                                    .exit_code = self->ended ? (int)self->exit_status : -1};
     memcpy(out->notes, self->notes, sizeof out->notes);
     memcpy(out->codes, self->codes, sizeof out->codes);
+    for (size_t i = 0; self->tampered && self->tampered == self->excess && i < self->case_count; i++)
+        self->cases[i].removed |= !self->cases[i].finished; /* one error names the limit */
     if (self->kind == JOB_SCRIPT) {
         judge_script(self, end, out);
         explain(self, end, out);

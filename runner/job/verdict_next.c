@@ -102,6 +102,9 @@ static bool fail_remaining_tests(struct verdict *self)
 {
     char text[VERDICT_MESSAGE];
     bool found = false;
+    if (self->case_count > VERDICT_KNOWN_MAX && has_remaining_tests(self))
+        self->excess = "a test ended the process, and only a module of at most 16384 tests "
+                       "continues in a new one";
     if (self->case_count > VERDICT_KNOWN_MAX)
         snprintf(text, sizeof(text),
                  "the test did not run: an earlier test ended the process, and a module of more "

@@ -104,7 +104,8 @@ static void put_given(msgpack_packer *packer, const struct wire_job *job)
         msgpack_pack_nil(packer);
         return;
     }
-    msgpack_pack_map(packer, 10);
+    msgpack_pack_map(packer, 11);
+    put_key_text(packer, "folder", given->folder ? given->folder : "");
     put_key_flag(packer, "keeps_ids", given->keeps_ids);
     put_key_flag(packer, "loads_own_plugins", given->loads_own_plugins);
     put_key_count(packer, "hidden_seed", given->hidden_seed);
@@ -199,7 +200,11 @@ void wire_encode_job(const struct wire_job *job, struct buf *out)
     const struct job_spec *spec = job->spec;
     msgpack_packer packer;
     msgpack_packer_init(&packer, out, append);
-    msgpack_pack_map(&packer, 21);
+    msgpack_pack_map(&packer, 22);
+    put_key_texts(&packer, "newest_python",
+                  (const char *const[]){job->newest_python ? job->newest_python : "",
+                                        job->newest_version ? job->newest_version : ""},
+                  2);
     put_key_count(&packer, "id", job->id);
     put_key_text(&packer, "kind", kind_name(spec->kind));
     put_key_text(&packer, "project", spec->project);

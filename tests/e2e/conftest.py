@@ -1,3 +1,4 @@
+import json
 import os
 import sys
 
@@ -25,7 +26,8 @@ def no_node_ends_unexpectedly():
 @pytest.fixture(scope="session")
 def node(tmp_path_factory):
     """One node for all tests that leave it as it was: nobody may stop it or upload much."""
-    with Node(tmp_path_factory.mktemp("node"), is_warm=True) as running:
+    oldest = json.loads(os.environ.get("TESTMESH_TEST_NODE_ENV", "{}"))  # of grading/test_oldest_versions.py
+    with Node(tmp_path_factory.mktemp("node"), is_warm=not oldest, env=oldest) as running:
         yield running
         assert running.is_alive(), running.tail()
 

@@ -301,8 +301,10 @@ static void *open_download(struct http_exchange *x, void *arg, struct err *err)
         return NULL;
     struct assignment_request *self =
         assignment_request_open(&request, ledger->assignment->id, SUBMIT_CUSTOM, " file ", err);
-    if (self)
-        submit_job_input(self->job)->stages = class_download_stages;
+    if (!self)
+        return NULL;
+    submit_job_input(self->job)->stages = class_download_stages;
+    submit_job_input(self->job)->tests = ledger->assignment->tests.id;
     return self;
 }
 

@@ -4,6 +4,7 @@
 #include "node/apps/assignments/stages.h"
 
 #include "node/apps/assignments/derived_doc.h"
+#include "proto/base/str.h"
 #include "runner/intake/layout/documents.h"
 
 static int apply_refusal(struct submit *self, const struct submit_facts *facts,
@@ -21,9 +22,29 @@ static int request_check_doc(struct submit *self, const struct submit_facts *fac
 {
     (void)facts;
     (void)err;
-    *out = (struct submit_effect){.kind = SUBMIT_ASK, .id = self->input.draft.req->hand_in.tests};
+    const struct doc_req *draft = self->input.draft.req;
+    *out = (struct submit_effect){.kind = SUBMIT_ASK,
+                                  .id = draft ? draft->hand_in.tests : self->input.tests};
     return 0;
 }
+
+static int refuse_early(struct err *err)
+{
+    return err_refuse(err, ERR_UNAVAILABLE, "assignment-on-its-way",
+                      "this node has not received the assignment's tests yet");
+}
+
+static int read_folder(struct submit *self, const struct submit_event *event,
+                       const struct submit_facts *facts, struct err *err)
+{
+    (void)facts;
+    if (!event->doc || !event->doc->req || !event->doc->req->grading)
+        return refuse_early(err);
+    self->input.folder = str_dup_or_null(event->doc->req->grading->folder);
+    return 0;
+}
+
+static const struct submit_stage stage_read_folder = {request_check_doc, read_folder};
 
 static int join_tests(struct submit *self, const struct submit_event *event,
                       const struct submit_facts *facts, struct err *err)
@@ -33,8 +54,7 @@ static int join_tests(struct submit *self, const struct submit_event *event,
     struct doc_project project = req.projects[0];
     owned_delta sent = {0};
     if (!derived_doc_is_check(event->doc, req.hand_in.assignment))
-        return err_refuse(err, ERR_UNAVAILABLE, "assignment-on-its-way",
-                          "this node has not received the assignment's tests yet");
+        return refuse_early(err);
     if (self->unpacked[SUBMIT_PROJECTS].project_count > 0) {
         if (submit_request_build(self, facts, &sent, err))
             return err->code;
@@ -71,6 +91,7 @@ const struct submit_stage *const hand_in_stages[] = {
     &submit_stage_admit,
     &submit_stage_look_up_key,
     &stage_refuse,
+    &stage_read_folder,
     &submit_stage_unpack_projects,
     &submit_stage_name_repositories,
     &stage_join_tests,
@@ -82,6 +103,7 @@ const struct submit_stage *const hand_in_stages[] = {
 
 const struct submit_stage *const class_download_stages[] = {
     &submit_stage_admit,
+    &stage_read_folder,
     &submit_stage_unpack_projects,
     &submit_stage_preview,
     NULL,

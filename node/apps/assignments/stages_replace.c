@@ -154,7 +154,7 @@ static const struct submit_stage stage_compare_previous = {request_previous_doc,
 /* The stages of SUBMIT_CHECK in node/submit/submit.c, with the four stages above among them. */
 const struct submit_stage *const replace_tests_stages[] = {
     &submit_stage_admit,           &submit_stage_look_up_key,
-    &submit_stage_unpack_projects, &submit_stage_unpack_tests,
+    &submit_stage_unpack_tests,    &submit_stage_unpack_projects,
     &submit_stage_unpack_solution, &stage_find_previous,
     &stage_fetch_previous,         &stage_inherit,
     &submit_stage_survey,          &submit_stage_check,

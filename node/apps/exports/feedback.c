@@ -281,8 +281,9 @@ static void put_test(void *state, const struct summary_module *module, const jso
                        !doc_has_format(self->scores->summary->grading)))
         return;
     struct score score = scores_of(self->scores, module, id, &reported, letter);
-    enum visibility visibility = visibility_of(self->scores->summary->grading, self->audience,
-                                               module->path, id, reported.visibility);
+    enum visibility visibility =
+        visibility_of(self->scores->summary->grading, self->audience, module->path,
+                      visibility_id_of(test, module->path), reported.visibility);
     if (is_masked(self) && (visibility != VISIBILITY_ALL || is_of_hidden_module(self, module, id)))
         return;
     if (!is_listed) {
@@ -332,7 +333,7 @@ static void end(void *state, const struct summary_module *module, bool is_comple
     if (is_complete || bad == 0 ||
         (is_masked(self) && is_of_hidden_module(self, module, module->path)))
         return;
-    if (visibility_of(self->scores->summary->grading, self->audience, module->path, module->path,
+    if (visibility_of(self->scores->summary->grading, self->audience, module->path, NULL,
                       VISIBILITY_ALL) == VISIBILITY_COUNT)
         page->hidden += bad;
     else

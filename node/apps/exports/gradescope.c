@@ -116,8 +116,8 @@ static void put_test(void *state, const struct summary_module *module, const jso
     if (cell_is_skip(letter) && !is_skip)
         return;
     struct score score = scores_of(self->scores, module, id, &reported, letter);
-    enum visibility visibility =
-        visibility_over_time(summary->grading, module->path, id, reported.visibility);
+    enum visibility visibility = visibility_over_time(
+        summary->grading, module->path, visibility_id_of(test, module->path), reported.visibility);
     bool has_messages = visibility == VISIBILITY_ALL || visibility == VISIBILITY_PUBLISHED;
     owned_json *shown = visibility_record(test, has_messages ? VISIBILITY_ALL : VISIBILITY_NAME);
     json_out_open_object(out);

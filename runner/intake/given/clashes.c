@@ -75,9 +75,15 @@ static int end_file(void *arg, const struct tar_item *item, struct err *err)
     (void)err;
     if (item->kind == ARCHIVE_FOLDER)
         return 0;
+    /* Paths are compared from the folder in which the instructor's files are placed. */
+    const char *folder = placement_given_folder(self->placement);
+    owned_mem char *path = placement_path(self->placement, item->path);
+    size_t len = strlen(folder);
+    if (len > 0 && (strncmp(path, folder, len) != 0 || path[len] != '/'))
+        return 0;
     self->files = mem_grow(self->files, &self->capacity, self->count + 1, sizeof *self->files);
     struct file *file = &self->files[self->count++];
-    *file = (struct file){.path = placement_path(self->placement, item->path)};
+    *file = (struct file){.path = mem_strdup(path + len + (len > 0))};
     file->key = mem_strdup(file->path);
     file->is_python = cut_ending(file->key, "/__init__.py") || cut_ending(file->key, ".py");
     hash_update(&self->hashing, item->target, strlen(item->target));

@@ -140,6 +140,8 @@ bool given_is_settings(const char *path)
 
 /* ---- the bundle ------------------------------------------------------------------------------ */
 
+#define PYTEST_SETTINGS_MAX ((size_t)1 << 20) /* bytes; as FILE_MAX in describe_project.py */
+
 struct reading {
     struct given *given;
     bool is_settings; /* the current file may hold settings */
@@ -185,14 +187,17 @@ static int begin_item(void *arg, const struct tar_item *item, struct err *err)
 {
     struct reading *reading = arg;
     const char *base = path_base_name(item->path);
-    (void)err;
     if (item->kind == ARCHIVE_FILE && ends_with_any_case(base, ".py")) {
         array_append(reading->files, reading->file_count, reading->file_capacity,
                      mem_strdup(item->path));
     }
     reading->is_settings = item->kind == ARCHIVE_FILE && is_near_top(item->path) &&
-                           item->size_bytes <= GIVEN_SETTINGS_MAX &&
                            (strcasecmp(base, "testmesh.ini") == 0 || find_pytest_section(base));
+    size_t limit = find_pytest_section(base) ? PYTEST_SETTINGS_MAX : GIVEN_SETTINGS_MAX;
+    if (reading->is_settings && item->size_bytes > limit)
+        return err_refuse(err, ERR_UNPROCESSABLE, "bad-settings",
+                          "%.200s has more than %zu KiB, which is the limit of such a file",
+                          item->path, limit >> 10);
     buf_clear(&reading->bytes);
     return 0;
 }
@@ -407,7 +412,7 @@ int given_apply_survey(struct given *self, const char *report, struct err *err)
         return err_refuse(err, ERR_UNPROCESSABLE, "bad-settings", "%s", mistake);
     if (refusal)
         return err_refuse(err, ERR_UNPROCESSABLE, "tests-refused", "%s", refusal);
-    if (json_array_size(json_object_get(self->survey, "formats")) == 0)
+    if (!json_object_get(self->survey, "modules"))
         return 0;
     free_paths(self);
     if (read_paths(json_object_get(self->survey, "modules"), &self->modules, &self->module_count) &&

@@ -17,7 +17,7 @@
 #include <stddef.h>
 
 #define GIVEN_MODULES_MAX  4096
-#define GIVEN_SETTINGS_MAX 65536 /* bytes of a file with settings */
+#define GIVEN_SETTINGS_MAX 65536 /* bytes of a testmesh.ini */
 
 /* Parts of error messages about settings that were inherited from earlier tests. */
 #define GIVEN_INHERITED   "in the settings inherited from the previous testmesh.ini"
@@ -49,7 +49,8 @@ struct given {
 };
 
 /* Reads a bundle from the front of `fd`, borrowed. Returns owned, NULL on error. Errors:
- * ERR_CORRUPT, ERR_IO; ERR_UNPROCESSABLE "archive-too-large" for more than GIVEN_MODULES_MAX. */
+ * ERR_CORRUPT, ERR_IO; ERR_UNPROCESSABLE "archive-too-large" for more than GIVEN_MODULES_MAX, or
+ * "bad-settings" for a file of settings that is too large. */
 struct given *given_read(int fd, struct err *err);
 
 /* Switches to `without_toml`, for earlier rules of marking that do not know pytest.toml. Call it
@@ -66,7 +67,7 @@ void given_write(struct json_out *json, const struct given *self);
 struct given *given_from_json(const json_t *project);
 
 /* Stores the report of the survey (runner/formats/_survey.py), which recognises tests written for
- * other graders. If it names such formats, its lists of modules and files replace those of `self`.
+ * other graders. If it has lists of modules and files, they replace those of `self`.
  * Errors: ERR_UNPROCESSABLE "tests-refused" if it refuses the tests or its lists are invalid or too
  * long, or "bad-settings"; ERR_INTERNAL if the survey failed or the report is no JSON. */
 int given_apply_survey(struct given *self, const char *report, struct err *err) ERR_CHECKED;

@@ -6,6 +6,7 @@
  * candidates for each accepted name. After that, placement_path() maps each path on its own. */
 #include "runner/intake/given/placement.h"
 
+#include "proto/base/ini.h"
 #include "proto/base/mem.h"
 #include "proto/base/path.h"
 #include "runner/intake/archive/name.h"
@@ -31,6 +32,7 @@ struct accepted {
 
 struct placement {
     char *folder; /* the submission folder or ""; placement_decide() cuts it to `lacking_len` */
+    char *given_folder; /* the whole value of `folder`, or "" */
     bool is_in_tests;
     size_t lacking_len; /* the length of the prefix of `folder` that the project lacks */
     struct accepted accepted[ACCEPTED_MAX];
@@ -71,8 +73,10 @@ static const char *add_accepted(struct buf *rules, const char *list)
 static const char *add_path(struct buf *rules, const char *key, const char *value, uint32_t depth)
 {
     char path[ARCHIVE_PATH_MAX + 1];
-    if (!read_path(value, strlen(value), depth, path))
+    if (!read_path(value, strlen(value), UINT32_MAX, path))
         return "must be a path inside the project, such as src/";
+    if (!read_path(value, strlen(value), depth, path))
+        return "exceeds the limit of 8 nested folders";
     buf_printf(rules, "%s=%s\n", key, path);
     return NULL;
 }
@@ -84,9 +88,28 @@ const char *placement_add(struct buf *rules, const char *key, const char *value)
         why = add_accepted(rules, value);
     else if (strcasecmp(key, "submission") == 0)
         why = add_path(rules, "submission", value, FOLDER_DEPTH);
+    else if (strcasecmp(key, "folder") == 0)
+        why = add_path(rules, "folder", value, FOLDER_DEPTH);
     else if (strcasecmp(key, "starter") == 0)
         why = add_path(rules, "starter", value, UINT32_MAX);
     return !why && rules->len > PLACEMENT_MAX ? "exceeds the limit of 64 KiB of file names" : why;
+}
+
+static int take_folder(void *arg, const struct ini_row *row, struct err *err)
+{
+    char *path = arg;
+    (void)err;
+    if (row->kind == INI_PLACEMENT && strcasecmp(row->key, "folder") == 0 &&
+        !read_path(row->value, strlen(row->value), FOLDER_DEPTH, path))
+        path[0] = '\0';
+    return 0;
+}
+
+char *placement_read_folder(const char *settings)
+{
+    char path[ARCHIVE_PATH_MAX + 1] = "";
+    ini_read_all(settings ? settings : "", take_folder, path);
+    return path[0] ? mem_strdup(path) : NULL;
 }
 
 /* ---- similar names --------------------------------------------------------------------------- */
@@ -154,9 +177,11 @@ static bool begins_with_tests(const char *path)
 static void apply_rule(struct placement *self, const char *key, const char *value,
                        struct buf *starters)
 {
-    if (strcmp(key, "submission") == 0) {
+    if (strcmp(key, "submission") == 0 || strcmp(key, "folder") == 0) {
         free(self->folder);
+        free(self->given_folder);
         self->folder = mem_strdup(value);
+        self->given_folder = mem_strdup(strcmp(key, "folder") == 0 ? value : "");
     } else if (strcmp(key, "starter") == 0) {
         buf_printf(starters, "%s\n", value);
     } else {
@@ -174,6 +199,7 @@ struct placement *placement_new(const char *rules)
     owned_buf rewritten = BUF_INIT;
     owned_buf starters = BUF_INIT;
     self->folder = mem_strdup("");
+    self->given_folder = mem_strdup("");
     buf_putc(&starters, '\n');
     for (char *rest = copy; rest && *rest;) {
         char *value = strsep(&rest, "\n");
@@ -186,7 +212,7 @@ struct placement *placement_new(const char *rules)
         apply_rule(self, key, value, &starters);
     }
     self->lacking_len = strlen(self->folder);
-    self->is_in_tests = begins_with_tests(self->folder);
+    self->is_in_tests = !*self->given_folder && begins_with_tests(self->folder);
     self->starters = mem_strdup(buf_str(&starters));
     return self;
 }
@@ -202,6 +228,7 @@ void placement_free(struct placement *self)
         free(self->accepted[i].candidates[1]);
     }
     free(self->folder);
+    free(self->given_folder);
     free(self->starters);
     free(self);
 }
@@ -261,6 +288,11 @@ void placement_decide(struct placement *self, struct opt_list *notes)
 }
 
 const char *placement_folder(const struct placement *self) { return self ? self->folder : ""; }
+
+const char *placement_given_folder(const struct placement *self)
+{
+    return self ? self->given_folder : "";
+}
 
 static bool stays_at_top(const struct placement *self, const char *path)
 {

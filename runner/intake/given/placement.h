@@ -6,6 +6,7 @@
  *     submission=FOLDER  The project's files move into this folder, unless the project has it. If
  *                        it has the end of that path ("pkg" of "src/pkg"), they move into the rest.
  *                        A requirements*.txt at the top stays there. The last line counts.
+ *     folder=FOLDER      As `submission`, and the instructor's files go below that folder, too.
  *     accept=NAME        If the project has no file of this name, and exactly one with a similar
  *                        name, that file is renamed in its folder. Names are similar if they differ
  *                        in letter case, the suffix of a copy (" (1)", "-2", " - Copy"), an added
@@ -24,6 +25,10 @@
  * Returns NULL on success. Otherwise returns a static text to follow the key in an error message,
  * and `rules` must be discarded. */
 const char *placement_add(struct buf *rules, const char *key, const char *value);
+
+/* Returns owned: the normalised value of `folder` in the text of a testmesh.ini, which may be NULL.
+ * Returns NULL if it has no valid one, or names the top. */
+char *placement_read_folder(const char *settings);
 
 struct placement;
 
@@ -44,6 +49,9 @@ const char *placement_folder(const struct placement *self);
 
 /* Returns owned: the new path of an item of the project. It may exceed ARCHIVE_PATH_MAX. */
 char *placement_path(const struct placement *self, const char *path);
+
+/* The value of `folder`, below which the instructor's files go; "" for none. Borrowed. */
+const char *placement_given_folder(const struct placement *self);
 
 /* Whether the submission belongs in a folder of tests, which therefore must not be replaced. */
 bool placement_is_in_tests(const struct placement *self);

@@ -119,13 +119,34 @@ static void leave_out_beside(struct layout *self, struct archive *archive,
     }
 }
 
+/* Finds the outermost folder in `outer`, itself included, that has the folder `name`. */
+static bool find_holder(const struct archive *archive, const struct layout_folder *outer,
+                        const char *name, struct layout_folder *out)
+{
+    owned_mem char *part = mem_printf("/%s/", name);
+    size_t shortest = SIZE_MAX;
+    for (size_t i = outer->begin; i < outer->end; i++) {
+        owned_mem char *path = mem_printf("/%s", archive->entries[i].path);
+        const char *at = strstr(path + outer->len + (outer->len > 0), part);
+        if (!at || archive->entries[i].skipped || (size_t)(at - path) >= shortest)
+            continue;
+        shortest = (size_t)(at - path);
+        *out = shortest > 0 ? layout_at(archive, archive->entries[i].path, shortest - 1) : *outer;
+    }
+    return shortest != SIZE_MAX;
+}
+
 /* Leaves out what lies beside the way from `outer` to `code`, but for the data of the code. Returns
- * the root of the project: the innermost folder that has both. */
+ * the root of the project: the innermost folder that has both. `folder` is as in layout_spec. */
 static struct layout_folder keep_code(struct layout *self, struct archive *archive,
                                       struct layout_folder outer, const struct layout_folder *code,
-                                      bool has_given_tests)
+                                      bool has_given_tests, const char *folder)
 {
     struct layout_folder root = *code;
+    if (folder && find_holder(archive, &outer, folder, &root)) {
+        leave_out_beside(self, archive, outer, &root, NULL, "beside the project");
+        return root;
+    }
     __attribute__((cleanup(layout_data_fini))) struct layout_data data;
     layout_data_init(&data, archive, code, has_given_tests);
     while (outer.len < code->len) {
@@ -134,7 +155,7 @@ static struct layout_folder keep_code(struct layout *self, struct archive *archi
         for (size_t at = outer.begin; layout_next(archive, &outer, &at, &child);) {
             if (is_within(code, &child))
                 next = child;
-            else if (!layout_data_has(&data, &child))
+            else if (!folder && !layout_data_has(&data, &child))
                 leave_out(self, archive, &child, "beside the code");
             else if (outer.len < root.len)
                 root = outer;
@@ -186,7 +207,7 @@ static int add_student(struct layout *self, struct archive *archive,
         return REFUSED("archive-too-many-projects", "the archive has more than %d projects",
                        LAYOUT_PROJECTS_MAX);
     struct layout_folder home = layout_home(archive, student);
-    struct layout_folder root = keep_code(self, archive, *student, &home, has_given_tests);
+    struct layout_folder root = keep_code(self, archive, *student, &home, has_given_tests, spec->folder);
     struct layout_project *project = add_project(self, archive, &root, student, NULL);
     if (spec->download)
         name_student(self, project, student, spec->download);
@@ -275,7 +296,7 @@ static void add_whole(struct layout *self, struct archive *archive, struct way *
         layout_note_add(&self->remarks, "", 0,
                         "one project; if each of its folders is a project, set layout to class");
     struct layout_folder root =
-        keep_code(self, archive, layout_top(archive), &way->at, spec->has_tests);
+        keep_code(self, archive, layout_top(archive), &way->at, spec->has_tests, spec->folder);
     add_project(self, archive, &root, way->is_named ? &way->named : &way->at, spec->name);
 }
 

@@ -113,6 +113,9 @@ struct layout_spec {
     const char *name; /* for a project at the top of the archive; NULL for "project" */
     enum intake_layout layout;
     bool has_tests; /* the instructor's tests came apart: a folder of them is left out */
+    /* The key `folder` of the instructor's tests, or NULL. Nothing beside that folder, or else
+     * beside the code, is left out. */
+    const char *folder;
     bool overlay;   /* one tree to lay over others: no search for projects */
     const struct layout_download *download; /* borrowed; NULL for none */
     bool whole; /* one project, and its top is the archive's: a repository */

@@ -19,14 +19,16 @@
 static void read_sources(struct layout_data *self)
 {
     const struct archive *archive = self->archive;
-    size_t left = !archive->peek ? 0 : self->is_home ? HOME_FILES_READ : FILES_READ;
-    for (size_t i = self->code.begin; i < self->code.end && left > 0; i++) {
+    size_t left = self->is_home ? HOME_FILES_READ : FILES_READ;
+    for (size_t i = self->code.begin; i < self->code.end && archive->peek; i++) {
         const struct archive_entry *entry = &archive->entries[i];
-        if (self->sources.len >= FILES_READ * BYTES_READ)
-            return;
         if (entry->skipped || entry->fault || entry->kind != ARCHIVE_FILE ||
             !layout_python(entry->path, entry->path_len))
             continue;
+        self->is_partial = left == 0 || entry->size_bytes > BYTES_READ ||
+                           self->sources.len >= FILES_READ * BYTES_READ;
+        if (self->is_partial)
+            return;
         char *buffer = buf_reserve(&self->sources, BYTES_READ);
         buf_added(&self->sources, archive->peek(archive->peek_arg, entry, buffer, BYTES_READ));
         buf_putc(&self->sources, '\n');
@@ -46,13 +48,16 @@ static bool is_path_part(const char *text, const char *at, size_t len)
            (at[-2] != '[' && at[len + 1] != ':');
 }
 
+/* Past a limit of the search, any name may be. */
 static bool is_in_sources(struct layout_data *self, const char *name)
 {
     if (self->asked++ == 0)
         read_sources(self);
+    if (self->is_partial || self->asked > NEIGHBOURS_MAX)
+        return true;
     const char *text = buf_str(&self->sources);
     size_t len = strlen(name);
-    for (const char *at = text; self->asked <= NEIGHBOURS_MAX && (at = strstr(at, name)); at += len)
+    for (const char *at = text; (at = strstr(at, name)); at += len)
         if (is_path_part(text, at, len))
             return true;
     return false;

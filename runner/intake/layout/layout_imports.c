@@ -1,6 +1,7 @@
 /* Decides whether sibling folders of an upload are one program or separate projects. They are one
  * ("joined") if a Python file in or beside them imports another of the folders by name. The search
  * scans lines for `import` and `from`, and does not parse Python. */
+#include "proto/base/mem.h"
 #include "runner/intake/layout/layout_internal.h"
 
 #include <stdio.h>
@@ -50,13 +51,10 @@ static const char *next_import(const char **text, size_t *len)
 static bool has_module(const struct archive *archive, const char *folder, size_t folder_len,
                        const char *name, size_t len)
 {
-    char path[2 * ARCHIVE_PATH_MAX + 8];
-    size_t end = (size_t)snprintf(path, sizeof path, "%.*s%s%.*s", (int)folder_len, folder,
-                                  folder_len > 0 ? "/" : "", (int)len, name);
-    if (archive_folder_begin(archive, path, end) < archive->count)
-        return true;
-    snprintf(path + end, sizeof path - end, ".py");
-    return archive_find(archive, path) != NULL;
+    owned_mem char *path = mem_printf("%.*s%s%.*s.py", (int)folder_len, folder,
+                                      folder_len > 0 ? "/" : "", (int)len, name);
+    return archive_folder_begin(archive, path, strlen(path) - strlen(".py")) < archive->count ||
+           archive_find(archive, path);
 }
 
 /* Whether `name`, imported by `file`, refers to another subfolder of `folder` that has Python code,
@@ -64,7 +62,7 @@ static bool has_module(const struct archive *archive, const char *folder, size_t
 static bool is_neighbour(const struct archive *archive, const struct layout_folder *folder,
                          const struct archive_entry *file, const char *name, size_t len)
 {
-    if (len > ARCHIVE_PATH_MAX) /* no folder has such a name, and it would not fit into `path` */
+    if (len > ARCHIVE_PATH_MAX) /* no folder has such a name */
         return false;
     size_t top = folder->len + (folder->len > 0);
     size_t own_folder_len = strcspn(file->path + top, "/");
@@ -73,10 +71,8 @@ static bool is_neighbour(const struct archive *archive, const struct layout_fold
     for (size_t at = file->path_len; at > top; at--)
         if (file->path[at] == '/' && has_module(archive, file->path, at, name, len))
             return false;
-    char path[2 * ARCHIVE_PATH_MAX + 1];
-    size_t end =
-        (size_t)snprintf(path, sizeof path, "%.*s%.*s", (int)top, file->path, (int)len, name);
-    struct layout_folder other = layout_at(archive, path, end);
+    owned_mem char *path = mem_printf("%.*s%.*s", (int)top, file->path, (int)len, name);
+    struct layout_folder other = layout_at(archive, path, strlen(path));
     return other.begin < other.end && layout_is_folder(archive, &other) &&
            layout_python_below(archive, &other);
 }

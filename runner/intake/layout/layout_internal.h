@@ -107,8 +107,9 @@ struct layout_data {
     bool is_root;       /* it needs no neighbour */
     bool is_home;       /* its tests run in it wherever the root is (describe_home.py) */
     bool is_bare;       /* it has only Python files, so nothing else moves away from the root */
+    bool is_partial;    /* `sources` has reached a limit */
     size_t asked;       /* names that were looked for in `sources` */
-    struct buf sources; /* the beginnings of its Python files, read on demand */
+    struct buf sources; /* its Python files, read on demand */
 };
 
 /* `has_given_tests`: an instructor's tests are laid into the root and run there, so a folder with

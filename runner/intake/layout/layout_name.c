@@ -33,7 +33,8 @@ void layout_name_clean(const char *raw, char out[LAYOUT_NAME_MAX + 1])
 void layout_name_number(const char *clean, unsigned number, char out[LAYOUT_NAME_MAX + 1])
 {
     char tail[16];
-    size_t tail_len = (size_t)snprintf(tail, sizeof tail, "-%u", number);
+    snprintf(tail, sizeof tail, "-%u", number);
+    size_t tail_len = strlen(tail);
     size_t len = strlen(clean);
     if (len > LAYOUT_NAME_MAX - tail_len)
         len = LAYOUT_NAME_MAX - tail_len;

@@ -51,6 +51,15 @@ static void count_entry(struct tally *self, struct layout_project *project,
                                        self->limits->file_bytes >> MIB));
 }
 
+/* Returns owned. */
+static char *explain_fault(const struct tally *self, const struct archive_entry *entry)
+{
+    const char *path = entry->spelled ? entry->spelled : entry->path;
+    if (strcmp(entry->fault->reason, "archive-too-deep") == 0)
+        return mem_printf("%.200s %s; the limit is %" PRIu32, path, entry->fault->why, self->limits->depth);
+    return mem_printf("%.200s %s", path, entry->fault->why);
+}
+
 static void count_project(struct tally *self, struct layout_project *project)
 {
     const struct archive_limits *limits = self->limits;
@@ -60,20 +69,17 @@ static void count_project(struct tally *self, struct layout_project *project)
         if (entry->skipped)
             continue;
         if (entry->fault)
-            layout_project_fail(project, entry->fault->reason,
-                                mem_printf("%.200s %s",
-                                           entry->spelled ? entry->spelled : entry->path,
-                                           entry->fault->why));
+            layout_project_fail(project, entry->fault->reason, explain_fault(self, entry));
         if (entry->path_len > project->strip)
             count_entry(self, project, entry);
     }
     if (self->entry_count > limits->project_entry_count)
         layout_project_fail(project, "archive-too-many-entries",
-                            mem_printf("it has %" PRIu64 " entries; a project may have %" PRIu32,
+                            mem_printf("%s has %" PRIu64 " entries; a project may have %" PRIu32, project->name,
                                        self->entry_count, limits->project_entry_count));
     if (project->size_bytes > limits->project_bytes)
         layout_project_fail(project, "archive-too-large",
-                            mem_printf("it has %" PRIu64 " MiB; a project may have %" PRIu64,
+                            mem_printf("%s has %" PRIu64 " MiB; a project may have %" PRIu64, project->name,
                                        project->size_bytes >> MIB, limits->project_bytes >> MIB));
 }
 

@@ -81,7 +81,7 @@ static size_t add_archives(struct nested_list *self, const struct archive *archi
         size_t len = layout_base(&child, &base);
         const struct archive_entry *entry = &archive->entries[child.begin];
         bool is_named = nested_stem(base, len) > 0;
-        if (self->count == LAYOUT_PROJECTS_MAX || layout_is_folder(archive, &child) ||
+        if (self->count > NESTED_MAX || layout_is_folder(archive, &child) ||
             entry->kind != ARCHIVE_FILE || entry->fault || (!is_named && memchr(base, '.', len)))
             continue;
         array_append(self->items, self->count, self->capacity,
@@ -186,10 +186,9 @@ void nested_fini(struct nested_list *self)
 static bool is_taken(const struct archive *archive, const struct nested *nested, const char *name,
                      size_t len)
 {
-    char path[2 * ARCHIVE_PATH_MAX + 1];
-    size_t path_len = (size_t)snprintf(path, sizeof path, "%.*s%.*s", (int)nested->folder_len,
-                                       archive->entries[nested->entry].path, (int)len, name);
-    return archive_folder_begin(archive, path, path_len) < archive->count;
+    owned_mem char *path = mem_printf("%.*s%.*s", (int)nested->folder_len,
+                                      archive->entries[nested->entry].path, (int)len, name);
+    return archive_folder_begin(archive, path, strlen(path)) < archive->count;
 }
 
 /* Whether a top-level name of `inner` already exists beside the archive. Sets `*single_len` to the

@@ -21,6 +21,8 @@ struct nested {
     bool is_guess;     /* it may be data, so it is opened only if it contains Python */
 };
 
+#define NESTED_MAX 20000 /* a list that is longer is incomplete */
+
 struct nested_list {
     struct nested *items; /* in tree order */
     size_t count;

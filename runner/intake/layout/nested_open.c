@@ -162,7 +162,12 @@ int nested_open(struct archive *archive, const struct nested_spec *spec, struct 
     opener->archive = archive;
     opener->spec = spec;
     opener->count = archive->count;
-    int rc = list.count > 0 ? open_archives(opener, &list, err) : 0;
+    int rc = 0;
+    if (list.count > NESTED_MAX)
+        rc = REFUSED("archive-too-many-projects", "the archive has more than %d inner archives",
+                     NESTED_MAX);
+    else if (list.count > 0)
+        rc = open_archives(opener, &list, err);
     nested_fini(&list);
     return rc;
 }

@@ -339,7 +339,13 @@ static int read_kept(struct unpack *self, const struct archive_source *source, s
     qsort((void *)kept, count, sizeof(void *), by_number);
     struct cursor cursor = {foreign_open(source), 0};
     int rc = 0;
-    for (size_t i = 0, failures = 0; !rc && i < count && failures < FAILURES_MAX;) {
+    for (size_t i = 0, failures = 0; !rc && i < count;) {
+        if (failures == FAILURES_MAX) {
+            rc = REFUSED("archive-bad-data",
+                         "unpacking its files failed %d times, which is the limit; send a zip",
+                         FAILURES_MAX);
+            break;
+        }
         bool is_new = cursor.count == 0;
         struct err cause = ERR_INIT;
         rc = read_listed(self, &cursor, kept[i], &cause);
@@ -413,5 +419,6 @@ int unpack_try(const struct archive_source *source, const struct unpack_spec *sp
     return WIFEXITED(status) && WEXITSTATUS(status) == 0
                ? 0
                : REFUSED("archive-bad-data",
-                         "the archive is damaged, or unpacking it takes too long");
+                         "the archive is damaged, or unpacking it takes more than %d s",
+                         TRY_SECONDS);
 }

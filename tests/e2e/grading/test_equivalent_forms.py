@@ -110,9 +110,10 @@ def draw_forms(seed: int, chance: random.Random) -> list[Form]:
     """Seed 0 has few forms. In the others, each value of each field occurs."""
     if seed == 0:
         return [Form("canvas", False, True, "tests", 7, "", False), Form("moodle", True, False, "hw", 8, "", True),
-                Form("folders", True, False, "tests", 9, "pytest-randomly", False)]
+                Form("folders", True, False, "tests", 9, "pytest-randomly", False),
+                Form("blackboard", True, True, "tests", 6, "", True)]
     both = (False, True)
-    fields: list[Any] = [PLATFORMS, both, both, ("tests", "hw"), (7, 8, 9), ("", *PLUGINS), both]
+    fields: list[Any] = [PLATFORMS, both, both, ("tests", "hw"), (6, 7, 8, 9), ("", *PLUGINS), both]
     count = len(PLATFORMS)
     return list(map(Form, *(chance.sample((values * count)[:count], count) for values in fields)))
 

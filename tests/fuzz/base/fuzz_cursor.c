@@ -89,7 +89,7 @@ static void compare(struct cursor *in, const msgpack_object *object)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    if (size > 65536 || !cursor_check(data, size))
+    if (!cursor_check(data, size))
         return 0;
     msgpack_unpacked out;
     msgpack_unpacked_init(&out);

@@ -98,7 +98,7 @@ static void check_projects(const struct layout *layout, const struct archive *ar
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
-    if (len < 2 || len > 65536 || memchr(data + 1, '\0', len - 1))
+    if (len < 2 || memchr(data + 1, '\0', len - 1))
         return 0;
     struct archive archive = {.entries = mem_new_array(len, sizeof *archive.entries),
                               .blocks = mem_new(sizeof *archive.blocks),

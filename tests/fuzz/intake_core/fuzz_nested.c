@@ -52,8 +52,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct archive inner;
     struct nested_list list;
     struct err err = ERR_INIT;
-    if (size > 4096)
-        return 0;
     fill(&archive, &data, &size);
     fill(&inner, &data, &size);
     const struct layout_spec spec = {.limits = limits};

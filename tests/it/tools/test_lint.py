@@ -14,12 +14,13 @@ NEW = {
     "ugly.c": UGLY,
     "part.h": "static inline int half(int *a) { return *a - *a; }\n",
     "wrong.c": '#include "part.h"\n\nint g(int a)\n{\n    int *none = 0;\n    return a ? half(&a) : *none;\n}\n',
+    "copy.c": "#include <stdio.h>\n\nint h(char *to)\n{\n    sprintf(to, \"a\");\n    return snprintf(to, 1, \"a\");\n}\n",
     "bare.py": "def f(a):\n    return a\n",
     "tests/test_unused.py": "import os\n\n\ndef test_a(a):\n    pass\n",
 }
 FOUND = [("ugly.c", "1", "-Wclang-format-violations"), ("tests/test_unused.py", "1", "F401"),
          ("bare.py", "1", "no-untyped-def"), ("part.h", "1", "misc-redundant-expression"),
-         ("wrong.c", "6", "clang-analyzer-core.NullDereference")]
+         ("copy.c", "5", "unbounded"), ("copy.c", "6", "unbounded"), ("wrong.c", "6", "clang-analyzer-core.NullDereference")]
 
 pytestmark = [pytest.mark.ci,
               pytest.mark.skipif(shutil.which("clang-tidy") is None, reason="clang-tidy is not here: ./boot.sh lint")]
@@ -61,7 +62,7 @@ def test_new_files_are_held_to_the_rules(released: Tuple[pathlib.Path, str]) -> 
     git(root, "add", "ugly.c")
     git(root, "commit", "-q", "-m", "Add one; the others are not known to git yet")
     code, said = lint(root, since)
-    assert code == 1 and said[-1].endswith("in 5 new files")
+    assert code == 1 and said[-1].endswith("in 6 new files")
     for file, line, rule in FOUND:
         assert [text for text in said if text.startswith(f"{file}:{line}:") and rule in text], (file, said)
     assert not [text for text in said if text.startswith(("old.c", "here.c"))]

@@ -55,10 +55,10 @@ static const char *opened(const char *names, enum intake_layout layout, const ch
     }
     archive_sort_unique(&archive);
     told[0] = '\0';
-    for (size_t i = 0, len = 0; i < archive.count; i++)
+    for (size_t i = 0; i < archive.count; i++)
         if (archive.entries[i].kind != ARCHIVE_FOLDER)
-            len += (size_t)snprintf(told + len, sizeof told - len, "%s%s", archive.entries[i].path,
-                                    archive.entries[i].fault ? "! " : " ");
+            snprintf(told + strlen(told), sizeof told - strlen(told), "%s%s",
+                     archive.entries[i].path, archive.entries[i].fault ? "! " : " ");
     nested_fini(&list);
     archive_fini(&archive);
     return told;

@@ -56,8 +56,9 @@ static const char *after(struct calls_event event)
     for (size_t i = 0; i < out.count; i++) {
         const struct calls_effect *effect = &out.effects[i];
         size_t len = strlen(said);
-        len += (size_t)snprintf(said + len, sizeof said - len, "%s%s %d", i ? ", " : "",
-                                names[effect->kind], (int)effect->id);
+        snprintf(said + len, sizeof said - len, "%s%s %d", i ? ", " : "", names[effect->kind],
+                 (int)effect->id);
+        len = strlen(said);
         if (effect->peer)
             snprintf(said + len, sizeof said - len, " to %d", (int)effect->peer);
     }
