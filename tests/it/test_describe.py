@@ -99,7 +99,7 @@ def test_includes_end(project):
     files = {"r%d.txt" % i: "-r r%d.txt\np%d\n" % (i + 1, i) for i in range(100)}
     files["requirements.txt"] = "-r r0.txt\n"
     got = project(files)
-    assert any("too many files" in note for note in got["notes"])
+    assert any("the limit is 40 files" in note for note in got["notes"])
 
 
 @needs_toml

@@ -122,8 +122,11 @@ static bool has_failed(struct writer *self, size_t p, size_t t)
 
 static enum visibility get_visibility(const struct matrix *matrix, size_t p, size_t t)
 {
+    /* The module's own row is an error or a skip. A failure with its id is a nameless test. */
+    bool is_module =
+        strcmp(matrix->tests[t], matrix->modules[t]) == 0 && matrix_letter(matrix, p, t) != 'F';
     return visibility_of(matrix->summary->grading, AUDIENCE_PUBLISHED, matrix->modules[t],
-                         matrix->tests[t], get_credit(matrix, p, t)->visibility);
+                         is_module ? NULL : matrix->tests[t], get_credit(matrix, p, t)->visibility);
 }
 
 /* Writes the name of a function with `count` tests, of which `bad` failed. `first` is the column of

@@ -242,11 +242,11 @@ static void a_list_and_a_value_have_an_end(void **unused)
     for (int i = 0; i <= OPT_LIST_MAX; i++)
         buf_puts(&config, "python = p\n");
     refused(given_words(no_words, NULL, buf_str(&config)),
-            "t.conf:65: python = p: too many values");
+            "t.conf:65: python = p: more than 64 values");
     owned_mem char *name = mem_new(OPT_VALUE_MAX + 2);
     memset(name, 'n', OPT_VALUE_MAX + 1);
     assert_int_equal(given("--name", name), ERR_INVALID);
-    assert_non_null(strstr(err.text, "too long"));
+    assert_non_null(strstr(err.text, "longer than 4096 bytes"));
 }
 
 static void help_is_asked_for_before_all_else(void **unused)

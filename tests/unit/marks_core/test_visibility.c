@@ -100,7 +100,8 @@ static void a_test_that_names_no_function_gets_the_strictest_row_of_its_module(v
     } table[] = {{"a.py", "adds", VISIBILITY_COUNT},
                  {"a.py", "a.py::adds numbers", VISIBILITY_COUNT},
                  {"a.py", "a.py::test_z[1 2]", VISIBILITY_ALL},
-                 {"a.py", "a.py", VISIBILITY_ALL},
+                 {"a.py", "a.py", VISIBILITY_COUNT},
+                 {"a.py", NULL, VISIBILITY_ALL},
                  {"b.py", "adds", VISIBILITY_NAME},
                  {"c.py", "adds", VISIBILITY_ALL}};
     for (size_t i = 0; i < countof(table); i++)

@@ -444,12 +444,12 @@ static void test_a_patch_reuses_the_work_on_its_base(void **state)
     assert_true(run_to(ORDER_ROW_unpack));
     assert_int_equal(world.prepared->work->order.item, 1);
     assert_false(run_to(ORDER_ROW_base_code));
-    expect_top_layer(JOB_LAYERS_MAX, "/new-pyc-");
+    expect_top_layer(6, "/new-pyc-");
 
     start_next_patch();
     assert_true(run_to(ORDER_ROW_kept_code));
     end_operation(BLAME_CLUSTER);
-    expect_top_layer(JOB_LAYERS_MAX - 1, "/pyc-");
+    expect_top_layer(5, "/pyc-");
     close_world();
 }
 

@@ -59,8 +59,8 @@ static const struct scenario {
      {{"file", "1"}, {"options", "{\"changes\": {\"removed\": [\"a.py\"]}}"}, {"env", variables}},
      "AAFUAMFSN",
      NULL},
-    {SUBMIT_CUSTOM, {{"file", "1"}}, "AUAFSN", hand_in_stages},
-    {SUBMIT_CUSTOM, {{"file", "1"}}, "U", class_download_stages},
+    {SUBMIT_CUSTOM, {{"file", "1"}}, "AAUAFSN", hand_in_stages},
+    {SUBMIT_CUSTOM, {{"file", "1"}}, "AU", class_download_stages},
 };
 
 static const char letters[] = {
@@ -93,7 +93,7 @@ static void fill(struct submit_input *input, const struct scenario *scenario)
     input->kind = scenario->kind == SUBMIT_CUSTOM ? SUBMIT_ARCHIVE : scenario->kind; /* its form */
     input->viewer = (struct viewer){.kind = VIEWER_TOKEN, .scopes = SCOPES_STAFF, .id = 5};
     input->key = mem_strdup("key");
-    input->rerun_of = EARLIER;
+    input->rerun_of = input->tests = EARLIER;
     input->stages = scenario->stages;
     if (scenario->kind == SUBMIT_SEARCH) {
         assert_int_equal(stress_request_read(&input->search, search, strlen(search), &err), 0);
@@ -128,7 +128,7 @@ static void world_init(struct world *self, const struct scenario *scenario)
     struct err err = ERR_INIT;
     unsigned changed;
     const struct doc_grading check = {.seed = 1, .control_count = 1};
-    if (scenario->stages == hand_in_stages) {
+    if (scenario->stages) {
         req.hand_in.assignment = COURSE;
         req.grading = &check;
     }
@@ -289,7 +289,7 @@ static void expect_end(const struct scenario *scenario, size_t fail_at, enum err
         assert_int_equal(outcome->kind, SUBMIT_ABANDONED);
     else
         assert_int_equal(outcome->kind == SUBMIT_REFUSED, world.has_failed);
-    if (scenario->stages == hand_in_stages && world.effects[world.count - 1] == 'A')
+    if (scenario->stages && world.effects[world.count - 1] == 'A')
         failure = ERR_UNAVAILABLE; /* missing tests are never the student's fault */
     if (outcome->kind == SUBMIT_REFUSED)
         assert_int_equal(outcome->err.code,
