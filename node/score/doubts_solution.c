@@ -9,6 +9,11 @@
 
 #include <string.h>
 
+#define NONE_PASS_MIN 3 /* projects */
+#define OTHER_CURES                                                                                \
+    "If the tests must start in a folder of each project, or need another Python or a package, "   \
+    "set `folder`, `python` or `dependencies` in testmesh.ini."
+
 /* The lines of `doc_function.sought`. */
 struct sought {
     char *path; /* owns all three */
@@ -75,7 +80,8 @@ static void distrust_solution(struct doubts *self, const struct doc_rec *rec, co
         kind = "misplaced";
         advice = explain_sought(failure->sought);
     } else {
-        advice = mem_strdup("Correct the solution or the test, or give the test no points.");
+        advice = mem_strdup(
+            "Correct the solution or the test, or give the test no points. " OTHER_CURES);
     }
     owned_mem char *finding =
         mem_printf("the solution fails %s (%s)", test, error ? error : "no message");
@@ -162,6 +168,32 @@ static void check_class(struct doubts *self)
     }
 }
 
+/* ---- in both cases --------------------------------------------------------------------------- */
+
+/* Even a solution that passes may have another layout or other packages than the class. The early
+ * attempts at an assignment may well fail everything. */
+static void check_any_passes(struct doubts *self)
+{
+    struct summary *summary = self->summary;
+    size_t failing = 0;
+    for (size_t f = 0; f < self->weights->function_count; f++) {
+        const struct weights_function *function = &self->weights->functions[f];
+        for (size_t i = 0; i < function->row_count; i++)
+            if (function->rows[i].result->good > 0 || function->rows[i].result->credit.earned > 0)
+                return;
+    }
+    for (size_t p = 0; p < summary->project_count; p++)
+        failing += summary_has_run(summary, &summary->projects[p]) ||
+                   summary->projects[p].phase != SUMMARY_FINISHED;
+    if (failing < NONE_PASS_MIN || summary->hand_in.assignment)
+        return;
+    owned_mem char *finding = mem_printf("none of the %zu projects passes any test", failing);
+    if (self->is_over)
+        doubts_distrust(self, "none-pass", "", finding, "Look at their failures. " OTHER_CURES);
+    else
+        summary->is_undecided |= !summary->grading->trusts_tests;
+}
+
 void doubts_check_solution(struct doubts *self)
 {
     const struct summary_project *solution = summary_control(self->summary, DOC_CONTROL_SOLUTION);
@@ -171,4 +203,6 @@ void doubts_check_solution(struct doubts *self)
         check_solution(self, solution);
     else
         check_class(self);
+    if (!self->summary->withheld)
+        check_any_passes(self);
 }

@@ -58,6 +58,14 @@ def test_tests_that_start_in_a_folder(node: Node, solution: dict[str, Files]) ->
     assert marks(rerun(node, document)) == [20, 15]
 
 
+def test_a_class_that_passes_nothing_gets_no_marks(node: Node) -> None:
+    students = {f"{name}/{path}": "" for name in ("ana", "eva", "rui") for path in ("one/a.py", "two/run.py")}
+    tests = {"test_run.py": "import os\ndef test_run(): assert os.system('python run.py') == 0\n"}
+    document = grade(node, students, tests=tests, solution={"run.py": ""})
+    assert marks(document) == [None] * 3 and "`folder`" in document["withheld"]
+    assert marks(grade(node, students, tests={**tests, "testmesh.ini": "folder = two"})) == [20] * 3
+
+
 def test_one_student_who_misses_a_file_keeps_the_mark(node: Node) -> None:
     students = {**CAMPERS, "nora/week2/camp.py": NORA["week2/camp.py"].replace("../", "")}
     assert marks(grade(node, students, tests={"test_camp.py": TEST_CAMP})) == [20, 0]
