@@ -43,6 +43,7 @@ struct run_options {
     struct opt_list env;
     struct opt_list extras;
     struct opt_list groups;
+    struct opt_list with;
     struct opt_list services;
     int64_t fail_under;
     bool statuses;
@@ -145,6 +146,11 @@ static const struct opt_row rows[] = {
      .metavar = "NAME",
      .help = "Also install this dependency group of the project",
      .offset = offsetof(struct run_options, groups)},
+    {.flag = "with",
+     .type = OPT_LIST,
+     .metavar = "PACKAGE",
+     .help = "Also install this package, such as pytest-mock or 'numpy<2'",
+     .offset = offsetof(struct run_options, with)},
     {.flag = "service",
      .type = OPT_LIST,
      .metavar = "NAME",
@@ -478,6 +484,7 @@ static void put_options(const struct run_options *self, struct buf *out)
     put_list(&json, "paths", &self->paths);
     put_list(&json, "extras", &self->extras);
     put_list(&json, "groups", &self->groups);
+    put_list(&json, "with", &self->with);
     put_list(&json, "services", &self->services);
     json_out_close_object(&json);
 }

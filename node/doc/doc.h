@@ -64,6 +64,7 @@ struct opt_list;
 #define DOC_NOTES_MAX 64 /* of one project */
 #define DOC_ARGS_MAX  512
 #define DOC_WORDS_MAX 128 /* of each other list of the options, and of variables */
+#define DOC_WITH_MAX 32 /* further requirements of a request */
 #define DOC_PATHS_MAX 32
 #define DOC_REPS_MAX  16
 #define DOC_NAME_MAX  255  /* bytes, as are the next ones */
@@ -121,6 +122,7 @@ struct doc_options {
     struct doc_words fetch;          /* patterns of files that come back from the tests */
     struct doc_words variables;      /* NAME=VALUE; no secrets */
     uint32_t services;               /* to start; a set as in runner/services/services.h */
+    struct doc_words with; /* further requirements. Needs DOC_VERSION_FITTING */
     /* The rest needs doc_has_recipes(). Each text replaces that key of testmesh.ini, or is NULL. */
     bool has_own_command; /* tox adds nothing to `pytest_args` and `directory` */
     bool is_mirror;       /* the upload describes the caller's environment: describe_mirror.py */
@@ -646,11 +648,13 @@ void delta_each_blob(const struct delta *self, doc_blob_fn *fn, void *arg);
 #define DOC_VERSION_CODES   7 /* and the codes of messages */
 #define DOC_VERSION_SOLUTION 7 /* and `doc_grading.solution_decides` */
 #define DOC_VERSION_LIMITS  7 /* and the flags `is_over_limit` */
+#define DOC_VERSION_FITTING 7 /* and DOC_RULES_FITTING, `doc_options.with` */
 
 /* The values of `doc_req.rules`. Each includes the one before. */
 #define DOC_RULES         1
 #define DOC_RULES_RECIPES 2
 #define DOC_RULES_BUILDS  3
+#define DOC_RULES_FITTING 4 /* the Python follows the wheels, and workflows and local packages count */
 
 /* Says whether the projects' tools are asked, and their recipes stored. Otherwise projects are
  * detected as in the releases before DOC_VERSION_RECIPES. */

@@ -8,6 +8,7 @@
 #include "proto/base/path.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <string.h>
 
 static bool is_package_name(const char *text)
@@ -15,6 +16,12 @@ static bool is_package_name(const char *text)
     static const char letters[] =
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-";
     return *text != '\0' && text[strspn(text, letters)] == '\0';
+}
+
+/* describe.py checks the rest, as for a line of a requirements file. */
+static bool is_requirement(const char *text)
+{
+    return isalnum((unsigned char)*text) && !strpbrk(text, "\r\n");
 }
 
 static bool is_minor_version(const char *text)
@@ -72,6 +79,9 @@ const struct doc_option doc_options_rows[] = {
     {{"own_command", FIELD_BOOL(has_own_command)}, .version = 5, .form = DOC_FORM_DERIVED},
     {{"mirror", FIELD_BOOL(is_mirror)}, .version = 5},
     {{"collected", FIELD_UINT(collected, UINT32_MAX)}, .version = 5, .min = 1, .max = INT32_MAX},
+    {{"with", FIELD_TEXTS(with.items, with.count, DOC_WITH_MAX), .flags = FIELD_ASSERTED},
+     .version = DOC_VERSION_FITTING, .fits = is_requirement,
+     .why = "must be a list of requirements, such as \"pytest-mock>=3\""},
 };
 /* clang-format on */
 #undef FIELD_STRUCT

@@ -24,6 +24,7 @@ unsigned doc_req_version(const struct doc_req *req)
         {req->rules != 0, DOC_VERSION_RULES},
         {doc_has_recipes(req), DOC_VERSION_RECIPES},
         {req->rules >= DOC_RULES_BUILDS, DOC_VERSION_BUILDS},
+        {req->rules >= DOC_RULES_FITTING, DOC_VERSION_FITTING},
         {doc_has_real_runners(req->grading), DOC_VERSION_RUNNERS},
         {req->is_lasting || req->order_ms != 0, DOC_VERSION_LASTING},
         {req->grading && (req->grading->has_evidence || req->grading->listed_count > 0),

@@ -16,6 +16,12 @@ void choices_bind(struct choices *self, const struct doc_choices *made)
         (void)snprintf(self->tox_note, sizeof self->tox_note, "%s", made->tox_failure);
 }
 
+const char *choices_fitting_python(const struct choices *self)
+{
+    bool is_overridden = package_date_python(&self->aged) || package_date_current(&self->aged);
+    return *self->fitting_python && !is_overridden ? self->fitting_python : NULL;
+}
+
 static bool is_step_of_tox(const struct choices_failure *failure)
 {
     return failure->recipe->tox &&

@@ -18,6 +18,10 @@ struct choices {
     /* The minor version of a Python that the project prefers, but that was replaced by the default
      * because packages were missing for it; or 0. */
     unsigned unfit_python;
+    /* The version that replaces the first choice, because more of the packages have wheels for it;
+     * or empty. The retry of `aged` overrides it. */
+    char fitting_python[DOC_NAME_MAX];
+    char fitting_note[DOC_TEXT_MAX];
     bool is_without_tox;
     char tox_note[DOC_TEXT_MAX]; /* why tox's recipe was given up; may be empty */
 };
@@ -32,6 +36,9 @@ struct choices_failure {
 
 /* Adopts the choices of an earlier preparation, and copies their texts. */
 void choices_bind(struct choices *self, const struct doc_choices *made);
+
+/* Returns `fitting_python` if it applies now, borrowed; else NULL. */
+const char *choices_fitting_python(const struct choices *self);
 
 /* Looks for a fallback after a failure. Returns true, and changes `self`, if the preparation should
  * start again with another recipe. */

@@ -70,8 +70,11 @@ static void choose_python(struct package_date *self, uint64_t minors)
 /* Chooses between a newer Python and an earlier date. Returns false if no retry is to be made. */
 static bool choose_retry(struct package_date *self, const struct package_date_imports *imports)
 {
-    if (imports->failed <= imports->modules / 2)
-        return false;
+    self->returns_to_first = imports->replaced_python > 0 && imports->failed > 0;
+    if (self->returns_to_first)
+        (void)snprintf(self->python, sizeof self->python, "3.%u", imports->replaced_python % 100);
+    if (self->returns_to_first || imports->failed <= imports->modules / 2)
+        return self->returns_to_first;
     if (imports->is_locked && *self->date && self->chooses_python &&
         as_of_could_help(imports->error, imports->codes, true))
         (void)snprintf(self->note, sizeof self->note,
@@ -100,7 +103,13 @@ bool package_date_take_imports(struct package_date *self,
         return true;
     }
     self->state = PACKAGE_DATE_KEPT;
-    if (*self->python)
+    if (self->returns_to_first)
+        (void)snprintf(
+            self->note, sizeof self->note,
+            "Python %s is used, although an older one has wheels for more of the packages, because "
+            "more test modules can be imported; --python chooses another",
+            self->python);
+    else if (*self->python)
         (void)snprintf(self->note, sizeof self->note,
                        "Python %s is used, because most test modules meet a SyntaxError with the "
                        "default version; --python chooses another",
@@ -113,8 +122,9 @@ void package_date_give_up(struct package_date *self, const char *reason)
     assert(self->state == PACKAGE_DATE_TRYING);
     self->state = PACKAGE_DATE_TODAY;
     (void)snprintf(self->note, sizeof self->note, "%s %s did not help%s%.*s",
-                   *self->python ? "the default Python is used, because --python"
-                                 : "today's packages are used, because --as-of",
+                   self->returns_to_first ? "--python"
+                   : *self->python        ? "the default Python is used, because --python"
+                                          : "today's packages are used, because --as-of",
                    *self->python ? self->python : self->date, *reason != '\0' ? ": " : "",
                    (int)strcspn(reason, "\r\n"), reason);
 }

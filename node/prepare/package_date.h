@@ -1,7 +1,8 @@
 /* package_date: decides on the one automatic retry of a project whose test modules cannot be
  * imported. After a SyntaxError, the retry uses a newer Python. Otherwise, if the commit is old, it
- * uses the packages as of the commit's date. stage_imports.c supplies the counts of imports, and
- * the preparation starts again whenever the decision changes. Pure.
+ * uses the packages as of the commit's date. If a Python was replaced by an older one that has the
+ * wheels, a single failed import makes the retry return to it. stage_imports.c supplies the counts
+ * of imports, and the preparation starts again whenever the decision changes. Pure.
  *
  *   OPEN ─ most modules cannot be imported ─> TRYING ─ more can be imported ─> KEPT
  *     └─ otherwise ─> TODAY <─ otherwise, or the preparation fails ─┘
@@ -31,6 +32,7 @@ struct package_date {
     uint32_t committed_s;     /* Unix time of the commit; 0 for an archive */
     char python[8];           /* "3.12", if the retry changes the Python and not the date */
     bool chooses_python;      /* a date would also choose the Python version */
+    bool returns_to_first;    /* `python` is the first choice, which an older one had replaced */
     size_t todays_imported;
     char todays_error[PACKAGE_DATE_ERROR_MAX];
     char note[2 * PACKAGE_DATE_ERROR_MAX]; /* explains the decision to the user; may be empty */
@@ -39,10 +41,11 @@ struct package_date {
 /* Counts of test modules. A module that skips itself is neither imported nor failed. */
 struct package_date_imports {
     size_t modules, imported, failed;
-    const char *error;      /* the error of a failed module; only its first line is used */
-    const char *codes;      /* of `error`, as in struct doc_rec */
-    bool is_locked;         /* a lock file chose the packages, so the date is only suggested */
-    uint64_t newer_pythons; /* bit N: Python 3.N may be tried after a SyntaxError */
+    const char *error;        /* the error of a failed module; only its first line is used */
+    const char *codes;        /* of `error`, as in struct doc_rec */
+    bool is_locked;           /* a lock file chose the packages, so the date is only suggested */
+    unsigned replaced_python; /* an older Python has replaced 3.N for its wheels; or 0 */
+    uint64_t newer_pythons;   /* bit N: Python 3.N may be tried after a SyntaxError */
 };
 
 /* Initialises the decision for a project that no node has prepared yet. The state is OPEN if the

@@ -16,6 +16,7 @@
 #include "node/prepare/stage.h"
 #include "node/prepare/unit_name.h"
 #include "node/prepare/units.h"
+#include "node/score/as_of.h"
 #include "proto/base/file.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
@@ -365,6 +366,8 @@ static void keep_request(struct prepare_work *work, const struct prepare_spec *s
     work->req = doc_copy_req(work->arena, &req);
     if (spec->req)
         package_date_init(&work->choices.aged, spec->req, spec->committed_s);
+    if (spec->req)
+        (void)as_of_day(spec->committed_s, spec->req->created_ms, work->commit_day);
     if (spec->kept)
         keep_earlier(work, spec);
     if (spec->plan && spec->plan->python) {

@@ -76,6 +76,10 @@ void stage_set_modules(struct prepare_work *work, char *const *paths, const uint
 /* Replaces the modules by the instructor's, or else by the files that look like modules. */
 void stage_use_candidates(struct prepare_work *work);
 
+/* Returns this node's equal version, else its first with the same minor version; borrowed. Returns
+ * NULL if there is none. */
+const char *stage_find_python(const struct prepare_work *work, const char *version);
+
 /* Records the minor version ("3.12") in `work->self.python`, if the request lists the Pythons of
  * the mesh. */
 void stage_name_python(struct prepare_work *work, const char *version);

@@ -17,7 +17,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-static_assert(3 * DOC_WORDS_MAX + DOC_PATHS_MAX < JOB_ARGS_MAX,
+static_assert(3 * DOC_WORDS_MAX + DOC_PATHS_MAX + DOC_WITH_MAX < JOB_ARGS_MAX,
               "a job takes all Pythons, extras, groups and paths of a request");
 
 static void put_pythons(const struct prepare_work *work, struct buf *out)
@@ -88,6 +88,15 @@ static void put_tox(const struct prepare_work *work, struct buf *out)
             buf_printf(out, "--path=%s\n", options->paths[i]);
 }
 
+static void put_fitting(const struct prepare_work *work, struct buf *out)
+{
+    buf_puts(out, "--fitting\n");
+    if (work->is_as_author && work->req->options.pytest_arg_count > 0)
+        buf_puts(out, "--has-arguments\n");
+    if (work->is_as_author && *work->commit_day && !*work->choices.aged.note)
+        buf_printf(out, "--commit-day=%s\n", work->commit_day);
+}
+
 /* Appends the arguments of describe.py, one on each line: the available interpreters, then the
  * request's options. */
 static void put_arguments(const struct prepare_work *work, struct buf *out)
@@ -102,6 +111,9 @@ static void put_arguments(const struct prepare_work *work, struct buf *out)
         buf_printf(out, "--prefer-python=%s\n", options->prefer_python);
     put_repeated_flag("extra", options->extras, out);
     put_repeated_flag("group", options->groups, out);
+    put_repeated_flag("with", options->with, out);
+    if (work->req->rules >= DOC_RULES_FITTING)
+        put_fitting(work, out);
     if (options->coverage != DOC_COVERAGE_AS_SET)
         buf_puts(out, "--coverage\n");
     if (work->has_given_tests)

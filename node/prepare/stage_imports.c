@@ -23,13 +23,24 @@ static uint64_t find_newer_pythons(const struct prepare_work *work)
     return minors;
 }
 
+/* Returns the minor version of the first choice if an older Python has replaced it; else 0. */
+static unsigned find_replaced_python(const struct prepare_work *work)
+{
+    const char *fitting = choices_fitting_python(&work->choices),
+               *first = work->self.describe.python;
+    return fitting && first && doc_python_minor(fitting) < doc_python_minor(first)
+               ? doc_python_minor(first)
+               : 0;
+}
+
 /* The stage runs during a retry, and before one if there is a date or a Python to try. */
 static size_t count_probes(const struct prepare_work *work)
 {
     const struct package_date *aged = &work->choices.aged;
     if (aged->state != PACKAGE_DATE_OPEN)
         return aged->state == PACKAGE_DATE_TRYING;
-    return work->self.describe.is_date_open && (*aged->date || find_newer_pythons(work) != 0);
+    return find_replaced_python(work) != 0 ||
+           (work->self.describe.is_date_open && (*aged->date || find_newer_pythons(work) != 0));
 }
 
 static enum stage_result start(struct prepare_work *work)
@@ -57,6 +68,7 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
         .error = error,
         .codes = result->verdict.codes,
         .is_locked = work->self.describe.is_locked,
+        .replaced_python = find_replaced_python(work),
         .newer_pythons = find_newer_pythons(work)};
     struct package_date *aged = &work->choices.aged;
     if (package_date_take_imports(aged, &imports))

@@ -3,7 +3,8 @@
  *
  * The stage runs for each alternative list of packages until one can be installed. If packages are
  * missing for a Python that the project only prefers, the list gets a second attempt with the
- * default Python, and the more complete environment is used. */
+ * default Python, and the more complete environment is used. If nothing has chosen the Python, the
+ * store may instead answer with one for which more of the packages have wheels. */
 #include "node/prepare/stage.h"
 
 #include "proto/base/file.h"
@@ -14,6 +15,7 @@
 
 #include <assert.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 static_assert(ENV_MISSING_MAX <= DOC_LEFT_OUT_MAX, "a plan names all that is left out");
@@ -88,6 +90,21 @@ static const char *get_python(const struct prepare_work *work)
     return work->order.attempt > 0 ? work->other_python : work->python;
 }
 
+/* Appends the versions for `env_request.other_pythons`. The choice is made once, by the first node.
+ */
+static void put_other_pythons(const struct prepare_work *work, struct buf *out)
+{
+    const struct describe *project = &work->self.describe;
+    if (work->plan.python || work->order.attempt > 0 || *work->choices.fitting_python ||
+        package_date_python(&work->choices.aged))
+        return;
+    for (size_t i = 0; i < project->other_python_count; i++) {
+        const char *local = stage_find_python(work, project->other_pythons[i]);
+        if (local)
+            buf_printf(out, "%s ", local);
+    }
+}
+
 static enum stage_result start(struct prepare_work *work)
 {
     const struct recipe_packages *packages = &work->self.recipe.packages;
@@ -110,7 +127,11 @@ static enum stage_result start(struct prepare_work *work)
         return stage_fail_modules(work, BLAME_PROJECT, err.text);
     }
     note_lines(work, buf_str(&notes));
+    owned_buf others = BUF_INIT;
+    if (wanted.len > 0)
+        put_other_pythons(work, &others);
     struct env_request request = {.requirements = buf_str(&wanted),
+                                  .other_pythons = buf_str(&others),
                                   .constraints = list->constraints,
                                   .overrides = list->overrides,
                                   .is_resolved = list->is_resolved,
@@ -184,10 +205,24 @@ static enum stage_result restart_with_default_python(struct prepare_work *work,
     return STAGE_REVISED;
 }
 
+/* `answer` is the message of ENV_OTHER_PYTHON. */
+static enum stage_result restart_with_fitting_python(struct prepare_work *work, const char *answer)
+{
+    struct choices *choices = &work->choices;
+    int len = (int)strcspn(answer, " ");
+    snprintf(choices->fitting_python, sizeof choices->fitting_python, "%.*s", len, answer);
+    snprintf(choices->fitting_note, sizeof choices->fitting_note,
+             "Python 3.%u is used, because%.500s; --python chooses another",
+             doc_python_minor(choices->fitting_python), answer + len);
+    return STAGE_REVISED;
+}
+
 static enum stage_result finish(struct prepare_work *work, const struct operation_end *end)
 {
     const struct env *env = end->env;
     const struct env_failure *failure = end->env_failure;
+    if (!env && strcmp(failure->reason, ENV_OTHER_PYTHON) == 0)
+        return restart_with_fitting_python(work, failure->message);
     bool lacks_packages = env ? *env->left_out != '\0' : failure->blame == BLAME_PROJECT;
     if (env ? env->has_failed_build : strcmp(failure->reason, ENV_FAILED_BUILD) == 0)
         stage_note_failed_build(work, get_python(work));

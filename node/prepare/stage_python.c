@@ -9,9 +9,7 @@
 
 #include <string.h>
 
-/* Returns this node's equal version, else its first with the same minor version; borrowed. Returns
- * NULL if there is none. */
-static const char *find_local_python(const struct prepare_work *work, const char *version)
+const char *stage_find_python(const struct prepare_work *work, const char *version)
 {
     size_t count = 0;
     const struct python *local = env_store_pythons(work->host->config.envs, &count);
@@ -28,7 +26,7 @@ static const char *find_default_python(const struct prepare_work *work)
 {
     size_t count = 0;
     if (work->req->pythons.count > 0)
-        return find_local_python(work, work->req->pythons.items[0]);
+        return stage_find_python(work, work->req->pythons.items[0]);
     return env_store_pythons(work->host->config.envs, &count)->version;
 }
 
@@ -49,7 +47,7 @@ static enum stage_result start(struct prepare_work *work)
         return STAGE_DONE;
     stage_name_python(work, python->version);
     work->python =
-        work->req->pythons.count > 0 ? find_local_python(work, python->version) : python->version;
+        work->req->pythons.count > 0 ? stage_find_python(work, python->version) : python->version;
     if (!work->python)
         return stage_fail(work, BLAME_CLUSTER,
                           "the project runs on Python %s, which this node does not have",

@@ -22,10 +22,12 @@ static enum stage_result start(struct prepare_work *work)
                           "tox gives this node another environment than the node that prepared the "
                           "project first");
     struct recipe_plan plan = work->plan;
-    /* A retry with a newer Python fixes the version in the way that the plan will for other
-     * nodes. */
-    if (package_date_python(&work->choices.aged)) {
-        plan.python = package_date_python(&work->choices.aged);
+    const char *fitting = choices_fitting_python(&work->choices);
+    const char *chosen = fitting ? fitting : package_date_python(&work->choices.aged);
+    if (fitting)
+        stage_note(work, mem_strdup(work->choices.fitting_note));
+    if (chosen) { /* it is fixed in the way that the plan will fix it for other nodes */
+        plan.python = chosen;
         plan.services = work->req->services;
     }
     recipe_init(&work->self.recipe,

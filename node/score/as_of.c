@@ -10,16 +10,22 @@
 #include <string.h>
 #include <time.h>
 
-#define YEAR_S     (UINT64_C(365) * 24 * 3600)
+#define DAY_S      (UINT64_C(24) * 3600)
+#define YEAR_S     (365 * DAY_S)
 #define EARLIEST_S 1561939200 /* 2019-07-01 */
 
-bool as_of_commit(uint32_t committed_s, uint64_t now_ms, char out[static DOC_DATE_TEXT])
+bool as_of_day(uint32_t committed_s, uint64_t now_ms, char out[static DOC_DATE_TEXT])
 {
-    if (committed_s == 0 || committed_s + YEAR_S >= now_ms / 1000)
+    if (committed_s == 0 || committed_s + DAY_S >= now_ms / 1000)
         return false;
     time_t at = committed_s > EARLIEST_S ? committed_s : EARLIEST_S;
     struct tm day;
     return gmtime_r(&at, &day) && strftime(out, DOC_DATE_TEXT, "%F", &day) > 0;
+}
+
+bool as_of_commit(uint32_t committed_s, uint64_t now_ms, char out[static DOC_DATE_TEXT])
+{
+    return committed_s + YEAR_S < now_ms / 1000 && as_of_day(committed_s, now_ms, out);
 }
 
 void as_of_put(const struct summary_project *project, struct buf *out)

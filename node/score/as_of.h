@@ -8,7 +8,10 @@
 #include "proto/base/message.h"
 
 /* Writes the day of the commit in UTC, but none before mid-2019: earlier packages rarely run on a
- * supported Python. Returns false if `committed_s` is 0, or at most a year before `now_ms`. */
+ * supported Python. Returns false if `committed_s` is 0, or at most a day before `now_ms`. */
+bool as_of_day(uint32_t committed_s, uint64_t now_ms, char out[static DOC_DATE_TEXT]);
+
+/* The same, but only for a commit that is more than a year old. */
 bool as_of_commit(uint32_t committed_s, uint64_t now_ms, char out[static DOC_DATE_TEXT]);
 
 /* Appends "packages as of 2020-08-07", and "; with today's: ImportError …" if testmesh chose the

@@ -116,6 +116,8 @@ static void choose_rules(struct draft *self, const struct submit *submit,
         self->req.rules = has_recipes ? DOC_RULES_RECIPES : DOC_RULES;
         if (facts->version >= DOC_VERSION_BUILDS)
             self->req.rules = DOC_RULES_BUILDS;
+        if (facts->version >= DOC_VERSION_FITTING)
+            self->req.rules = DOC_RULES_FITTING;
         /* Every release of `pytest --mesh` sends this layout, but not always `pytest_args`. */
         self->req.options.has_own_command =
             doc_has_recipes(&self->req) && submit->input.options.layout == INTAKE_LAYOUT_WHOLE;

@@ -200,6 +200,9 @@ const char *submit_run_find_recipe_key(const struct doc_req *req)
 int submit_run_check(const struct doc_req *req, struct err *err)
 {
     const struct doc_options *options = &req->options;
+    if (options->is_mirror && options->with.count > 0)
+        return refuse_option(err, "with",
+                             "is not allowed with mirror, which copies an environment");
     if (!req->grading || req->grading->module_count == 0)
         return 0;
     for (size_t i = 0; i < options->pytest_arg_count; i++)

@@ -9,7 +9,7 @@ ask_tox.py runs this script in a process of its own, because tox imports the pro
                        "error": str,            in place of the following keys
                        "deps", "constraints", "extras", "groups", "pass_env": [str],
                        "keys": [str],           all keys that the settings state, also those of plugins
-                       "installs_project": bool,
+                       "installs_project", "installs_wheel": bool,
                        "is_synced": bool,       `uv sync` installs it
                        "set_env": {str: str}, "change_dir": str, "python": str,
                        "commands_pre", "commands", "commands_post": [[str]]}]}      with tox's "-" or "!" in front
@@ -74,6 +74,8 @@ def read_values(conf: Any) -> Dict[str, Any]:
             "pass_env": conf["pass_env"],
             "keys": keys,
             "installs_project": conf["package"] != "skip" or is_developed,
+            "installs_wheel": conf["package"] in ("sdist", "wheel", "sdist-wheel", "external") and not is_developed and
+            conf["runner"] != UV_SYNC_RUNNER,
             "is_synced": conf["runner"] == UV_SYNC_RUNNER,
             "set_env": {name: conf["set_env"].load(name) for name in list(conf["set_env"])},
             "change_dir": str(conf["change_dir"]),

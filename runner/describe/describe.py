@@ -22,6 +22,8 @@
      "grouped": the same with all groups for tests, see describe_groups.py; null for no more
      "run": {"paths": [str],        folders of the upload with packages that others of it import
              "env": {str: str}, "tests": [str], "own": {},   see describe_run.py; null for nothing
+             "locals": [{}],        like "own", for the other packages of the upload
+             "keeps_changes": true, the build's changes to the project's files stay
              "command": {…},        see describe_tox_run.py
              "preload": "yes"|"no", the key of testmesh.ini, if it is set
              "advice": {…}, "build": {…},   see describe_advice.py and describe_build.py
@@ -31,6 +33,7 @@
      "requires_python": str|null,
      "python": str|null,            one of the VERSIONS, see describe_python.py
      "is_python_wish": bool,        another one may do: it is of the tools that the project uses
+     "other_pythons": [str],        that may replace it, if more of the packages have wheels for them
      "may_need_newer": bool,        it names no Python, and has a syntax error that a newer one might accept
      "as_of": str|null, "is_date_open": bool, "is_locked": bool,     see describe_date.py
      "src_layout": bool, "editable": bool, "divides": bool,

@@ -5,7 +5,9 @@ from typing import Any, Dict, List, Optional
 from describe_advice import find_advice
 from describe_backend import find_metadata
 from describe_build import choose_tag, find_build, name_versions
+from describe_ci import find_job, note_differences
 from describe_date import find_date, is_locked
+from describe_full import package_names
 from describe_lists import add_versions, choose_lists, choose_rules, in_plain_form, keep_own
 from describe_local import source_roots
 from describe_project import Project
@@ -15,13 +17,13 @@ from describe_recipe import quote_settings
 from describe_request import Request, add_requested, expand_self_install
 from describe_requirements import own_dependencies
 from describe_result import Description, Source, Tests
-from describe_run import find_run, find_tests, manifest_command
+from describe_run import find_run, find_tests, manifest_command, own_metadata
 from describe_services import find_services
 from describe_settings import read_settings
 from describe_setup import find_setup
 from describe_simple import count_source_bytes, is_simple
 from describe_tests import explain_no_tests, find_candidates, find_error_filter, find_test_files, pytest_settings
-from describe_tox import Tox, find_tox
+from describe_tox import Tox, find_file, find_tox
 from describe_variables import find_variables
 
 
@@ -53,6 +55,7 @@ def describe_folder(project: Project, asked: Request, packages: List[str],
                     ini_files: List[Dict[str, Any]]) -> Description:
     """`packages` are the requirements of an instructor's tests, and `ini_files` every testmesh.ini of the upload."""
     project.ini_files, project.has_recipes = ini_files, asked.has_recipes
+    project.demotes_tests_require = asked.makes_choices and not asked.extras
     project.answers = load_answers(project.top, asked.answers)
     testmesh = read_settings(project)
     rules = choose_rules(asked, testmesh)
@@ -67,7 +70,8 @@ def describe_folder(project: Project, asked: Request, packages: List[str],
         settings["testpaths"] = tox.run.test_paths
     candidates, is_cut = find_candidates(project, settings)
 
-    lists = choose_lists(project, rules, tox)
+    job = find_job(project) if asked.makes_choices and rules.is_as_author else None
+    lists = choose_lists(project, rules, tox, job)
     own = own_dependencies(project)
     run = start_run(project, asked, tox, settings, candidates)
     packages, is_installed = expand_self_install(project, packages) if asked.has_real_runners else (packages, False)
@@ -78,19 +82,30 @@ def describe_folder(project: Project, asked: Request, packages: List[str],
     run["env"].update(find_variables(project, stated, testmesh, asked.given, services.stopped,
                                      tox.passes if tox else None))
     run.update(testmesh.run)
-    run["paths"] = keep_own(project, lists) + source_roots(project) + run.get("paths", [])
+    parts = keep_own(project, lists)
+    if asked.is_fitting and parts:
+        run["locals"] = list(filter(None, (own_metadata(part.inner) for part in parts)))
+    run["paths"] = [part.path for part in parts] + source_roots(project) + run.get("paths", [])
 
-    python = find_python(project, asked, testmesh, own.python, date.pythons)
+    python = find_python(project, asked, testmesh, own.python, date.pythons,
+                         job.pythons if job and not find_file(project) else ())
     in_use = python.version or "".join(date.pythons[:1])
     add_versions(project, rules, lists, testmesh, in_use)
     plain = in_plain_form(project, rules, lists)
     build = find_build(project, rules.detects_packages, rules.is_as_author)
     if build["is_declared"]:
         run["build"] = name_versions(project)
+    if build["is_declared"] and asked.makes_choices:
+        run["keeps_changes"] = True
     if rules.is_as_author:
         run["advice"] = find_advice(project, asked, (plain.full or plain.basic).text, in_use)
+    locked = is_locked([plain.basic, plain.full or plain.basic])
+    if rules.is_as_author and asked.commit_day and date.is_open and not date.day and not locked:
+        run["advice"]["commit_day"] = asked.commit_day
 
     modules = run["tests"] or candidates
+    if job and not tox:
+        note_differences(project, asked, job, package_names(lists.longest_first()[0].text), modules)
     tests = Tests(
         settings=settings, candidates=modules, is_cut=is_cut, divides=testmesh.divides,
         files=[] if tox and asked.paths else find_test_files(project, modules),
@@ -105,8 +120,9 @@ def describe_folder(project: Project, asked: Request, packages: List[str],
         manage=manifest_command(project) if not tox or tox.leaves_out_collectstatic else None,
         setup=find_setup(project, testmesh, asked.given) or (tox.run.setup if tox else None))
     return Description(
-        source=source, tests=tests, lists=plain, is_locked=is_locked([plain.basic, plain.full or plain.basic]),
-        python=python._replace(is_wish=python.is_wish and not (tox and python.version)), date=date,
-        tox=tox.name if tox else None, run=run if any(run.values()) else {}, services=services.wanted,
+        source=source, tests=tests, lists=plain, is_locked=locked,
+        python=python._replace(is_wish=python.is_wish and not (tox and python.version),
+                               others=python.others if asked.makes_choices and not tox and not date.day else ()),
+        date=date, tox=tox.name if tox else None, run=run if any(run.values()) else {}, services=services.wanted,
         settings=quote_settings(project, testmesh, asked.given), questions=list(project.questions.values()),
         refusal=None if project.questions else refusal, notes=project.notes)

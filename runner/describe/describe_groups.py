@@ -6,6 +6,7 @@ shorter ones (node/prepare/recipe.c).
 import re
 from typing import Dict, Iterator, List, Optional
 
+from describe_ci import list_packages
 from describe_full import package_names
 from describe_developers import select_needed
 from describe_project import INPUT_ERRORS, Project, normalise, strings, table
@@ -13,6 +14,7 @@ from describe_requirements import ListBuilder, PackageList, dependency_groups, e
 from describe_sources import name_of, with_sources
 from describe_tests import find_pytest_settings
 from describe_tools import TEST_NAMES, Group, poetry_extras
+from describe_workflow import Job
 from packaging.requirements import Requirement
 
 
@@ -49,9 +51,9 @@ def read_hatch(project: Project) -> Iterator[Group]:
         yield from (read_extra(project, normalise(extra)) for extra in strings(found.get("features")))
 
 
-def choose_groups(project: Project, found: PackageList, text: str) -> Iterator[Group]:
-    """Yields the groups that are installed whole, and then the needed packages of the extra and the group `dev`.
-    `found` is the basic requirement list, and `text` has the lines listed so far."""
+def choose_groups(project: Project, found: PackageList, text: str, of_job: Group) -> Iterator[Group]:
+    """Yields the groups that are installed whole, and then the needed packages of the extra and the group `dev`, and of
+    a workflow's job. `found` is the basic requirement list, and `text` has the lines listed so far."""
     names = dict.fromkeys([*TEST_NAMES, *(uv_default_groups(project) if uses_uv(project) else ())])
     whole = [read_group(project, name) for name in names] + [read_extra(project, name) for name in TEST_NAMES]
     whole += read_hatch(project)
@@ -59,13 +61,18 @@ def choose_groups(project: Project, found: PackageList, text: str) -> Iterator[G
     listed = package_names(text) | {name_of(line) for group in whole for line in group.lines}
     has_test_list = "pytest" in listed or any("test" in name.lower() for name in found.files or ()) or \
         any(group.lines for group in whole if group.name in TEST_NAMES)
+    named = listed | {"pytest"}
     has_test_group = any(read_group(project, name).lines for name in TEST_NAMES)
     for group in [read_extra(project, "dev")] + ([] if has_test_group else [read_group(project, "dev")]):
         lines = [line for line in group.lines if name_of(line) not in listed]
         if lines and has_test_list:
             project.unneeded.update(map(name_of, lines))
             lines = select_needed(project, lines, listed, str(find_pytest_settings(project)[2]))
+        named |= set(map(name_of, lines))
         yield group._replace(lines=lines)
+    lines = [line for line in of_job.lines if name_of(line) not in named]
+    if lines:
+        yield of_job._replace(lines=select_needed(project, lines, named, str(find_pytest_settings(project)[2])))
 
 
 def implies(line: str, other: str) -> bool:
@@ -79,13 +86,14 @@ def implies(line: str, other: str) -> bool:
         return False
 
 
-def find_grouped(project: Project, basic: PackageList, fullest: PackageList) -> Optional[PackageList]:
+def find_grouped(project: Project, basic: PackageList, fullest: PackageList, job: Optional[Job]) -> Optional[PackageList]:
     """Returns the grouped list, or None if it would add nothing to `fullest`, which is the full or the basic list."""
     lines = ListBuilder(project)
     present: Dict[str, List[str]] = {}
     for line in fullest.text.splitlines():
         present.setdefault(name_of(line), []).append(line)
-    for group in choose_groups(project, basic, fullest.text):
+    of_job = Group("the packages of " + job.file, list_packages(job), "dev") if job else Group("", [], "dev")
+    for group in choose_groups(project, basic, fullest.text, of_job):
         if not all(any(other == line or implies(other, line) for other in present.get(name_of(line), ()))
                    for line in group.lines):
             lines.put_list(group.lines, group.source)

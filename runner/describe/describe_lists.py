@@ -7,7 +7,7 @@ from typing import List, NamedTuple, Optional
 
 from describe_full import find_full, note_unneeded
 from describe_groups import find_grouped
-from describe_local import drop_local_lines, find_local_packages, has_module
+from describe_local import LocalPackage, drop_local_lines, find_local_packages, has_module
 from describe_project import Project
 from describe_reader import LEAST, LEAST_OF_RECIPES, read_lines
 from describe_recipe import add_constraints
@@ -17,6 +17,7 @@ from describe_settings import Settings
 from describe_tox import Tox
 from describe_tox_packages import tox_requirements
 from describe_uv import follow_uv
+from describe_workflow import Job
 
 
 class Rules(NamedTuple):
@@ -44,18 +45,18 @@ class Lists(NamedTuple):
         return [each for each in reversed(self) if each]
 
 
-def choose_lists(project: Project, rules: Rules, tox: Optional[Tox]) -> Lists:
+def choose_lists(project: Project, rules: Rules, tox: Optional[Tox], job: Optional[Job]) -> Lists:
     if tox:
         return Lists(tox_requirements(project, tox))
     basic = find_requirements(project)
     full = find_full(project, basic) if rules.detects_packages else None
-    grouped = find_grouped(project, basic, full or basic) if rules.is_as_author else None
+    grouped = find_grouped(project, basic, full or basic, job) if rules.is_as_author else None
     note_unneeded(project)
     return Lists(basic, full, grouped)
 
 
-def keep_own(project: Project, lists: Lists) -> List[str]:
-    """Takes the packages that the upload holds itself out of the lists. Returns the folders to import them from."""
+def keep_own(project: Project, lists: Lists) -> List[LocalPackage]:
+    """Takes the packages that the upload holds itself out of the lists, and returns those besides the project."""
     parts = find_local_packages(project, lists.longest_first()[0].text)
     names = [part.name for part in parts if part.name]
     own_name = own_dependencies(project).name
@@ -68,7 +69,7 @@ def keep_own(project: Project, lists: Lists) -> List[str]:
             if part.needs:
                 needs = "\n".join(line for line in part.needs if "\n" not in line)
                 found.text = drop_local_lines('%s#line 1 "%s"\n%s\n' % (found.text, part.path, needs), names, project)
-    return [part.path for part in parts]
+    return parts
 
 
 def add_versions(project: Project, rules: Rules, lists: Lists, testmesh: Settings, python: str) -> None:

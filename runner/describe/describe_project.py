@@ -65,6 +65,7 @@ class Project:
         # Whether the newer rules of detection apply, which came with recipes (stored setups). It is set only for the
         # folder that is described.
         self.has_recipes = False
+        self.demotes_tests_require = False  # see describe_tests_require.py
         # The answers of tox, uv and the build backend, and the questions to them that are still open, by key.
         self.answers: Dict[str, Dict[str, Any]] = {}
         self.questions: Dict[str, Dict[str, Any]] = {}

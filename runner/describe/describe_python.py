@@ -2,13 +2,14 @@
 
 A version from the request, from the name of a selected tox environment or from the instructor comes first. Otherwise
 the project's version ranges filter the available versions. Among these, a pin such as .python-version decides, or else
-the cutoff date of the packages, or else the node's default.
+the cutoff date of the packages, or else a workflow that tests only newer versions than the default, or else the default.
+Without a pin, the node may still take another allowed version for its wheels (runner/env/fit.py).
 """
 import os
 import re
 import symtable
 import warnings
-from typing import List, NamedTuple, Optional
+from typing import List, NamedTuple, Optional, Sequence
 
 from describe_request import Request, requested_python
 from describe_conda import read_conda_environment
@@ -29,11 +30,13 @@ class PythonChoice(NamedTuple):
     requires: Optional[str]  # the specifier that selected it; None if there is none, or if the request chose
     is_wish: bool            # The version is only a preference, so the node's default may replace it.
     is_unnamed: bool         # Neither the request, the instructor nor the project says anything about the version.
+    others: Sequence[str] = ()  # allowed versions that may replace it, if more of the packages have wheels for them
 
 
 def find_python(project: Project, request: Request, settings: Settings, declared: Optional[str],
-                versions: List[str]) -> PythonChoice:
-    """Chooses among `versions`, which are in the order of preference. `declared` is the project's requires-python."""
+                versions: List[str], tested: Sequence[int]) -> PythonChoice:
+    """Chooses among `versions`, which are in the order of preference. `declared` is the project's requires-python, and
+    `tested` has the minor versions of its workflow."""
     project_range = settings.python or declared
     is_class = request.class_python is not None
     required = read_python(request.class_python or "") or None if is_class else project_range
@@ -43,7 +46,7 @@ def find_python(project: Project, request: Request, settings: Settings, declared
     elif is_class or settings.python or required and not request.has_recipes:
         found = PythonChoice(choose_python(required, versions), required, False, False)
     else:
-        found = choose_by_project(project, request, required, versions)
+        found = choose_by_project(project, request, required, versions, tested)
 
     releases = [release for release in request.here if release.startswith(found.version + ".")]
     if releases and not choose_python(required, releases):
@@ -63,7 +66,8 @@ def python_of_tox(request: Request, settings: Settings, required: Optional[str])
     return requested_python(request._replace(prefer_python="3." + factor[1]), required)
 
 
-def choose_by_project(project: Project, request: Request, required: Optional[str], versions: List[str]) -> PythonChoice:
+def choose_by_project(project: Project, request: Request, required: Optional[str], versions: List[str],
+                      tested: Sequence[int]) -> PythonChoice:
     """Chooses a version that `required` and Poetry's range allow: the nearest to the project's pin, or else the
     first."""
     poetry = table(project.pyproject, "tool", "poetry", "dependencies").get("python")
@@ -77,7 +81,12 @@ def choose_by_project(project: Project, request: Request, required: Optional[str
         project.note("the pinned Python 3.%d is ignored, because the project requires %s" % (pin, ranges))
         pin = None
     if pin is None:
-        return PythonChoice("".join(allowed[:1]), ranges or None, is_wish, not ranges)
+        newer = [version for version in allowed if tested and minor_of(version) >= min(tested) > minor_of(versions[0])]
+        first = min(newer, key=minor_of, default="".join(allowed[:1]))
+        if [first] != allowed[:1] and allowed:
+            project.note("Python 3.%d is preferred, because the project's workflow tests none before 3.%d; --python "
+                         "chooses another" % (minor_of(first), min(tested)))
+        return PythonChoice(first, ranges or None, is_wish, not ranges, [each for each in allowed if each != first])
     wanted = pin
     nearest = min(map(minor_of, allowed), key=lambda minor: (abs(minor - wanted), -minor), default=pin)
     if nearest != pin:

@@ -42,6 +42,15 @@ class Request(NamedTuple):
     is_url: bool         # with `is_as_author`: the project was sent as the URL of a repository
     folder: str          # with `given`: the instructor's files are placed below this folder
     tags: List[str]      # with `is_url`: the git tags of its commit
+    packages: List[str]  # further requirements
+    is_fitting: bool     # False for evaluations from before DOC_RULES_FITTING (node/doc/doc.h)
+    has_arguments: bool  # with `makes_choices`: the request has arguments for pytest
+    commit_day: str      # with `makes_choices`: a date for packages that may be suggested
+
+    @property
+    def makes_choices(self) -> bool:
+        """Whether wheels and a workflow may choose the Python, and a workflow may add packages."""
+        return self.is_fitting and self.is_as_author and not self.given
 
 
 def read_request(args: Sequence[str]) -> Request:
@@ -57,7 +66,8 @@ def read_request(args: Sequence[str]) -> Request:
                    "".join(values("settings")), "".join(values("answers")), "--recipes" in args, "--mirror" in args,
                    "".join(values("directory")), "--imitated" not in args,
                    "--as-author" in args, "--url" in args, "".join(values("folder")),
-                   "".join(values("tags")).split())
+                   "".join(values("tags")).split(), values("with"), "--fitting" in args, "--has-arguments" in args,
+                   "".join(values("commit-day")))
 
 
 def requested_python(request: Request, required: Optional[str]) -> str:
@@ -101,13 +111,15 @@ def expand_self_install(project: Project, packages: List[str]) -> Tuple[List[str
 
 def add_requested(project: Project, request: Request, lists: List[PackageList],
                   packages: List[str]) -> Optional[str]:
-    """Appends the requested extras and groups, `packages` and, for coverage, pytest-cov to each requirement list.
+    """Appends the requested extras, groups and requirements, `packages` and, for coverage, pytest-cov to each requirement list.
 
     Extras and groups are also looked up in the members of a workspace. Returns an error message if a name is unknown.
     """
     lines = ListBuilder(project)
     if packages:
         lines.put_list(packages, "the format of the tests")
+    if request.packages:
+        lines.put_list(request.packages, "--with")
     owners = [project] + [part.inner for part in find_local_packages(project, lists[0].text)] \
         if request.extras or request.groups else []
     for kind, names, find in (("extra", request.extras, extras_of), ("dependency group", request.groups, groups_of)):

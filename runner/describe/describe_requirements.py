@@ -19,6 +19,7 @@ from describe_project import (
 from describe_reader import INDEX_MARK, parse_self_install
 from describe_settings import read_settings
 from describe_sources import NAME, general_indexes, name_of, with_sources
+from describe_tests_require import add_tests_require
 from describe_tools import TEST_NAMES, Group
 
 INCLUDE_DEPTH = 8
@@ -295,6 +296,10 @@ def own_dependencies(project: Project) -> Dependencies:
                         {**own.extras, **lists}, own.python)
 
 
+def read_usual_files(project: Project) -> List[str]:
+    return [line for name in map(project.find, BASE_FILES + TEST_FILES) if name for line in strings(project.read(name))]
+
+
 def stated_dependencies(project: Project) -> Dependencies:
     """Reads the dependencies from pyproject.toml, or else setup.cfg, or else setup.py."""
     meta = table(project.pyproject, "project")
@@ -304,8 +309,7 @@ def stated_dependencies(project: Project) -> Dependencies:
     if "options" in config or "options.extras_require" in config:
         options = config.get("options", {})
         extras = extras_of(config.get("options.extras_require"))
-        if options.get("tests_require"):
-            extras.setdefault("test", strings(options["tests_require"]))
+        add_tests_require(project, strings(options.get("tests_require")), extras, read_usual_files(project))
         base = cfg_list(project, options.get("install_requires"))
         keywords = project.setup_py or {}
         return Dependencies("setup.cfg", config.get("metadata", {}).get("name"),
@@ -315,8 +319,7 @@ def stated_dependencies(project: Project) -> Dependencies:
     if project.setup_py is not None:
         keywords = project.setup_py
         extras = extras_of(keywords.get("extras_require"))
-        if strings(keywords.get("tests_require")):
-            extras.setdefault("test", strings(keywords["tests_require"]))
+        add_tests_require(project, strings(keywords.get("tests_require")), extras, read_usual_files(project))
         return Dependencies("setup.py", keywords.get("name"), strings(keywords.get("install_requires")), extras,
                             text_or_none(keywords.get("python_requires")))
     return Dependencies("", None, [], {}, None)

@@ -65,7 +65,7 @@ def as_json(found: Description) -> Dict[str, Any]:
         "grouped": list_as_json(lists.grouped), "is_locked": found.is_locked,
 
         "requires_python": python.requires, "python": python.version or None, "is_python_wish": python.is_wish,
-        "as_of": found.date.day, "is_date_open": found.date.is_open,
+        "other_pythons": list(python.others), "as_of": found.date.day, "is_date_open": found.date.is_open,
 
         "tox": found.tox, "run": found.run or None, "services": found.services or None, "settings": found.settings,
         "questions": found.questions, "refusal": found.refusal, "notes": found.notes,

@@ -43,7 +43,8 @@ def is_simple(project: Project, settings: Dict[str, Any], run: Dict[str, Any], l
     """Whether pytest would collect only by its default patterns. `settings` are pytest's, `run` is the result of
     find_run(), and `lists` are the requirement lists."""
     # With a metadata folder, the project may itself be a pytest plugin.
-    is_plugin = find_metadata_folder(project) or "pytest11" in run["own"].get("entry_points", {})
+    is_plugin = find_metadata_folder(project) or \
+        any("pytest11" in package.get("entry_points", {}) for package in [run["own"], *run.get("locals", ())])
     if settings["section"] is not None or run["tests"] or is_plugin or "PYTEST_" in str(run["env"]) or \
             run.get("command") or any(PLUGIN.search(found.text) for found in lists):
         return False

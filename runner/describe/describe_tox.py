@@ -1,8 +1,8 @@
 """Chooses the tox environment from which describe.py takes the packages, variables and command of the tests.
 
-tox only resolves its configuration, in a sandbox (ask_tox_script.py); it does not run the tests. The first environment
-is used that fits this Python, has exactly one pytest or Django test command, and declares all of its packages. Project
-code may have written tox's answer, so every type is checked.
+tox only resolves its configuration, in a sandbox (ask_tox_script.py); it does not run the tests. An environment
+qualifies if it fits this Python, has exactly one pytest or Django test command, and declares all of its packages. One that
+is named for this Python is preferred, and otherwise the first. Project code may have written tox's answer, so every type is checked.
 """
 import fnmatch
 import re
@@ -99,8 +99,9 @@ def choose_environment(project: Project, file: str, answer: Dict[str, Any], is_n
     if "error" in answer:
         raise ValueError("tox failed, so none of its commands ran: %s" % answer["error"])
     refused = []
-    for values in map(table, bounded_list(answer.get("environments"))):
-        name = " ".join(str(values.get("name")).split())[:100]
+    environments = list(map(table, bounded_list(answer.get("environments"))))
+    for values in sorted(environments, key=lambda values: request.makes_choices and not is_named_for_python(values)):
+        name = get_name(values)
         try:
             run = check_environment(project, values, is_named, request)
         except ValueError as error:
@@ -113,10 +114,32 @@ def choose_environment(project: Project, file: str, answer: Dict[str, Any], is_n
             if may_fail_too(command)]
         if left_out:
             project.note("left out of the tox environment %s: %s" % (name, "; ".join(left_out)))
+        if request.makes_choices:
+            note_untested(project, values, environments)
         return Tox(file, name, values, run)
     values, why = max(refused, key=lambda one: rank_refused(one[0]), default=({}, "it has no environment"))
     commands = "; ".join(map(format_command, commands_of(values, "commands_pre", "commands")))
     raise ValueError(why + (commands and ". These commands did not run: " + commands))
+
+
+def get_name(values: Dict[str, Any]) -> str:
+    return " ".join(str(values.get("name")).split())[:100]
+
+
+def is_named_for_python(values: Dict[str, Any]) -> bool:
+    return bool(values.get("fits") and re.search(r"(?:^|-)(?:py3\.?|3\.)\d+(?:$|-)", get_name(values)))
+
+
+def note_untested(project: Project, chosen: Dict[str, Any], environments: List[Dict[str, Any]]) -> None:
+    """Notes what `tox` would test besides."""
+    others = [get_name(values) for values in environments if values is not chosen and values.get("fits") and
+              any(parse_invocation(command).is_test for command in commands_of(values, "commands"))]
+    if others:
+        project.note("the tox environment %s is used; --tox chooses one of the others with tests: %s" % (
+            get_name(chosen), ", ".join(others)))
+    if chosen.get("installs_wheel"):
+        project.note("tox would test the project's wheel, but its source was tested, so a file that the wheel lacks "
+                     "goes unnoticed")
 
 
 def check_environment(project: Project, values: Dict[str, Any], is_named: bool, request: Request) -> Run:

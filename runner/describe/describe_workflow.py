@@ -6,7 +6,7 @@ import contextlib
 import functools
 import os
 import re
-from typing import Any, Dict, Iterator, List, NamedTuple, Optional
+from typing import Any, Dict, Iterator, List, NamedTuple, Optional, Sequence
 
 from describe_project import INPUT_ERRORS, Project, strings, table
 
@@ -36,6 +36,11 @@ class Job(NamedTuple):
     name: str
     env: Dict[str, str]  # literal values that the command of the tests gets
     services: List[Service]
+    # The rest is read only for GitHub Actions.
+    scripts: Sequence[str] = ()  # of all steps
+    test_script: str = ""
+    folder: str = ""             # in which that starts
+    pythons: Sequence[int] = ()  # minor versions
 
 
 def load_yaml(project: Project, name: str) -> Dict[str, Any]:
@@ -86,15 +91,15 @@ def as_list(value: object) -> List[Any]:
     return value if isinstance(value, list) else [value] if value else []
 
 
-@functools.lru_cache(maxsize=1)
-def find_test_jobs(project: Project) -> List[Job]:
+@functools.lru_cache(maxsize=2)
+def find_test_jobs(project: Project, sign: str = "env|variables|services") -> List[Job]:
     """The jobs of GitHub Actions and GitLab CI that run tests. Jobs that call pytest, unittest or Django's runner
-    come before jobs that call tox, make or a script; otherwise the order is that of the files. A file that has
-    neither variables nor services is not parsed."""
+    come before jobs that call tox, make or a script; otherwise the order is that of the files. Only files that
+    have the pattern `sign` are parsed."""
     found = []
     for name in workflow_files(project):
         text = project.read(name) or ""
-        if re.search("env|variables|services", text) and rank_script(text):
+        if re.search(sign, text) and rank_script(text):
             read = github_jobs if WORKFLOWS in name else gitlab_jobs
             found += list(read(name, load_yaml(project, name)))
     return [one.job for one in sorted(found, key=lambda one: -one.rank) if one.rank]
@@ -145,7 +150,23 @@ def github_jobs(file: str, workflow: Dict[str, Any]) -> Iterator[Ranked]:
                              computed="${{")
         services = [Service(host, text_of(service, "image"), literal_values(table(service, "env"), computed="${{"),
                             strings(table(service).get("ports"))) for host, service in table(job, "services").items()]
-        yield Ranked(rank_script(text_of(step, "run")), Job(file, name, env, services))
+        folders = (step, table(job, "defaults", "run"), table(workflow, "defaults", "run"))
+        yield Ranked(rank_script(text_of(step, "run")), Job(
+            file, name, env, services, [text_of(table(each), "run") for each in as_list(job.get("steps"))],
+            text_of(step, "run"), next(filter(None, (text_of(each, "working-directory") for each in folders)), ""),
+            list_pythons(workflow, job)))
+
+
+def list_pythons(workflow: Dict[str, Any], job: Dict[str, Any]) -> List[int]:
+    """Returns the minor versions that the job's steps set up, literally or from its matrix or its variables."""
+    matrix = table(job, "strategy", "matrix")
+    sources = [matrix, *map(table, as_list(matrix.get("include"))), table(job, "env"), table(workflow, "env")]
+    versions = []
+    for step in map(table, as_list(job.get("steps"))):
+        text = text_of(table(step, "with"), "python-version")
+        key = re.search(r"\b(?:matrix|env)\.([\w-]+)", text)
+        versions += [each for source in sources for each in strings(source.get(key[1]))] if key else text.split()
+    return [int(found[1]) for found in (re.match(r"3\.(\d{1,2})\b", each) for each in versions) if found]
 
 
 def gitlab_jobs(file: str, pipeline: Dict[str, Any]) -> Iterator[Ranked]:

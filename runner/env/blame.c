@@ -239,3 +239,19 @@ struct diagnosis blame_read(const char *output, struct buf *message)
         last_lines(output, message, before);
     return blame;
 }
+
+char *blame_find_building(const char *output)
+{
+    static const char *const starts[] = {"Building wheel for ", " Building ", "Preparing metadata for: "};
+    for (size_t i = 0; i < countof(starts); i++) {
+        for (const char *at = output; (at = strstr(at, starts[i])) != NULL;) {
+            at += strlen(starts[i]);
+            int len = (int)strcspn(at, " \n");
+            owned_mem char *by_uv = mem_printf(" Built %.*s\n", len, at);
+            owned_mem char *by_pip = mem_printf("Created wheel for %.*s:", len, at);
+            if (len > 0 && len < 200 && !strstr(at, by_uv) && !strstr(at, by_pip) && strncmp(at, "wheel", 5) != 0)
+                return mem_strndup(at, (size_t)len);
+        }
+    }
+    return NULL;
+}

@@ -39,4 +39,7 @@ void blame_put_index_errors(struct buf *out);
 /* Whether the installer reports a failed request that it was going to repeat. */
 bool blame_has_retries(const char *output);
 
+/* Returns owned: a package whose build from source has begun in `output` and not ended; or NULL. */
+char *blame_find_building(const char *output);
+
 #endif

@@ -20,6 +20,8 @@
 
 #define PAUSE_S 2 /* after an index error; twice as long after the second */
 
+#define MAY_HAVE_WHEEL "another Python may have a wheel (--python)" /* as in sift.py */
+
 static void next(struct build *self, enum build_step step);
 
 static const char *step_name(enum build_step step)
@@ -35,6 +37,8 @@ static const char *step_name(enum build_step step)
         return "pip";
     case BUILD_SIFT:
         return "sift";
+    case BUILD_FIT:
+        return "fit";
     case BUILD_PROBE:
         return "probe";
     case BUILD_TAKE:
@@ -192,6 +196,15 @@ static void sift(struct build *self, const char *output)
         next(self, BUILD_SIFT);
 }
 
+static void fit(struct build *self)
+{
+    leave_lend(self);
+    (void)self->spec.chosen(self->arg, NULL);
+    buf_clear(&self->pins);
+    self->was_fitted = true;
+    next(self, BUILD_FIT);
+}
+
 static void note_failed_build(struct build *self, const struct diagnosis *blame)
 {
     self->result.omitted.has_failed_build |= strcmp(blame->reason, ENV_FAILED_BUILD) == 0;
@@ -204,6 +217,10 @@ static void fail_by_words(struct build *self, const char *output)
     struct diagnosis blame = blame_read(output, &words);
     if (self->step == BUILD_PROBE && !blame.is_cluster) /* The project has no part in this step. */
         blame = (struct diagnosis){true, false, "index-unreachable"};
+    if (build_may_fit(self) && !blame.is_cluster) {
+        fit(self);
+        return;
+    }
     if (self->is_direct && !blame.is_cluster) { /* a resolver may find a way, or better words */
         next(self, BUILD_RESOLVE);
         return;
@@ -225,6 +242,8 @@ static void fail_by_words(struct build *self, const char *output)
         return;
     }
     buf_append(&reach, buf_str(&words), words.len);
+    if (strcmp(blame.reason, ENV_FAILED_BUILD) == 0)
+        buf_puts(&reach, "; " MAY_HAVE_WHEEL);
     env_settings_redact(self->spec.settings, buf_str(&reach), reach.len, &self->message);
     fail_or_repeat(self, &blame);
 }
@@ -278,7 +297,14 @@ static void fail_by_limit(struct build *self, const struct child_result *result,
         buf_puts(&self->message, "the package index did not answer in time; ");
     }
     build_blame_reach(self, &blame, &self->message);
-    buf_printf(&self->message, "installing the requirements: %s", result->text);
+    if (limit == SUPERVISE_LIMIT_WALL && build_installs(self))
+        buf_printf(&self->message, "installing the requirements: the time limit of %u s was reached (--env-timeout)",
+                   self->spec.config->build_wall_ms / 1000);
+    else
+        buf_printf(&self->message, "installing the requirements: %s", result->text);
+    owned_mem char *building = blame_find_building(output);
+    if (building != NULL)
+        buf_printf(&self->message, " while %s was built from source; " MAY_HAVE_WHEEL, building);
     fail(self, blame.is_cluster ? BLAME_CLUSTER : BLAME_PROJECT, blame.reason);
 }
 
@@ -382,6 +408,12 @@ static void take_pins(struct build *self, const struct buf *text)
 
 static enum build_step first_step(struct build *self);
 
+/* A resolver would lose them. */
+static bool has_hashes(const struct build *self)
+{
+    return strstr(self->spec.requirements, " --hash=") != NULL;
+}
+
 /* What an installer could not reach looks to it as if it were not there. */
 static void take_sift(struct build *self, const struct buf *text, const char *output)
 {
@@ -405,6 +437,21 @@ static void take_sift(struct build *self, const struct buf *text, const char *ou
         take_pins(self, &pins);
     else
         next(self, first_step(self));
+}
+
+/* An index that could not be reached gives no answer. */
+static void take_fit(struct build *self, const struct buf *text)
+{
+    struct diagnosis blame = {true, false, "index-unreachable"};
+    if (self->reached.failures > 0) {
+        build_blame_reach(self, &blame, &self->message);
+        fail_or_repeat(self, &blame);
+    } else if (text->len > 0) {
+        buf_puts(&self->message, buf_str(text));
+        fail(self, BLAME_PROJECT, ENV_OTHER_PYTHON);
+    } else {
+        next(self, has_hashes(self) ? BUILD_WHEELS : BUILD_RESOLVE);
+    }
 }
 
 /* What others share was installed from wheels. */
@@ -533,6 +580,9 @@ static void on_step(void *arg, struct child_result *result)
     case BUILD_SIFT:
         take_sift(self, &result->out, buf_str(&output));
         break;
+    case BUILD_FIT:
+        take_fit(self, &result->out);
+        break;
     case BUILD_PROBE:
         next(self, self->after_probe);
         break;
@@ -589,14 +639,13 @@ static void next(struct build *self, enum build_step step)
 static enum build_step first_step(struct build *self)
 {
     const char *wanted = self->spec.requirements;
-    bool has_hashes = strstr(wanted, " --hash=") != NULL; /* which a resolver would lose */
     if (self->spec.uv == NULL)
         return BUILD_PIP;
     if (self->spec.mirror != NULL)
         return install_step(self);
     /* Peers know an environment by all its packages, and pins may lack some. */
-    self->is_direct = !has_hashes && requirements_are_pins(wanted) && !has_peers(self);
-    return self->is_direct || has_hashes ? install_step(self) : BUILD_RESOLVE;
+    self->is_direct = !has_hashes(self) && requirements_are_pins(wanted) && !has_peers(self);
+    return self->is_direct || has_hashes(self) ? install_step(self) : BUILD_RESOLVE;
 }
 
 struct build *build_start(struct event_base *base, const struct build_spec *spec,

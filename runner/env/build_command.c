@@ -22,6 +22,7 @@
 
 extern const unsigned char compare_py[];
 extern const unsigned char dated_py[];
+extern const unsigned char fit_py[];
 extern const unsigned char mirror_py[];
 extern const unsigned char pip_hook_py[];
 extern const unsigned char plugins_py[];
@@ -72,7 +73,8 @@ static void bind_path(struct build_command *self, const struct jail_bind *bind)
 /* Whether the installer only chooses versions in this step. */
 static bool is_dry_run(const struct build *build)
 {
-    return build->step == BUILD_RESOLVE || build->step == BUILD_SIFT || build->step == BUILD_PROBE;
+    return build->step == BUILD_RESOLVE || build->step == BUILD_SIFT || build->step == BUILD_FIT ||
+           build->step == BUILD_PROBE;
 }
 
 /* The tree of this step, on the host. */
@@ -214,6 +216,14 @@ static void take_sift(struct build_command *self, const struct build *build,
                                      (const char *)sift_py, seen->in, seen->temp, NULL});
 }
 
+static void take_fit(struct build_command *self, const struct build *build, const struct seen *seen)
+{
+    const struct python *python = build->spec.python;
+    const char *versions = keep(self, mem_printf("%s %s", python->version, build->spec.other_pythons));
+    args(self, (const char *const[]){python->executable, "-I", "-S", "-c", (const char *)fit_py, versions,
+                                     seen->temp, NULL});
+}
+
 static void take_date(struct build_command *self, const struct build *build,
                       const struct seen *seen)
 {
@@ -259,6 +269,9 @@ static void take_uv(struct build_command *self, const struct build *build, const
         args(self, (const char *const[]){"-q", "--no-header", "--no-annotate", NULL});
     if (build->step == BUILD_WHEELS)
         arg(self, "--no-build");
+    /* The tree has no build backend. Unlike --no-build, this does not change the chosen versions. */
+    if (build->step == BUILD_RESOLVE && build_may_fit(build))
+        arg(self, "--no-build-isolation");
     if (build->spec.settings->no_index)
         arg(self, "--no-index");
     if (takes_prereleases(build))
@@ -382,6 +395,8 @@ int build_command_init(struct build_command *self, const struct build *build, st
         take_compile(self, build, &seen);
     if (build->step == BUILD_SIFT)
         take_sift(self, build, &seen);
+    if (build->step == BUILD_FIT)
+        take_fit(self, build, &seen);
     if (build->step == BUILD_COMPILE)
         return 0;
     bool chooses = build->pins.len == 0 && build->step != BUILD_PROBE;

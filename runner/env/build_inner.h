@@ -15,6 +15,7 @@ enum build_step {
     BUILD_BUILDS,
     BUILD_PIP,
     BUILD_SIFT,
+    BUILD_FIT,
     BUILD_PROBE,
     BUILD_TAKE,
     BUILD_SEEK, /* the only one without a child */
@@ -54,6 +55,7 @@ struct build {
     unsigned index_errors; /* steps that ended with one */
     bool is_unbounded;     /* the lists or their packages need a pytest beyond pytest_bound.h */
     bool was_probed;       /* BUILD_PROBE has begun; it runs once at most */
+    bool was_fitted;       /* likewise BUILD_FIT */
     enum build_step after_probe;
     struct event *pause;   /* before such a step is repeated */
     uint64_t deadline_ms;
@@ -85,6 +87,12 @@ static inline bool build_is_resolved(const struct build *self)
 {
     return self->spec.is_resolved && self->step != BUILD_SIFT &&
            self->result.omitted.lines.len == 0;
+}
+
+/* Whether another Python may still be chosen, so that no package may be built yet. */
+static inline bool build_may_fit(const struct build *self)
+{
+    return *self->spec.other_pythons != '\0' && !self->was_fitted;
 }
 
 #define BUILD_INDEX_TRIES 3

@@ -115,6 +115,7 @@ static int prepare_tree(struct build *self, struct err *err)
     switch (self->step) {
     case BUILD_RESOLVE: /* untrusted code may write to the scratch tree, so nothing else uses it */
     case BUILD_SIFT:
+    case BUILD_FIT:
     case BUILD_PROBE:
         self->is_direct = false;
         rc = discard_tree(self, spec->dir, err);

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define PYTHONS_MAX     64
 #define NOTES_MAX       64
 #define NOTE_MAX        1000
 #define ROWS_MAX        100
@@ -164,6 +165,8 @@ int describe_decode(struct describe *self, const char *json, size_t len, struct 
     self->name = dup_or_null(root, "name");
     self->requires_python = dup_or_null(root, "requires_python");
     self->python = dup_or_null(root, "python");
+    self->other_pythons = take_strings(json_object_get(root, "other_pythons"), PYTHONS_MAX, NOTE_MAX, false,
+                                       &self->other_python_count);
     self->may_need_newer = json_in_bool(root, "may_need_newer", false);
     self->is_python_wish = json_in_bool(root, "is_python_wish", false);
     self->pytest_config = dup_or_null(json_object_get(root, "pytest"), "config_file");
@@ -219,6 +222,7 @@ void describe_fini(struct describe *self)
     free_strings(self->notes, self->note_count);
     free(self->note_messages);
     free_strings(self->build_path, self->build_path_count);
+    free_strings(self->other_pythons, self->other_python_count);
     free_question(&self->question);
     free_list(&self->build);
     free(self->build_backend);

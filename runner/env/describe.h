@@ -79,6 +79,8 @@ struct describe {
     char *settings;        /* JSON: testmesh.ini, as describe_recipe.py quotes it; or NULL */
     char *requires_python; /* its words, or NULL */
     char *python;          /* the first of the versions that it was told of and takes, or NULL */
+    char **other_pythons;  /* that may replace `python` for their wheels, best first */
+    size_t other_python_count;
     bool is_python_wish;   /* another one may do: `python` is of the tools that the project uses */
     char *pytest_config;   /* the file that pytest takes its settings from, or NULL */
     bool editable;         /* testmesh.ini: install = editable */

@@ -90,7 +90,7 @@ static void on_built(void *arg, const struct build_result *result)
         entry->compared = result->compared != NULL ? mem_strdup(result->compared) : NULL;
         entry->until_ms = clock_mono_ms() + remembered_ms(self, result);
         log_info("env_failed", "key=%.12s reason=%s", entry->key, entry->reason);
-        self->stats.failed[entry->blame]++;
+        self->stats.failed[entry->blame] += strcmp(entry->reason, ENV_OTHER_PYTHON) != 0;
         env_same_tell(self, entry);
     }
     self->is_cache_size_due |= self->uv != NULL;
@@ -124,6 +124,7 @@ static void start_build(struct env_store *self, struct entry *entry)
         .overrides = entry->wish.overrides,
         .is_resolved = entry->wish.is_resolved,
         .mirror = entry->wish.mirror,
+        .other_pythons = entry->wish.other_pythons,
         .chosen = env_same_chosen,
     };
     env_disk_expire_cache(self);
@@ -216,6 +217,21 @@ static bool needs_own_build(const struct env_ticket *ticket)
     return entry->state == ENTRY_READY && !lacks_exactly(entry, lines);
 }
 
+/* Likewise, that entry may have been built for a request with other `other_pythons`. That makes no
+ * difference if all packages came as wheels. */
+static bool needs_own_choice(const struct env_ticket *ticket)
+{
+    const struct entry *entry = ticket->entry;
+    const char *others = ticket->wish.other_pythons;
+    if (entry == NULL || ticket->wish.has_own_choice ||
+        strcmp(entry->wish.other_pythons != NULL ? entry->wish.other_pythons : "", others) == 0)
+        return false;
+    if (entry->state == ENTRY_FAILED)
+        return *others != '\0' || strcmp(entry->reason, ENV_OTHER_PYTHON) == 0;
+    return entry->state == ENTRY_READY && *others != '\0' &&
+           !(env_entry_home(ticket->entry)->is_portable && lacks_exactly(entry, ""));
+}
+
 static bool needs_check(const struct env_ticket *ticket)
 {
     return ticket->entry != NULL && ticket->entry->state == ENTRY_READY &&
@@ -227,7 +243,9 @@ static struct env_ticket *take_answered(struct env_store *self)
 {
     for (struct env_ticket **at = &self->tickets; *at != NULL; at = &(*at)->next) {
         struct env_ticket *ticket = *at;
-        if (needs_own_build(ticket)) {
+        bool is_own_build = needs_own_build(ticket);
+        if (is_own_build || needs_own_choice(ticket)) {
+            ticket->wish.has_own_choice |= !is_own_build;
             ticket->entry = own_entry(self, ticket);
             ticket->waited |= ticket->entry->state != ENTRY_READY;
             env_kick(self);
@@ -283,6 +301,8 @@ static void make_key(const struct env_store *self, const struct wish *wanted,
         buf_printf(&text, "leave out:\n%s", wanted->leave_out);
     if (wanted->as_of != NULL)
         buf_printf(&text, "as of %s\n", wanted->as_of);
+    if (wanted->has_own_choice)
+        buf_printf(&text, "other Pythons: %s\n", wanted->other_pythons);
     /* Once the tools are installed, a build that failed without them is tried again. */
     owned_mem char *missing_tools = build_tools_find_missing(python, 1);
     if (missing_tools != NULL)
@@ -312,6 +332,7 @@ static int read_request(const struct env_store *self, const struct env_request *
                   request->requirements != NULL ? request->requirements : "", &indexes, &lines);
     const char *wanted = buf_str(&lines);
     out->indexes = mem_strdup(buf_str(&indexes));
+    out->other_pythons = mem_strdup(request->other_pythons != NULL && self->uv != NULL ? request->other_pythons : "");
     out->is_strict = request->is_strict || request->mirror != NULL;
     out->mirror = request->mirror != NULL ? mem_strdup(request->mirror) : NULL;
     out->leave_out = request->leave_out != NULL ? mem_strdup(request->leave_out) : NULL;
@@ -388,6 +409,7 @@ static struct entry *entry_of(struct env_store *self, const struct wish *key_wis
         .constraints = mem_strdup(key_wish->constraints),
         .indexes = mem_strdup(key_wish->indexes),
         .overrides = mem_strdup(key_wish->overrides),
+        .other_pythons = mem_strdup(key_wish->other_pythons),
         .is_resolved = key_wish->is_resolved,
         .is_strict = key_wish->is_strict,
         .mirror = key_wish->mirror != NULL ? mem_strdup(key_wish->mirror) : NULL,

@@ -25,6 +25,8 @@
  *   unpack    its parcel (parcel.h) takes the place of wheels and compile
  *   wheels    those versions, all of them from wheels: no stranger's code runs, so this step may
  *             use the cache that all share
+ *   fit       only with `other_pythons`, before anything is built: whether one of them has wheels
+ *             for more of the packages (fit.py). Until then, the resolver cannot build either
  *   builds    only where a chosen version has no wheel; with the cache that is thrown away
  *   sift      only where any of these fails by the list's fault, and the request is not strict:
  *             which of its lines go together (sift.py). Then it begins anew with those
@@ -92,6 +94,8 @@
 /* Reasons in struct env_failure. */
 #define ENV_NO_DATES     "no-dates"
 #define ENV_FAILED_BUILD "package-build"
+/* Its message is one of `other_pythons`, a space, and a clause with the reason. */
+#define ENV_OTHER_PYTHON "other-python"
 
 struct egress;
 struct opt_list;
@@ -202,6 +206,9 @@ struct env_request {
                                  NULL or "": the base environment */
     const char *constraints;  /* the same; may be NULL */
     const char *python;       /* the version of one of env_store_pythons(); NULL: the first */
+    /* NULL, or versions that each end with a space. If fewer packages lack wheels for one of them,
+     * the request fails with ENV_OTHER_PYTHON. A store without uv ignores them. */
+    const char *other_pythons;
     const char *name;         /* who asks, for the log ("course/alice"); may be NULL */
     bool is_strict;           /* all of it or nothing; else what cannot be installed is left out */
     /* NULL: this node decides. Else the `missing` of an environment for the same lists, maybe "":

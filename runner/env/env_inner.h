@@ -31,6 +31,8 @@ struct wish {
     char *as_of;     /* likewise */
     char *versions;  /* likewise, until they become constraints */
     char *mirror;    /* as in env_request */
+    char *other_pythons; /* likewise; never NULL */
+    bool has_own_choice; /* `other_pythons` are part of the key */
 };
 
 static inline void env_wish_fini(struct wish *self)
@@ -40,6 +42,7 @@ static inline void env_wish_fini(struct wish *self)
     free(self->indexes);
     free(self->overrides);
     free(self->as_of);
+    free(self->other_pythons);
     free(self->versions);
     free(self->mirror);
     free(self->leave_out);

@@ -37,6 +37,7 @@ NOT_IN_INDEX = "was not found in the package registry"
 NO_FILE = re.compile(r"was not found in the|there (is|are) no versions? of|only \S+ is available"
                      r"|only the following versions|has no wheels with|No matching distribution found")
 REASON_MAX = 300
+WHEEL = "; another Python may have a wheel (--python)"
 # The output of a failed build script, as uv and pip quote it (transcript.h). failed.txt may have a gap.
 BLOCK = r"(?P<block>(?:(?P=indent)%s.*\n| *\n|\[\.\.\. \d+ bytes left out \.\.\.\]\n.*\n)*)"
 QUOTES = (r"(?m)^(?P<title>)(?P<indent> +)\[std...\]\n" + BLOCK % "",
@@ -272,8 +273,8 @@ def sift(inputs: str, folder: str, command: List[str]) -> Dict[str, object]:
         reasons = {**scripts, "": "", **installer.scripts.get(why, {})}
         name = next((name for name in [line.name, *names_in(reason(why)), ""] if reasons.get(name)), None)
         if name is not None:
-            return "%s cannot be built here: %s" % (name or "it or a package that it needs", reasons[name])
-        return reason(why) + (" and cannot be built here" if line.name in no_build else "")
+            return "%s cannot be built here: %s" % (name or "it or a package that it needs", reasons[name]) + WHEEL
+        return reason(why) + (" and cannot be built here" + WHEEL if line.name in no_build else "")
 
     notes = ["%s is %s: %s" % (line.text.split(" --hash")[0], "taken in another version"
                                if line.is_constraint or strip_version(line) in kept else "left out", explain(line))

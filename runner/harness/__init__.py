@@ -5,7 +5,7 @@ that most jobs need are imported before the fork, and rare ones inside functions
 import of a standard module may find a file of the project.
 
     start          loader, server, warm, fresh, archives, plain (without a sandbox)
-    a job          payload, records
+    a job          payload, records, installed
     pytest         plugin, together, slices, imports, ending
     speed          compiler, caches, excerpt, plugin_scan, prebuilt_config, rewritten, preload, preloaded, leading
     causes         cause, advice, interpreter, mismatch, missing, syntax

@@ -22,6 +22,12 @@ GIT_ERROR = r"(?i)not a git repository|InvalidGitRepositoryError|Command '[\[(]?
             r"|args=[\[(]?'git[' ].*returncode=12[89]|No such file or directory: 'git'"
 MISSING = r"(?:No module named '|could not import '|\(not installed: )([\w-]+)"
 MENTIONS_ABSENCE = r"(?i)import|install|requir|need|missing|availab|found|\bno\b|without"
+NO_FIXTURE = r"fixture '(\w+)' not found"
+PLUGINS = {"mocker": "pytest-mock", "benchmark": "pytest-benchmark", "httpx_mock": "pytest-httpx", "fs": "pyfakefs",
+           "requests_mock": "requests-mock", "httpserver": "pytest-httpserver", "freezer": "pytest-freezer",
+           "qtbot": "pytest-qt", "aiohttp_client": "pytest-aiohttp", "faker": "faker", "snapshot": "syrupy"}  # by fixture
+FRAME = r"(?m)^(\S+\.py):\d+:|^ *File \"(.+?)\", line \d"  # in pytest's tracebacks, and in Python's
+IN_PACKAGE = r"/site-packages/(?!_pytest/|pluggy/)(\w+)"
 IMPORTED = r"""(?m)(?:^[ \t]*(?:try: *)?(?:import|from) +|(?:importorskip|find_spec|import_module)\(\s*["'])(\w+)"""
 
 
@@ -32,6 +38,7 @@ class Adviser:
     def __init__(self, settings: dict[str, Any], stream: Any) -> None:
         self.options: dict[str, str] = settings["options"]
         self.is_url: bool = settings["is_url"]
+        self.commit_day: str = settings.get("commit_day", "")  # if packages of that day might help
         self.stream = stream
         self.skips: set[tuple[str, str]] = set()  # the files and reasons that have been read
 
@@ -52,6 +59,13 @@ class Adviser:
 
     def read_failure(self, text: str) -> None:
         self._suggest_options(re.findall(MISSING, text), "failed")
+        for fixture in re.findall(NO_FIXTURE, text)[:1]:
+            self._send_note("the fixture %s is missing; if a plugin provides it, --with %s installs that" % (
+                fixture, PLUGINS.get(fixture, "PACKAGE")))
+        package = self.commit_day and find_failing_package(text)
+        if package:
+            self._send_note("an error arose inside the package %s, and no lock file fixes the versions; --as-of %s takes "
+                            "those of the commit's day" % (package, self.commit_day))
         if re.search(GIT_ERROR, text):
             self._send_note(NO_GIT)
 
@@ -76,6 +90,14 @@ class Adviser:
 
     def _send_note(self, text: str) -> None:
         self.stream.send(records.WARNED, "", CATEGORY, records.cut(text, records.MESSAGE_MAX), "", 0)
+
+
+def find_failing_package(text: str) -> str:
+    """Returns the installed package that has raised the error of a traceback, or that lacks an imported name. A failed
+    assertion does not count: helpers such as numpy.testing raise it for the test."""
+    places = re.findall(r"cannot import name .*", text)[-1:] or ["".join(each) for each in re.findall(FRAME, text)[-1:]]
+    found = re.search(IN_PACKAGE, "".join(places))
+    return found[1] if found and not re.match(r"AssertionError|assert |Failed", text) else ""
 
 
 def is_missing(name: str) -> bool:

@@ -249,11 +249,12 @@ class Causes:
             return Known("; %s seems to be generated (see %s): name the command %s" % (name, path, how))
         path = self._find_sign(LISTED, re.escape(name).replace("_", "[-_.]"))
         if path:
-            remedy = "" if is_url() else ": choose the packages with `requirements` in testmesh.ini"
+            remedy = ": --with PACKAGE adds it" if is_url() else ": choose the packages with `requirements` in testmesh.ini"
             return Known("; %s lists its package, but that entry was not used%s" % (path, remedy))
         if is_url():
-            return "; the project does not seem to list a package for %s" % name
-        return "; if %s comes from a package, list that package in a requirements.txt" % name
+            return "; the project does not seem to list a package for %s: --with PACKAGE adds one" % name
+        return "; if %s comes from a package, list that package in a requirements.txt%s" % (
+            name, ", or name it with --with" if adviser else "")
 
     def _find_sign(self, signs: Iterable[Tuple[str, str]], name: str) -> Optional[str]:
         """The first file that has one of the signs. `name` is the pattern that replaces NAME."""

@@ -23,7 +23,7 @@ from typing import Any, Callable, Iterator
 
 import describe_skip as skip
 
-from . import payload
+from . import installed, payload
 
 TASK = ".testmesh-task"
 RESERVED_FOLDER = ".testmesh"
@@ -49,7 +49,7 @@ def run(root: str, job: dict[str, Any], record_fd: int) -> dict[str, Any]:
     os.unlink(TASK, dir_fd=output)
     given = list_given(root, task)
     folders = {folder for path in given for folder in folders_above(path)}
-    settings, modules = payload.read_run(root), list_modules(root)
+    settings, modules = installed.read_run(root), list_modules(root)
 
     def is_protected(path: str) -> bool:
         """Whether the path is stored before the commands run. payload.VAULT is the private folder of the test

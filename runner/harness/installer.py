@@ -7,7 +7,7 @@ left, within bounds:
 
     .testmesh/site/    what the wheel holds: metadata, .pth files, a finder
     .testmesh/bin/     its console scripts
-    .testmesh/renewed/ products of a build that the upload had, too; they replace those
+    .testmesh/renewed/ files of the upload that the build has changed; they replace those
     ...                files that the build put into the project's folder, compiled modules say
 
 The layer is laid under the project's tree in each of its jobs, so that it replaces none of its
@@ -48,7 +48,8 @@ def install(root, run, job, stream):
     set_dumpable(0)  # else what runs below finds our descriptors in /proc
     before = set(files_below(root))
     folder, declared = run.get("home", {}).get("folder", ""), run.get("build")
-    products = {path: changed_at(root, path) for path in before if declared and re.search(PRODUCT, path)}
+    products = {path: changed_at(root, path) for path in before
+                if declared and (run.get("keeps_changes") or re.search(PRODUCT, path))}
     wheels = os.path.join(job["env"].get("TMPDIR", "/tmp"), "wheels")
     os.mkdir(wheels)
     os.chdir(os.path.join(root, folder))

@@ -7,7 +7,9 @@ import gc
 import os
 import sys
 
-from . import advice, archives, cause, compiler, fresh, interpreter, mismatch, records, script, source, syntax, warm
+from . import advice, archives, cause, compiler, fresh, installed, interpreter, mismatch, records, script, source
+from . import syntax, warm
+from .installed import read_run
 
 SITE = "/work/.site"  # the testmesh.pth of every environment reads this folder (runner/env/build_command.c)
 TOP = "{testmesh:root}"  # as in runner/describe/describe_tox_run.py
@@ -256,17 +258,6 @@ def start_children_with(line):
         pass
 
 
-def read_run(root):
-    """What the description of the project says of its runs (describe_run.py)."""
-    import json
-
-    try:
-        with open(os.path.join(root, ".testmesh", "run.json"), encoding="utf-8") as file:
-            return json.load(file)
-    except (OSError, ValueError):
-        return {}
-
-
 def use_run(root):
     """Packages that the upload holds in folders of their own come before those of the index."""
     run = read_run(root)
@@ -274,13 +265,14 @@ def use_run(root):
     if folders:
         sys.path[1:1] = folders
         tell_children(*folders)
-    if os.path.isdir(os.path.join(root, ".testmesh", "site")):
+    site = installed.put_metadata(root, run)
+    if site:
+        sys.path.append(site)
+        tell_children(root, site)
+    if installed.is_built(root):
         if run.get("build"):
             prefer_built(root)
-        return
-    if run.get("own"):
-        put_metadata(os.path.join(root, ".testmesh"), run["own"])
-    elif any(name.endswith((".egg-info", ".dist-info")) for name in os.listdir(root)):  # an sdist
+    elif not run.get("own") and any(name.endswith((".egg-info", ".dist-info")) for name in os.listdir(root)):  # an sdist
         tell_children(root)
 
 
@@ -293,41 +285,6 @@ def prefer_built(root: str) -> None:
     sys.path[:] = [path for path in sys.path if path != site]
     sys.path.insert(next((at for at, path in enumerate(sys.path) if path.endswith("site-packages")), -1), site)
     tell_children(root)
-
-
-COMMAND = """#!%s
-import sys
-from %s import %s
-sys.exit(%s())
-"""
-
-
-def put_metadata(place, own):
-    """Makes the project known by its name, with its entry points and commands, as though it were installed."""
-    import re
-
-    site, bin = os.path.join(place, "own"), os.path.join(place, "own-bin")
-    folder = os.path.join(site, "%s-%s.dist-info" % (re.sub(r"[^\w.]+", "_", own["name"]), own["version"]))
-    try:
-        os.makedirs(folder)
-        os.makedirs(bin)
-        with open(os.path.join(folder, "METADATA"), "w", encoding="utf-8") as file:
-            file.write("Metadata-Version: 2.1\nName: %(name)s\nVersion: %(version)s\n" % own)
-        with open(os.path.join(folder, "entry_points.txt"), "w", encoding="utf-8") as file:
-            for group, rows in own["entry_points"].items():
-                file.write("[%s]\n%s\n" % (group, "".join("%s = %s\n" % row for row in rows.items())))
-        for name, target in own["entry_points"].get("console_scripts", {}).items():
-            found = re.match(r"([\w.]+)\s*:\s*(\w+)([\w.]*)", target)
-            if found and re.match(r"[\w.-]+$", name):
-                path = os.path.join(bin, name)
-                with open(path, "w", encoding="utf-8") as file:
-                    file.write(COMMAND % (sys.executable, *found.group(1, 2), found.group(2) + found.group(3)))
-                os.chmod(path, 0o755)
-    except OSError:  # a disk limit: the project runs without
-        return
-    sys.path.append(site)
-    tell_children(os.path.dirname(place), site)
-    os.environ["PATH"] = bin + os.pathsep + os.environ.get("PATH", "")
 
 
 def use_installed(place):

@@ -62,6 +62,12 @@ class Confine:
     def set_hosts(self, text):
         self._check(self.lib.confine_set_hosts(text, self.error, self.c.c_size_t(512)))
 
+    def cover(self, folder, moved):
+        self._check(self.lib.confine_cover(os.fsencode(folder), os.fsencode(moved), self.error, self.c.c_size_t(512)))
+
+    def seal(self, folder):
+        self._check(self.lib.confine_seal(os.fsencode(folder), self.error, self.c.c_size_t(512)))
+
     def payload(self, spec):
         self._check(self.lib.confine_payload(spec, self.c.c_size_t(len(spec)), self.error,
                                              self.c.c_size_t(512)))
@@ -181,7 +187,7 @@ class Server:
 
     def init(self, job, fds):
         """The job's first process; does not return."""
-        from . import script, services
+        from . import installed, script, services
 
         status = fds[3]
         try:
@@ -205,6 +211,8 @@ class Server:
                 if hosts:
                     self.confine.set_hosts(hosts)
                 root = os.getcwd()
+                if job["kind"] in installed.KINDS:
+                    installed.link_commands(root, self.confine)
             else:
                 from . import plain
 

@@ -229,6 +229,23 @@ CONFINE_EXPORT int confine_set_hosts(const char *hosts, char *text, size_t size)
     return 0;
 }
 
+CONFINE_EXPORT int confine_cover(const char *folder, const char *moved, char *text, size_t size)
+{
+    const struct confine_error error = {.text = text, .size = size};
+    if (mkdir(moved, 0755) != 0 || mount(folder, moved, NULL, MS_BIND, NULL) != 0 ||
+        mount("tmpfs", folder, "tmpfs", MS_NOSUID | MS_NODEV, "size=128m,mode=0755") != 0)
+        return confine_fail(&error, "cover", folder);
+    return 0;
+}
+
+CONFINE_EXPORT int confine_seal(const char *folder, char *text, size_t size)
+{
+    const struct confine_error error = {.text = text, .size = size};
+    if (mount(NULL, folder, NULL, MS_REMOUNT | MS_RDONLY | MS_NOSUID | MS_NODEV, NULL) != 0)
+        return confine_fail(&error, "protect", folder);
+    return 0;
+}
+
 static int close_from_to(unsigned first, unsigned last)
 {
     if (first > last || syscall(SYS_close_range, first, last, 0) == 0)

@@ -112,6 +112,11 @@ int confine_enter(const void *spec, size_t len, const int *layer_fds, size_t lay
 /* In init, after confine_enter(): `hosts` becomes the text of this job's /etc/hosts, read-only. */
 int confine_set_hosts(const char *hosts, char *error, size_t error_size);
 
+/* In init, after confine_enter(): covers the read-only `folder` with an empty one that only this job
+ * sees. Its former content is then at `moved`, which is made. Fill it, and call confine_seal(). */
+int confine_cover(const char *folder, const char *moved, char *error, size_t error_size);
+int confine_seal(const char *folder, char *error, size_t error_size);
+
 /* In the payload: the working folder is the project, a new session, no capability, no new
  * privileges, the limits, and last the seccomp filter. Descriptors stay as they are: see
  * confine_close_others(). */

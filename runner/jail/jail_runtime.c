@@ -31,7 +31,7 @@ static const struct {
     const char *text;
 } made[] = {
     {"passwd", "root:x:0:0:root:/tmp:/bin/sh\n"
-               "tester:x:1000:1000:tester:/tmp:/bin/sh\n"
+               "tester:x:1000:1000:tester:/tmp/home:/bin/sh\n"
                "nobody:x:65534:65534:nobody:/nonexistent:/usr/sbin/nologin\n"},
     {"group", "root:x:0:\ntty:x:5:\ntester:x:1000:\nnogroup:x:65534:\n"},
     {"hosts", "127.0.0.1 localhost\n::1 localhost ip6-localhost ip6-loopback\n"

@@ -42,6 +42,7 @@ def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginMa
     group.addoption("--mesh-extra", action="append", default=[], metavar="NAME", help="install this extra, too")
     group.addoption("--mesh-group", action="append", default=[], metavar="NAME",
                     help="install this dependency group, too")
+    group.addoption("--mesh-with", action="append", default=[], metavar="PACKAGE", help="install this package, too")
     group.addoption("--mesh-service", action="append", default=[], metavar="NAME",
                     help="start this server beside the tests, such as postgresql or redis")
     group.addoption("--mesh-include", action="append", default=[], metavar="GLOB",

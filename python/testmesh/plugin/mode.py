@@ -57,7 +57,7 @@ def by_options(option: Any, python: str) -> str | None:
     """Finds an option that only detect mode supports. `python` is the local version, such as "3.12"."""
     given = {"--mesh-mode=detect": option.mesh_mode == "detect", "--noconftest": option.noconftest,
              "--mesh-extra": option.mesh_extra, "--mesh-group": option.mesh_group,
-             "--mesh-lenient": option.mesh_lenient,
+             "--mesh-with": option.mesh_with, "--mesh-lenient": option.mesh_lenient,
              f"--mesh-python={option.mesh_python}": option.mesh_python and option.mesh_python != python}
     return next((f"{name} is given" for name, is_given in given.items() if is_given), None)
 

@@ -89,6 +89,6 @@ def make_options(config: pytest.Config, command: Command, layout: Layout, stops_
         "directory": layout.start != layout.top and layout.name(layout.start),
         "python": option.mesh_python, "prefer_python": not option.mesh_python and "%d.%d" % sys.version_info[:2],
         "extras": option.mesh_extra, "groups": option.mesh_group, "services": option.mesh_service,
-        "variables": public_variables(),
+        "with": option.mesh_with, "variables": public_variables(),
         "coverage": coverage_form(config, command), "fetch": fetch_patterns(config, command, layout)}
     return {key: value for key, value in options.items() if value}

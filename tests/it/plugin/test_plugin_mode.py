@@ -29,7 +29,8 @@ SHOP = Additions(modules=frozenset({"shop"}))
     ({"noconftest": True}, "--noconftest"), ({"mesh_extra": ["a"]}, "--mesh-extra"),
     ({"mesh_group": ["a"]}, "--mesh-group"), ({"mesh_lenient": True}, "--mesh-lenient")])
 def test_options_that_ask_for_detection(given: dict[str, object], named: str | None) -> None:
-    unset = dict.fromkeys(("mesh_mode", "noconftest", "mesh_extra", "mesh_group", "mesh_lenient", "mesh_python"))
+    unset = dict.fromkeys(("mesh_mode", "noconftest", "mesh_extra", "mesh_group", "mesh_with", "mesh_lenient",
+                           "mesh_python"))
     assert mode.by_options(SimpleNamespace(**{**unset, **given}), "3.12") == (named and f"{named} is given")
 
 
