@@ -142,21 +142,21 @@ class Index:
         self.files[f"/files/{name}-1.0.tar.gz"] = source_package(name, code, build_requires)
         self.links[name] = link
 
-    def add_wheel(self, name, version="1.0", requires=(), more=(), day=None):
+    def add_wheel(self, name, version="1.0", requires=(), more=(), day=None, tag="py3-none-any"):
         """With a command of that name. Its metadata is served by itself, as on PyPI: a resolver needs no more.
         `day` is that of its upload; without it, the index does not tell."""
         info = f"{name}-{version}.dist-info/"
         files = {f"{name}.py": "def main():\n    print(__name__)\n",
                  info + "METADATA": f"Metadata-Version: 2.1\nName: {name}\nVersion: {version}\n"
                                     + "".join(f"Requires-Dist: {line}\n" for line in requires),
-                 info + "WHEEL": "Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: py3-none-any\n",
+                 info + "WHEEL": f"Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: {tag}\n",
                  info + "entry_points.txt": f"[console_scripts]\n{name} = {name}:main\n", **dict(more)}
         out = io.BytesIO()
         with zipfile.ZipFile(out, "w") as wheel:
             for path, text in files.items():
                 wheel.writestr(path, text)
             wheel.writestr(info + "RECORD", "".join(path + ",,\n" for path in [*files, info + "RECORD"]))
-        file = f"{name}-{version}-py3-none-any.whl"
+        file = f"{name}-{version}-{tag}.whl"
         self.files[f"/files/{file}"] = out.getvalue()
         self.files[f"/files/{file}.metadata"] = files[info + "METADATA"].encode()
         uploaded = f' data-upload-time="{day}T12:00:00Z"' if day else ""

@@ -130,7 +130,8 @@ def test_todays_packages_stay(node: Node, server: gitserver.GitServer, name: str
                               note: Optional[str]) -> None:
     row = clone(node, server, name, options=options)
     assert "as_of" not in row and row["failed"] + row["errors"] == 1 and row["nota"] is not None, row
-    assert [bool(note) and note in text for text in row["notes"] if "as-of" in text] == [True] * bool(note), row
+    assert [bool(note) and note in text for text in row["notes"] if "as-of" in text and "inside the" not in text] == \
+        [True] * bool(note), row
 
 
 def test_an_archive_gets_the_suggestion(node: Node) -> None:
@@ -201,3 +202,11 @@ def test_the_plan_binds_the_date_and_its_python(tmp_path: Path, server: gitserve
         gate.open(*others)
         row = others[0].wait_done(id)["projects"]["held"]
     assert (row["passed"], row["as_of"], row["python"]) == (2, DAY, "3.8"), row
+
+
+@pytest.mark.parametrize("name, is_suggested", [("recent", True), ("failing", True), ("locked", False), ("refusing", False)])
+def test_an_error_inside_a_package_suggests_the_commits_day(node: Node, server: gitserver.GitServer, name: str,
+                                                            is_suggested: bool) -> None:
+    day = datetime.date.today() - datetime.timedelta(300) if name == "recent" else DAY
+    note = f"inside the package oldlib, and no lock file fixes the versions; --as-of {day} "
+    assert (note in str(clone(node, server, name)["notes"])) == is_suggested

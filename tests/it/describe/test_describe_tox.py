@@ -191,3 +191,12 @@ def test_any_answer_gives_a_description_inside_of_the_project(tmp_path: Path) ->
         assert found["tox"] or found["notes"], one
         used += bool(found["tox"])
     assert used > 50
+
+
+@pytest.mark.parametrize("flags, name", [("--as-author --fitting", "py311-fast"), ("--as-author", "spelling")])
+def test_an_environment_named_for_the_python_is_preferred(tmp_path: Path, flags: str, name: str) -> None:
+    found = describe(tmp_path, environment(name="spelling"), environment("flake8", name="lint"),
+                     environment(name="py311-fast", installs_wheel=True), flags=flags)
+    assert (found["tox"], found["other_pythons"]) == (name, [])
+    told = ["one of the others with tests: spelling" in note or "its source was tested" in note for note in found["notes"]]
+    assert told == [True, True] * ("--fitting" in flags)

@@ -66,7 +66,7 @@ def project_with(root: Path, name: str, text: str, encoding: str = "utf-8") -> P
 def test_github(tmp_path: Path, encoding: str, end: str) -> None:
     project = project_with(tmp_path, CI, GITHUB.replace("\n", end), encoding)
     first, second = find_test_jobs(project)
-    assert first == Job(CI, "check", {"LEVEL": "step", "DEBUG": "true", "VERSION": "3.10"},
+    assert Job(*first[:4]) == Job(CI, "check", {"LEVEL": "step", "DEBUG": "true", "VERSION": "3.10"},
                         [Service("db", "postgres:16", {"POSTGRES_PASSWORD": "0123"}, ["5432:5432"])])
     assert (second.name, project.notes) == ("release", [])
 
