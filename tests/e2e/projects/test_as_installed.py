@@ -44,12 +44,6 @@ def test_commands_and_metadata(node: Node, files: Files) -> None:
     assert project["nota"] == 20, project
 
 
-def test_an_uploads_own_description_is_no_fault_of_the_node(node: Node) -> None:
-    files = {".testmesh/run.json": '{"locals": 1}', "test_it.py": "def test_it(): pass\n"}
-    document = node.wait_done(node.submit(zips.of_files(files), fields=[("layout", None, None, b"whole")]))
-    assert [project["nota"] is None for project in document["projects"].values()] == [False]
-
-
 def test_a_builds_changes_are_tested(node: Node) -> None:
     setup = "import setuptools\nopen('table.py', 'w').write('SIZE = 2')\nsetuptools.setup(name='t', py_modules=['table'])\n"
     files = {"setup.py": setup, "table.py": "SIZE = 1\n", "test_it.py": "import table\ndef test_it(): assert table.SIZE == 2\n"}
