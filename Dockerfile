@@ -48,6 +48,7 @@ COPY cli /src/cli
 COPY node /src/node
 COPY docs/openapi.json /src/docs/
 COPY python/testmesh/plugin/mirror/ /src/python/testmesh/plugin/mirror/
+COPY python/testmesh/plugin/secrets.txt /src/python/testmesh/plugin/
 COPY examples /src/examples
 COPY web /src/web
 ARG JOBS=

@@ -77,5 +77,7 @@ testmesh_room(cli
         unpack.c
         version.c
         watch.c
+        withheld.c
         worksheet.c
     USES cli_core PkgConfig::CURL PkgConfig::ZIP)
+testmesh_embed(cli secrets_txt ${PROJECT_SOURCE_DIR}/python/testmesh/plugin/secrets.txt)

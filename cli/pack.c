@@ -1,6 +1,7 @@
 #include "cli/pack.h"
 
 #include "cli/skip.h"
+#include "cli/withheld.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 
@@ -92,6 +93,8 @@ static int add_entry(struct walk *self, const char *path, const char *name, unsi
                        PACK_ENTRIES_MAX);
     if (S_ISDIR(stat.st_mode))
         return add_folder(self, path, name, depth + 1);
+    if (withheld_take(self->pack->withheld, path, S_ISLNK(stat.st_mode)))
+        return 0;
     if (S_ISLNK(stat.st_mode))
         return add_link(self, path, name, stat.st_mode);
     return add_file(self, path, name, stat.st_mode);
@@ -265,7 +268,8 @@ static int begin(struct walk *self, struct pack *pack, struct err *err)
 {
     int code = 0;
     *self = (struct walk){.pack = pack, .err = err};
-    *pack = (struct pack){.omit = pack->omit, .path = pack_new_file("", 0, err)};
+    *pack = (struct pack){.omit = pack->omit, .withheld = pack->withheld,
+                          .path = pack_new_file("", 0, err)};
     if (pack->path == NULL)
         return err->code;
     self->zip = zip_open(pack->path, ZIP_TRUNCATE, &code);

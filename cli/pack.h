@@ -12,10 +12,13 @@
 #define PACK_ENTRIES_MAX 200000
 #define PACK_DEPTH_MAX   64
 
+struct withheld;
+
 struct pack {
     /* Set by the caller before packing, and borrowed: real paths that are left out where they lie
      * inside a folder, with the folders that they leave empty. NULL: none. */
     const struct opt_list *omit;
+    struct withheld *withheld; /* likewise set by the caller, and borrowed; or NULL */
     size_t omitted; /* entries that were left out for that reason */
     char *path; /* of the zip, a temporary file */
     size_t files;

@@ -7,6 +7,7 @@
 #include "cli/lone_module.h"
 #include "cli/text.h"
 #include "cli/verb.h"
+#include "cli/withheld.h"
 #include "proto/base/json.h"
 #include "proto/base/mem.h"
 #include "proto/base/utf8.h"
@@ -15,6 +16,7 @@
 #include <string.h>
 
 #define NAME_BYTES_MAX 100 /* of an evaluation */
+#define LAYOUT_CLASS   2   /* the index of that choice of --layout */
 
 struct run_options {
     struct verb_shared shared;
@@ -25,6 +27,7 @@ struct run_options {
     char *keyword;
     char *markers;
     struct opt_list paths;
+    struct opt_list included;
     char *token_file;
     uint64_t module_timeout_ms;
     uint64_t test_timeout_ms;
@@ -85,6 +88,11 @@ static const struct opt_row rows[] = {
      .metavar = "PATH",
      .help = "Only this test module or folder of a project",
      .offset = offsetof(struct run_options, paths)},
+    {.flag = "include",
+     .type = OPT_LIST,
+     .metavar = "GLOB",
+     .help = "Also send these files of a git checkout, although they are untracked and look like secrets",
+     .offset = offsetof(struct run_options, included)},
     {.section = "Grading",
      .flag = "tests",
      .type = OPT_STRING,
@@ -353,6 +361,7 @@ static bool names_repositories(const struct opt_list *operands)
 struct sources {
     struct repositories repositories;
     struct pack projects;
+    struct withheld *withheld;
     struct instructor instructor;
     char *folder; /* the real path of a single one */
     struct client_upload upload;
@@ -362,6 +371,7 @@ static void sources_fini(struct sources *self)
 {
     repositories_fini(&self->repositories);
     pack_fini(&self->projects);
+    withheld_free(self->withheld);
     instructor_fini(&self->instructor);
     free(self->folder);
 }
@@ -391,6 +401,9 @@ static int collect(struct sources *self, const struct run_options *options,
     if (rc != 0)
         return rc;
     self->projects.omit = &self->instructor.solution_paths;
+    if (operands->count == 1 && pack_is_folder(operands->items[0]) && options->tests == NULL &&
+        options->layout != LAYOUT_CLASS)
+        self->projects.withheld = self->withheld = withheld_new(operands->items[0], &options->included);
     if (names_repositories(operands))
         rc = prepare_repositories(options, operands, &self->repositories, upload, err);
     else if (options->token_file != NULL || options->statuses)
@@ -400,6 +413,9 @@ static int collect(struct sources *self, const struct run_options *options,
         rc = run_pack(operands, &self->projects, upload, err);
     if (self->projects.path != NULL && operands->count == 1 && upload->name == NULL)
         name_after_folder(self, operands->items[0]);
+    owned_buf line = BUF_INIT;
+    withheld_put(self->withheld, &line);
+    fputs(buf_str(&line), stderr);
     return rc;
 }
 

@@ -11,7 +11,8 @@ import of a standard module may find a file of the project.
     causes         cause, advice, interpreter, mismatch, missing, syntax
     instructor     given, complete_run, source, hidden, late, own_plugins, seeds, standard_names, tampering, titles
     other graders  formats, grades
-    mirror mode    selection, handback, observer, withheld, journal, worker, reporter, import_path, libraries, locales
+    mirror mode    selection, handback, observer, signs, withheld, journal, worker, reporter, import_path,
+                   libraries, locales
     preparation    installer, commands, services
     programs       script, build, rounds, run_main
 

@@ -23,6 +23,8 @@ from . import records
 FILES_MAX = 16 << 20  # bytes of the zip: BLOB_MAX in runner/job/verdict.c
 SECRET_MIN = 8
 ALLURE = ".testmesh-allure"  # a request that fetches this folder gets the results of allure-pytest in it
+LOG = ".testmesh-log"  # likewise, the lines of pytest's log_file
+COVERAGE_VARIABLE = "TESTMESH_COVERAGE"  # the arguments of a Coverage, if the client runs under `coverage run`
 RUNTIME = os.path.dirname(__file__)
 STDLIB = os.path.dirname(os.__file__) + os.sep
 PARTIAL_RUN_HINT = ("; its process ran only a part of the suite, so a check of the whole suite needs dist = no "
@@ -78,6 +80,7 @@ class Ending:
                         for form in list_secret_forms(value)}
         self.has_threshold = not job["given"] or job["given"]["has_settings"]
         self.coverage: Any = None
+        self.measuring: Any = None  # a Coverage of our own
         self.journal: Any = None
         self.before = self._stat_fetchable()
 
@@ -98,12 +101,40 @@ class Ending:
         options = early_config.known_args_namespace
         if self.coverage_form == "report" and getattr(options, "cov_source", None) == []:
             options.cov_source = ["."]
+        if self.coverage_form == "data" and COVERAGE_VARIABLE in os.environ:
+            self._start_measuring(os.environ.pop(COVERAGE_VARIABLE))
         yield
+
+    def _start_measuring(self, arguments: str) -> None:
+        import json
+        import tempfile
+
+        import coverage  # type: ignore[import-not-found]
+
+        data_file = os.path.join(tempfile.mkdtemp(prefix="coverage-"), "data")
+        self.measuring = coverage.Coverage(data_file=data_file, data_suffix=True, **json.loads(arguments))
+        self.measuring._warn = lambda *args, **kwargs: None  # they would be about a part of the suite
+        self.measuring.start()
+
+    def _end_measuring(self) -> bytes:
+        """Returns the data of this process and its children."""
+        self.measuring.stop()
+        self.measuring.save()
+        folder = os.path.dirname(self.measuring.config.data_file)
+        whole = type(self.measuring.get_data())(folder + ".all")
+        for name in os.listdir(folder):
+            part = type(whole)(os.path.join(folder, name))
+            part.read()
+            whole.update(part)
+        with open(whole.data_filename(), "rb") as file:
+            return file.read()
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_cmdline_main(self, config: Any) -> None:
         if ALLURE in self.patterns:
             config.option.allure_report_dir = os.path.join(self.root, ALLURE)
+        if LOG in self.patterns:
+            config.option.log_file = os.path.join(self.root, LOG)
 
     @pytest.hookimpl(hookwrapper=True, trylast=True)
     def pytest_runtestloop(self, session: pytest.Session) -> Iterator[None]:
@@ -124,7 +155,9 @@ class Ending:
         node: tell() takes an exception, and say() a text."""
         files: dict[str, bytes] = {}
         try:
-            if self.coverage:
+            if self.measuring:
+                files["coverage"] = self._end_measuring()
+            elif self.coverage:
                 self._add_coverage(files, watcher)
             watcher.check_status(int(status), PARTIAL_RUN_HINT if self.is_part else "")
             after = self._stat_fetchable()
@@ -161,6 +194,8 @@ class Ending:
         deleted = sorted(self.before.keys() - after.keys())
         if deleted:
             files["deleted"] = os.fsencode("\n".join(deleted))
+        for secret in self.secrets if "files/" + LOG in files else ():
+            files["files/" + LOG] = files["files/" + LOG].replace(secret, b"***")
         for name in list(files):
             if any(secret in files[name] or secret in os.fsencode(name) for secret in self.secrets):
                 del files[name]

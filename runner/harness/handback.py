@@ -3,12 +3,17 @@
 In mirror mode the caller lists the files, packages and variables that it has withheld, and observer.py notices each use
 of one. A test is aborted at its first use and gets no result. So it takes no path that it would not take on the
 caller's machine, and leaves no wrong value in a cache or a module. The next test that needs the value repeats the use.
-A use that belongs to no test, and the read of a variable, cause only a warning.
+A use that belongs to no test causes only a warning. A test that fails after a sign from outside (signs.py) is handed back,
+too. In both cases the caller runs the whole module, so its remaining tests are not run here.
+
+The key "local" of withheld.json says what the caller can do: "allowed", "forbidden" (--mesh-no-local; a test that is handed
+back is an error) or "service" (likewise, but variables only warn). Earlier releases send none.
 
 Reasons, warnings and notes are sent as warnings of special categories, which plugin/mirror/local.py reads.
 """
 from __future__ import annotations
 
+import contextlib
 import errno
 import json
 import os
@@ -20,11 +25,13 @@ import pytest
 
 from testmesh.plugin.mirror import excuse
 
-from . import observer, plugin, records
+from . import observer, plugin, records, signs
 
 Wrapper = Generator[None, Any, None]
 
 REASON, WARNING, NOTE = "testmesh.reason", "testmesh.warning", "testmesh.note"
+MODULE = "testmesh.module"  # a REASON that holds for the test's whole module
+CURES = "to keep it there, use --mesh-service for a server, a fixture for a file, or ask the operator"
 USES = {"file": "uses {0}, which is not sent (--mesh-include sends it)",
         "package": "imports {0}, which is left out on the mesh",
         "git": "uses the project's git history, which is not sent",
@@ -35,6 +42,15 @@ def to_callers_path(name: str) -> str:
     """Converts the uploaded name of a file outside of the project back to a relative path such as ../lib/a.py."""
     top, *parts = name.split("/")
     return "/".join(".." if part == "_" else part for part in parts) if top == plugin.OUTSIDE else name
+
+
+def place_beside(root: str, names: list[str]) -> None:
+    """Makes files that were sent from the folder above the project appear there. `names` are relative to that folder."""
+    for name in names:
+        target = os.path.join(os.path.dirname(root), name)
+        with contextlib.suppress(OSError):  # an earlier interpreter of this job has done it
+            os.makedirs(os.path.dirname(target), exist_ok=True)
+            os.link(os.path.join(root, plugin.OUTSIDE, "_", name), target)
 
 
 def list_fixtures(item: pytest.Item) -> Iterator[Any]:
@@ -63,17 +79,36 @@ class Handback:
         # Items with a skip or xfail mark that holds on one side only, with the reason.
         self.differing: dict[Any, str] = {}
         with open(os.path.join(root, plugin.MIRROR, "withheld.json"), encoding="utf-8") as file:
-            self.observer = observer.Observer(root, json.load(file), self._on_use)
+            listed = json.load(file)
+        place_beside(root, listed.get("beside", []))
+        self.local: str = listed.get("local", "")
+        self.signs = signs.Signs()
+        self.module = ""  # the path of the current test or collector
+        self.signs_of: dict[Any, str] = {}  # the first sign of each module and shared fixture
+        self.moved: dict[str, str] = {}  # the modules that the caller runs, with the reason
+        self.observer = observer.Observer(root, listed, self._on_use, self.signs.add if self.local else None)
 
     def _on_use(self, kind: str, name: str) -> None:
         """Records a use, and aborts the test if possible. The observer calls this from any thread."""
         use = USES[kind].format(to_callers_path(name))
-        if kind == "variable" or not self.is_attributed:
+        if not self.is_attributed or (kind == "variable" and self.local not in ("allowed", "forbidden")):
             self._warn("the suite " + use)
             return
         self.uses.append(use)
         if self.may_abort and (getpid(), get_ident()) == self.main:
             raise pytest.skip.Exception("it " + use, allow_module_level=True)
+
+    def _take_sign(self) -> str:
+        """Counts the signs since the last call for the current module, and returns one of them."""
+        sign = self.signs.take() if self.local else ""
+        if sign:
+            self.signs_of.setdefault(self.module, sign)
+        return sign
+
+    def _enter_module(self, path: str) -> None:
+        if path != self.module:
+            self._take_sign()
+            self.module = path
 
     def _warn(self, text: str) -> None:
         if text not in self.warned:
@@ -109,21 +144,27 @@ class Handback:
     @pytest.hookimpl(hookwrapper=True, trylast=True)
     def pytest_make_collect_report(self, collector: pytest.Collector) -> Wrapper:
         if plugin.is_folder(collector):  # its conftest.py counts for the whole suite
+            self._enter_module("")
             yield
             return
         self.uses = []
+        self._enter_module(plugin.path_of(collector))
         outcome = yield from self._attribute_uses(may_abort=True)
         if self.uses and not outcome.excinfo:
             report = outcome.get_result()
             if report.passed:  # the abort was caught, so a module that other tests import may be affected
                 self._warn("the suite " + self.uses[0])
             report.outcome, report.result = "skipped", []
+            if self.local == "allowed":
+                self.moved.setdefault(self.module, self.uses[0])
             report.longrepr = (plugin.path_of(collector), 1, "it " + self.uses[0])
 
     def report_uncollected(self, nodeid: str, message: str) -> None:
         """Replaces the result of a collector that was skipped, or that failed, only on the mesh."""
         if not self.uses or message != "it " + self.uses[0]:
             message = "the mesh cannot collect it (%s)" % message.partition("\n")[0]
+        elif self.local == "allowed":
+            self._send(MODULE, message, nodeid)
         self._send(REASON, message, nodeid)
         self._deliver_texts(nodeid)
 
@@ -141,8 +182,10 @@ class Handback:
     @pytest.hookimpl(hookwrapper=True, trylast=True)
     def pytest_runtest_protocol(self, item: pytest.Item) -> Iterator[None]:
         self.uses, self.ends_shared = [], False
-        if item in self.differing:
-            self.uses.append(self.differing[item])
+        self._enter_module(plugin.path_of(item))
+        reason = self.moved.get(self.module) or self.differing.get(item)
+        if reason:
+            self.uses.append(reason)
             item.add_marker(pytest.mark.skip(reason="it " + self.uses[0]))
         unset = set(self.observer.unset)
         yield
@@ -164,10 +207,15 @@ class Handback:
 
     @pytest.hookimpl(hookwrapper=True)
     def pytest_fixture_setup(self, fixturedef: Any, request: Any) -> Wrapper:
-        before = len(self.uses)
-        outcome = yield
         if fixturedef.scope == "function":
+            yield
             return
+        before = len(self.uses)
+        self._take_sign()
+        outcome = yield
+        self.signs_of[fixturedef] = self._take_sign() or next(
+            filter(None, (self.signs_of.get(each) for each in getattr(request, "_fixture_defs", {}).values()
+                          if each.argname in fixturedef.argnames)), "")
         self.tainted.pop(fixturedef, None)
         if self.uses[before:]:
             self.tainted[fixturedef] = self.uses[before]
@@ -187,8 +235,26 @@ class Handback:
             self.uses += [self.tainted[fixture] for fixture in list_fixtures(item) if fixture in self.tainted]
         if call.excinfo and isinstance(call.excinfo.value, OSError) and call.excinfo.value.errno == errno.EXDEV:
             self.uses.append("moves or links a file between two file systems of the sandbox")
+        if self.local and call.excinfo and not self.uses and not outcome.excinfo:
+            self._judge_by_signs(item, outcome.get_result(), call.excinfo.value)
         if self.uses and not outcome.excinfo:
             self._hand_back(item, outcome.get_result())
+
+    def _judge_by_signs(self, item: pytest.Item, report: Any, error: BaseException) -> None:
+        """The caller tries a skipped test itself, unless that is forbidden."""
+        is_forbidden_skip = report.skipped and self.local == "forbidden" and not hasattr(report, "wasxfail") and \
+            not self.recorder.selection.flags_of(item)
+        if not report.failed and not is_forbidden_skip:
+            return
+        self.signs.add_error(error)
+        self._take_sign()
+        sign = next(filter(None, map(self.signs_of.get, (self.module, *list_fixtures(item)))), "")
+        if sign and (self.local == "allowed" or is_forbidden_skip):
+            self.uses.append("%s on the mesh, where %s; %s" % ("failed" if report.failed else "skipped itself", sign, CURES))
+        elif sign:
+            report.sections.append(("mesh", "Before this failure, %s; %s." % (sign, CURES)))
+            if hasattr(report.longrepr, "addsection"):
+                report.longrepr.addsection(*report.sections.pop())
 
     def _hand_back(self, item: pytest.Item, report: Any) -> None:
         reason = "it " + self.uses[0]
@@ -197,6 +263,9 @@ class Handback:
                 self._warn("the suite " + self.uses[0])
                 return
             self._send(REASON, reason, item.nodeid)
+            if self.local == "allowed" and item not in self.differing and self.module not in self.moved:
+                self.moved[self.module] = self.uses[0]
+                self._send(MODULE, reason, item.nodeid)
         if report.failed:
             if self.ends_shared:  # the caller may not repeat this error
                 self._warn("a shared fixture's teardown may have failed on the mesh: " + plugin._explain(report)[0])

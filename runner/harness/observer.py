@@ -13,7 +13,7 @@ import os
 import sys
 from _thread import get_ident
 from os import access, fsdecode, getcwd, readlink  # bound now: a suite may replace these names in `os`
-from os.path import dirname, join, normpath
+from os.path import basename, dirname, join, normpath
 from types import FrameType
 from typing import Any, Callable, Iterator, Sequence
 
@@ -22,6 +22,8 @@ from . import withheld
 __tracebackhide__ = True
 
 STDLIB = dirname(os.__file__) + os.sep
+PROGRAMS = ("/bin/", "/usr/bin/")  # shutil.which() gets to these last folders of PATH only if it has found nothing
+NO_PROGRAM = "the program %s is missing"
 # These packages look at the project's files for their own purposes.
 TOOLS = ("_pytest.", "testmesh_", "coverage.", "pytest_cov.", "pkg_resources.", "importlib_metadata.",
          "importlib.metadata.", "linecache.", "inspect.", "site.", "glob.")
@@ -91,12 +93,19 @@ class Probe:
 
 class Observer:
     """Calls `on_use` with the kind ("file", "package", "git", "variable") and the name of each use. An exception from
-    `on_use` aborts the use. `listed` is the content of withheld.json."""
+    `on_use` aborts the use. `on_sign`, unless it is None, gets the clauses for signs.py. `listed` is the content of
+    withheld.json."""
 
-    def __init__(self, root: str, listed: dict[str, Any], on_use: Callable[[str, str], None]) -> None:
-        self.root, self.on_use = root, on_use
+    def __init__(self, root: str, listed: dict[str, Any], on_use: Callable[[str, str], None],
+                 on_sign: Callable[[str], None] | None = None) -> None:
+        self.root, self.on_use, self.on_sign = root, on_use, on_sign
+        self.home = os.environ.get("HOME", "/home") + "/"
         self.has_git = bool(listed.get("git"))
-        self.files = withheld.Files(root, [*listed.get("files", ()), *([withheld.GIT] if self.has_git else [])])
+        # The rest of the checkout would lie around the project, where the sandbox has folders of its own.
+        outer = [name for name in listed.get("outer", ()) if not exists(normpath(join(root, name)))]
+        self.top = "" if outer else root  # all withheld paths lie below it
+        self.files = withheld.Files(
+            root, [*listed.get("files", ()), *outer, *([withheld.GIT] if self.has_git else [])])
         self.modules = frozenset(listed.get("modules", ()))
         self.variables = frozenset(map(os.fsencode, listed.get("variables", ())))
         self.replaced: set[str] = set()  # withheld paths that this process wrote or removed
@@ -107,7 +116,7 @@ class Observer:
         """Observes until the process ends."""
         sys.meta_path.append(self)
         self._watch_variables()
-        if self.files.names:
+        if self.files.names or self.on_sign:
             self._watch_probes()
             self._watch_events()
 
@@ -151,6 +160,7 @@ class Observer:
         finders: dict[str, Callable[..., str | None]] = {
             "open": self._find_opened,
             "sqlite3.connect": self._find_read, "ctypes.dlopen": self._find_read, "os.chdir": self._find_read,
+            "socket.connect": lambda _, address: self._check_socket(address),
             "os.remove": self._mark_replaced,
             "shutil.rmtree": self._mark_replaced,
             "os.rename": self._find_moved,
@@ -195,8 +205,15 @@ class Observer:
 
     def _find_probed(self, path: Any, fd: int | None = None, is_read: bool = False) -> str | None:
         path = self._locate(path, fd)
-        name = self.files.find(path) if path.startswith(self.root) else None
+        name = self.files.find(path) if path.startswith(self.top) else None
+        if self.on_sign and path.startswith((self.home, *PROGRAMS)) and not exists(path) and is_deliberate(is_read):
+            self.on_sign("~/%s is missing" % path[len(self.home):] if path.startswith(self.home) else
+                         NO_PROGRAM % basename(path))
         return name if name and self._is_missed(path) and is_deliberate(is_read) else None
+
+    def _check_socket(self, address: object) -> None:
+        if self.on_sign and isinstance(address, str) and address[:1] != "\0" and not exists(address):
+            self.on_sign("the socket %s is missing" % address)
 
     def _find_read(self, path: Any) -> str | None:
         return self._find_probed(path, is_read=True)
@@ -220,17 +237,23 @@ class Observer:
 
     def _find_matched(self, folder: Any, pattern: Any, is_read: bool = True) -> str | None:
         path = normpath(join(self._locate(folder), fsdecode(pattern)))
-        if not path.startswith(self.root + "/") or self._is_replaced(path):
+        start = self.root if path.startswith(self.root + "/") else self.top
+        if not path.startswith(start + "/") or self._is_replaced(path):
             return None
-        matches = self.files.match(self.root, path[len(self.root) + 1:].split("/"))
+        matches = self.files.match(start or "/", path[len(start) + 1:].split("/"))
         name = next((name for match, name in matches if self._is_missed(match)), None)
         return name if name and is_deliberate(is_read) else None
 
     # Child processes
 
     def _find_run(self, arguments: Sequence[Any], start: Any, env: Any) -> str | None:
-        git_dir = dict(os.environ if env is None else env).get("GIT_DIR", "")
+        variables = dict(os.environ if env is None else env)
+        git_dir = variables.get("GIT_DIR", "")
         for argv, folder in withheld.split_commands(list(map(fsdecode, arguments)), self._locate(start)):
+            places = [""] if "/" in argv[0] else variables.get("PATH", os.defpath).split(":")
+            if self.on_sign and withheld.is_program(argv[0]) and \
+                    not any(exists(join(folder, place, argv[0])) for place in places):
+                self.on_sign(NO_PROGRAM % argv[0])
             if self.has_git and any(map(self._is_in_checkout, withheld.list_repositories(argv, folder, git_dir))):
                 return withheld.GIT
             for arg in (".", *argv):
@@ -247,7 +270,7 @@ class Observer:
             if folder == self.root:
                 return True
             folder = dirname(folder)
-        return False
+        return not self.top and folder == dirname(self.root)
 
     # Imports
 

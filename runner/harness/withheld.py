@@ -13,6 +13,8 @@ from typing import Iterable, Iterator, Sequence
 
 GIT = ".git/"
 SHELLS = ("sh", "bash", "dash", "zsh")
+BUILT_IN = frozenset("if then else elif fi for while until do done case esac exit exec export set unset source eval command "
+                     "read trap wait ulimit umask shift type alias return local .".split())
 # Subcommands and options with which git does not read the repository of its working folder.
 WITHOUT_CHECKOUT = frozenset(("init", "version", "help", "check-ref-format", "merge-file"))
 DETACHED_OPTIONS = frozenset(("--global", "--system", "--no-index"))
@@ -26,7 +28,7 @@ class Files:
         self.children: dict[str, dict[str, str]] = {}  # folder -> entry -> a withheld name at or below that entry
         for path, name in self.names.items():
             entry = path
-            while len(entry) > len(root):
+            while len(entry) > (len(root) if path.startswith(root) else 1):
                 self.children.setdefault(dirname(entry), {}).setdefault(basename(entry), name)
                 entry = dirname(entry)
 
@@ -81,6 +83,11 @@ def split_commands(argv: list[str], folder: str) -> Iterator[tuple[list[str], st
             folder = normpath(join(folder, command[-1]))
         else:
             yield from split_commands(command, folder)
+
+
+def is_program(word: str) -> bool:
+    """Whether the first word of a simple command names a file, and nothing that the shell does itself."""
+    return word not in BUILT_IN and bool(re.fullmatch(r"[\w./+-]+", word))
 
 
 def list_repositories(argv: list[str], folder: str, git_dir: str) -> list[str]:

@@ -118,11 +118,13 @@ class Command:
         Call read() first."""
         return without(self.typed[:len(list(self._split(shlex.split(text))))], self._is_local)
 
-    def read(self) -> list[str]:
-        """Fills `settings` and `typed`. Returns the arguments for the local pytest, without the unknown options."""
+    def read(self) -> None:
+        """Fills `settings` and `typed`. They lack the options that plugins have added, which do so on the mesh too."""
         count = len(self.config.getini("addopts"))
         self.settings, self.typed = list(self._split(self.args[:count])), list(self._split(self.args[count:]))
-        arguments = without(self.settings + self.typed, lambda arg: not (arg.is_known or arg.name.startswith("--mesh")))
+
+    def drop_unknown(self, args: list[str]) -> list[str]:
+        arguments = without(self._split(args), lambda arg: not (arg.is_known or arg.name.startswith("--mesh")))
         return [text for arg in arguments for text in arg.to_argv()]
 
     def _split(self, args: Iterable[str]) -> Iterator[Argument]:

@@ -32,7 +32,7 @@ class Detect:
         session.items = []
         if ordering.selects_nothing:
             return
-        if request.coverage_form(self.config, remote.command) == "data":
+        if request.coverage_form(self.config, remote.command) == "data" and self.config.pluginmanager.hasplugin("_cov"):
             returned.stop_measuring(self.config)
         if self.config.getoption("newfirst", False):
             remote.summary.notes.append("warning: --nf has no effect on a mesh")

@@ -85,7 +85,7 @@ class Progress:
 def describe_progress(document: dict[str, Any]) -> str:
     passed = sum(project.get("passed") or 0 for project in document["projects"].values())
     done, left = document.get("executed", 0), document.get("executing", 0) + document.get("pending", 0)
-    if not done + left:
+    if not done + left or any(project.get("outcome") == "setup_failed" for project in document["projects"].values()):
         return f"preparing: {document['step']}" if "step" in document else "preparing"
     bad = count_failures(document["projects"])
     return f"{done} of {done + left} modules, {passed} tests passed" + (f", {bad} failed" if bad else "")
@@ -284,6 +284,13 @@ class Evaluation:
             self.node.request("DELETE", f"/evaluation/{self.id}")
         except (NoNode, Refused):
             pass  # the evaluation then runs to its end
+
+    def delete(self, id: str) -> bool:
+        try:
+            self.node.request("DELETE", f"/evaluation/{id}?purge=1")
+        except (Busy, NoNode, Refused):
+            return False
+        return True
 
     def fetch(self) -> Results:
         document = self.node.request_retrying("GET", f"/evaluation/{self.id}")

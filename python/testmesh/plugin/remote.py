@@ -58,10 +58,14 @@ class Remote:
         self.coverage_report = ""
         self.uncaptured: dict[str, str] = {}  # uncaptured output, by module
 
+    def use_one_process(self) -> None:
+        self.config.option.mesh_dist = "no"
+        self.stops_itself = request.is_plain_run(self.config) and not self.ordering.failed
+
     def make_options(self) -> dict[str, Any]:
         options = {**request.make_options(self.config, self.command, self.layout, self.stops_itself), **self.options}
         options["variables"] = {name: value for name, value in options.get("variables", {}).items()
-                                if name not in self.secrets}
+                                if name not in self.secrets} | request.describe_coverage_run(self.config, self.layout)
         return {key: value for key, value in options.items() if value}
 
     @signals.interrupting()
@@ -150,17 +154,21 @@ class Remote:
             f"evaluation {evaluation.id} took {time.monotonic() - self.begin:.1f} s and {kilobytes:.1f} kB")
 
     def _take_returned(self, files: returned.Returned, options: dict[str, Any]) -> None:
-        self.summary.faults += self.journals.read(files.versions.get(returned.JOURNAL, ()))
+        self.summary.faults += self.journals.read(set(files.versions.get(returned.JOURNAL, ())))
         if returned.ALLURE in options.get("fetch", ()):
             files.move_allure(self.layout.here / self.config.option.allure_report_dir)
+        if returned.LOG in options.get("fetch", ()):
+            files.append_log(self.config.pluginmanager.getplugin("logging-plugin"))
         files.write_files(options.get("fetch", []), options.get("coverage") == "report")
-        if options.get("coverage") == "data":
+        if measuring := request.find_coverage_run(self.config):
+            files.merge_coverage(measuring)
+        elif options.get("coverage") == "data":
             plugin: Any = self.config.pluginmanager.getplugin("_cov")
             cov = plugin.cov_controller.cov
             cov._warn_unimported_source = cov._warn_no_data = False  # this process runs few tests, or none
             files.write_coverage(cov.config)
         self.coverage_report = files.coverage_report()
-        self.summary.notes += files.notes + request.warn_of_coverage_run(options)
+        self.summary.notes += files.notes
         self.summary.faults += map(Fault, files.faults)
 
     def last_notes(self) -> list[str]:

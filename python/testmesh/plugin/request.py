@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import sys
 from typing import Any
@@ -9,13 +10,15 @@ from typing import Any
 import pytest
 
 from testmesh.plugin.command import Command
-from testmesh.plugin.layout import Layout
+from testmesh.plugin.layout import PROJECT, Layout
 from testmesh.plugin.mirror import roles
 from testmesh.plugin.paths import join
-from testmesh.plugin.returned import ALLURE
+from testmesh.plugin.returned import ALLURE, LOG
 
 # These variables are always forwarded, because they change what pytest does.
 PUBLIC_VARIABLES = ("CI", "PYTEST_DISABLE_PLUGIN_AUTOLOAD", "PYTHONHASHSEED")
+COVERAGE_VARIABLE = "TESTMESH_COVERAGE"
+VARIABLE_MAX = 2000  # bytes of a value
 REPORTS = {"xml": "coverage.xml", "html": "htmlcov", "json": "coverage.json", "lcov": "coverage.lcov",
            "markdown": "coverage.md"}  # the default path of each kind of --cov-report
 
@@ -44,20 +47,41 @@ def public_variables() -> dict[str, str]:
 
 
 def coverage_form(config: pytest.Config, command: Command) -> str | None:
-    """Returns what the mesh must send back: "data" if pytest-cov is installed here and makes the report, "report" if
-    only the mesh has it, or None without coverage."""
+    """Returns what the mesh must send back: "data" if pytest-cov or `coverage run` measures here, "report" if
+    only the mesh has pytest-cov, or None without coverage."""
     if config.pluginmanager.hasplugin("_cov"):
         return "data" if getattr(config.pluginmanager.getplugin("_cov"), "cov_controller", None) else None
+    if find_coverage_run(config):
+        return "data"
     is_unknown = not hasattr(config.option, "cov_source")
     return "report" if is_unknown and command.values("--cov") and not command.values("--no-cov") else None
 
 
-def warn_of_coverage_run(options: dict[str, Any]) -> list[str]:
-    """Returns a warning for `coverage run -m pytest --mesh`, which does not measure the tests."""
-    coverage = sys.modules.get("coverage")
-    if "coverage" in options or not coverage or not hasattr(coverage, "Coverage") or not coverage.Coverage.current():
-        return []
-    return ["warning: `coverage run` measures only this process, in which no test ran; use --cov"]
+def find_coverage_run(config: pytest.Config) -> Any:
+    """Returns the Coverage object of `coverage run -m pytest`, or None."""
+    coverage = getattr(sys.modules.get("coverage"), "Coverage", None)
+    return coverage.current() if coverage and not config.pluginmanager.hasplugin("_cov") else None
+
+
+def describe_coverage_run(config: pytest.Config, layout: Layout) -> dict[str, str]:
+    """Returns the variable that makes the mesh measure as this process does (runner/harness/ending.py), if any."""
+    measuring = find_coverage_run(config)
+    if not measuring:
+        return {}
+    settings = measuring.config
+    arguments = {"config_file": settings.config_file or False, "branch": settings.branch, "source": settings.source,
+                 "concurrency": settings.concurrency, "context": settings.context}
+    patterns = {"include": settings.run_include, "omit": settings.run_omit}
+    if len(json.dumps(arguments | patterns)) < VARIABLE_MAX:  # So many come from the file, which the mesh reads too.
+        arguments |= patterns
+    if settings.config_file and layout.name(settings.config_file) not in layout.files:
+        arguments["config_file"] = False
+    return {COVERAGE_VARIABLE: json.dumps(arguments).replace(json.dumps(str(layout.top))[:-1], '"' + PROJECT)}
+
+
+def has_log_file(config: pytest.Config) -> bool:
+    path = config.pluginmanager.hasplugin("logging") and (config.getoption("log_file") or config.getini("log_file"))
+    return bool(path) and path != os.devnull
 
 
 def fetch_patterns(config: pytest.Config, command: Command, layout: Layout) -> list[str]:
@@ -67,6 +91,7 @@ def fetch_patterns(config: pytest.Config, command: Command, layout: Layout) -> l
         reports = (value.partition(":") for value in command.values("--cov-report"))
         args += [path or REPORTS[kind] for kind, _, path in reports if kind in REPORTS]
     patterns = [ALLURE] if config.getoption("allure_report_dir", None) else []
+    patterns += [LOG] * has_log_file(config)
     for arg in args:
         absolute = join(layout.here, arg)
         if not absolute.is_relative_to(layout.root):

@@ -27,6 +27,7 @@ UNPACKED_MAX = 1 << 30  # bytes of one zip's files
 RESERVED = ".testmesh-"  # begins the folders of an upload whose files lie elsewhere on this machine
 JOURNAL = "journal.json"
 ALLURE = ".testmesh-allure"  # the folder of Allure's results on the mesh
+LOG = ".testmesh-log"  # the file that takes the place of pytest's log_file there
 ALLURE_FILE = re.compile(r"[0-9a-f-]{36}-[\w.-]+|environment\.(properties|xml)|(categories|executor)\.json")
 
 
@@ -48,16 +49,16 @@ def stop_measuring(config: pytest.Config) -> Any:
     return cov
 
 
-def unpack(zips: Iterable[bytes], faults: list[str]) -> dict[str, set[bytes]]:
-    """Returns the distinct contents of each entry in all zips. A zip that is too large adds to `faults` instead."""
-    versions: dict[str, set[bytes]] = {}
+def unpack(zips: Iterable[bytes], faults: list[str]) -> dict[str, list[bytes]]:
+    """Returns the contents of each entry in all zips. A zip that is too large adds to `faults` instead."""
+    versions: dict[str, list[bytes]] = {}
     for data in zips:
         with zipfile.ZipFile(io.BytesIO(data)) as archive:
             if sum(entry.file_size for entry in archive.infolist()) > UNPACKED_MAX:
                 faults.append(f"the files of one process are larger than {UNPACKED_MAX >> 20} MiB")
                 continue
             for name in archive.namelist():
-                versions.setdefault(name, set()).add(archive.read(name))
+                versions.setdefault(name, []).append(archive.read(name))
     return versions
 
 
@@ -92,7 +93,7 @@ class Returned:
         case_variant = self.written.get(name.lower())
         if case_variant and path.exists() and path.samefile(self.layout.top / case_variant):
             return f"on this file system it would replace {case_variant}"
-        if len(self.versions["files/" + name]) > 1:
+        if len(set(self.versions["files/" + name])) > 1:
             return "several processes wrote it differently; use --mesh-dist=no"
         return None
 
@@ -112,12 +113,18 @@ class Returned:
             except OSError as error:
                 self.faults.append(f"the results of Allure cannot be written to {folder}: {error.strerror}")
 
+    def append_log(self, logging_plugin: Any) -> None:
+        """Adds the lines of all processes to pytest's log_file, which that plugin has open."""
+        stream = logging_plugin.log_file_handler.stream
+        stream.writelines(text.decode("utf-8", "replace") for text in self.versions.pop("files/" + LOG, ()))
+        stream.flush()
+
     def write_files(self, patterns: list[str], is_report: bool) -> None:
         """Writes the files that match the patterns. `is_report` means that the mesh made the coverage report, so the
         source folder in XML files is replaced with the local one."""
         names = sorted(name[len("files/"):] for name in self.versions if name.startswith("files/"))
         found = {pattern: [name for name in names if matches(pattern.split("/"), name.split("/"))]
-                 for pattern in patterns if pattern != ALLURE}
+                 for pattern in patterns if pattern not in (ALLURE, LOG)}
         self.notes += [f"the tests wrote no file of the pattern {pattern}" for pattern in found if not found[pattern]]
         for name in sorted(set().union(*found.values())):
             content = next(iter(self.versions["files/" + name]))
@@ -151,22 +158,38 @@ class Returned:
             temporary.unlink(missing_ok=True)
 
     def coverage_report(self) -> str:
-        return "".join(text.decode(errors="replace") for text in self.versions.get("coverage.txt", ()))
+        return "".join(text.decode(errors="replace") for text in set(self.versions.get("coverage.txt", ())))
 
-    def write_coverage(self, settings: Any) -> None:
-        """Puts the data of each process beside the data file, where coverage.py finds what it combines."""
+    def merge_coverage(self, measuring: Any) -> None:
+        """Adds the data of all processes to that of a running Coverage object."""
+        if "coverage" not in self.versions:
+            self.notes.append("warning: the mesh returned no coverage data; its nodes may run an older release")
+        measuring._warn_unimported_source = measuring._warn_no_data = False  # this process runs few tests, or none
+        own = measuring.get_data()
+        for path in self.write_coverage(measuring.config):
+            other = type(own)(path)
+            other.read()
+            own.update(other)
+            other.erase()
+
+    def write_coverage(self, settings: Any) -> list[str]:
+        """Puts the data of each process beside the data file, where coverage.py finds what it combines. Returns the
+        paths."""
         foreign: set[str] = set()
+        written = []
         folder, name = os.path.split(os.path.abspath(settings.data_file))
         os.makedirs(folder, exist_ok=True)
-        for data in self.versions.get("coverage", ()):
+        for data in set(self.versions.get("coverage", ())):
             handle, path = tempfile.mkstemp(prefix=name + ".mesh.", dir=folder)
             with os.fdopen(handle, "wb") as file:
                 file.write(data)
             with contextlib.closing(sqlite3.connect(path)) as database, database:
                 foreign.update(self._localise_coverage(database, settings))
+            written.append(path)
         packages = sorted({path.partition("-packages/")[2].partition("/")[0] for path in foreign} - {""})
         if packages:
             self.notes.append("the coverage leaves out packages that are installed on the mesh: " + ", ".join(packages))
+        return written
 
     def _localise_coverage(self, database: sqlite3.Connection, settings: Any) -> list[str]:
         """Changes the paths in a coverage database to local ones. Removes and returns the files that cannot count

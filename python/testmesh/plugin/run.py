@@ -12,11 +12,11 @@ import contextlib
 import os
 import sys
 from collections import Counter
-from typing import Any, Collection, Generator, Iterator
+from typing import Any, Collection, Generator, Iterable, Iterator
 
 import pytest
 
-from testmesh.plugin import checks, environ, mode, namesakes, notices, verdict, write_line
+from testmesh.plugin import checks, environ, mode, namesakes, notices, verdict, write_line, xdist
 from testmesh.plugin.client import Node, NoNode, Refused
 from testmesh.plugin.collection_watch import CollectionWatch, withdraw_collection
 from testmesh.plugin.command import TOLERATED, Command
@@ -79,6 +79,7 @@ class MeshRun:
         self.mistyped: list[str] = []  # unknown options that no missing package explains
         self.earlier: Collection[str] | None = None  # the names of the files that the previous run sent
         self.local_line = ""  # says why all tests run here, unless mirror mode fails
+        self.xdist_mode = ""  # as xdist.read_mode() returns it
         self.skipped_checks: set[str] = set()  # plugins whose checks at the session's end were disabled here
         self._fall_back(mode.by_options(config.known_args_namespace, PYTHON))
         if not self.reason:
@@ -90,13 +91,15 @@ class MeshRun:
             self.mirror = Mirror(config)
 
     def start(self, loaded: Any, args: list[str]) -> None:
-        """Registers the hooks, and removes unknown options from `args`. `loaded` is the outcome of the hook that loads
+        """Registers the hooks, and in detect mode removes unknown options from `args`. `loaded` is the outcome of the hook that loads
         the first conftest.py files."""
         plugins = self.config.pluginmanager
         if self.collection_watch and self.collection_watch.fall_back_on_error(loaded):
             plugins._noconftest = True
-        args[:] = self.command.read()
+        self.command.read()
         self._check_unknown_options(self.command.list_unknown())
+        if not self.mirror:
+            args[:] = self.command.drop_unknown(args)
         plugins.register(self, "mesh-run")
         if self.mirror:
             plugins.register(self.collection_watch, "mesh-attempt")
@@ -127,6 +130,9 @@ class MeshRun:
             raise pytest.UsageError(f"--mesh: unrecognized arguments: {' '.join(self.mistyped)}; "
                                     "for a plugin that only the mesh installs, add --mesh-mode=detect")
         option = self.config.option
+        self.xdist_mode = xdist.read_mode(self.config, self.command)
+        if self.xdist_mode in xdist.DIVIDING:
+            option.mesh_dist = "load"
         if hasattr(option, "numprocesses"):  # turn off pytest-xdist
             option.numprocesses, option.dist, option.tx = None, "no", []
         self._choose_where_to_run()
@@ -187,6 +193,7 @@ class MeshRun:
         self._choose_where_to_run()
         self.remote = self._make_remote(Ordering(self.config))
         self.remote.layout.add_dependencies()
+        self._keep_groups_together(self.remote, xdist.find_in_sources(self.remote.layout.files))
         skipped = checks.skip(self.remote, None)
         # Except in lenient mode, the processes on the mesh report the skipped checks themselves.
         self.skipped_checks = skipped if self.config.option.mesh_lenient else set()
@@ -197,11 +204,19 @@ class MeshRun:
         with exit_on_mesh_error():
             self.detect.collect(session)
 
+    def _keep_groups_together(self, remote: Remote, groups: Iterable[tuple[str, object]]) -> None:
+        shared = xdist.find_shared(groups) if self.xdist_mode == "loadgroup" else None
+        if shared:
+            remote.use_one_process()
+            self.summary.notes.append(f"the suite ran in one process, because the xdist_group {shared} spans modules; "
+                                      "--mesh-dist=loadfile divides it anyway")
+
     def _run_mirror(self, session: pytest.Session) -> None:
         assert self.mirror and self.remote
         totals = self.mirror.totals
         totals.collected = len(session.items)
         stop_at_collection_errors(session)
+        self._keep_groups_together(self.remote, xdist.find_in_items(session.items))
         try:
             if session.items:
                 self.mirror.run(session, self.remote)

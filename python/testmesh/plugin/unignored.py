@@ -18,19 +18,16 @@ from testmesh.plugin.tree import Status
 TEMPORARY_FILE = re.compile(r"\.coverage(\..*)?|\.testmondata.*|.*(\.py[co]|\.sw[a-p]|~)|\.#.*", re.S)
 ENVIRONMENT_MARKS = ("/pyvenv.cfg", "/conda-meta/history")
 VENV_PARTS = ("bin/", "include/", "lib/", "lib64", "share/", "Scripts/", "Include/", "Lib/", "pyvenv.cfg")
-# Only files with these suffixes, or with none, like those of ssh, are searched for a private key.
-KEY_SUFFIXES = (".asc", ".bak", ".json", ".old", ".txt")
 KEY_HEAD_BYTES = 1024
-PRIVATE_KEY = re.compile(rb"-----BEGIN [A-Z0-9 ]*PRIVATE KEY")
 
 
 def is_private_key(name: str, path: str) -> bool:
     """Finds keys that their names do not reveal, such as deploy_key or the JSON of a service account."""
-    if "." in name.rpartition("/")[2][1:] and not name.endswith(KEY_SUFFIXES):
+    if not sensitive.KEY_FILE.fullmatch(name.rpartition("/")[2]):
         return False
     try:
         with open(path, "rb", buffering=0) as file:
-            return bool(PRIVATE_KEY.search(file.read(KEY_HEAD_BYTES)))
+            return bool(sensitive.PRIVATE_KEY.search(file.read(KEY_HEAD_BYTES)))
     except OSError:
         return False  # it cannot be sent either
 

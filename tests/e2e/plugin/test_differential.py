@@ -7,12 +7,14 @@ TESTMESH_SUITES=FIRST:END chooses other seeds.
 
 from __future__ import annotations
 
+import functools
 import itertools
 import json
 import os
 import pathlib
 import random
 import re
+import socket
 import subprocess
 from typing import Callable
 
@@ -55,6 +57,11 @@ VERSIONS = ("8.14.0", "10.1.0", None)  # of more-itertools; the first has no bat
 NEEDS = ("pytest.importorskip('more_itertools').batched", "import more_itertools",
          "import gauge; assert gauge.VERSION == 1", "assert state.built", "assert not state.built",
          "with open('table.csv') as file: assert file.read() == '1'", "assert not os.path.exists('table.csv')")
+MACHINE = ("pass", "pass", "pass", "pytest.skip('everywhere')", "assert not glob.glob('../contracts/*')",
+           "open('../contracts/order.json').close()", "assert os.environ.get('COUNTRY') != 'CH'", "os.environ['COUNTRY']",
+           "socket.create_connection(('127.0.0.1', PORT)).close()",
+           "socket.socket().connect_ex(('127.0.0.1', PORT)) and pytest.skip('no server')")
+ORDERED = ("pass", "SEEN.append(1)", "SEEN.append(1)", "assert SEEN", "assert not SEEN")
 SELECTIONS = ("items[::2]", "items[len(items) // 2:]", "items[:0:-1]",
               "random.Random(1).sample(items, len(items) // 2)", "sorted(items, key=lambda item: item.name)[:-2]")
 SELECTORS = ("def pytest_collection_modifyitems(items):\n",
@@ -273,7 +280,29 @@ def test_a_mirror_has_the_callers_packages_files_and_selection(node, tmp_path, s
     assert (meshed.returncode, outcomes(found)) == (plain.returncode, outcomes(expected)), told
     assert all(found.count(report) == 1 for report in outcomes(found)), told
     readers = sum(text.count("'table.csv'") for text in suite.files.values())
-    assert all(int(here) <= readers for here in re.findall(r", (\d+) here", meshed.stdout)), told
+    has_skips = any(report[2] == "skipped" for report in found + expected)
+    assert readers or has_skips or not re.search(r", [1-9]\d* here", meshed.stdout), told
+
+
+@pytest.mark.parametrize("seed", MIRRORED_SEEDS)
+def test_suites_that_need_the_machine_end_as_with_pytest(node, tmp_path, seed):
+    dice = random.Random(seed)
+    with socket.create_server(("127.0.0.1", 0), backlog=128) as server:
+        steps = [step.replace("PORT", str(server.getsockname()[1])) for step in MACHINE]
+        files = {f"test_m{number}.py": "import glob, os, socket, pytest\nSEEN = []\n" + "".join(
+            f"def test_{at}():\n    {dice.choice(steps)}\n    {dice.choice(ORDERED)}\n" for at in range(dice.randint(1, 4)))
+                 for number in range(6)}
+        added = dice.choice(("--doctest-modules", "--deselect=test_m0.py::test_0", "--runxfail"))
+        write(tmp_path / "top", {"contracts/order.json": "{}"})
+        folder = write(tmp_path / "top/suite", {
+            **files, "pytest.ini": "[pytest]\naddopts = -p rules\n", "shop.py": "'>>> 1'\n", "witness.py": WITNESS,
+            "rules.py": f"def pytest_load_initial_conftests(args): args.append({added!r})\n"})
+        subprocess.run(["git", "init", "-q"], cwd=folder.parent, check=True)
+        with_variable = functools.partial(Caller(tmp_path / "venv").run, COUNTRY="CH")
+        plain, expected = observe(folder, run=with_variable)
+        meshed, found = observe(folder, f"--mesh={node.address}", "--mesh-mode=mirror", run=with_variable)
+    assert (meshed.returncode, outcomes(found)) == (plain.returncode, outcomes(expected)), plain.stdout + meshed.stdout
+    assert len(outcomes(found)) >= 5 and " here;" in meshed.stdout, meshed.stdout
 
 
 @pytest.mark.parametrize("seed", SEEDS if FULL or CHOSEN else SEEDS[20:])

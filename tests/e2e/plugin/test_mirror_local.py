@@ -38,6 +38,12 @@ class TestOld(unittest.TestCase):
 def test_skipped_everywhere(): pass
 def test_skips_itself(): pytest.skip()
 """,
+    "test_marks.py": """
+import os, pytest
+@pytest.mark.skipif(os.getcwd().startswith("/work/project"), reason="elsewhere")
+def test_red(): assert False
+def test_stays(): pass
+""",
     "vectors/sum.txt": "2 2 5",
     "test_generated.py": "def test_red(): assert False\n",
     "test_vectors.py": """
@@ -118,19 +124,15 @@ def test_red_tests_stay_red(node: Node, caller: Caller, tmp_path: Path, dist: st
     done = caller.run(folder, "--junitxml=mesh.xml", f"--mesh={node.address}", f"--mesh-dist={dist}", **variables)
     assert done.returncode == 1, done.stdout + done.stderr
     assert counts(folder / "mesh.xml") == counts(folder / "plain.xml"), done.stdout
-    for text in ("because it uses the project's git history, which is not sent: test_tracked.py::test_red\n",
-                 "because it is skipped by a mark only on the mesh: test_full.py::TestOld::test_red, test_full.py::",
-                 "because it uses vectors/, which is not sent (--mesh-include sends it): test_vectors.py::",
-                 "were not tried here: test_full.py::test_skips_itself\n",
-                 "19 collected, 5 ran on 1 node, 14 here;"):
+    for text in ("because it uses the project's git history, which is not sent: test_tracked.py\n",
+                 "because it reads the variable RUN_SLOW, which is not sent (--mesh-env RUN_SLOW sends it): test_full.py\n",
+                 "because it is skipped by a mark only on the mesh: test_marks.py::test_red\n",
+                 "because it uses vectors/, which is not sent (--mesh-include sends it): test_vectors.py\n",
+                 "21 collected, 3 ran on 1 node, 18 here;"):
         assert text in done.stdout, done.stdout
-    assert re.findall("mesh: warning: (.*)", done.stdout) == [
-        "the suite reads the variable RUN_SLOW, which is not sent (--mesh-env RUN_SLOW sends it)"]
-    evaluation = re.findall(r"mesh: evaluation (\w+) took", done.stdout)[0]
-    warned = node.get_json(f"/evaluation/{evaluation}/tests")["warnings"]
-    assert "test_full.py" in [row["module"] for row in warned if "RUN_SLOW" in row["message"]]  # others may move
-    elsewhere = {} if dist == "no" else {"elsewhere": 14}  # one process may have stopped at its failure
-    assert stored(node, done.stdout) == {"passed": 2, "failed": 1, "skipped": 2, **elsewhere}
+    assert "mesh: warning" not in done.stdout
+    elsewhere = {} if dist == "no" else {"elsewhere": 18}  # one process may have stopped at its failure
+    assert stored(node, done.stdout) == {"passed": 2, "failed": 1, **elsewhere}
 
 
 @pytest.mark.parametrize("dist", ["loadfile", "no"])
@@ -140,7 +142,7 @@ def test_the_outcome_on_the_mesh_counts_nowhere(node: Node, caller: Caller, tmp_
     assert done.returncode == 0 and "FAILED" not in done.stdout and " 3 passed in " in done.stdout, done.stdout
     assert "ran here, because it has the marker mesh_local: test_a.py::test_marked\n" in done.stdout
     assert "caller's machine" not in done.stdout
-    assert stored(node, done.stdout) == {"passed": 1, "elsewhere": 2}
+    assert stored(node, done.stdout) == {"elsewhere": 3}
 
 
 def test_an_option_forbids_local_runs_without_the_marker(node: Node, caller: Caller, tmp_path: Path) -> None:
@@ -214,7 +216,8 @@ def test_coverage_has_the_lines_of_a_local_run(node: Node, tmp_path: Path) -> No
         "calc.py": "import os\ndef one():\n    return 1\ndef key():\n    if os.path.exists('.env'):\n        return 1\n"
                    "    return 2\n",
         "late.py": "x = 1\n",
-        "test_calc.py": "import calc\ndef test_one(): import late; calc.one()\ndef test_key(): calc.key()\n"})
+        "test_one.py": "import calc\ndef test_one(): import late; calc.one()\n",
+        "test_key.py": "import calc\ndef test_key(): calc.key()\n"})
     done = caller.run(folder, f"--mesh={node.address}", "--cov=calc", "--cov=late", "--cov-report=term-missing")
     assert "never imported" not in done.stdout + done.stderr
     assert re.search(r"calc.py +7 +1 +86% +7\n", done.stdout) and "1 ran on 1 node, 1 here;" in done.stdout, done.stdout

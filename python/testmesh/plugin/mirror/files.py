@@ -17,11 +17,13 @@ import pytest
 
 from testmesh.plugin import request, unignored
 from testmesh.plugin.declared import find_settings_folder, read_settings
-from testmesh.plugin.layout import Layout
+from testmesh.plugin.layout import OUTSIDE, Layout, local_name
 from testmesh.plugin.mirror import variables, withheld
 from testmesh.plugin.mirror.ignored import Folder
 from testmesh.plugin.mirror.loaded import LIBRARY, Loaded
+from testmesh.plugin.mirror.local import name_permission
 from testmesh.plugin.mirror.upload import Upload
+from testmesh.plugin.paths import relative
 from testmesh.plugin.remote import Remote
 
 CACHE_KEY = "testmesh/added"  # the ignored files that the user has already been told about
@@ -77,6 +79,27 @@ def list_withheld(layout: Layout, outputs: set[Path]) -> list[str]:
     return withheld.shorten(names)
 
 
+def describe_checkout(layout: Layout, outputs: set[Path]) -> dict[str, list[str]]:
+    """Returns the keys of withheld.json for the rest of the checkout: the "outer" names that are not sent, relative to the
+    project, and the included files that the mesh puts "beside" it, relative to the folder above."""
+    top = layout.top
+    checkout = next((folder for folder in (top, *top.parents) if (folder / ".git").exists()), top)
+    if checkout == top or unignored.is_home(checkout):
+        return {}
+    included = [local_name(name) for name in layout.included if name.startswith(OUTSIDE + "/")]
+    beside = [name[3:] for name in included if not name.startswith("../../")]
+    if len(beside) < len(included):
+        layout.notes.append("the mesh can place included files only one folder above the project; tests that open the "
+                            "others run here, unless you start pytest at the top of the checkout with --rootdir=.")
+    own = relative(top, checkout) + "/"
+    sent = {own, *(relative(top.parent / name, checkout) for name in beside)}
+    names = [name for name in withheld.list_unsent(Folder(checkout), sent, outputs) if not name.startswith(own)]
+    outer = [relative(checkout / name, top) + "/" * name.endswith("/") for name in names]
+    # On the mesh, no path leads back into the project, whose folder has another name.
+    outer += ["../" * (1 + up) + folder.name + "/" for up, folder in enumerate((top, *top.parents)[:own.count("/")])]
+    return {"outer": withheld.shorten(outer), "beside": beside}
+
+
 class Files:
     """Create it before pytest loads a conftest.py, which may load a library or set variables from a file."""
 
@@ -98,9 +121,10 @@ class Files:
         upload.add_json("libraries.json", list_libraries(layout, self.loaded.files.union(map(str, self.added))))
         names = variables.withheld(self.environ, [*self._forward_variables(remote, upload), *remote.secrets])
         self._warn_of_models(remote, names)
+        outputs = withheld.list_outputs(self.config)
         upload.add_json("withheld.json", {
-            "variables": names,
-            "files": list_withheld(layout, withheld.list_outputs(self.config)) + copies, "modules": sorted(modules),
+            "variables": names, "local": name_permission(self.config), **describe_checkout(layout, outputs),
+            "files": list_withheld(layout, outputs) + copies, "modules": sorted(modules),
             "git": any(os.path.exists(folder / ".git") for folder in (layout.top, *layout.top.parents))})
 
     def _warn_of_settings(self, remote: Remote) -> None:

@@ -11,7 +11,7 @@ import pytest
 from testmesh.plugin import verdict
 from testmesh.plugin.mirror.files import Files
 from testmesh.plugin.mirror.import_path import read_initial_path
-from testmesh.plugin.mirror.local import LocalRunner, flags_of, note_skips
+from testmesh.plugin.mirror.local import LocalRunner, Pair, flags_of
 from testmesh.plugin.mirror.packages import NewPlan, Packages
 from testmesh.plugin.mirror.playback import Playback
 from testmesh.plugin.mirror.rejected import Rejected
@@ -43,12 +43,15 @@ class Mirror:
         try:
             self._evaluate(session, remote, upload)
         except KeyboardInterrupt:
-            self._report(session, remote)
+            self._report(session, remote, self.tests.match(remote.results.tests))
             raise
         local.take_warnings()
+        local.take_limits()
         if remote.results.document:
             remote.finish()
-        left = self._report(session, remote)
+        pairs = local.withdraw(self.tests.match(remote.results.tests))
+        self.tests.others = [record for record in self.tests.others if record["module"] not in local.modules]
+        left = self._report(session, remote, pairs)
         if left and not remote.is_cut_short:
             local.run(session, left, self.tests.why_missing)
 
@@ -68,22 +71,25 @@ class Mirror:
         self.files.loaded.stop()
         packages = Packages(self.start, remote.layout, Rejected(self.config), self.files.loaded.files)
         remote.check = packages.check
-        while True:
-            if not self._describe(session, remote, upload, packages):
-                return
-            try:
-                document = remote.evaluate().document
-                break
-            except NewPlan:  # the failed evaluation is kept, because the next one shares its files
-                remote.summary.details.append(f"evaluation {remote.evaluation.id} only found out which packages the "
-                                              "mesh lacks; it stays in the list as failed")
+        trials: list[str] = []  # evaluations that only found out which packages the mesh lacks
+        try:
+            while True:
+                if not self._describe(session, remote, upload, packages):
+                    return
+                try:
+                    document = remote.evaluate().document
+                    break
+                except NewPlan:
+                    trials.append(remote.evaluation.id)
+        finally:  # only now, because the next one takes its files from them
+            remote.summary.details += [f"evaluation {id} only found out which packages the mesh lacks; it could not be "
+                                       "deleted" for id in trials if not remote.evaluation.delete(id)]
         self.totals.equal = packages.count_equal(document)
         remote.summary.details += packages.notes(document)
 
-    def _report(self, session: pytest.Session, remote: Remote) -> list[pytest.Item]:
+    def _report(self, session: pytest.Session, remote: Remote, pairs: list[Pair]) -> list[pytest.Item]:
         """Reports the results of the mesh, and returns the tests without one."""
-        pairs = self.tests.match(remote.results.tests)
-        remote.summary.notes += self.tests.notes(verdict.modules(remote.results.document)) + note_skips(pairs)
+        remote.summary.notes += self.tests.notes(verdict.modules(remote.results.document))
         playback = Playback(remote)
         try:
             playback.report_tests(session, [(item, record) for item, record in pairs if record])

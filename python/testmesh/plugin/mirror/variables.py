@@ -1,6 +1,6 @@
 """Chooses the environment variables that mirror mode forwards: the locale, the time zone and Django's settings.
 
-Any other value may be a secret, so files.py sends only its name. The mesh then warns if the tests read it.
+Any other value may be a secret, so files.py sends only its name. The mesh then notices if the tests read it.
 """
 
 from __future__ import annotations

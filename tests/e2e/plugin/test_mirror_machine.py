@@ -1,0 +1,120 @@
+"""In mirror mode, a module that needs something from the caller's machine runs there, whole and in order."""
+
+from __future__ import annotations
+
+import re
+import socket
+import subprocess
+from pathlib import Path
+from typing import Iterator
+
+import pytest
+from callers import Caller
+from node import Node
+from plugin_runs import counts, write
+
+pytestmark = pytest.mark.ci
+
+Done = subprocess.CompletedProcess[str]
+# The second test passes only after the first, in the same process. The third is red wherever NEED succeeds.
+ORDERED = """import os, pathlib, shutil, socket, subprocess, sys, pytest
+SEEN = []
+def test_first(): SEEN.append(1)
+def test_needs():
+    assert SEEN == [1]
+    NEED
+    SEEN.append(2)
+def test_red(): assert SEEN == [1]
+"""
+CONNECT = "socket.create_connection(('127.0.0.1', PORT)).close()"
+NEEDS = {
+    "neighbour": ("assert len(list(pathlib.Path('../contracts').glob('*.json'))) == 1", "uses ../contracts/"),
+    "way-back": ("open('../backend/pyproject.toml').close()", "uses ../backend/"),
+    "variable": ("assert os.environ.get('COUNTRY', 'PT') == 'CH'", "--mesh-env COUNTRY"),
+    "server": (CONNECT, "a connection failed"),
+    "child": (f'assert subprocess.run([sys.executable, "-c", "import socket; {CONNECT}"]).returncode == 0',
+              "a connection failed"),
+    "program": ("assert os.system('true && stamp-tool') == 0", "the program stamp-tool is missing"),
+    "which": ("assert shutil.which('stamp-tool')", "the program stamp-tool is missing"),
+    "home": ("assert (pathlib.Path.home() / 'bin').exists()", "~/bin is missing"),
+    "skip": ("shutil.which('stamp-tool') or pytest.skip()", "skips itself only on the mesh"),
+    "output": ("[os.write(1, b'x' * (1 << 20)) for _ in range(70)]", "--module-"),
+    "limit": ("open(pathlib.Path.home() / 'large', 'wb').truncate(1 << 27)", "--module-file-size"),
+}
+
+
+@pytest.fixture(scope="module")
+def caller(tmp_path_factory: pytest.TempPathFactory) -> Caller:
+    return Caller(tmp_path_factory.mktemp("caller"))
+
+
+@pytest.fixture
+def port() -> Iterator[int]:
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        yield server.getsockname()[1]
+
+
+class Checkout:
+    """Has the project in `folder`, and a machine with a variable and a program."""
+
+    def __init__(self, caller: Caller, node: Node, base: Path, files: dict[str, str], folder: str = "backend") -> None:
+        self.caller, self.option, self.project = caller, f"--mesh={node.address}", base / "top" / folder
+        write(base, {"home/bin/stamp-tool": "#!/bin/sh\n", "top/contracts/order.json": "{}", "top/.gitignore": "*.xml"})
+        write(self.project, {"pyproject.toml": "[tool.pytest.ini_options]\n", "test_ok.py": "def test_ok(): pass\n", **files})
+        (base / "home/bin/stamp-tool").chmod(0o755)
+        subprocess.run("git init -q && git add .", shell=True, cwd=base / "top", check=True)
+        self.variables = {"HOME": f"{base}/home", "PATH": f"{base}/home/bin:/usr/bin:/bin", "COUNTRY": "CH"}
+
+    def run(self, *words: str) -> Done:
+        return self.caller.run(self.project, self.option, *words, **self.variables)
+
+    def compare(self, *words: str) -> Done:
+        plain = self.caller.run(self.project, "--junitxml=plain.xml", **self.variables)
+        done = self.run("--junitxml=mesh.xml", *words)
+        assert (done.returncode, counts(self.project / "mesh.xml")) == \
+            (plain.returncode, counts(self.project / "plain.xml")), done.stdout + done.stderr
+        return done
+
+
+def with_need(name: str, port: int) -> dict[str, str]:
+    return {"test_it.py": ORDERED.replace("NEED", NEEDS[name][0].replace("PORT", str(port)))}
+
+
+@pytest.mark.parametrize("name", NEEDS)
+def test_the_module_runs_here(node: Node, caller: Caller, tmp_path: Path, port: int, name: str) -> None:
+    done = Checkout(caller, node, tmp_path, with_need(name, port)).compare()
+    assert "1 failed, 3 passed" in done.stdout and "1 ran on 1 node, 3 here" in done.stdout, done.stdout
+    assert re.search(f"ran here, because .*{re.escape(NEEDS[name][1])}.*: test_it.py\n", done.stdout), done.stdout
+
+
+def test_a_sign_counts_from_the_import_on_and_in_fixtures(node: Node, caller: Caller, tmp_path: Path, port: int) -> None:
+    probe = f"socket.socket().connect_ex(('127.0.0.1', {port})) == 0"
+    done = Checkout(caller, node, tmp_path, {
+        "conftest.py": f"import socket, pytest\n@pytest.fixture(scope='session')\ndef is_up(): return {probe}\n",
+        "test_a.py": f"import socket\nIS_UP = {probe}\ndef test_it(): assert IS_UP\n",
+        "test_b.py": "def test_it(is_up): pass\n", "test_c.py": "def test_it(is_up): assert is_up\n",
+        "test_d.py": "def test_red(): assert False\n"}).compare("--mesh-dist=no")
+    assert "3 ran on 1 node, 2 here" in done.stdout and ": test_a.py, test_c.py\n" in done.stdout, done.stdout
+
+
+def test_nothing_else_runs_here(node: Node, caller: Caller, tmp_path: Path) -> None:
+    tests = "import pytest\ndef test_red(tmp_path): assert (tmp_path / 'a').exists()\ndef test_skips(): pytest.skip()\n"
+    done = Checkout(caller, node, tmp_path, {"test_it.py": tests}, "apps/shop").compare()
+    assert "3 collected, 3 ran on 1 node, 0 here" in done.stdout and "not tried" not in done.stdout, done.stdout
+
+
+@pytest.mark.parametrize("folder, up, here", [("backend", "..", ", 0 here"), ("apps/shop", "../..", ", 1 here")])
+def test_files_beside_the_project_can_be_included(node: Node, caller: Caller, tmp_path: Path, folder: str, up: str,
+                                                  here: str) -> None:
+    test = f"import glob\ndef test_red(): assert not glob.glob('{up}/contracts/*.json')\n"
+    done = Checkout(caller, node, tmp_path, {"test_it.py": test}, folder).compare(f"--mesh-include={up}/contracts/*")
+    assert f"ran on 1 node{here};" in done.stdout and ("only one folder above" in done.stdout) == (up != ".."), done.stdout
+
+
+@pytest.mark.parametrize("name, outcome, words", [
+    ("variable", "3 passed, 1 error", "reads the variable COUNTRY"), ("skip", "3 passed, 1 error", "stamp-tool is missing"),
+    ("server", "1 failed, 3 passed", "Before this failure, a connection failed")])
+def test_without_local_runs(node: Node, caller: Caller, tmp_path: Path, port: int, name: str, outcome: str,
+                            words: str) -> None:
+    done = Checkout(caller, node, tmp_path, with_need(name, port)).run("--mesh-no-local")
+    assert done.returncode == 1 and outcome in done.stdout and words in done.stdout, done.stdout
