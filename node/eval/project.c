@@ -312,7 +312,8 @@ static void tell_plan(struct project *project, const struct prepared *prepared, 
     owned_buf recipe = BUF_INIT;
     owned_buf unset = BUF_INIT;
     add_recipe(project, prepared, &recipe, &unset, &plan);
-    owned_mem const char **codes = has_version(project, DOC_VERSION_CODES) ? add_note_codes(&prepared->describe, &plan) : NULL;
+    owned_mem const char **codes =
+        has_version(project, DOC_VERSION_CODES) ? add_note_codes(&prepared->describe, &plan) : NULL;
     owned_buf log = BUF_INIT;
     put_set_up(prepared, &log);
     keep_log(self->config.store, &log, &plan.setup.log);

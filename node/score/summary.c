@@ -362,7 +362,8 @@ static void check_lacks(struct summary_project *self, struct doc_lacks lacks, bo
 }
 
 /* A limit other than the sandbox's says nothing about the project either. */
-static void check_limits(struct summary_project *self, const struct summary_module *modules, const struct doc_plan *plan)
+static void check_limits(struct summary_project *self, const struct summary_module *modules,
+                         const struct doc_plan *plan)
 {
     const char *limit = plan && plan->is_over_limit ? plan->setup.message : NULL;
     for (size_t i = 0; !limit && i < self->module_count; i++)

@@ -1,5 +1,5 @@
-"""Uses the test job of a GitHub workflow, for a project without tox. The job only adds: packages that no list names, and a
-newer Python. Its command is never followed; a note names the options that come closest.
+"""Uses the test job of a GitHub workflow, for a project without tox. The job only adds: packages that no list names,
+and a newer Python. Its command is never followed; a note names the options that come closest.
 """
 import os
 import re
@@ -72,7 +72,8 @@ def note_differences(project: Project, request: Request, job: Job, listed: Set[s
     """`listed` are the names of the installed packages, and `modules` the test modules that will run."""
     def leaves_out(paths: List[str]) -> bool:
         return bool(paths) and "." not in paths and not all(
-            any((os.path.join(project.folder, module) + "/").startswith(path + "/") for path in paths) for module in modules)
+            any((os.path.join(project.folder, module) + "/").startswith(path + "/") for path in paths)
+            for module in modules)
 
     extras = list_extras(project, job, listed)
     options = ["--extra " + name for name in extras]

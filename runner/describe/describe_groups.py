@@ -86,7 +86,8 @@ def implies(line: str, other: str) -> bool:
         return False
 
 
-def find_grouped(project: Project, basic: PackageList, fullest: PackageList, job: Optional[Job]) -> Optional[PackageList]:
+def find_grouped(project: Project, basic: PackageList, fullest: PackageList,
+                 job: Optional[Job]) -> Optional[PackageList]:
     """Returns the grouped list, or None if it would add nothing to `fullest`, which is the full or the basic list."""
     lines = ListBuilder(project)
     present: Dict[str, List[str]] = {}

@@ -84,7 +84,8 @@ class Project:
         if text in self.notes:
             return
         if len(self.notes) >= NOTES_MAX:  # The first and the last ones stay.
-            self.notes[NOTES_MAX // 2:NOTES_MAX // 2 + 2] = ["further notes are left out here: the limit is %d" % NOTES_MAX]
+            self.notes[NOTES_MAX // 2:NOTES_MAX // 2 + 2] = ["further notes are left out here: the limit is %d" %
+                                                             NOTES_MAX]
         self.notes.append(text)
 
     def first(self, items: Sequence[Item], limit: int, what: str) -> List[Item]:

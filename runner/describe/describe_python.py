@@ -2,8 +2,8 @@
 
 A version from the request, from the name of a selected tox environment or from the instructor comes first. Otherwise
 the project's version ranges filter the available versions. Among these, a pin such as .python-version decides, or else
-the cutoff date of the packages, or else a workflow that tests only newer versions than the default, or else the default.
-Without a pin, the node may still take another allowed version for its wheels (runner/env/fit.py).
+the cutoff date of the packages, or else a workflow that tests only newer versions than the default, or else the
+default. Without a pin, the node may still take another allowed version for its wheels (runner/env/fit.py).
 """
 import os
 import re

@@ -111,7 +111,8 @@ def expand_self_install(project: Project, packages: List[str]) -> Tuple[List[str
 
 def add_requested(project: Project, request: Request, lists: List[PackageList],
                   packages: List[str]) -> Optional[str]:
-    """Appends the requested extras, groups and requirements, `packages` and, for coverage, pytest-cov to each requirement list.
+    """Appends the requested extras, groups and requirements, `packages` and, for coverage, pytest-cov to each
+    requirement list.
 
     Extras and groups are also looked up in the members of a workspace. Returns an error message if a name is unknown.
     """

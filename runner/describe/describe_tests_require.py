@@ -1,4 +1,5 @@
-"""Reads `tests_require` of setuptools. pip ignores it, so where another list names pytest, it may be long out of date."""
+"""Reads `tests_require` of setuptools. pip ignores it, so where another list names pytest, it may be long out of
+date."""
 import re
 from typing import Dict, List
 

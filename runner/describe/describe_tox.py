@@ -1,8 +1,9 @@
 """Chooses the tox environment from which describe.py takes the packages, variables and command of the tests.
 
 tox only resolves its configuration, in a sandbox (ask_tox_script.py); it does not run the tests. An environment
-qualifies if it fits this Python, has exactly one pytest or Django test command, and declares all of its packages. One that
-is named for this Python is preferred, and otherwise the first. Project code may have written tox's answer, so every type is checked.
+qualifies if it fits this Python, has exactly one pytest or Django test command, and declares all of its packages. One
+that is named for this Python is preferred, and otherwise the first. Project code may have written tox's answer, so
+every type is checked.
 """
 import fnmatch
 import re

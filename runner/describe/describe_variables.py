@@ -106,7 +106,8 @@ def find_sources(project: Project, passes: Optional[Callable[[str], bool]]) -> L
     sources = [Source("the job %s of %s" % (job.name, job.file), True,
                       {name: job.env[name] for name in filter(passes, job.env)}) for job in jobs]
     sources += [Source(name, False, read_dotenv(project, name)) for name in example_files(project)]
-    return [source._replace(values={key: value for key, value in project.first(list(source.values.items()), NAMES_MAX, "variables of a file")
+    return [source._replace(values={key: value for key, value in project.first(list(source.values.items()), NAMES_MAX,
+                                                                               "variables of a file")
                                     if len(value) <= VALUE_MAX and re.fullmatch(r"[A-Za-z_]\w*", key, re.A)})
             for source in sources]
 

@@ -3,11 +3,12 @@
     python -I -S fit.py VERSIONS TEMP COMMAND…
 
 VERSIONS are separated by spaces, in the order of preference. COMMAND is uv's resolver for the project's lists. For each
-Python, it is run with wheels only, and each package that it names is left out until the rest resolves. A package that has
-no wheels at all counts for every Python, and so decides nothing.
+Python, it is run with wheels only, and each package that it names is left out until the rest resolves. A package that
+has no wheels at all counts for every Python, and so decides nothing.
 
 If the first version with the fewest such packages is not the first of all, it is printed with the reason, as
-ENV_OTHER_PYTHON in env.h has it. The resolver's errors go to standard error, where the node looks for those of the index.
+ENV_OTHER_PYTHON in env.h has it. The resolver's errors go to standard error, where the node looks for those of the
+index.
 """
 import os
 import re

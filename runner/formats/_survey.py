@@ -282,7 +282,8 @@ def survey(root: str, question: Mapping[str, Any], out: int) -> dict[str, Any]:
         found = {name: each for name, each in found.items() if each.title}
         report = write_results(tree, found, out) if found else find_unusual_modules(tree)
         if "modules" in report and not found:
-            warnings.append("pytest would not find the tests by their names, so these files run: " + ", ".join(report["modules"][:10]))
+            warnings.append("pytest would not find the tests by their names, so these files run: " +
+                            ", ".join(report["modules"][:10]))
         with contextlib.suppress(RecursionError):  # pytest may still run such a file
             report["functions"] = list_functions(tree, report.get("modules", tree.modules), name_modules(found))
     except Exception as error:

@@ -160,7 +160,8 @@ static int walk_item(struct walk *self, const git_tree_entry *item, size_t len, 
                        "the repository has more than %" PRIu32 " files and folders",
                        self->limits->entry_count);
     if (self->depth > self->limits->depth)
-        return REFUSED("archive-too-deep", "%.200s is nested in too many folders; the limit is %" PRIu32, shown.data, self->limits->depth);
+        return REFUSED("archive-too-deep", "%.200s is nested in too many folders; the limit is %" PRIu32,
+                       shown.data, self->limits->depth);
     if (git_treename_is_dot_git(name, name_len))
         return REFUSED("archive-bad-name",
                        "the repository has \"%.200s\", which git would mistake for its own folder",

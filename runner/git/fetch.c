@@ -85,7 +85,8 @@ static int judge(const struct fetch *self, const struct child_result *result, st
 {
     const struct supervise_verdict *verdict = &result->verdict;
     if (verdict->kind == SUPERVISE_LIMITED && verdict->limit == SUPERVISE_LIMIT_WALL)
-        return err_refuse(err, ERR_UNAVAILABLE, "repo-timeout", "cloning took too long (see the node's option --git-timeout)");
+        return err_refuse(err, ERR_UNAVAILABLE, "repo-timeout",
+                          "cloning took too long (see the node's option --git-timeout)");
     if (verdict->kind == SUPERVISE_LIMITED)
         return err_refuse(err, ERR_UNPROCESSABLE, "repo-too-large", "%s", result->text);
     if (verdict->kind != SUPERVISE_EXITED || verdict->code > 1 || self->out.len == 0)

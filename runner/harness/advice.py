@@ -23,9 +23,10 @@ GIT_ERROR = r"(?i)not a git repository|InvalidGitRepositoryError|Command '[\[(]?
 MISSING = r"(?:No module named '|could not import '|\(not installed: )([\w-]+)"
 MENTIONS_ABSENCE = r"(?i)import|install|requir|need|missing|availab|found|\bno\b|without"
 NO_FIXTURE = r"fixture '(\w+)' not found"
+# The plugin that provides a fixture.
 PLUGINS = {"mocker": "pytest-mock", "benchmark": "pytest-benchmark", "httpx_mock": "pytest-httpx", "fs": "pyfakefs",
            "requests_mock": "requests-mock", "httpserver": "pytest-httpserver", "freezer": "pytest-freezer",
-           "qtbot": "pytest-qt", "aiohttp_client": "pytest-aiohttp", "faker": "faker", "snapshot": "syrupy"}  # by fixture
+           "qtbot": "pytest-qt", "aiohttp_client": "pytest-aiohttp", "faker": "faker", "snapshot": "syrupy"}
 FRAME = r"(?m)^(\S+\.py):\d+:|^ *File \"(.+?)\", line \d"  # in pytest's tracebacks, and in Python's
 IN_PACKAGE = r"/site-packages/(?!_pytest/|pluggy/)(\w+)"
 IMPORTED = r"""(?m)(?:^[ \t]*(?:try: *)?(?:import|from) +|(?:importorskip|find_spec|import_module)\(\s*["'])(\w+)"""
@@ -64,8 +65,8 @@ class Adviser:
                 fixture, PLUGINS.get(fixture, "PACKAGE")))
         package = self.commit_day and find_failing_package(text)
         if package:
-            self._send_note("an error arose inside the package %s, and no lock file fixes the versions; --as-of %s takes "
-                            "those of the commit's day" % (package, self.commit_day))
+            self._send_note("an error arose inside the package %s, and no lock file fixes the versions; --as-of %s "
+                            "takes those of the commit's day" % (package, self.commit_day))
         if re.search(GIT_ERROR, text):
             self._send_note(NO_GIT)
 

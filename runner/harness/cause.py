@@ -194,7 +194,8 @@ class Causes:
         hint = Known(interpreter.explain_import(chain(error))) or self._hint_for_module(error) or \
             Known(hint_for_limit(error) or hint_for_service(error)) or self._hint_for_file(error) or \
             Known(self._hint_for_variables(error)) or ""
-        return type(hint)("".join((self._explain_shadowing(error), name, ": " + first if first else "", location, hint)))
+        return type(hint)("".join((self._explain_shadowing(error), name, ": " + first if first else "", location,
+                                   hint)))
 
     def _hint_for_module(self, error: BaseException) -> str:
         """Says whether a missing module is in another folder, has a similar file name, or must be installed."""
@@ -249,7 +250,8 @@ class Causes:
             return Known("; %s seems to be generated (see %s): name the command %s" % (name, path, how))
         path = self._find_sign(LISTED, re.escape(name).replace("_", "[-_.]"))
         if path:
-            remedy = ": --with PACKAGE adds it" if is_url() else ": choose the packages with `requirements` in testmesh.ini"
+            remedy = ": --with PACKAGE adds it" if is_url() else \
+                ": choose the packages with `requirements` in testmesh.ini"
             return Known("; %s lists its package, but that entry was not used%s" % (path, remedy))
         if is_url():
             return "; the project does not seem to list a package for %s: --with PACKAGE adds one" % name

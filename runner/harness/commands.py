@@ -62,7 +62,8 @@ def run(root: str, job: dict[str, Any], record_fd: int) -> dict[str, Any]:
         with opened(root, os.O_DIRECTORY) as top:
             copy.folder(top, output, "", lambda path: path in folders or is_protected(path))
             shutil.rmtree(os.path.join(root, payload.VAULT), ignore_errors=True)
-            for path in given.intersection(os.path.join(task.get("given_folder", ""), each) for each in task["modules"]):
+            for path in given.intersection(os.path.join(task.get("given_folder", ""), each)
+                                           for each in task["modules"]):
                 if path.endswith(".py"):
                     os.unlink(os.path.join(root, path))
             error = run_in_child(root, task, (output, record_fd))

@@ -3,11 +3,11 @@
 In mirror mode the caller lists the files, packages and variables that it has withheld, and observer.py notices each use
 of one. A test is aborted at its first use and gets no result. So it takes no path that it would not take on the
 caller's machine, and leaves no wrong value in a cache or a module. The next test that needs the value repeats the use.
-A use that belongs to no test causes only a warning. A test that fails after a sign from outside (signs.py) is handed back,
-too. In both cases the caller runs the whole module, so its remaining tests are not run here.
+A use that belongs to no test causes only a warning. A test that fails after a sign from outside (signs.py) is handed
+back, too. In both cases the caller runs the whole module, so its remaining tests are not run here.
 
-The key "local" of withheld.json says what the caller can do: "allowed", "forbidden" (--mesh-no-local; a test that is handed
-back is an error) or "service" (likewise, but variables only warn). Earlier releases send none.
+The key "local" of withheld.json says what the caller can do: "allowed", "forbidden" (--mesh-no-local; a test that is
+handed back is an error) or "service" (likewise, but variables only warn). Earlier releases send none.
 
 Reasons, warnings and notes are sent as warnings of special categories, which plugin/mirror/local.py reads.
 """
@@ -45,7 +45,8 @@ def to_callers_path(name: str) -> str:
 
 
 def place_beside(root: str, names: list[str]) -> None:
-    """Makes files that were sent from the folder above the project appear there. `names` are relative to that folder."""
+    """Makes files that were sent from the folder above the project appear there. `names` are relative to that
+    folder."""
     for name in names:
         target = os.path.join(os.path.dirname(root), name)
         with contextlib.suppress(OSError):  # an earlier interpreter of this job has done it
@@ -250,7 +251,8 @@ class Handback:
         self._take_sign()
         sign = next(filter(None, map(self.signs_of.get, (self.module, *list_fixtures(item)))), "")
         if sign and (self.local == "allowed" or is_forbidden_skip):
-            self.uses.append("%s on the mesh, where %s; %s" % ("failed" if report.failed else "skipped itself", sign, CURES))
+            self.uses.append("%s on the mesh, where %s; %s" % ("failed" if report.failed else "skipped itself", sign,
+                                                               CURES))
         elif sign:
             report.sections.append(("mesh", "Before this failure, %s; %s." % (sign, CURES)))
             if hasattr(report.longrepr, "addsection"):

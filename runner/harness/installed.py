@@ -1,7 +1,7 @@
 """Makes the packages of an upload look installed without a build: their metadata, entry points and commands.
 
-The environment is shared and read-only. So that commands lie beside sys.executable all the same, a sandbox's first process
-covers that folder with links to its former content and to the project's commands, which the job writes later.
+The environment is shared and read-only. So that commands lie beside sys.executable all the same, a sandbox's first
+process covers that folder with links to its former content and to the project's commands, which the job writes later.
 """
 from __future__ import annotations
 
@@ -59,7 +59,8 @@ def put_metadata(root: str, run: dict[str, Any]) -> str:
     try:
         os.makedirs(commands)
         for package in packages:
-            folder = os.path.join(site, "%s-%s.dist-info" % (re.sub(r"[^\w.]+", "_", package["name"]), package["version"]))
+            folder = os.path.join(site,
+                                  "%s-%s.dist-info" % (re.sub(r"[^\w.]+", "_", package["name"]), package["version"]))
             os.makedirs(folder, exist_ok=True)
             with open(os.path.join(folder, "METADATA"), "w", encoding="utf-8") as file:
                 file.write("Metadata-Version: 2.1\nName: %(name)s\nVersion: %(version)s\n" % package)

@@ -128,7 +128,7 @@ def begin(job, root, stream):
 
 
 def add_folder(job, folder):
-    """Makes the instructor's paths relative to the project's top. The recorder takes the folder out of the ids again."""
+    """Makes the instructor's paths relative to the project's top. The recorder takes the folder out of the ids."""
     def from_top(paths):
         return [os.path.join(folder, path) for path in paths]
 
@@ -272,8 +272,8 @@ def use_run(root):
     if installed.is_built(root):
         if run.get("build"):
             prefer_built(root)
-    elif not run.get("own") and any(name.endswith((".egg-info", ".dist-info")) for name in os.listdir(root)):  # an sdist
-        tell_children(root)
+    elif not run.get("own") and any(name.endswith((".egg-info", ".dist-info")) for name in os.listdir(root)):
+        tell_children(root)  # the upload is an sdist
 
 
 def prefer_built(root: str) -> None:

@@ -1,7 +1,7 @@
 """Collects signs that a test has reached for something outside of the sandbox, which the caller's machine may have.
 
-observer.py reports missing programs and missing paths below HOME. Failed connections show in the kernel's counters, also
-those of compiled drivers and child processes. handback.py decides which module a sign counts for.
+observer.py reports missing programs and missing paths below HOME. Failed connections show in the kernel's counters,
+also those of compiled drivers and child processes. handback.py decides which module a sign counts for.
 """
 from __future__ import annotations
 

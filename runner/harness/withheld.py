@@ -13,8 +13,8 @@ from typing import Iterable, Iterator, Sequence
 
 GIT = ".git/"
 SHELLS = ("sh", "bash", "dash", "zsh")
-BUILT_IN = frozenset("if then else elif fi for while until do done case esac exit exec export set unset source eval command "
-                     "read trap wait ulimit umask shift type alias return local .".split())
+BUILT_IN = frozenset("if then else elif fi for while until do done case esac exit exec export set unset source eval "
+                     "command read trap wait ulimit umask shift type alias return local .".split())
 # Subcommands and options with which git does not read the repository of its working folder.
 WITHOUT_CHECKOUT = frozenset(("init", "version", "help", "check-ref-format", "merge-file"))
 DETACHED_OPTIONS = frozenset(("--global", "--system", "--no-index"))

@@ -16,7 +16,8 @@ Local = TypeVar("Local", bound=PurePath)
 # File names that Windows forbids or alters: with a drive, stream or wildcard, a final dot or space, or of a device.
 NOT_ON_WINDOWS = re.compile(r'.*([<>:"|?*\x00-\x1f].*|[. ])|(CON|PRN|AUX|NUL|CON(IN|OUT)\$|(COM|LPT)[0-9¹²³]) *(\..*)?',
                             re.I | re.S)
-# Names that a node refuses: not UTF-8, or with a control character, backslash or drive letter (runner/intake/archive/name.c).
+# Names that a node refuses: not UTF-8, or with a control character, backslash or drive letter
+# (runner/intake/archive/name.c).
 NOT_ON_MESH = re.compile(r"[\ud800-\udfff\x00-\x1f\x7f-\x9f\\]|\A[A-Za-z]:")
 
 

@@ -91,8 +91,8 @@ class MeshRun:
             self.mirror = Mirror(config)
 
     def start(self, loaded: Any, args: list[str]) -> None:
-        """Registers the hooks, and in detect mode removes unknown options from `args`. `loaded` is the outcome of the hook that loads
-        the first conftest.py files."""
+        """Registers the hooks, and in detect mode removes unknown options from `args`. `loaded` is the outcome of the
+        hook that loads the first conftest.py files."""
         plugins = self.config.pluginmanager
         if self.collection_watch and self.collection_watch.fall_back_on_error(loaded):
             plugins._noconftest = True

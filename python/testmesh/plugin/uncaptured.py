@@ -40,6 +40,7 @@ def fetch(node: Node, evaluation: str, document: dict[str, Any]) -> dict[str, st
             return "" if is_silent else f"mesh: the output is not available: {error}"
 
     log_paths = {path: f"{project}/{path}" for project, modules in document.get("module_results", {}).items()
-                 for path, module in modules.items() if module.get("outcome") != "cancelled" and not module.get("silent")}
+                 for path, module in modules.items()
+                 if module.get("outcome") != "cancelled" and not module.get("silent")}
     with ThreadPoolExecutor(REQUESTS_AT_ONCE) as pool:
         return {path: text for path, text in zip(log_paths, pool.map(fetch_log, log_paths.values())) if text}

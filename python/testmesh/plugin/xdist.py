@@ -16,7 +16,8 @@ GROUP = re.compile(rb"""mark\.xdist_group\b(?:\(\s*(?:name\s*=\s*)?["']?([^"',)]
 
 
 def read_mode(config: pytest.Config, command: Command) -> str:
-    """Returns the value of --dist, or "" if it changes nothing: with one worker, or if the mesh's own settings decide."""
+    """Returns the value of --dist, or "" if it changes nothing: with one worker, or if the mesh's own settings
+    decide."""
     if config.option.mesh_dist or read_settings(find_settings_folder(config), "testmesh").get("dist"):
         return ""
     workers = getattr(config.option, "numprocesses", None) or "".join((command.values("-n") or
@@ -36,7 +37,8 @@ def find_in_sources(files: dict[str, str]) -> Iterator[tuple[str, object]]:
     """The same for detect mode, which has no items. `files` are local paths by name."""
     for name, path in files.items():
         if name.endswith(".py") and Path(path).is_file():
-            yield from ((group.decode(errors="replace") or "default", name) for group in GROUP.findall(Path(path).read_bytes()))
+            yield from ((group.decode(errors="replace") or "default", name)
+                        for group in GROUP.findall(Path(path).read_bytes()))
 
 
 def find_shared(groups: Iterable[tuple[str, object]]) -> str | None:

@@ -71,7 +71,8 @@ def submit_all(node: Node) -> dict[str, str]:
     own = node.wait_done(node.submit(zips.of_files(PROJECTS)))
     empty = node.wait_done(node.submit(zips.of_files({"empty/code.py": ""})))
     plain = grade(node, CLASS, {"test_a.py": "import time, calc\ndef test_a(): pass\n"})
-    scored = grade(node, {"ana/calc.py": ""}, {"tests/test_a.py": PARTIAL, "run_tests.py": RUNNER, "run_autograder": SCRIPT})
+    scored = grade(node, {"ana/calc.py": ""},
+                   {"tests/test_a.py": PARTIAL, "run_tests.py": RUNNER, "run_autograder": SCRIPT})
     return {"own": own["id"], "empty": empty["id"], "plain": plain["id"], "scored": scored["id"],
             "rerun": rerun(node, plain["id"], 50)}
 
@@ -92,7 +93,8 @@ def check_decisions(node: Node, program: str, ids: dict[str, str]) -> None:
 def check_codes(node: Node, program: str, ids: dict[str, str], folder: Path) -> None:
     assert [test.get("code") for test in node.tests(ids["plain"], project="rui")] == ["import-failed"]
     assert [test.get("code") for test in node.tests(ids["scored"])] == ["partial-credit"]
-    assert [row["path"] for row in node.evaluation(ids["plain"])["remarks"] if row.get("code") == "no-python"] == ["eva"]
+    assert [row["path"]
+            for row in node.evaluation(ids["plain"])["remarks"] if row.get("code") == "no-python"] == ["eva"]
     (folder / "broken.zip").write_bytes(zips.of_files(PROJECTS)[:-30])
     refused = client(node, program, "run", str(folder / "broken.zip"))
     assert refused.returncode == 2 and "hint: " in refused.stderr and "curl" not in refused.stderr, refused

@@ -17,7 +17,8 @@ pytestmark = pytest.mark.ci
 SOLUTION = {"calc.py": GOOD}
 CASES = "import pytest\n@pytest.mark.parametrize('n', [0, 1])\ndef test_cases(n): assert calc.add(n, 0) == 0, 'typo'\n"
 CAMP = "def gear(): return open('../lists/gear.txt').read()\ndef shout(text): return text%s\n"
-TEST_CAMP = "import camp\ndef test_gear(): assert camp.gear() == 'tent'\ndef test_shout(): assert camp.shout('a') == 'A'\n"
+TEST_CAMP = \
+    "import camp\ndef test_gear(): assert camp.gear() == 'tent'\ndef test_shout(): assert camp.shout('a') == 'A'\n"
 NORA = {"lists/gear.txt": "tent", "week1/hello.py": "", "week2/camp.py": CAMP % ".upper()"}
 PIET = {**NORA, "week2/camp.py": CAMP % ""}
 CAMPERS = {f"{name}/{path}": files[path] for name, files in {"nora": NORA, "piet": PIET}.items() for path in files}
@@ -54,7 +55,8 @@ def test_tests_that_start_in_a_folder(node: Node, solution: dict[str, Files]) ->
     assert "../lists/gear.txt" in document["withheld"] and "`folder = week2`" in document["withheld"]
     document = grade(node, CAMPERS, tests=IN_FOLDER, **solution)
     assert (marks(document), document["folder"]) == ([20, 15], "week2")
-    assert {test["test"] for test in node.tests(document["id"])} == {"test_camp.py::test_gear", "test_camp.py::test_shout"}
+    assert {test["test"] for test in node.tests(document["id"])} == {"test_camp.py::test_gear",
+                                                                     "test_camp.py::test_shout"}
     assert marks(rerun(node, document)) == [20, 15]
 
 

@@ -31,7 +31,8 @@ def evaluation(node: Node, done: subprocess.CompletedProcess[str]) -> Any:
 
 
 def test_options_that_a_plugin_adds_are_kept(node: Node, caller: Caller, tmp_path: Path) -> None:
-    write(tmp_path, {"pytest.ini": "[pytest]\naddopts = -p rules\n", "shop.py": "'>>> 1'\n", "test_a.py": "def test_a(): pass\n",
+    write(tmp_path,
+          {"pytest.ini": "[pytest]\naddopts = -p rules\n", "shop.py": "'>>> 1'\n", "test_a.py": "def test_a(): pass\n",
                      "rules.py": "def pytest_load_initial_conftests(args): args.append('--doctest-modules')\n"})
     done = caller.run(tmp_path, f"--mesh={node.address}")
     assert "1 failed, 1 passed" in done.stdout and "2 collected, 2 ran on 1 node, 0 here" in done.stdout, done.stdout
@@ -49,8 +50,9 @@ def test_the_options_of_xdist_divide_modules(caller: Caller, tmp_path: Path, wor
 
 @pytest.mark.parametrize("mode", ["mirror", "detect"])
 def test_a_group_across_modules_keeps_one_process(node: Node, caller: Caller, tmp_path: Path, mode: str) -> None:
-    write(tmp_path, {"state.py": "rows = []\n", "test_a.py": GROUPED % "state.rows.append(1)", "requirements.txt": "pytest-xdist",
-                     "test_b.py": GROUPED % "assert not state.rows", "pytest.ini": "[pytest]\naddopts = --dist loadgroup\n"})
+    write(tmp_path,
+          {"state.py": "rows = []\n", "test_a.py": GROUPED % "state.rows.append(1)", "requirements.txt": "pytest-xdist",
+           "test_b.py": GROUPED % "assert not state.rows", "pytest.ini": "[pytest]\naddopts = --dist loadgroup\n"})
     done = caller.run(tmp_path, f"--mesh={node.address}", f"--mesh-mode={mode}")
     assert "1 failed, 1 passed" in done.stdout and "xdist_group books spans modules" in done.stdout, done.stdout
 

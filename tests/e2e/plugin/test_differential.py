@@ -58,7 +58,8 @@ NEEDS = ("pytest.importorskip('more_itertools').batched", "import more_itertools
          "import gauge; assert gauge.VERSION == 1", "assert state.built", "assert not state.built",
          "with open('table.csv') as file: assert file.read() == '1'", "assert not os.path.exists('table.csv')")
 MACHINE = ("pass", "pass", "pass", "pytest.skip('everywhere')", "assert not glob.glob('../contracts/*')",
-           "open('../contracts/order.json').close()", "assert os.environ.get('COUNTRY') != 'CH'", "os.environ['COUNTRY']",
+           "open('../contracts/order.json').close()", "assert os.environ.get('COUNTRY') != 'CH'",
+           "os.environ['COUNTRY']",
            "socket.create_connection(('127.0.0.1', PORT)).close()",
            "socket.socket().connect_ex(('127.0.0.1', PORT)) and pytest.skip('no server')")
 ORDERED = ("pass", "SEEN.append(1)", "SEEN.append(1)", "assert SEEN", "assert not SEEN")
@@ -290,7 +291,8 @@ def test_suites_that_need_the_machine_end_as_with_pytest(node, tmp_path, seed):
     with socket.create_server(("127.0.0.1", 0), backlog=128) as server:
         steps = [step.replace("PORT", str(server.getsockname()[1])) for step in MACHINE]
         files = {f"test_m{number}.py": "import glob, os, socket, pytest\nSEEN = []\n" + "".join(
-            f"def test_{at}():\n    {dice.choice(steps)}\n    {dice.choice(ORDERED)}\n" for at in range(dice.randint(1, 4)))
+            f"def test_{at}():\n    {dice.choice(steps)}\n    {dice.choice(ORDERED)}\n"
+            for at in range(dice.randint(1, 4)))
                  for number in range(6)}
         added = dice.choice(("--doctest-modules", "--deselect=test_m0.py::test_0", "--runxfail"))
         write(tmp_path / "top", {"contracts/order.json": "{}"})

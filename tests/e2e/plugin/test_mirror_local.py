@@ -125,7 +125,8 @@ def test_red_tests_stay_red(node: Node, caller: Caller, tmp_path: Path, dist: st
     assert done.returncode == 1, done.stdout + done.stderr
     assert counts(folder / "mesh.xml") == counts(folder / "plain.xml"), done.stdout
     for text in ("because it uses the project's git history, which is not sent: test_tracked.py\n",
-                 "because it reads the variable RUN_SLOW, which is not sent (--mesh-env RUN_SLOW sends it): test_full.py\n",
+                 "because it reads the variable RUN_SLOW, which is not sent (--mesh-env RUN_SLOW sends it): "
+                 "test_full.py\n",
                  "because it is skipped by a mark only on the mesh: test_marks.py::test_red\n",
                  "because it uses vectors/, which is not sent (--mesh-include sends it): test_vectors.py\n",
                  "21 collected, 3 ran on 1 node, 18 here;"):

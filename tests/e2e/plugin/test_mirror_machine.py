@@ -60,7 +60,8 @@ class Checkout:
     def __init__(self, caller: Caller, node: Node, base: Path, files: dict[str, str], folder: str = "backend") -> None:
         self.caller, self.option, self.project = caller, f"--mesh={node.address}", base / "top" / folder
         write(base, {"home/bin/stamp-tool": "#!/bin/sh\n", "top/contracts/order.json": "{}", "top/.gitignore": "*.xml"})
-        write(self.project, {"pyproject.toml": "[tool.pytest.ini_options]\n", "test_ok.py": "def test_ok(): pass\n", **files})
+        write(self.project,
+              {"pyproject.toml": "[tool.pytest.ini_options]\n", "test_ok.py": "def test_ok(): pass\n", **files})
         (base / "home/bin/stamp-tool").chmod(0o755)
         subprocess.run("git init -q && git add .", shell=True, cwd=base / "top", check=True)
         self.variables = {"HOME": f"{base}/home", "PATH": f"{base}/home/bin:/usr/bin:/bin", "COUNTRY": "CH"}
@@ -87,7 +88,8 @@ def test_the_module_runs_here(node: Node, caller: Caller, tmp_path: Path, port: 
     assert re.search(f"ran here, because .*{re.escape(NEEDS[name][1])}.*: test_it.py\n", done.stdout), done.stdout
 
 
-def test_a_sign_counts_from_the_import_on_and_in_fixtures(node: Node, caller: Caller, tmp_path: Path, port: int) -> None:
+def test_a_sign_counts_from_the_import_on_and_in_fixtures(node: Node, caller: Caller, tmp_path: Path,
+                                                          port: int) -> None:
     probe = f"socket.socket().connect_ex(('127.0.0.1', {port})) == 0"
     done = Checkout(caller, node, tmp_path, {
         "conftest.py": f"import socket, pytest\n@pytest.fixture(scope='session')\ndef is_up(): return {probe}\n",
@@ -108,11 +110,13 @@ def test_files_beside_the_project_can_be_included(node: Node, caller: Caller, tm
                                                   here: str) -> None:
     test = f"import glob\ndef test_red(): assert not glob.glob('{up}/contracts/*.json')\n"
     done = Checkout(caller, node, tmp_path, {"test_it.py": test}, folder).compare(f"--mesh-include={up}/contracts/*")
-    assert f"ran on 1 node{here};" in done.stdout and ("only one folder above" in done.stdout) == (up != ".."), done.stdout
+    assert f"ran on 1 node{here};" in done.stdout, done.stdout
+    assert ("only one folder above" in done.stdout) == (up != ".."), done.stdout
 
 
 @pytest.mark.parametrize("name, outcome, words", [
-    ("variable", "3 passed, 1 error", "reads the variable COUNTRY"), ("skip", "3 passed, 1 error", "stamp-tool is missing"),
+    ("variable", "3 passed, 1 error", "reads the variable COUNTRY"),
+    ("skip", "3 passed, 1 error", "stamp-tool is missing"),
     ("server", "1 failed, 3 passed", "Before this failure, a connection failed")])
 def test_without_local_runs(node: Node, caller: Caller, tmp_path: Path, port: int, name: str, outcome: str,
                             words: str) -> None:

@@ -19,7 +19,8 @@ BIN = pathlib.Path(sys.executable).parent
 def test_command(): assert subprocess.check_output([BIN / 'greet']) == b'hello\\n'
 def test_version(): assert importlib.metadata.version('kiln') == '1.2'
 def test_other_commands(): subprocess.run([BIN / 'pytest', '--version'], check=True)
-def test_python(): assert subprocess.check_output([sys.executable, '-c', 'import sys; print(sys.prefix)']).strip() == b'/env'
+def test_python():
+    assert subprocess.check_output([sys.executable, '-c', 'import sys; print(sys.prefix)']).strip() == b'/env'
 @pytest.mark.parametrize('path', [BIN / 'new', (BIN / 'pytest').resolve()])
 def test_read_only(path):
     with pytest.raises(OSError, match='Read-only'): open(path, 'w')
@@ -37,7 +38,8 @@ def run(node: Node, files: Files, **options: Any) -> Any:
 
 @pytest.mark.parametrize("files", [
     KILN, {**KILN, "pyproject.toml": KILN["pyproject.toml"] + BUILD}, {**MEMBER, "requirements.txt": "-e ./lib\n"},
-    {**MEMBER, "pyproject.toml": '[project]\nname = "top"\nversion = "1"\n[tool.uv.workspace]\nmembers = ["lib"]\n' + BUILD +
+    {**MEMBER,
+     "pyproject.toml": '[project]\nname = "top"\nversion = "1"\n[tool.uv.workspace]\nmembers = ["lib"]\n' + BUILD +
      "[tool.setuptools]\npackages = []\n"}], ids=["own", "built", "path", "member"])
 def test_commands_and_metadata(node: Node, files: Files) -> None:
     project = run(node, {**files, "test_it.py": CALLS})
@@ -45,8 +47,10 @@ def test_commands_and_metadata(node: Node, files: Files) -> None:
 
 
 def test_a_builds_changes_are_tested(node: Node) -> None:
-    setup = "import setuptools\nopen('table.py', 'w').write('SIZE = 2')\nsetuptools.setup(name='t', py_modules=['table'])\n"
-    files = {"setup.py": setup, "table.py": "SIZE = 1\n", "test_it.py": "import table\ndef test_it(): assert table.SIZE == 2\n"}
+    setup = \
+        "import setuptools\nopen('table.py', 'w').write('SIZE = 2')\nsetuptools.setup(name='t', py_modules=['table'])\n"
+    files = {"setup.py": setup, "table.py": "SIZE = 1\n",
+             "test_it.py": "import table\ndef test_it(): assert table.SIZE == 2\n"}
     assert run(node, files)["nota"] == 20
 
 
@@ -63,5 +67,6 @@ def test_a_missing_fixture_names_the_option_that_installs_it(node: Node) -> None
 
 @pytest.mark.parametrize("options", [{"with": ["-r other.txt"]}, {"with": ["six"], "mirror": True, "layout": "whole"}])
 def test_with_is_refused_by_name(node: Node, options: Any) -> None:
-    answer = node.post_zip(zips.of_files({"test_it.py": ""}), fields=[("options", None, None, json.dumps(options).encode())])
+    answer = node.post_zip(zips.of_files({"test_it.py": ""}),
+                           fields=[("options", None, None, json.dumps(options).encode())])
     assert answer.status == 422 and "options: with" in answer.json()["detail"]

@@ -86,7 +86,8 @@ def test_a_stated_python_stays_and_the_failed_build_names_the_option(node: Node,
 
 def test_an_older_python_stays_only_if_as_many_modules_import(node: Node) -> None:
     project = run(node, "oldlib\n", {**PASSES, "test_modern.py": "import tomllib\ndef test_it(): pass\n"})
-    assert (minor(project), project["nota"]) == (FIRST, 20) and "more test modules can be imported" in str(project["notes"])
+    assert (minor(project), project["nota"]) == (FIRST, 20)
+    assert "more test modules can be imported" in str(project["notes"])
     project = run(node, "oldlib\n", {**PASSES, "test_broken.py": "import absent\n"})
     assert minor(project) == OLDER and "--python 3.11 did not help" in str(project["notes"])
 
@@ -98,7 +99,8 @@ def test_a_rerun_keeps_the_python(node: Node) -> None:
 
 def test_an_instructors_tests_keep_the_default(node: Node) -> None:
     upload = zips.of_files({"ana/calc.py": "", "ana/requirements.txt": "newlib==1.0\n"})
-    document = node.wait_done(node.submit(upload, fields=[("tests", "tests.zip", "application/zip", zips.of_files(PASSES))]))
+    document = node.wait_done(node.submit(upload,
+                                          fields=[("tests", "tests.zip", "application/zip", zips.of_files(PASSES))]))
     assert [minor(project) for project in document["projects"].values()] == [FIRST]
 
 

@@ -204,7 +204,8 @@ def test_the_plan_binds_the_date_and_its_python(tmp_path: Path, server: gitserve
     assert (row["passed"], row["as_of"], row["python"]) == (2, DAY, "3.8"), row
 
 
-@pytest.mark.parametrize("name, is_suggested", [("recent", True), ("failing", True), ("locked", False), ("refusing", False)])
+@pytest.mark.parametrize("name, is_suggested",
+                         [("recent", True), ("failing", True), ("locked", False), ("refusing", False)])
 def test_an_error_inside_a_package_suggests_the_commits_day(node: Node, server: gitserver.GitServer, name: str,
                                                             is_suggested: bool) -> None:
     day = datetime.date.today() - datetime.timedelta(300) if name == "recent" else DAY

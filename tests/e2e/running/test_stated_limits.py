@@ -42,7 +42,8 @@ def padded(text: str, size: int) -> str:
 def with_ids(size: int) -> str:
     """A module whose ids have this many bytes in total."""
     own = len("test_a.py::test_a[000]")
-    return (f"import pytest\nIDS = ['%03d' % n + 'x' * ({size} // 512 + (n < {size} % 512) - {own}) for n in range(512)]\n"
+    return (
+        f"import pytest\nIDS = ['%03d' % n + 'x' * ({size} // 512 + (n < {size} % 512) - {own}) for n in range(512)]\n"
             "@pytest.mark.parametrize('n', range(512), ids=IDS)\ndef test_a(n): pass\n")
 
 
@@ -65,7 +66,8 @@ LIMITS = [
     limit("Python files of the tests", 1000, "1000", lambda n: given(more=files("aid{}.py", n - 1))),
     limit("Functions of a module", 4096, "4096", lambda n: given(module=lines("def test_{}(): pass\n", n)), COSTLY),
     limit("Size of testmesh.ini", 64 << 10, "64 KiB", lambda n: given(padded("scale = 20\n", n))),
-    limit("Size of pytest's settings", 1 << 20, "1024 KiB", lambda n: given(more={"pytest.ini": padded("[pytest]\n", n)})),
+    limit("Size of pytest's settings", 1 << 20, "1024 KiB",
+          lambda n: given(more={"pytest.ini": padded("[pytest]\n", n)})),
     limit("Rows of a section", 4096, "4096", lambda n: given("[points]\n" + lines("a{} = 1\n", n)), COSTLY),
     limit("Points of a test", 1000, "1000", lambda n: given(f"[points]\ntest_a = {n}\n")),
     limit("Scale", 1000, "1000", lambda n: given(f"scale = {n}\n")),
@@ -89,7 +91,8 @@ LIMITS = [
 
 def send(node: Node, upload: Upload) -> tuple[list[float | None], str]:
     """Returns the marks, of which a refusal has none, and all that the user is told."""
-    fields = [("options", None, None, json.dumps({"trust_tests": bool(upload.tests), **(upload.options or {})}).encode())]
+    fields = [("options", None, None,
+               json.dumps({"trust_tests": bool(upload.tests), **(upload.options or {})}).encode())]
     if upload.tests:
         fields.append(("tests", "tests.zip", "application/zip", zips.of_files(upload.tests)))
     answer = node.post_zip(zips.of_files(upload.projects), fields=fields)
@@ -101,7 +104,8 @@ def send(node: Node, upload: Upload) -> tuple[list[float | None], str]:
 
 
 @pytest.mark.parametrize("row, value, stated, make", LIMITS)
-def test_a_limit_is_exact_and_named(node: Node, row: str, value: int, stated: str, make: Callable[[int], Upload]) -> None:
+def test_a_limit_is_exact_and_named(node: Node, row: str, value: int, stated: str,
+                                    make: Callable[[int], Upload]) -> None:
     manual = Path(ROOT, "docs/reference/limits.md").read_text().replace(",", "").replace("`", "")
     assert re.search(rf"^\| {row}[^|]*\| {stated}\b", manual, re.M)
     marks, told = send(node, make(value))

@@ -59,7 +59,9 @@ def test_the_command_is_quoted_and_not_followed(tmp_path: Path, steps: list[str]
 
 @pytest.mark.parametrize("listed, wanted", [("pytest\n", ["pytest", "pytest-mock", "six"]),
                                             ("", ["pytest-mock", "pytest-pep8", "six", "sphinx"])])
-def test_tests_require_is_for_developers_if_another_list_has_pytest(tmp_path: Path, listed: str, wanted: list[str]) -> None:
-    setup = "from setuptools import setup\nsetup(name='a', tests_require=['pytest-pep8', 'pytest-mock', 'six', 'sphinx'])\n"
+def test_tests_require_is_for_developers_if_another_list_has_pytest(tmp_path: Path, listed: str,
+                                                                    wanted: list[str]) -> None:
+    setup = \
+        "from setuptools import setup\nsetup(name='a', tests_require=['pytest-pep8', 'pytest-mock', 'six', 'sphinx'])\n"
     write(tmp_path, {"setup.py": setup, "requirements.txt": listed, "test_a.py": TEST})
     assert sorted(longest(describe(str(tmp_path), FLAGS.split()))) == wanted

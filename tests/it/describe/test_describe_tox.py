@@ -198,5 +198,6 @@ def test_an_environment_named_for_the_python_is_preferred(tmp_path: Path, flags:
     found = describe(tmp_path, environment(name="spelling"), environment("flake8", name="lint"),
                      environment(name="py311-fast", installs_wheel=True), flags=flags)
     assert (found["tox"], found["other_pythons"]) == (name, [])
-    told = ["one of the others with tests: spelling" in note or "its source was tested" in note for note in found["notes"]]
+    told = ["one of the others with tests: spelling" in note or "its source was tested" in note
+            for note in found["notes"]]
     assert told == [True, True] * ("--fitting" in flags)

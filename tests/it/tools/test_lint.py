@@ -14,13 +14,15 @@ NEW = {
     "ugly.c": UGLY,
     "part.h": "static inline int half(int *a) { return *a - *a; }\n",
     "wrong.c": '#include "part.h"\n\nint g(int a)\n{\n    int *none = 0;\n    return a ? half(&a) : *none;\n}\n',
-    "copy.c": "#include <stdio.h>\n\nint h(char *to)\n{\n    sprintf(to, \"a\");\n    return snprintf(to, 1, \"a\");\n}\n",
+    "copy.c": "#include <stdio.h>\n\nint h(char *to)\n{\n"
+              "    sprintf(to, \"a\");\n    return snprintf(to, 1, \"a\");\n}\n",
     "bare.py": "def f(a):\n    return a\n",
     "tests/test_unused.py": "import os\n\n\ndef test_a(a):\n    pass\n",
 }
 FOUND = [("ugly.c", "1", "-Wclang-format-violations"), ("tests/test_unused.py", "1", "F401"),
          ("bare.py", "1", "no-untyped-def"), ("part.h", "1", "misc-redundant-expression"),
-         ("copy.c", "5", "unbounded"), ("copy.c", "6", "unbounded"), ("wrong.c", "6", "clang-analyzer-core.NullDereference")]
+         ("copy.c", "5", "unbounded"), ("copy.c", "6", "unbounded"),
+         ("wrong.c", "6", "clang-analyzer-core.NullDereference")]
 
 pytestmark = [pytest.mark.ci,
               pytest.mark.skipif(shutil.which("clang-tidy") is None, reason="clang-tidy is not here: ./boot.sh lint")]

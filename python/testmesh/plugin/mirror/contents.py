@@ -128,7 +128,8 @@ class Contents:
         paths = [path for path in (*self.site.values(), *self.commands.values()) if isinstance(path, str)]
         sizes = list(map(os.path.getsize, paths))
         if sum(sizes) > SIZE_MAX or max(sizes, default=0) > FILE_MAX:
-            raise Obstacle("it is too large to be sent (%d MiB at most, and %d MiB a file)" % (SIZE_MAX >> 20, FILE_MAX >> 20))
+            raise Obstacle("it is too large to be sent (%d MiB at most, and %d MiB a file)" % (SIZE_MAX >> 20,
+                                                                                               FILE_MAX >> 20))
 
     def _rewrite_files(self) -> None:
         info = self.package.info.name

@@ -80,8 +80,8 @@ def list_withheld(layout: Layout, outputs: set[Path]) -> list[str]:
 
 
 def describe_checkout(layout: Layout, outputs: set[Path]) -> dict[str, list[str]]:
-    """Returns the keys of withheld.json for the rest of the checkout: the "outer" names that are not sent, relative to the
-    project, and the included files that the mesh puts "beside" it, relative to the folder above."""
+    """Returns the keys of withheld.json for the rest of the checkout: the "outer" names that are not sent, relative to
+    the project, and the included files that the mesh puts "beside" it, relative to the folder above."""
     top = layout.top
     checkout = next((folder for folder in (top, *top.parents) if (folder / ".git").exists()), top)
     if checkout == top or unignored.is_home(checkout):

@@ -1,7 +1,7 @@
 """Runs on this machine the tests for which the mesh has no valid result, as the last step of mirror mode.
 
-Single tests have the marker mesh_local, or a skip mark that holds on one side only. A module runs here whole and in order
-if it needs something that only this machine has. The mesh passes its reasons as warnings of special categories
+Single tests have the marker mesh_local, or a skip mark that holds on one side only. A module runs here whole and in
+order if it needs something that only this machine has. The mesh passes its reasons as warnings of special categories
 (runner/harness/handback.py).
 """
 
@@ -87,13 +87,15 @@ class LocalRunner:
         modules = dict(verdict.modules(remote.results.document))
         for path, module in list(modules.items()):
             name = (module.get("limit") or {}).get("name")
-            if name in LIMITS and module.get("outcome") != "passed" and not (why_not_local(remote.config) or remote.is_cut_short):
+            if name in LIMITS and module.get("outcome") != "passed" and not (why_not_local(remote.config) or
+                                                                             remote.is_cut_short):
                 self.modules[remote.layout.local_id(path)] = (
                     f"it reached the node's limit on {name} (the operator raises it with --module-{LIMITS[name]})")
                 remote.faults = [fault for fault in remote.faults if not fault.message.startswith(path + ": ")]
 
     def withdraw(self, pairs: list[Pair]) -> list[Pair]:
-        """Tries the tests here that have skipped themselves, and takes the results away from the modules that run here."""
+        """Tries the tests here that have skipped themselves, and takes the results away from the modules that run
+        here."""
         skipped = [item for item, record in pairs if record and record["outcome"] == "skipped" and
                    excuse_of(item) != SKIP and self._module_of(item) not in self.modules]
         if skipped and (why_not_local(self.remote.config) or self.remote.is_cut_short):

@@ -1,6 +1,7 @@
 """Tries tests on this machine that have skipped themselves on the mesh. The trials are not reported.
 
-They run in a child process where the system can fork, so that they leave no state behind for the tests that run here later.
+They run in a child process where the system can fork, so that they leave no state behind for the tests that run here
+later.
 """
 
 from __future__ import annotations
