@@ -5,12 +5,15 @@
 """
 from __future__ import annotations
 
+import importlib
 import json
 import re
 import subprocess
 import sys
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any, Dict, Iterable, Iterator
+from unittest import mock
 
 ROOT = Path(__file__).resolve().parent.parent
 REFERENCE = ROOT / "docs" / "reference"
@@ -20,6 +23,7 @@ LIMITS = {"minimum": "at least {}", "maximum": "at most {}", "maxLength": "lengt
 TOKENS = {"operator": "the operator token", "account": "the token of an account", "link": "a student's link"}
 METRICS = {"metrics": "Node", "metrics_work": "Evaluations, environments and the store", "metrics_mesh": "Mesh",
            "metrics_http": "HTTP", "metrics_process": "Process and disk", "metrics_calls": "Scripts"}
+INI_TYPES = {None: "", "bool": " (true or false)", "args": " (list)"}
 
 Json = Dict[str, Any]
 Blocks = Iterator[str]  # the headings, paragraphs, lists and tables of a page
@@ -78,6 +82,47 @@ def options(program: str) -> Blocks:
     for title, rows in zip(groups[::2], groups[1::2]):
         yield f"## {title}"
         yield head + rows
+
+
+class PluginParser:
+    """Stands in for pytest's parser and its group of options, and records the plugin's declarations."""
+
+    def __init__(self) -> None:
+        self.options: list[SimpleNamespace] = []
+        self.settings: dict[str, str | None] = {}  # the type of each key
+
+    def getgroup(self, *_: str) -> PluginParser:
+        return self
+
+    def addoption(self, name: str, **attributes: Any) -> None:
+        self.options.append(SimpleNamespace(dest=name.lstrip("-").replace("-", "_"), names=lambda: [name],
+                                            attrs=lambda: attributes))
+
+    def addini(self, key: str, _: str, **attributes: Any) -> None:
+        self.settings[key] = attributes["type"]
+
+
+def plugin_rows() -> Iterator[list[str]]:
+    """pytest is replaced by a mock, so that the page depends neither on its presence nor on its version."""
+    parser = PluginParser()
+    with mock.patch.dict(sys.modules, pytest=mock.Mock()), mock.patch("sys.path", [str(ROOT / "python"), *sys.path]):
+        importlib.import_module("testmesh.plugin").pytest_addoption(parser, mock.Mock())
+    for option in parser.options:
+        attributes = option.attrs()
+        value = "|".join(attributes.get("choices", ())) or attributes.get("metavar", "")
+        usage = f"{option.names()[0]} {f'[{value}]' if attributes.get('nargs') == '?' else value}".strip()
+        setting = f"`{option.dest}`{INI_TYPES[parser.settings[option.dest]]}" if option.dest in parser.settings else ""
+        yield [f"`{usage}`", setting, attributes["help"]]
+
+
+def plugin() -> Blocks:
+    yield "# Options of the pytest plugin"
+    yield ('`pytest --help` prints these texts, in which "here" is your machine. [pytest](../teams/pytest.md) shows '
+           "the options in use.")
+    yield table("Option Setting Meaning", plugin_rows())
+    yield ("A setting belongs in pytest's own settings, such as `pytest.ini` or `pyproject.toml`. The command line "
+           "replaces a single value and extends a list. The option of a list may be repeated.")
+    yield "```ini\n[pytest]\nmesh_dist = load\nmesh_env = API_KEY SENTRY_DSN\n```"
 
 
 def type_of(schema: Json) -> str:
@@ -213,8 +258,8 @@ def metrics() -> Blocks:
 
 
 def pages(program: str) -> dict[Path, str]:
-    blocks = {"commands": commands(program), "options": options(program), "api": api(), "errors": errors(),
-              "codes": codes(), "metrics": metrics()}
+    blocks = {"commands": commands(program), "options": options(program), "plugin": plugin(), "api": api(),
+              "errors": errors(), "codes": codes(), "metrics": metrics()}
     notice = "<!-- Written by docs/generate.py. Do not edit. -->"
     return {REFERENCE / f"{name}.md": "\n\n".join([notice, *page]) + "\n" for name, page in blocks.items()}
 
