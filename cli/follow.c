@@ -483,7 +483,7 @@ static void show_end(struct follow *self)
     slowest_put(&self->result, &table);
     client_put_bottleneck(self->http, &self->result, &table);
     buf_putc(&table, '\n');
-    report_takeover(&self->result, &table);
+    report_losses(&self->result, &table);
     recipes_put(&self->result, &table);
     report_table(&self->result, terminal_width(&self->terminal), self->terminal.colour, &table);
     notes_put(&self->result, false, &table);

@@ -90,15 +90,20 @@ static bool has_verdicts(const json_t *items)
     return false;
 }
 
-/* An evaluation that is not the staff's starts with its owner, so that it cannot pass for one. */
-static void add_item(struct tabular *list, const json_t *item, bool with_seconds)
+/* An evaluation that is not the staff's starts with its owner, so that it cannot pass for one.
+ * Without a screen (`width` 0) the status stays one word, which scripts read. */
+static void add_item(struct tabular *list, const json_t *item, size_t width)
 {
     const char *name = json_in_str(item, "name", "");
+    const char *attention = width > 0 ? json_in_str(item, "attention", NULL) : NULL;
     owned_buf time = BUF_INIT;
-    datetime_put_local(json_object_get(item, "submitted_at"), with_seconds, &time);
+    datetime_put_local(json_object_get(item, "submitted_at"), width == 0 || width >= WIDE, &time);
     tabular_add(list, TEXT_PLAIN, "%s", json_in_str(item, "id", ""));
     add_verdict(list, item);
-    tabular_add(list, TEXT_PLAIN, "%s", json_in_str(item, "status", ""));
+    if (attention)
+        tabular_add(list, TEXT_ODD, "%s", attention);
+    else
+        tabular_add(list, TEXT_PLAIN, "%s", json_in_str(item, "status", ""));
     tabular_add(list, TEXT_PLAIN, "%s", buf_str(&time));
     tabular_add(list, TEXT_PLAIN, "%lld", (long long)json_in_int(item, "projects", 0));
     tabular_add(list, TEXT_PLAIN, "%lld", (long long)json_in_int(item, "modules", 0));
@@ -129,7 +134,7 @@ static void put_table(const json_t *items, struct buf *out)
     };
     owned_tabular list = {.columns = columns, .column_count = countof(columns)};
     for (size_t i = 0; i < json_array_size(items); i++)
-        add_item(&list, json_array_get(items, i), width == 0 || width >= WIDE);
+        add_item(&list, json_array_get(items, i), width);
     if (list.count > 0)
         tabular_put(&list, width, terminal.colour && !omits, out);
     else

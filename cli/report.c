@@ -362,7 +362,9 @@ static void put_total_note(const struct result *result, bool has_mean, bool has_
                            struct buf *out)
 {
     size_t warnings = json_array_size(json_object_get(result->json, "warnings"));
+    text_safe(json_in_str(result->json, "attention", ""), NAME_SHOWN, out);
     if (result->project_count > 1 && has_mean) {
+        buf_puts(out, out->len > 0 ? "; " : "");
         buf_puts(out, has_screen ? "mean mark" : "mean mark ");
         if (!has_screen)
             text_mark(result->mean_nota, out);
@@ -415,8 +417,17 @@ static void put_leader(const json_t *leader, struct buf *out)
     buf_putc(out, ')');
 }
 
-void report_takeover(const struct result *result, struct buf *out)
+void report_losses(const struct result *result, struct buf *out)
 {
+    const char *node;
+    json_t *lost;
+    json_object_foreach(json_object_get(result->json, "lost_work"), node, lost)
+    {
+        long long count = json_integer_value(lost);
+        buf_puts(out, "Work was lost on ");
+        text_safe(node, NAME_SHOWN, out);
+        buf_printf(out, "; %lld module%s ran again.\n", count, count > 1 ? "s" : "");
+    }
     const json_t *takeover = json_object_get(result->json, "takeover");
     if (!json_is_object(takeover))
         return;

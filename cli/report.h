@@ -13,8 +13,8 @@ void report_table(const struct result *result, size_t width, bool colour, struct
 /* Adds a coloured cell with the "verdict" of a project, an evaluation or an entry of a list. */
 void report_add_verdict(struct tabular *table, const json_t *subject);
 
-/* Appends a line that names both leaders, if another node took the evaluation over. */
-void report_takeover(const struct result *result, struct buf *out);
+/* Appends a line for each node that lost work, and one that names both leaders after a takeover. */
+void report_losses(const struct result *result, struct buf *out);
 
 /* Appends one line about a module that is done: "passed  calc  tests/test_a.py  12 passed  0.31 s".
  */

@@ -67,7 +67,7 @@ static void show(struct http_client *http, const struct result *result,
     report_faults(result, terminal.colour, &out);
     if (out.len > 0)
         buf_putc(&out, '\n');
-    report_takeover(result, &out);
+    report_losses(result, &out);
     recipes_put(result, &out);
     report_table(result, terminal_width(&terminal), terminal.colour, &out);
     notes_put(result, options->notes, &out);

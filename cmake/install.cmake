@@ -3,6 +3,8 @@ include(GNUInstallDirs)
 
 option(TESTMESH_DEBIAN "Install as Debian's policy demands" OFF)
 
+# Libraries outside the system's folders are found after the installation, too.
+set_target_properties(testmesh PROPERTIES INSTALL_RPATH_USE_LINK_PATH ON)
 install(TARGETS testmesh RUNTIME COMPONENT program)
 
 # The program knows its options best.

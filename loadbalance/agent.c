@@ -216,6 +216,7 @@ static struct taken take_all(struct agent *self, struct agent_eval *eval,
                             .turn = job->turn,
                             .order = job->order,
                             .follows_loss = job->follows_loss,
+                            .lost_on = job->lost_on,
                             .ballot = assign->fence};
         enum work_refusal why = why_not(self, eval, &work);
         if (why) {

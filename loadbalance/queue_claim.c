@@ -77,7 +77,8 @@ static void give(struct grant *grant, uint32_t p, uint32_t m, uint16_t session, 
                                .n = work.n,
                                .est_ms = task->estimate_ms,
                                .session = session,
-                               .follows_loss = task->has_lost_work,
+                               .follows_loss = task->lost_on != 0,
+                               .lost_on = task->lost_on,
                                .turn = (uint8_t)turn_of(grant, &eval->projects[p], task),
                                .order = (uint8_t)order_of(&eval->projects[p], task)};
     if (grant->given++ == 0)

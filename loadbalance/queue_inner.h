@@ -39,13 +39,13 @@ struct queue_task {
     bool is_measured;
     bool is_wanted;
     bool was_deferred;
-    bool has_lost_work; /* an attempt had begun when it was lost */
     bool is_second; /* it was passed on because its result was doubted */
     uint8_t losses; /* of any kind */
     uint8_t runner_losses;
     uint8_t node_losses;
     uint32_t place;         /* in the project's heap, while it waits and is no suspect */
     uint64_t not_before_ms; /* a suspect */
+    uint64_t lost_on;       /* the last node on which an attempt began and was lost, or 0 */
     uint64_t passed_by;     /* the last node that passed it on or lost it, or 0 … */
     uint64_t passed_ms;     /* … and when */
     struct queue_run *run;  /* of a module that runs */

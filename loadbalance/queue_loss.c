@@ -79,7 +79,7 @@ static void note_lost_work(const struct queue_run *run)
 {
     struct queue_task *task = queue_task_find(run->eval, &run->work);
     if (task && (!run->is_waiting || run->had_turn || run->is_ended))
-        task->has_lost_work = true;
+        task->lost_on = run->peer->id;
 }
 
 void queue_lose(struct queue *self, struct queue_run *run, enum loss loss, uint64_t now_ms,

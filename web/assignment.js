@@ -63,6 +63,7 @@ function remarks(student, time) {
 function phaseOf(it) {
   const extended = it.open_extensions;
   return joined([
+    it.attention && state('attention', it.attention),
     [openness(it), !it.is_open && extended > 0 && `, except for ${plural(extended, 'student')} with an extension`],
     it.published ? 'marks published' : 'marks not published',
   ]);
@@ -249,9 +250,11 @@ export function assignment(main, id) {
     fill(check, checked(found));
     warn({
       withheld: found.withheld,
-      warnings: [...new Set([...(found.problems ?? []), ...found.warnings.map(({ why }) => why)])].map(why => ({
-        why,
-      })),
+      warnings: [
+        ...new Map(
+          [...(found.problems ?? []).map(why => ({ why })), ...found.warnings].map(one => [one.why, one]),
+        ).values(),
+      ],
     });
   });
 

@@ -1,5 +1,5 @@
 // The page that lists the assignments and has the form for a new one. Other pages reuse its table and its form fields.
-import { address, choice, fill, isolated, link, make, quiet, table, warningsOf } from './text.js';
+import { address, choice, fill, isolated, joined, link, make, quiet, state, table, warningsOf } from './text.js';
 import { repeat } from './data.js';
 import { may } from './account.js';
 import { field, Form, sides } from './form.js';
@@ -82,7 +82,7 @@ const row = item =>
       openness(item),
       due(item),
       `${item.handed_in} of ${item.student_count}`,
-      item.published ? 'published' : 'not published',
+      joined([item.attention && state('attention', item.attention), item.published ? 'published' : 'not published']),
     ].map(text => make('td', {}, text)),
   );
 

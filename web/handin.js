@@ -25,6 +25,8 @@ import { knownZone, writer } from './deadline.js';
 import { due, lacksFiles, openness, rules, standing } from './rules.js';
 import { hasHidden, results } from './results.js';
 
+const HASH_SHOWN = 12; // digits
+
 function receipt(attempt, { time_zone }) {
   return [
     quiet(
@@ -32,7 +34,10 @@ function receipt(attempt, { time_zone }) {
         `${writer(time_zone, 'medium')(attempt.received_at)} (${knownZone(time_zone)}).`,
     ),
     !lacksFiles(attempt) &&
-      quiet('Hash of the files: ', attempt.hash ? make('code', {}, attempt.hash) : 'not known yet'),
+      quiet(
+        'Hash of the files: ',
+        attempt.hash ? make('code', { title: attempt.hash }, attempt.hash.slice(0, HASH_SHOWN)) : 'not known yet',
+      ),
     attempt.counts === false &&
       !lacksFiles(attempt) &&
       !attempt.discarded &&

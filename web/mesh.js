@@ -68,6 +68,8 @@ const disk = ({ state: word, free_bytes, underreplicated, losses }) =>
     losses && state('error', `losses: ${losses.count}`),
   ]);
 
+const sandboxes = { A: 'yes', B: 'reduced' }; // by tier
+
 function row(node, runs) {
   const slots = node.load?.slots ?? 0;
   const cells = isUp(node)
@@ -84,7 +86,7 @@ function row(node, runs) {
       ],
       node.address,
       node.release ?? 'unknown',
-      node.tools?.tier,
+      node.tools && (sandboxes[node.tools.tier] ?? 'none'),
       ...cells,
     ].map(cell => make('td', {}, cell)),
   );

@@ -1,21 +1,34 @@
-// The first lines about a run (an evaluation): whether it passed, how far it is, and which node took it over.
-import { duration, fill, isolated, joined, make, plural, quiet, state } from './text.js';
+// The first lines about a run (an evaluation): whether it passed, how far it is, and which faults it survived.
+import { duration, fill, isolated, joined, make, phrase, plural, quiet, state } from './text.js';
 import { finished } from './attention.js';
 
 /** Whether a run or a project has its own tests, and so a verdict. With an instructor's tests it has only marks. */
 export const isSuite = subject => 'verdict' in subject;
 
-/** The verdict of a run or a project, or its status while it has none. */
-export const verdict = subject => state(subject.verdict ?? subject.status);
+/** The verdict of a run or a project, or else its status. A need for attention comes first, and is never green. */
+export function verdict({ attention, status, verdict: word = status }) {
+  if (!attention) return state(word ?? status);
+  return state(
+    'attention',
+    [attention, status !== 'done' ? status : word !== status && word].filter(Boolean).map(phrase).join(', '),
+  );
+}
 
 /** The node calls a run of repositories "repositories" if the user gave it no name. */
 export const runName = ({ id, name, repository }) => (name === 'repositories' && repository) || name || id;
 
 const leader = ({ name, address }) => [make('b', {}, isolated(name)), ' (', isolated(address), ')'];
 
-export const takeoverNote = ({ takeover }) =>
-  takeover &&
-  make('p', { className: 'takeover' }, leader(takeover.to), ' took over as leader from ', leader(takeover.from), '.');
+/** The faults of nodes that the run has survived. */
+export const faultNotes = ({ takeover, lost_work = {} }) =>
+  [
+    ...Object.entries(lost_work).map(([node, count]) => [
+      'Work was lost on ',
+      make('b', {}, isolated(node)),
+      `; ${plural(count, 'module')} ran again.`,
+    ]),
+    takeover && [leader(takeover.to), ' took over as leader from ', leader(takeover.from), '.'],
+  ].map(note => note && make('p', { className: 'takeover' }, note));
 
 /** `shares` maps each look (a CSS class) to its part of `total`. */
 export const progressBar = (shares, total, ariaLabel) =>

@@ -24,7 +24,7 @@ import { doubted, finished, reasons } from './attention.js';
 import { adjustment } from './adjust.js';
 import { commands } from './manage.js';
 import { menu } from './gradebook.js';
-import { isSuite, moduleProgress, runName, takeoverNote, verdict } from './overview.js';
+import { isSuite, moduleProgress, runName, faultNotes, verdict } from './overview.js';
 import { results } from './results.js';
 import { timeline } from './timeline.js';
 
@@ -44,7 +44,9 @@ async function history(doc, name) {
         mark(counted(run.projects[name])),
       ),
     );
-  return marks.length ? ['before: ', ...marks.flatMap((one, at) => [at ? ', ' : '', one])] : [];
+  return marks.length
+    ? ['Marks in earlier evaluations of this name: ', ...marks.flatMap((one, at) => [at ? ', ' : '', one])]
+    : [];
 }
 
 // For a name that no project has: goes to the project with that display name, or suggests those that share a word with
@@ -125,7 +127,7 @@ export function project(main, id, name) {
     const run = runName(doc);
     const isWholeRun = names.length === 1 && !doc.assignment; // such a run has no other page
     if (isWholeRun) offerCommands(doc);
-    fill(progress, isWholeRun && [moduleProgress(doc), takeoverNote(doc)]);
+    fill(progress, isWholeRun && [moduleProgress(doc), faultNotes(doc)]);
     document.title = `${label(name)} · ${run} · testmesh`;
     const above = doc.assignment ? address('assignment', doc.assignment) : names.length > 1 && address('run', id);
     fill(
@@ -150,7 +152,12 @@ export function project(main, id, name) {
               counts(own),
               own.status === 'done' && make('span', { className: 'quiet' }, 'mark ', shownMark),
             ]
-          : [make('b', {}, shownMark), own.status !== 'done' && state(own.status), counts(own)]),
+          : [
+              doc.attention && (isWholeRun || withheld) && verdict(doc),
+              make('b', {}, shownMark),
+              own.status !== 'done' && state(own.status),
+              counts(own),
+            ]),
         'earned' in own && points(own),
         own.late && 'late',
         own.group && ['group ', isolated(own.group)],

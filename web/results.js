@@ -15,12 +15,14 @@ import {
   state,
 } from './text.js';
 import { ask, latest } from './data.js';
+import { may } from './account.js';
 import { explain } from './form.js';
 import { isSuite } from './overview.js';
 import { Code } from './code.js';
 import { askTests, card, factsOf, grouped, marksOf, outputOf, TESTS_MAX, titleOf } from './failures.js';
 
 const OUTPUT_MAX = 1 << 20;
+const names = new Map(); // of the nodes, by their addresses
 
 /** The output of a module, followed while it runs. */
 function log(path, isOpen) {
@@ -70,7 +72,7 @@ function moduleRow(path, base, name) {
           { className: 'quiet' },
           [
             counts(module),
-            module.status === 'done' ? duration(module.time) : module.node && 'on ' + module.node,
+            module.status === 'done' ? duration(module.time) : names.has(module.node) && 'on ' + names.get(module.node),
             module.blame === 'cluster' && 'the fault of the mesh',
           ]
             .filter(Boolean)
@@ -97,6 +99,11 @@ export const hasHidden = (doc, name) => Object.values(doc.module_results?.[name]
 
 /** Returns the element, and a function that takes each new document of the evaluation. */
 export function results(id, name, { chosen, isStudent } = {}) {
+  if (!isStudent && may('evaluate', 'read'))
+    ask('/nodes', { once: true }).then(
+      ({ nodes }) => nodes.forEach(node => names.set(node.address, node.name)),
+      () => {},
+    );
   const base = address('evaluation', id);
   const code = new Code(address('evaluation', id, 'code', name));
   const failures = make('section');
@@ -195,7 +202,7 @@ export function results(id, name, { chosen, isStudent } = {}) {
       fill(
         notes,
         [
-          own.recipe && 'Recipe: ' + own.recipe,
+          own.recipe && 'Environment: ' + own.recipe,
           own.requirements && !own.requirements.startsWith('none:') && 'Packages from ' + own.requirements,
           ...(own.skip_reasons ?? []).map(({ count, reason }) => `${count} skipped: ${reason ?? 'other reasons'}`),
           ...(own.notes ?? []),

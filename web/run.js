@@ -33,7 +33,7 @@ import { doubted, finished, hasNoTests, reasons } from './attention.js';
 import { compared } from './compare.js';
 import { commands } from './manage.js';
 import { isBad, markCell, Matrix, nameCell, shareTests, whoFails } from './matrix.js';
-import { elapsed, isSuite, progressBar, runName, takeoverNote, verdict } from './overview.js';
+import { elapsed, isSuite, progressBar, runName, faultNotes, verdict } from './overview.js';
 import { timeline } from './timeline.js';
 
 const FAILURES_SHOWN = 5; // in a row of the list
@@ -67,7 +67,8 @@ function progress(doc, rows) {
   const full = rows.filter(row => finished(row) && counted(row) >= scale).length;
   const isOver = finished(doc);
   const failed = rows.filter(row => row.verdict === 'failed').length;
-  const passed = isSuite(doc) ? rows.filter(row => row.verdict === 'passed').length : done - unusual.size;
+  const marked = doc.withheld ? 0 : done - unusual.size;
+  const passed = isSuite(doc) ? rows.filter(row => row.verdict === 'passed').length : marked;
   return [
     make('p', { className: 'big' }, text.replace(/(\d|needs?) /g, '$1\u00a0')),
     progressBar({ passed, failed, error: done - passed - failed, running }, rows.length, text),
@@ -358,7 +359,7 @@ export function run(main, id) {
     fill(
       about,
       joined([
-        !isSuite(doc) && state(hasNoTests(doc) ? 'no_tests' : doc.status),
+        !isSuite(doc) && (hasNoTests(doc) && !doc.attention ? state('no_tests') : verdict(doc)),
         doc.step,
         [`started ${moment(doc.submitted_at)}`, doc.by && [' by ', isolated(doc.by)]],
         doc.by_staff === false && isolated(doc.owner),
@@ -366,7 +367,7 @@ export function run(main, id) {
         doc.rerun_of && link(address('run', id) + '?with=' + doc.rerun_of, 'what has changed'),
       ]),
     );
-    fill(headline, isSuite(doc) && totals(doc, rows), takeoverNote(doc));
+    fill(headline, isSuite(doc) && totals(doc, rows), faultNotes(doc));
     now.replaceChildren(...progress(doc, rows));
     marked.replaceChildren(...marks(doc, rows));
     const said = [...doc.remarks, ...doc.ignored];

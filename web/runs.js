@@ -82,6 +82,7 @@ export function runs(main) {
     });
   fill(
     main,
+    quiet('testmesh runs Python test suites on many machines, and returns one report, with marks for a class.'),
     running,
     maySend && [make('h1', {}, 'New evaluation'), submission()],
     make(

@@ -1,5 +1,5 @@
 // The start page's form for a new run. It also shows how the node interprets the chosen files.
-import { address, choice, fill, folded, labels, make, notes, plural, quiet, warning } from './text.js';
+import { address, choice, controls, fill, folded, labels, make, notes, plural, quiet, warning } from './text.js';
 import { ask, latest, upload } from './data.js';
 import { openRun } from './edit.js';
 import { field, Form, formData, input, sides, words } from './form.js';
@@ -32,8 +32,7 @@ async function suggestions(name) {
   return [...new Set(tests.map(test => test.split('::')[0]))].map(value => make('option', { value }));
 }
 
-export const trustField = () =>
-  input('trust_tests', 'Give marks even if the tests seem faulty (--trust-tests)', { type: 'checkbox' });
+export const trustField = () => input('trust_tests', controls['--trust-tests'], { type: 'checkbox' });
 
 export const scaleField = (more = {}) =>
   input('scale', 'Maximum mark', {
@@ -70,12 +69,12 @@ export function submission() {
   const form = new Form(
     'New evaluation',
     [
-      sides(drops.file.element, repositoriesField(), drops.tests.element),
+      sides(drops.file.element, repositoriesField()),
+      sides(drops.tests.element, drops.solution.element),
       seen,
       sides(input('name', 'Name', { maxLength: 100, placeholder: 'week-3' }), scaleField()),
       folded(
         'More options',
-        drops.solution.element,
         sides(
           field('layout', 'Folder layout', layout),
           input('by', 'Your name', { maxLength: 100, value: localStorage.by ?? '', autocomplete: 'name' }),

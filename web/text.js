@@ -126,6 +126,21 @@ export const warningsOf = ({ warnings = [] }) => warnings.map(({ why }) => warni
 /** One word for a POSIX shell. */
 export const quoted = text => (/^[\w./:=@%+,-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
 
+// The node's messages name options and commands of the client. These have a control on the pages.
+export const controls = {
+  '--trust-tests': 'Give marks even if the tests seem faulty',
+  '--solution': 'Your solution',
+  '`testmesh show`': 'Results of each test',
+  '`testmesh assignment retry`': 'Run the stopped attempts again',
+};
+const withControls = text =>
+  Object.entries(controls).reduce((done, [option, control]) => done.replaceAll(option, `“${control}”`), text);
+
+const warningWithTests = ({ why, brief = why, tests }) => [
+  warning(isolated(withControls(brief))),
+  tests && folded('Which tests', notes(tests.map(test => ({ path: '', why: isolated(test) })))),
+];
+
 /** A box for the warnings of a run. It changes only with them, so that a screen reader says them once. */
 export function warningBox(ariaLabel = 'Warnings') {
   const box = make('section', { className: 'box warnings', ariaLabel, ariaLive: 'polite', hidden: true });
@@ -133,15 +148,15 @@ export function warningBox(ariaLabel = 'Warnings') {
   return [
     box,
     ({ warnings = [], withheld }) => {
-      const others = warnings.map(({ why }) => why).filter(why => why !== withheld);
+      const others = warnings.filter(({ why }) => why !== withheld);
       const key = JSON.stringify([withheld, others]);
       if (key === last) return;
       last = key;
       box.hidden = !withheld && !others.length;
       fill(
         box,
-        withheld && make('p', {}, make('b', { className: 'failed' }, 'Error: '), isolated(withheld)),
-        others.map(why => warning(isolated(why))),
+        withheld && make('p', {}, make('b', { className: 'failed' }, 'Error: '), isolated(withControls(withheld))),
+        others.map(warningWithTests),
       );
     },
   ];

@@ -74,14 +74,34 @@ const describe = (bar, label, stripe) =>
     [bar.part && 'a part of ', isolated(bar.module)],
     phrase(bar.outcome),
     duration((bar.to_ms - bar.from_ms) / 1000),
-    stripe.has(bar) && stripe.text,
+    stripe.has(bar) && [stripe.text, bar.lost_on && [' on ', isolated(bar.lost_on)]],
   ]);
 
-/** The time before the first module, as a `share` of the whole. Its label may be longer than the band. */
-function band(share) {
-  const element = make('p', { className: 'band' }, 'preparing and waiting');
-  element.style.backgroundSize = `${share * 100}% 100%`;
-  return element;
+/** The times in which no module ran, up to the first module of the last project. `isOpen`: one has yet to begin. */
+function idleSpans(bars, total, isOpen) {
+  const spans = [];
+  const begun = new Set();
+  let [busyUntil, count] = [0, 0];
+  for (const { project, from_ms, to_ms } of bars.toSorted((a, b) => a.from_ms - b.from_ms)) {
+    if (from_ms > busyUntil) spans.push([busyUntil, from_ms]);
+    if (!begun.has(project)) count = spans.length;
+    begun.add(project);
+    busyUntil = Math.max(busyUntil, to_ms);
+  }
+  return isOpen ? [...spans, [busyUntil, total]] : spans.slice(0, count);
+}
+
+function band(spans, total) {
+  const outline = spans.map(([from, to]) => `M${from} 0H${to}V1H${from}z`).join('');
+  const idle = duration(spans.reduce((sum, [from, to]) => sum + to - from, 0) / 1000);
+  return [
+    make('span', {}, 'preparing and waiting'),
+    shape(
+      'svg',
+      { viewBox: `0 0 ${total || 1} 1`, preserveAspectRatio: 'none', height: 18, role: 'img', 'aria-label': idle },
+      shape('path', { class: 'idle', d: outline }),
+    ),
+  ];
 }
 
 /** Returns a function from a node's address to its name. Namesakes and unknown nodes show their addresses. */
@@ -90,7 +110,12 @@ function nodeLabels(names = {}) {
   return node => (uses.get(names[node])?.length > 1 ? `${names[node]} (${node})` : names[node] || node);
 }
 
-function chart({ nodes, names, knows_redone, total_ms: total, untimed, clocks_differ, bottleneck }, label) {
+function chart({ nodes, names, knows_redone, total_ms: total, untimed, clocks_differ, bottleneck }, doc) {
+  const label = labels(doc.projects);
+  const all = Object.values(nodes).flat();
+  const begun = new Set(all.map(bar => bar.project));
+  const isOpen = Object.entries(doc.projects).some(([name, project]) => !finished(project) && !begun.has(name));
+  const lost = new Set(all.map(bar => bar.lost_on).filter(name => name && !Object.values(names).includes(name)));
   const nameOf = nodeLabels(names);
   const rows = Object.entries(nodes).sort(([a], [b]) => byName(nameOf(a), nameOf(b)));
   const stripe = stripeLook(knows_redone);
@@ -104,11 +129,12 @@ function chart({ nodes, names, knows_redone, total_ms: total, untimed, clocks_di
     make(
       'div',
       { className: 'lanes quiet' },
-      band(rows.reduce((first, [, bars]) => Math.min(first, bars[0].from_ms), total) / (total || 1)),
+      band(idleSpans(all, total, isOpen), total),
       rows.map(([node, bars]) => [
         make('bdi', { title: node }, nameOf(node)),
         drawing(bars, { looks, total, laneHeight, point }),
       ]),
+      [...lost].map(name => [isolated(name), make('span', { className: 'cluster' }, 'its work was lost')]),
       make(
         'p',
         { className: 'axis', ariaHidden: 'true' },
@@ -146,7 +172,7 @@ export function timeline(id) {
     if (!data || data === shown) return;
     shown = data;
     section.hidden = finished(doc) && !Object.keys(data.nodes).length;
-    fill(section, chart(data, labels(doc.projects)));
+    fill(section, chart(data, doc));
   }
   function update(news) {
     doc = news;

@@ -383,6 +383,7 @@ struct doc_rec {
     size_t late_count;
     const char *repeated;  /* why an earlier run did not count; or NULL. Needs `doc_req.rules` */
     bool follows_loss;     /* an earlier attempt began and was lost. Needs `doc_req.is_lasting` */
+    const char *lost_on;   /* the name of that attempt's node; or NULL. Needs DOC_VERSION_LOSSES */
     bool is_over_limit;    /* as in struct doc_plan; `message` names the limit */
     const char *disturbed; /* how the machine disturbed this run; likewise */
     const char *skips;     /* why tests were skipped; or NULL. Needs doc_has_recipes() */
@@ -649,6 +650,7 @@ void delta_each_blob(const struct delta *self, doc_blob_fn *fn, void *arg);
 #define DOC_VERSION_SOLUTION 7 /* and `doc_grading.solution_decides` */
 #define DOC_VERSION_LIMITS  7 /* and the flags `is_over_limit` */
 #define DOC_VERSION_FITTING 7 /* and DOC_RULES_FITTING, `doc_options.with` */
+#define DOC_VERSION_LOSSES  7 /* and `doc_rec.lost_on` */
 
 /* The values of `doc_req.rules`. Each includes the one before. */
 #define DOC_RULES         1

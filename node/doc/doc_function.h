@@ -20,6 +20,9 @@ struct doc_function {
      * without `doc_grading.seed`. */
     uint32_t rule;  /* the row of `doc_grading.points` that applies, from 1; 0: none */
     bool is_missed; /* the project could not collect the function, which counts as one bad test */
+    /* In the model solution: a test failed, and earned no partial score. It is stored only with
+     * `doc_grading.solution_decides`. */
+    bool fails;
     /* One DOC_CASE_… letter for each test, in byte order of their names. NULL if all tests are
      * good, all are bad, or none was collected. */
     const char *cases;
@@ -38,8 +41,8 @@ struct doc_function {
     const char *lacks;
 
     /* The remaining members are stored only with `doc_grading.solution_decides`. */
-    bool fails;        /* in the model solution: a test failed, and earned no partial score */
-    const char *error; /* the first line of that failure, for the first few functions; or NULL */
+    const char
+        *error; /* the first line of the failure in `fails`, for the first few functions; or NULL */
     /* A test failed for a file that lies elsewhere in the project; or NULL. It has three lines: the
      * path as it was opened, the file's place, and a folder from which that path leads there or "".
      */

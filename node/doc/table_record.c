@@ -268,6 +268,7 @@ static const struct field doc_rec_rows[] = {
     {"python", FIELD_TEXT(python, DOC_NAME_MAX)},
     {"repeated", FIELD_TEXT(repeated, DOC_TEXT_MAX)},
     {"follows_loss", FIELD_BOOL(follows_loss)},
+    {"lost_on", FIELD_TEXT(lost_on, DOC_NAME_MAX)},
     {"over_limit", FIELD_BOOL(is_over_limit)},
     {"disturbed", FIELD_TEXT(disturbed, DOC_TEXT_MAX)},
     {"skips", FIELD_TEXT(skips, DOC_TEXT_MAX)},

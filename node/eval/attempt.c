@@ -264,8 +264,6 @@ static struct doc_rec judge(const struct attempt *attempt, const struct doc_plan
     rec.blame = verdict->blame;
     rec.message = verdict->message[0] ? verdict->message : NULL;
     rec.ms = result->wall_ms < UINT32_MAX ? (uint32_t)result->wall_ms : UINT32_MAX;
-    if (rec.start_ms == 0) /* a quick module can be over before its turn is reported */
-        rec.start_ms = clock_wall_ms() - rec.ms;
     rec.tally = tally_of(&verdict->counts);
     rec.tally.deselected = verdict->deselected;
     rec.exit_code = verdict->exit_code;
@@ -423,6 +421,10 @@ void attempt_over(struct attempt *attempt, struct job_result *result)
                                     : NULL;
         rec.skips = skips;
         rec.follows_loss = work->follows_loss && doc->req->is_lasting;
+        owned_mem char *lost_on = work->lost_on && doc->req->version >= DOC_VERSION_LOSSES
+                                      ? self->config.events->name(self->config.arg, work->lost_on)
+                                      : NULL;
+        rec.lost_on = lost_on;
         if (doc_installs_as_author(doc->req) && result->verdict.notes[0])
             rec.notes = result->verdict.notes;
         if (doc->req->version >= DOC_VERSION_CODES && result->verdict.codes[0])

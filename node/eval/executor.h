@@ -52,6 +52,9 @@ struct executor_events {
     /* The slots of all living nodes. */
     size_t (*slots)(void *arg);
 
+    /* Returns the owned name of a node, living or dead; NULL if this node does not know it. */
+    char *(*name)(void *arg, uint64_t node);
+
     /* Once for each executor_prepare() and executor_start(). `delta` (borrowed, or NULL) is a
      * record or a plan; with WORK_UNPREPARED and blame cluster it is the plan that tells why, in
      * case that no node does better. */

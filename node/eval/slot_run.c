@@ -51,6 +51,7 @@ struct slot_run {
     uint64_t extended_ms; /* when the deadlines were last extended */
     uint64_t forgiven_ms; /* the session's forgiven time at `extended_ms` */
     size_t current;       /* the index of the module that began last */
+    uint64_t dated_ms;    /* wall clock: the end of the last result's run, by date_run() */
     uint32_t start_ms;    /* the start-up time of a session, as last reported to the leader */
 };
 
@@ -220,6 +221,20 @@ static void queue_repeat(struct slot_run *self, size_t module, const char *why)
     append_attempt(self, detach_attempt(self, self->first + module));
 }
 
+/* Sets the start of the run that counts, so that the runs of one slot do not overlap. A process of
+ * its own has just ended. A shared process imports all modules before it runs any, and may hold
+ * their results back, so those runs are dated one after another. */
+static void date_run(struct slot_run *self, struct attempt *attempt,
+                     const struct job_result *result)
+{
+    uint64_t now_ms = clock_wall_ms(), start_ms = now_ms - result->wall_ms;
+    uint64_t turn_ms = attempt->start_ms ? attempt->start_ms : now_ms; /* quick turns go unseen */
+    if (result->collect_ms > 0)
+        start_ms = u64_min(start_ms, u64_max(turn_ms - result->collect_ms, self->dated_ms));
+    attempt->start_ms = start_ms;
+    self->dated_ms = start_ms + result->wall_ms;
+}
+
 /* Reports a module's result, or queues a repeat if its first run was disturbed. */
 static void on_over(void *arg, size_t module, struct job_result *result)
 {
@@ -240,6 +255,7 @@ static void on_over(void *arg, size_t module, struct job_result *result)
     if (attempt->work.order == WORK_FROM_START && result->verdict.outcome == OUTCOME_PASSED)
         snprintf(result->repeated, sizeof result->repeated,
                  "they failed in a session that lacked the files before them");
+    date_run(self, attempt, result);
     attempt_over(detach_attempt(self, self->first + module), result);
 }
 

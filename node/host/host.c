@@ -209,6 +209,12 @@ static size_t count_slots(void *arg)
     return slots;
 }
 
+static char *name_node(void *arg, uint64_t node)
+{
+    struct swim_view view;
+    return swim_member(host_members(arg), node, &view) ? mem_strdup(view.member.name) : NULL;
+}
+
 static const struct executor_events executor_events = {.wants_slot = on_wants_slot,
                                                        .begun = on_begun,
                                                        .waits = on_waits,
@@ -219,6 +225,7 @@ static const struct executor_events executor_events = {.wants_slot = on_wants_sl
                                                        .is_wanted = is_slot_wanted,
                                                        .health = on_health,
                                                        .slots = count_slots,
+                                                       .name = name_node,
                                                        .ended = host_ended};
 
 /* ---- life ------------------------------------------------------------------------------------ */

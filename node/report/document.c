@@ -10,6 +10,7 @@
 #include "node/marks/mark.h"
 #include "node/report/project_notes.h"
 #include "node/score/as_of.h"
+#include "node/score/attention.h"
 #include "node/score/skips.h"
 #include "node/score/suite_verdict.h"
 #include "proto/base/clock.h"
@@ -429,21 +430,32 @@ static void put_all_rows(struct json_out *out, const struct view *view, bool rem
     json_out_close_array(out);
 }
 
-static void put_warning(struct json_out *out, const char *kind, const char *path, const char *why)
+/* Leaves the object open. */
+static void open_warning(struct json_out *out, const char *kind, const char *path, const char *why)
 {
     json_out_open_object(out);
     json_out_key_str(out, "kind", kind);
     json_out_key_str(out, "path", path);
     json_out_key_str(out, "why", why);
+}
+
+static void put_warning(struct json_out *out, const struct summary_warning *warning)
+{
+    open_warning(out, warning->kind, warning->path, warning->why);
+    put_optional(out, "brief", warning->brief);
+    put_texts(out, "tests", (const char *const *)warning->tests.items, warning->tests.count);
     json_out_close_object(out);
 }
 
 static void open_warnings(struct json_out *out, struct gaps gaps)
 {
     json_out_key_array(out, "warnings");
-    for (enum gap gap = 0; gap < GAP_KINDS; gap++)
-        if (gaps.has[gap])
-            put_warning(out, gap_kind(gap), "", gap_why(gap));
+    for (enum gap gap = 0; gap < GAP_KINDS; gap++) {
+        if (!gaps.has[gap])
+            continue;
+        open_warning(out, gap_kind(gap), "", gap_why(gap));
+        json_out_close_object(out);
+    }
 }
 
 void document_put_gaps(struct json_out *out, struct gaps gaps)
@@ -457,8 +469,7 @@ void document_put_warnings(struct json_out *out, const struct view *view)
     const struct summary *summary = &view->summary;
     open_warnings(out, view->gaps);
     for (size_t i = 0; i < summary->warning_count; i++)
-        put_warning(out, summary->warnings[i].kind, summary->warnings[i].path,
-                    summary->warnings[i].why);
+        put_warning(out, &summary->warnings[i]);
     json_out_close_array(out);
     json_out_key_str(out, "withheld", summary->withheld);
 }
@@ -485,7 +496,30 @@ static void put_leader(struct json_out *out, const char *key, const struct doc_l
     json_out_close_object(out);
 }
 
-/* Writes "verdict", "repository", "step" and "takeover", each only where it applies. */
+/* Writes "lost_work", which counts the modules that ran again by the name of the node on which
+ * they were lost; or nothing. */
+static void put_lost_work(struct json_out *out, const struct summary *summary)
+{
+    owned_json *counts = json_object();
+    for (size_t i = 0; i < summary->module_count + summary->control_module_count; i++) {
+        size_t count;
+        const struct doc_rec *const *recs = summary_records(&summary->modules[i], &count);
+        for (size_t k = 0; k < count; k++)
+            if (recs[k] && recs[k]->lost_on)
+                json_object_set_new(counts, recs[k]->lost_on,
+                                    json_integer(json_in_int(counts, recs[k]->lost_on, 0) + 1));
+    }
+    if (json_object_size(counts) == 0)
+        return;
+    const char *name;
+    json_t *count;
+    json_out_key_object(out, "lost_work");
+    json_object_foreach(counts, name, count) json_out_key_int(out, name, json_integer_value(count));
+    json_out_close_object(out);
+}
+
+/* Writes "verdict", "attention", "repository", "lost_work", "step" and "takeover", each only where
+ * it applies. */
 static void put_overview(struct json_out *out, const struct view *view,
                          const struct host_live *live)
 {
@@ -498,7 +532,9 @@ static void put_overview(struct json_out *out, const struct view *view,
     };
     const struct doc_seal *seal = view->doc->seal;
     suite_verdict_put(out, suite_verdict_of(view->doc->req, &view->summary));
+    attention_put(attention_of(&view->summary), out);
     put_optional(out, "repository", view->summary.repository);
+    put_lost_work(out, &view->summary);
     if (!seal) {
         put_optional(out, "step", steps[live->step]);
     } else if (doc_is_final(view->doc) && seal->taken_from && seal->taken_by) {

@@ -45,6 +45,7 @@ static void put_entry(struct json_out *out, const struct store_entry *entry)
     json_out_key_str(out, "status", summary_status_name(entry->status));
     if (entry->verdict != SUITE_NO_VERDICT)
         put_verdict(out, entry);
+    attention_put(entry->attention, out);
     put_optional(out, "repository", entry->repository);
     document_put_time(out, "submitted_at", entry->created_ms);
     document_put_origin(out, entry->by, &entry->user, entry->rerun_of);

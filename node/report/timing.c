@@ -57,6 +57,7 @@ static void put_bar(struct json_out *out, const struct timeline *timeline,
     put_flag(out, "part", slices_are_part(doc_slices(doc_plan(timeline->doc, rec->p), rec->m)));
     put_flag(out, "again", rec->n > 1 || rec->repeated);
     put_flag(out, "redone", rec->follows_loss || rec->repeated);
+    put_optional(out, "lost_on", rec->lost_on);
     json_out_close_object(out);
 }
 

@@ -20,6 +20,7 @@ struct stats {
     uint64_t last_start_ms; /* the latest start of work that could have run elsewhere */
     uint64_t idle_ms;       /* the time in which no module ran */
     uint64_t queued_ms;     /* the total time of all bars up to `last_start_ms` */
+    bool has_loss;          /* a module ran again, because its first attempt was lost */
     size_t concurrency;     /* the most bars that ran at once for a tenth of the time */
 };
 
@@ -40,6 +41,7 @@ static void measure_bars(const struct timeline *timeline, struct stats *stats)
     for (size_t i = 0; i < timeline->count; i++) {
         const struct timeline_bar *bar = &timeline->bars[i];
         uint32_t p = bar->rec->p;
+        stats->has_loss |= bar->rec->follows_loss;
         if (length_ms(bar) > length_ms(stats->longest))
             stats->longest = bar;
         if (bar->to_ms > stats->last->to_ms)
@@ -142,8 +144,8 @@ static struct bottleneck diagnose_run(const struct timeline *timeline, struct bu
     } else if (2 * stats.queued_ms / stats.concurrency >= total_ms) {
         buf_printf(text, "Modules ran about %zu at a time,", stats.concurrency);
         put_share(timeline, " and the last waited for", stats.last_start_ms,
-                  "; more nodes should help.", text);
-        return (struct bottleneck){.help = BOTTLENECK_NODES};
+                  stats.has_loss ? ", after work was lost." : "; more nodes should help.", text);
+        return (struct bottleneck){.help = stats.has_loss ? BOTTLENECK_NOTHING : BOTTLENECK_NODES};
     } else if (3 * length_ms(stats.last) >= total_ms) {
         return blame_module(timeline, stats.last, text);
     }

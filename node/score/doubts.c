@@ -250,18 +250,8 @@ static bool has_no_size(const struct weights *weights, const struct weights_func
            (has_solution(weights) || function->row_count > 0);
 }
 
-struct names {
-    char **items;
-    size_t count, capacity;
-};
-
-static void names_add(struct names *self, char *name_owned)
-{
-    array_append(self->items, self->count, self->capacity, name_owned);
-}
-
 static void add_function(const struct weights *weights, const struct weights_function *function,
-                         bool by_case, struct names *names)
+                         bool by_case, struct opt_list *names)
 {
     const char *path = weights->grading->modules[function->module];
     owned_buf cases = BUF_INIT;
@@ -270,58 +260,101 @@ static void add_function(const struct weights *weights, const struct weights_fun
     const char *line = buf_str(&cases);
     do {
         int len = (int)strcspn(line, "\n");
-        names_add(names, function->name ? mem_printf("%s::%s%.*s", path, function->name, len, line)
-                                        : mem_printf("a test in %s", path));
+        owned_mem char *name = function->name
+                                   ? mem_printf("%s::%s%.*s", path, function->name, len, line)
+                                   : mem_printf("a test in %s", path);
+        opt_list_add(names, name);
         line += len + (line[len] == '\n');
     } while (*line);
 }
 
-/* Adds one warning that lists the test functions that `filter` accepts, if there are any. */
-static void warn_of_tests(struct doubts *self, const char *kind, filter_fn *filter,
-                          const char *heading)
+/* A warning about the test functions that `filter` accepts. */
+struct finding {
+    const char *kind;
+    filter_fn *filter;
+    const char *heading;        /* of the list of tests */
+    const char *before, *after; /* the brief sentence around the number of tests */
+};
+
+/* Returns the owned sentence. `error` may be NULL. */
+static char *make_brief(const struct finding *finding, size_t count, bool is_all, const char *error)
+{
+    return mem_printf("%s %s%zu test%s%s%s%s", finding->before, is_all && count > 1 ? "all " : "",
+                      count, count > 1 ? "s" : "", finding->after, error ? ": " : ".",
+                      error ? error : "");
+}
+
+static void warn_of_tests(struct doubts *self, struct finding finding)
 {
     const struct weights *weights = self->weights;
-    struct names names = {0};
-    owned_buf text = BUF_INIT;
-    for (size_t i = 0; i < weights->function_count; i++)
-        if (filter(weights, &weights->functions[i]))
-            add_function(weights, &weights->functions[i], filter == is_excused, &names);
+    struct summary *summary = self->summary;
+    struct opt_list names = {0};
+    const char *error = NULL;
+    for (size_t i = 0; i < weights->function_count; i++) {
+        const struct weights_function *function = &weights->functions[i];
+        if (!finding.filter(weights, function))
+            continue;
+        add_function(weights, function, finding.filter == is_excused, &names);
+        const struct weights_row *row = function->controls[DOC_CONTROL_SOLUTION];
+        if (finding.filter == fails_solution && !error)
+            error = row->result->error ? row->result->error : row->rec->message;
+    }
     if (names.count == 0)
         return;
     qsort(names.items, names.count, sizeof *names.items, str_compare_items);
-    for (size_t i = 0; i < names.count; i++) {
-        if (i < NAMES_MAX)
-            buf_printf(&text, "%s%s", i > 0 ? ", " : "", names.items[i]);
-        free(names.items[i]);
-    }
-    free(names.items);
+    owned_buf text = BUF_INIT;
+    for (size_t i = 0; i < names.count && i < NAMES_MAX; i++)
+        buf_printf(&text, "%s%s", i > 0 ? ", " : "", names.items[i]);
     if (names.count > NAMES_MAX)
         buf_printf(&text, " and %zu more", names.count - NAMES_MAX);
-    doubts_warn(self, kind, "", mem_printf("%s: %s", heading, buf_str(&text)));
+    bool has_room = summary->warning_count < WARNINGS_MAX;
+    doubts_warn(self, finding.kind, "", mem_printf("%s: %s", finding.heading, buf_str(&text)));
+    if (!has_room) {
+        opt_list_fini(&names);
+        return;
+    }
+    struct summary_warning *warning = &summary->warnings[summary->warning_count - 1];
+    bool is_all = finding.filter != is_excused && names.count == weights->function_count;
+    warning->brief = make_brief(&finding, names.count, is_all, error);
+    warning->tests = names;
 }
 
 static void check_functions(struct doubts *self)
 {
+    static const struct finding at_once[] = {
+        {"empty-passes", passes_empty, "An empty project passes these tests",
+         "An empty project passes", ""},
+        {"solution-fails", fails_solution, "The solution fails these tests", "The solution fails",
+         ""},
+        {"extra-score", exceeds_points, "A project earns more than the points of these tests",
+         "A project earns more than the points of", ""},
+    };
+    static const struct finding with_solution[] = {
+        {"no-weight", is_excused,
+         "These tests have no weight, because the solution skips them or fails them as expected",
+         "No weight goes to", " that the solution skips or fails as expected"},
+        {"no-weight", is_unknown_to_solution,
+         "These tests have no weight, because they do not exist for the solution",
+         "The solution does not have", " of the class, and such a test has no weight"},
+        {"unknown-weight", has_no_size,
+         "These functions count as one test each, because the solution cannot import them",
+         "The solution fails to import", ", so each function counts as one test"},
+    };
+    static const struct finding without_solution[] = {
+        {"no-weight", is_excused,
+         "These tests have no weight as long as every project skips them or fails them as expected",
+         "No weight goes to", " that every project skips or fails as expected"},
+        {"unknown-weight", has_no_size,
+         "These functions count as one test each until a project can import them",
+         "Every project fails to import", ", so each function counts as one test"},
+    };
     bool is_solved = has_solution(self->weights);
-    warn_of_tests(self, "empty-passes", passes_empty, "An empty project passes these tests");
-    warn_of_tests(self, "solution-fails", fails_solution, "The solution fails these tests");
-    warn_of_tests(self, "extra-score", exceeds_points,
-                  "A project earns more than the points of these tests");
-    if (!self->is_over)
-        return;
-    warn_of_tests(self, "no-weight", is_excused,
-                  is_solved
-                      ? "These tests have no weight, because the solution skips them or fails "
-                        "them as expected"
-                      : "These tests have no weight as long as every project skips them or "
-                        "fails them as expected");
-    warn_of_tests(self, "no-weight", is_unknown_to_solution,
-                  "These tests have no weight, because they do not exist for the solution");
-    warn_of_tests(self, "unknown-weight", has_no_size,
-                  is_solved
-                      ? "These functions count as one test each, because the solution cannot "
-                        "import them"
-                      : "These functions count as one test each until a project can import them");
+    const struct finding *at_end = is_solved ? with_solution : without_solution;
+    size_t count = is_solved ? countof(with_solution) : countof(without_solution);
+    for (size_t i = 0; i < countof(at_once); i++)
+        warn_of_tests(self, at_once[i]);
+    for (size_t i = 0; self->is_over && i < count; i++)
+        warn_of_tests(self, at_end[i]);
 }
 
 /* ---- credit ---------------------------------------------------------------------------------- */

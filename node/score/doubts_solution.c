@@ -84,7 +84,8 @@ static void distrust_solution(struct doubts *self, const struct doc_rec *rec, co
             "Correct the solution or the test, or give the test no points. " OTHER_CURES);
     }
     owned_mem char *finding =
-        mem_printf("the solution fails %s (%s)", test, error ? error : "no message");
+        module ? mem_printf("the solution fails %s", test) /* the advice has the error */
+               : mem_printf("the solution fails %s (%s)", test, error ? error : "no message");
     doubts_distrust(self, kind, "", finding, advice);
 }
 

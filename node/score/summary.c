@@ -574,6 +574,8 @@ void summary_fini(struct summary *self)
     for (size_t i = 0; i < self->warning_count; i++) {
         free(self->warnings[i].path);
         free(self->warnings[i].why);
+        free(self->warnings[i].brief);
+        opt_list_fini(&self->warnings[i].tests);
     }
     free(self->warnings);
     free(self->widened);

@@ -14,6 +14,7 @@
 #define NODE_SCORE_SUMMARY_H
 
 #include "node/doc/doc.h"
+#include "proto/base/opt.h"
 
 struct adjustment;
 struct parts_result;
@@ -192,6 +193,8 @@ struct summary_warning {
     const char *kind; /* static, kebab-case */
     char *path;       /* the file or test that it is about; "" for none */
     char *why;
+    char *brief; /* if `why` lists tests: one sentence with their number instead; else NULL */
+    struct opt_list tests; /* with `brief`: their ids, sorted */
 };
 
 struct summary_rules {

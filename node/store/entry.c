@@ -63,6 +63,7 @@ static void show(struct entry *self, const struct summary *summary)
                                        .mean_nota_e5 = summary->mean_nota_e5,
                                        .has_mean_nota = summary->has_mean_nota,
                                        .incomplete = summary->incomplete,
+                                       .attention = attention_of(summary),
                                        .eval_ms = summary->eval_ms,
                                        .marking = marking_of(self->doc, summary),
                                        .digest = self->doc->digest};
@@ -251,6 +252,9 @@ void entry_encode(const struct entry *self, struct buf *out)
     json_out_key_uint(&json, "verdict", shown.verdict);
     put_optional(&json, "repository", shown.repository);
     json_out_key_bool(&json, "incomplete", shown.incomplete);
+    json_out_key_uint(&json, "unmarked", shown.attention.unmarked);
+    put_flag(&json, "withheld", shown.attention.is_withheld);
+    put_flag(&json, "provisional", shown.attention.is_provisional);
     json_out_key_uint(&json, "eval_ms", shown.eval_ms);
     json_out_key_uint(&json, "bytes", self->bytes);
     if (self->is_gone)
@@ -310,6 +314,9 @@ static void take_shown(struct entry *self, const json_t *json)
     shown->mean_nota_e5 = (uint32_t)take(json, "mean_nota_e5");
     shown->has_mean_nota = json_in_bool(json, "has_mean_nota", false);
     shown->incomplete = json_in_bool(json, "incomplete", false);
+    shown->attention = (struct attention){.is_withheld = json_in_bool(json, "withheld", false),
+                                          .is_provisional = json_in_bool(json, "provisional", false),
+                                          .unmarked = (size_t)take(json, "unmarked")};
     shown->eval_ms = take(json, "eval_ms");
     shown->is_search = json_in_bool(json, "search", false);
     shown->marking = marking_decode(json);
@@ -320,8 +327,8 @@ static void take_shown(struct entry *self, const json_t *json)
     shown->repository = self->repository = str_dup_or_null(json_in_str(json, "repository", NULL));
     uint64_t verdict = take(json, "verdict");
     shown->verdict = verdict < SUITE_VERDICTS ? (enum suite_verdict)verdict : SUITE_NO_VERDICT;
-    self->lacks_verdict = !json_object_get(json, "verdict") && !self->is_gone &&
-                          !shown->is_search && !shown->marking.hand_in.assignment;
+    self->is_outdated = !json_object_get(json, "unmarked") && !self->is_gone &&
+                        !shown->is_search && !shown->marking.hand_in.assignment;
 }
 
 struct entry *entry_decode(const char *text, size_t len)

@@ -101,7 +101,7 @@ static void found_file(struct store *self, const char *file)
         join_files(self, entry, file);
         return;
     }
-    if (entry && !entry->lacks_verdict && strcmp(entry->file, file) == 0) {
+    if (entry && !entry->is_outdated && strcmp(entry->file, file) == 0) {
         entry->is_unseen = false;
         return;
     }

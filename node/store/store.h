@@ -36,6 +36,7 @@
 #include "node/doc/doc.h"
 #include "node/store/ext.h"
 #include "node/store/eviction.h"
+#include "node/score/attention.h"
 #include "node/score/marking.h"
 #include "node/score/suite_verdict.h"
 #include "node/score/summary.h"
@@ -129,6 +130,7 @@ struct store_entry {
     enum suite_verdict verdict;
     const char *repository; /* as in struct summary */
     bool incomplete;
+    struct attention attention; /* without regard to adjustments */
     uint64_t eval_ms;
     struct marking marking;
     uint64_t digest; /* changes whenever the document does: an ETag */

@@ -237,6 +237,7 @@ static void keep_results(const struct rerun *self, uint32_t p, const struct doc_
             to->ballot = NO_LEADER_BALLOT;
             to->cached = true;
             to->follows_loss = false; /* older nodes may get the rerun */
+            to->lost_on = NULL;
         }
     }
 }

@@ -138,6 +138,7 @@ struct wire_job_ref { /* one attempt to be started */
     uint8_t turn;     /* enum work_turn */
     uint8_t order;    /* enum work_order */
     bool follows_loss; /* as in struct work */
+    uint64_t lost_on;  /* likewise */
 };
 
 struct wire_running { /* one attempt that a node has */

@@ -59,6 +59,7 @@ struct work {
     uint8_t turn;      /* enum work_turn; set only on the node that runs the attempt */
     uint8_t order;     /* enum work_order; set only on that node, too */
     bool follows_loss; /* an earlier attempt began and was lost; set only on that node, too */
+    uint64_t lost_on;  /* with `follows_loss`: that attempt's node, or 0 from an older leader */
     struct ballot ballot;
 };
 

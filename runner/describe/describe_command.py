@@ -110,7 +110,7 @@ def read_flags(flags: List[str]) -> Tuple[Dict[str, str], List[str]]:
     env = {"PYTHONWARNINGS": ",".join(flag[2:] for flag in flags if flag.startswith("-W")),
            "PYTHONDEVMODE": "1" if "-Xdev" in flags else ""}
     return ({name: value for name, value in env.items() if value},
-            ["python " + flag for flag in flags if not re.fullmatch(r"-W.*|-Xdev|-[BEIsu]+", flag)])
+            ["Python's flag " + flag for flag in flags if not re.fullmatch(r"-W.*|-Xdev|-[BEIsu]+", flag)])
 
 
 def read_pytest(invocation: Invocation, exists: Callable[[str], bool]) -> TestCommand:

@@ -79,7 +79,10 @@ def guess_values(project: Project, sources: List[Source], known: Set[str], is_gi
         names = sorted(needed.intersection(source.values) - reserved - set(found) -
                        server_variables(source.values, stopped))
         cause = "" if source.is_job else "the project has no .env; "
-        note_names(project, names, cause + "{names} from " + source.name)
+        empty = {name for name in names if not source.values[name]}
+        note_names(project, set(names) - empty, cause + "{names} from " + source.name)
+        note_names(project, empty, cause + "{names} empty, as in %s; to set a value, use %s" % (
+            source.name, project.remedy("[env] in testmesh.ini", "--env")))
         found.update((name, source.values[name]) for name in names)
     for left_out, why in ((reserved, "reserved and never guessed"),
                           (needed - reserved - set(found), "for a service and not guessed with services = none"),

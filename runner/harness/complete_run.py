@@ -33,7 +33,7 @@ class Recorder(given.Together):
         self.done: dict[int, pytest.Item] = {}  # by id(): the items that ran in an earlier process
         self.resumed: set[str] = set()  # the node ids that an earlier process has announced
         self.plain_ids = self.ids
-        self.ids = formats.PartIds(self.plain_ids, lambda: self.names[self.active])
+        self.ids: Any = formats.PartIds(self.plain_ids, lambda: self.names[self.active])
 
     def _list_parts(self, position: int) -> list[int]:
         """Returns the positions of the unfinished modules of the same file, with `position` last."""

@@ -619,7 +619,9 @@ class Recorder:
         message, text = _explain(report)
         if hasattr(report, "wasxfail"):
             message = str(report.wasxfail) or message
-        message += self.missing.get((report.nodeid, report.when), "") if outcome == r.FAILED else ""
+        if outcome == r.FAILED and self.missing.get((report.nodeid, report.when)):
+            first, newline, rest = message.partition("\n")  # summaries show only the first line
+            message = first + self.missing[report.nodeid, report.when] + newline + rest
         if causes.adviser:
             causes.adviser.read_report(report, message, text)
         cut = r.cut

@@ -293,6 +293,9 @@ struct job_result {
     /* For `done`: what `functions` and `modules` borrow from; may be taken (verdict_move). */
     struct verdict *records;
     bool cold_start; /* it ran without a warm server */
+    /* Of a process with several modules: the time until the first began to run, in which all were
+     * imported. A module's `wall_ms` includes its part of that. Otherwise 0. */
+    uint64_t collect_ms;
     /* Of a session's module. Both texts follow "it ran again because ", and may be empty. */
     char repeated[160];  /* why this run is a repeat */
     char disturbed[160]; /* why this run was disturbed; the session does not repeat it */
@@ -388,6 +391,10 @@ struct engine_load engine_load(const struct engine *self);
  * cold. Errors: as of engine_start(). */
 int engine_warm(struct engine *self, const struct job_environment *environment,
                 struct err *err) ERR_CHECKED;
+
+/* Like engine_warm(), for a server that is only expected to be needed. Does nothing while a job runs
+ * or if another server would have to go, and leaves errors to the first job. */
+void engine_warm_if_free(struct engine *self, const struct job_environment *environment);
 
 /* Ends the idle servers of an environment that is being removed: a later one of the same key is
  * another folder. Nobody removes an environment that has jobs. */

@@ -217,6 +217,7 @@ void job_tell(struct job *self, struct job_end *end)
         add_met_limits(self, end, &is_likely);
     struct job_result result = {
         .wall_ms = self->started_ms ? self->ended_ms - self->started_ms : 0,
+        .collect_ms = self->together.first_ms,
         .cpu_ms = (self->earlier_cpu_us + self->cpu_us) / 1000,
         .max_rss_bytes = self->max_rss_bytes,
         .wait_status = self->wait_status,

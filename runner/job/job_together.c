@@ -27,7 +27,9 @@
 static void report_passed(struct job *self, size_t at)
 {
     struct together_module *module = &self->together.modules[at];
-    struct job_result result = {.wall_ms = module->us / 1000, .cold_start = self->cold};
+    struct job_result result = {.wall_ms = module->us / 1000,
+                                .cold_start = self->cold,
+                                .collect_ms = self->together.first_ms};
     job_judge(&module->verdict, outputs_of(&self->outputs, at), &(struct job_end){0}, &result);
     self->callbacks.passed(self->arg, self, at, &result);
     job_result_fini(&result);

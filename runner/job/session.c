@@ -431,7 +431,8 @@ static void judge_shared_module(struct session *self, size_t module, const struc
     }
     struct job_result result = {.wall_ms =
                                     end.struck == JOB_LIMIT_WALL ? end.used : shared->us / 1000,
-                                .cold_start = process->cold_start};
+                                .cold_start = process->cold_start,
+                                .collect_ms = process->collect_ms};
     job_judge(verdict, job_printed(job, module), &end, &result);
     report_or_retry(self, at, &result);
     job_result_fini(&result);

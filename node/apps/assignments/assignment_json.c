@@ -6,6 +6,7 @@
 #include "node/apps/assignments/standing.h"
 #include "node/marks/result.h"
 #include "node/report/document.h"
+#include "node/score/attention.h"
 
 static void put_id(struct json_out *out, const char *key, uint64_t id)
 {
@@ -99,6 +100,10 @@ void assignment_json_head(const struct assignment_shown *self, struct json_out *
     json_out_key_uint(out, "handed_in", self->ledger->handed_in);
     json_out_key_uint(out, "pending", self->ledger->pending);
     json_out_key_uint(out, "stalled", self->ledger->stalled);
+    attention_put((struct attention){.is_withheld = self->ledger->withheld != NULL,
+                                     .is_provisional = self->ledger->provisional > 0,
+                                     .unmarked = self->ledger->stalled},
+                  out);
 }
 
 static void put_members(const struct assignee *student, struct json_out *out)

@@ -25,7 +25,7 @@ def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginMa
     group.addoption("--mesh", nargs="?", const="", metavar="URL",
                     help="run the tests on the mesh of this node; without a URL on that of $TESTMESH_NODE")
     group.addoption("--mesh-or-local", action="store_true",
-                    help="like --mesh, but run the tests here if no node answers")
+                    help="like --mesh, but run the tests here if no node responds")
     group.addoption("--mesh-mode", choices=("mirror", "detect"),
                     help="mirror: use the packages and tests of this environment, or fail; "
                          "detect: let the mesh find them in the project's files")
@@ -34,7 +34,8 @@ def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginMa
     group.addoption("--mesh-lenient", action="store_true",
                     help="judge as for marks: a test that fails with others and passes alone has passed")
     group.addoption("--mesh-dist", choices=("loadfile", "load", "no"),
-                    help="loadfile: divide the suite by modules (the default, unless testmesh.ini says otherwise); "
+                    help="loadfile: divide the suite by modules (the default, unless testmesh.ini or xdist's options "
+                         "say otherwise); "
                          "load: divide long modules, too; no: run the whole suite in one process, as pytest does")
     group.addoption("--mesh-env", action="append", default=[], metavar="NAME[=VALUE]",
                     help="give the tests this environment variable; its value is treated as a secret")
@@ -46,7 +47,8 @@ def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginMa
     group.addoption("--mesh-service", action="append", default=[], metavar="NAME",
                     help="start this server beside the tests, such as postgresql or redis")
     group.addoption("--mesh-include", action="append", default=[], metavar="GLOB",
-                    help="also send the ignored files of this pattern, which is relative to the project")
+                    help="also send the ignored, secret or neighbouring files of this pattern, which is relative to "
+                         "the project")
     group.addoption("--mesh-fetch", action="append", default=[], metavar="GLOB",
                     help="bring back the files of this pattern that the tests write")
     group.addoption("--mesh-replay", metavar="ID[:TEST]",

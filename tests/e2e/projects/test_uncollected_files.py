@@ -7,7 +7,7 @@ from node import Node
 TEST = "def test():\n    pass\n"
 CASE = "import unittest\nclass Sums(unittest.TestCase):\n    def test(self):\n        assert %s\n"
 NOT_RUN = "files with tests that were not run, because pytest does not collect them by their name, their folder or " \
-          "its settings (python_files, testpaths): "
+          "its settings (python_files, testpaths, collect_ignore): "
 PROJECTS = {
     "beside": {"test_calc.py": CASE % True, "tests.py": CASE % False},
     "names": {"test_a[1].py": TEST, "@x_test.py": CASE % False, "tests.py": CASE % True},

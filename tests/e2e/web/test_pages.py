@@ -152,7 +152,7 @@ def test_projects_with_different_tests_are_a_list(chromium: Browser, node: Node)
     page.get_by_label("Find").fill("lukasz")
     assert texts(page, ".list .who") == ["Łukasz"]
     page.get_by_role("link", name="Łukasz").click()
-    page.get_by_text("Recipe: Python 3.").wait_for()
+    page.get_by_text("Environment: Python 3.").wait_for()
     chromium.check_quiet()
 
 

@@ -51,7 +51,7 @@ def test_earlier_runs_follow_the_list_and_not_their_times(chromium: Browser, nod
 def test_earlier_marks_and_what_has_changed(chromium: Browser, node: Node, runs: tuple[str, str]) -> None:
     first, second = runs
     page = chromium.open(f"http://{node.address}/run/{second}/Ana%20Silva")
-    earlier = page.get_by_text("before:").get_by_role("link")
+    earlier = page.get_by_text("Marks in earlier evaluations").get_by_role("link")
     earlier.wait_for()
     assert (earlier.inner_text(), earlier.get_attribute("href")) == ("20.00", f"/run/{first}/Ana%20Silva")
     page.goto(f"http://{node.address}/run/{second}?with={first}")

@@ -71,6 +71,11 @@ def test_a_skip_condition_keeps_its_variable_unset(project: Describe, test: str)
     assert got["notes"][1].startswith("TOKEN is read by a skip condition and not guessed")
 
 
+def test_an_empty_example_names_its_cure(project: Describe) -> None:
+    (note,) = project({"app.py": "import os\nos.environ['URL']\n", ".env.example": "URL=\n"})["notes"]
+    assert "URL is empty, as in .env.example; to set a value, use " in note
+
+
 def test_a_default_outweighs_the_workflow_with_a_note(project: Describe) -> None:
     got = project({"app.py": "if os.getenv('TESTING'): os.getenv('KEY', 'x')",
                    CI: WORKFLOW % "KEY: ci, UNUSED: 1, TESTING: 1"})

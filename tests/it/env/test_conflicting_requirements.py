@@ -25,6 +25,8 @@ print(" ".join(sorted(lines)))
 '''
 Run = Callable[..., Dict[str, object]]
 
+CURE = "; another Python may have a wheel (--python)"
+
 
 @pytest.fixture
 def sift(tmp_path: pathlib.Path) -> Run:
@@ -77,7 +79,7 @@ def test_what_fails_to_build_is_asked_for_as_a_wheel(sift: Run) -> None:
     found = sift("a-b==1\nc\n", [["--only-binary a-b", "a-b.*"]],
                  failed="error: Failed to build `a_b==1`\n cause: no compiler")
     assert found["no_build"] == ["a-b"] and kept(found) == {"c"}
-    assert str(found["left_out"]).endswith("and cannot be built here']")
+    assert str(found["left_out"]).endswith(f"and cannot be built here{CURE}']")
 
 
 def test_a_locked_version_that_fails_to_build_is_released(sift: Run) -> None:
@@ -97,8 +99,8 @@ def test_each_failed_build_has_the_reason_of_its_script(sift: Run) -> None:
         "  ERROR: Failed building wheel for a\n  ERROR: Failed building wheel for b_c\n"
     found = sift("a\nb-c\nd\n", [["a"], ["b-c"]], failed=words)
     assert found["no_build"] == ["a", "b-c"]
-    assert found["left_out"] == ["a is left out: a cannot be built here: a.c:1: error: no b.h",
-                                 "b-c is left out: b-c cannot be built here: no model"]
+    assert found["left_out"] == ["a is left out: a cannot be built here: a.c:1: error: no b.h" + CURE,
+                                 "b-c is left out: b-c cannot be built here: no model" + CURE]
 
 
 def test_a_script_that_gives_pip_no_metadata_has_its_reason_too(sift: Run) -> None:
@@ -106,7 +108,7 @@ def test_a_script_that_gives_pip_no_metadata_has_its_reason_too(sift: Run) -> No
         "Collecting a (from -r /in/requirements.txt (line 1))\n" \
         "  Preparing metadata (setup.py): finished with status 'error'\n"
     assert sift("a\ngone\n", [["gone"]], failed=words)["left_out"] == [
-        "a is left out: it or a package that it needs cannot be built here: no model",
+        "a is left out: it or a package that it needs cannot be built here: no model" + CURE,
         "gone is left out: gone do not go together"]
 
 

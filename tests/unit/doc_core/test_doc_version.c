@@ -138,6 +138,7 @@ static const struct {
     {"plans", "lacks_tools", 7},
     {"req", "key_hash", 7},
     {"plans", "yields", 7},
+    {"res", "lost_on", 7},
     {"plans", "note_codes", 7},
     {"plans", "unset", 7},
     {"res", "codes", 7},

@@ -280,9 +280,11 @@ static void only_a_module_that_had_begun_follows_a_loss(void **unused)
     peer_with_sessions(B, 2);
     claim(B, 1, 2);
     assert_int_equal(assigned_count(), 2);
-    for (size_t i = 0; i < 2; i++)
-        assert_int_equal(said(WIRE_ASSIGN)->msg.assign.work[i].follows_loss,
-                         assigned(i).m == first.m);
+    for (size_t i = 0; i < 2; i++) {
+        const struct wire_job_ref *job = &said(WIRE_ASSIGN)->msg.assign.work[i];
+        assert_int_equal(job->follows_loss, job->m == first.m);
+        assert_int_equal(job->lost_on, job->m == first.m ? A : 0);
+    }
 }
 
 static void the_step_of_a_preparation_ends_with_its_node(void **unused)
