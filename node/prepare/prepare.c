@@ -201,6 +201,8 @@ static void forget_results(struct prepare_work *work)
     if (self->env)
         env_release(work->host->config.envs, steal_ptr(&self->env));
     stage_release_env(work);
+    if (work->early)
+        env_cancel(steal_ptr(&work->early));
     stage_set_modules(work, NULL, NULL, 0);
     self->recipe = (struct recipe){0};
     work->python = work->other_python = NULL;

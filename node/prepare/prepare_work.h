@@ -146,6 +146,7 @@ struct prepare_work {
     char *run;                  /* a layer with what a run of the tests needs besides; or NULL */
     char *services;             /* as in `job_spec`; or NULL */
     size_t service_count;
+    struct env_ticket *early; /* for the build's packages, while those of the tests install; or NULL */
     bool is_installed; /* the project itself */
     char *fault;       /* owns self.fault.text */
 };

@@ -115,6 +115,19 @@ void stage_use_candidates(struct prepare_work *work)
     stage_set_modules(work, paths, sizes, count);
 }
 
+const char *stage_find_python(const struct prepare_work *work, const char *version)
+{
+    size_t count = 0;
+    const struct python *local = env_store_pythons(work->host->config.envs, &count);
+    for (size_t i = 0; i < count; i++)
+        if (strcmp(local[i].version, version) == 0)
+            return local[i].version;
+    for (size_t i = 0; i < count; i++)
+        if (doc_python_minor(local[i].version) == doc_python_minor(version))
+            return local[i].version;
+    return NULL;
+}
+
 void stage_name_python(struct prepare_work *work, const char *version)
 {
     if (work->req->pythons.count > 0)
@@ -129,14 +142,56 @@ void stage_note_other_python(struct prepare_work *work, const char *other)
                                 other, work->python));
 }
 
+struct env_request stage_request_tools(const struct prepare_work *work, const char *requirements)
+{
+    return (struct env_request){.requirements = requirements,
+                                .python = work->python,
+                                .name = work->project,
+                                .is_strict = true};
+}
+
 enum stage_result stage_acquire_tools(struct prepare_work *work, const char *requirements)
 {
-    operation_acquire(&work->operation, work->host->config.envs,
-                      &(struct env_request){.requirements = requirements,
-                                            .python = work->python,
-                                            .name = work->project,
-                                            .is_strict = true});
+    const struct env_request request = stage_request_tools(work, requirements);
+    operation_acquire(&work->operation, work->host->config.envs, &request);
     return STAGE_PENDING;
+}
+
+void stage_warm(struct prepare_work *work, const struct env *env)
+{
+    struct job_bind binds[ENV_BINDS_MAX];
+    const struct job_environment environment = stage_environment(env, binds);
+    engine_warm_if_free(work->host->config.engine, &environment);
+}
+
+size_t stage_count_builds(const struct prepare_work *work)
+{
+    const struct recipe_build *build = &work->self.recipe.build;
+    return build->packages && !(build->is_declared && work->plan.list && !work->plan.is_built);
+}
+
+static void on_early_env(void *arg, const struct env *env, const struct env_failure *failure)
+{
+    struct prepare_work *work = arg;
+    (void)failure;
+    work->early = NULL;
+    if (!env)
+        return;
+    stage_warm(work, env);
+    env_release(work->host->config.envs, env);
+}
+
+void stage_expect_build(struct prepare_work *work)
+{
+    struct env_store *envs = work->host->config.envs;
+    owned_buf lines = BUF_INIT;
+    owned_buf notes = BUF_INIT;
+    struct err ignored = ERR_INIT;
+    if (work->early || !stage_count_builds(work) || !env_store_has_jails(envs) ||
+        env_store_read(envs, work->self.recipe.build.packages, true, &lines, &notes, &ignored))
+        return;
+    const struct env_request request = stage_request_tools(work, buf_str(&lines));
+    work->early = env_acquire(envs, &request, on_early_env, work);
 }
 
 void stage_release_env(struct prepare_work *work)

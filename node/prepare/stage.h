@@ -87,9 +87,23 @@ void stage_name_python(struct prepare_work *work, const char *version);
 /* Adds a note that the version `other` replaces `work->python`, which the project prefers. */
 void stage_note_other_python(struct prepare_work *work, const char *other);
 
-/* Starts to acquire the environment of a tool or a build backend. It gets all of `requirements`,
- * for the project's Python and without a limit on release dates. Returns STAGE_PENDING. */
+/* The environment of a tool or a build backend gets all of `requirements`, for the project's Python
+ * and without a limit on release dates. The request borrows them. */
+struct env_request stage_request_tools(const struct prepare_work *work, const char *requirements);
+
+/* Starts to acquire such an environment. Returns STAGE_PENDING. */
 enum stage_result stage_acquire_tools(struct prepare_work *work, const char *requirements);
+
+/* Returns 1 if the project is built. All its modules run with a declared build, or all without. */
+size_t stage_count_builds(const struct prepare_work *work);
+
+/* Starts to install the packages of the project's build, if it has one, so that they are ready when
+ * those of the tests are. Failures are left to the stage that needs them. */
+void stage_expect_build(struct prepare_work *work);
+
+/* Starts the server of an environment ahead of its first job, if the node has nothing else to do.
+ */
+void stage_warm(struct prepare_work *work, const struct env *env);
 
 /* Releases `work->held_env`, if any. */
 void stage_release_env(struct prepare_work *work);

@@ -158,7 +158,7 @@ static void note_unrun(struct prepare_work *work)
         stage_note(work,
                    mem_printf("files with tests that were not run, because pytest does not "
                               "collect them by their name, their folder or its settings "
- "(python_files, testpaths)%s: %s",
+                              "(python_files, testpaths, collect_ignore)%s: %s",
                               work->tree ? ", or the set-up command removed them" : "",
                               buf_str(&names)));
 }

@@ -42,7 +42,7 @@ static enum stage_result fail(struct prepare_work *work, enum blame blame, const
 
 static bool has_sandbox(const struct prepare_work *work)
 {
-    return strcmp(work->self.env->root, ENV_ROOT) == 0;
+    return env_store_has_jails(work->host->config.envs);
 }
 
 /* Of both stages: a project that is installed needs no packages for its build. */
@@ -63,13 +63,6 @@ static bool load(struct prepare_work *work)
 }
 
 /* ---- the packages of the build --------------------------------------------------------------- */
-
-/* All modules of a project run with its declared build, or all without. */
-static size_t count_wanted(const struct prepare_work *work)
-{
-    const struct recipe_build *build = &work->self.recipe.build;
-    return build->packages && !(build->is_declared && work->plan.list && !work->plan.is_built);
-}
 
 static enum stage_result ask_for_build_env(struct prepare_work *work, const char *more)
 {
@@ -110,7 +103,7 @@ static enum stage_result finish_packages(struct prepare_work *work, const struct
     return fail(work, failure->blame, failure->message);
 }
 
-const struct stage stage_build_packages = {.count = count_wanted,
+const struct stage stage_build_packages = {.count = stage_count_builds,
                                            .key = key,
                                            .load = load,
                                            .start = start_packages,

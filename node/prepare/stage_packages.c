@@ -143,6 +143,8 @@ static enum stage_result start(struct prepare_work *work)
                                   .as_of = packages->as_of,
                                   .leave_out = packages->leave_out};
     operation_acquire(&work->operation, envs, &request);
+    if (env_must_wait(work->operation.ticket))
+        stage_expect_build(work);
     return STAGE_PENDING;
 }
 
@@ -182,6 +184,8 @@ static enum stage_result use_env(struct prepare_work *work, const struct env *en
     const char *unmet = work->self.recipe.python.unmet;
     assert(!work->self.env && !work->held_env);
     work->self.env = env;
+    if (!env->hit && stage_count_builds(work))
+        stage_warm(work, env); /* during the build */
     stage_name_python(work, env->python_version);
     if (unmet)
         stage_note(work,

@@ -9,19 +9,6 @@
 
 #include <string.h>
 
-const char *stage_find_python(const struct prepare_work *work, const char *version)
-{
-    size_t count = 0;
-    const struct python *local = env_store_pythons(work->host->config.envs, &count);
-    for (size_t i = 0; i < count; i++)
-        if (strcmp(local[i].version, version) == 0)
-            return local[i].version;
-    for (size_t i = 0; i < count; i++)
-        if (doc_python_minor(local[i].version) == doc_python_minor(version))
-            return local[i].version;
-    return NULL;
-}
-
 static const char *find_default_python(const struct prepare_work *work)
 {
     size_t count = 0;

@@ -60,6 +60,8 @@ def find_build(project: Project, may_require: bool, is_as_author: bool = False) 
     has_build = bool(table(project.pyproject, "build-system")) or project.exists("setup.py")
     is_package = table(project.pyproject, "tool", "poetry").get("package-mode") is not False
     requires, backend, path = read_build_system(project)
+    if backend == "hatchling.build":  # it would ask for this only after a first environment has been installed
+        requires = [*requires, "editables~=0.3"]
     mark = '#line 1 "pyproject.toml [build-system] requires"\n'
     text, rows = read_lines(mark + "".join(" ".join(line.split()) + "\n" for line in requires), project.notes,
                             is_url=project.is_url)

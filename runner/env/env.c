@@ -508,6 +508,10 @@ struct env_ticket *env_acquire(struct env_store *self, const struct env_request 
     return ticket;
 }
 
+bool env_store_has_jails(const struct env_store *self) { return self->config.runtime_dir != NULL; }
+
+bool env_must_wait(const struct env_ticket *ticket) { return ticket->waited; }
+
 void env_store_expect(struct env_store *self)
 {
     struct wish wanted = {.is_strict = false};

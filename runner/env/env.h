@@ -256,6 +256,9 @@ struct env_ticket *env_acquire(struct env_store *self, const struct env_request 
  * downloads and byte code. */
 void env_store_expect(struct env_store *self);
 
+/* Says whether the request needs a build, as opposed to finding its environment. */
+bool env_must_wait(const struct env_ticket *ticket);
+
 /* Forgets a request: `done` will not be called. The last one to leave stops the build. */
 void env_cancel(struct env_ticket *ticket_owned);
 
@@ -308,6 +311,9 @@ void env_pack_cancel(struct env_packing *packing_owned);
  * harness in `runtime_dir`. */
 void env_store_probe_tests(const struct env_store *self, const char *runtime_dir, uid_t uid,
                            struct restrictions *restrictions);
+
+/* Says whether environments are built in jails, and seen at ENV_ROOT. */
+bool env_store_has_jails(const struct env_store *self);
 
 /* What the banner and `doctor` tell; borrowed for the life of the store. */
 const struct python *env_store_pythons(const struct env_store *self, size_t *count);

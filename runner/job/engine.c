@@ -409,6 +409,13 @@ int engine_warm(struct engine *self, const struct job_environment *environment, 
     return err->code;
 }
 
+void engine_warm_if_free(struct engine *self, const struct job_environment *environment)
+{
+    struct err ignored = ERR_INIT;
+    if (self->config.fork_server && !self->jobs && self->server_count < self->config.servers_max)
+        (void)warm_server(self, environment, false, NULL, &ignored);
+}
+
 void engine_forget_job(struct engine *self, struct job *job)
 {
     struct job **at = &self->jobs;
