@@ -116,7 +116,8 @@ def test_variables_steps_and_the_note(tmp_path: Path) -> None:
                                    "PYTHONPATH": "{testmesh:root}/lib:{testmesh:root}", "PYTHONWARNINGS": "error"}
     assert found["run"]["command"]["args"] == ["-k", "a"]
     assert found["setup"]["commands"] == ["python 'a b.py'", "false || true"]
-    assert found["notes"] == ["left out of the tox environment py: python -bb; the variable HOME; ls .tox; mypy src"]
+    assert found["notes"] == [
+        "left out of the tox environment py: Python's flag -bb; the variable HOME; ls .tox; mypy src"]
     assert describe(tmp_path, one, files={"testmesh.ini": "setup = make\n"})["setup"]["commands"] == ["make"]
 
 
