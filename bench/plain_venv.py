@@ -8,7 +8,7 @@ import sys
 import tempfile
 import time
 
-PYTEST = "pytest==8.4.2"
+PYTEST = "pytest==9.2.0"
 XDIST = "pytest-xdist==3.8.0"
 UNSET = {"PYTHONDONTWRITEBYTECODE": None}  # for a node beside it: as a user has it, too
 

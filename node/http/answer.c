@@ -126,7 +126,7 @@ static void put_origin(const struct http_exchange *x, struct buf *head)
         buf_printf(head,
                    "Access-Control-Allow-Origin: %s\r\n"
                    "Access-Control-Expose-Headers: ETag, Location, Retry-After, "
-                   "Unknown-Parameters\r\n",
+                   "Unknown-Parameters, One-Copy, May-Be-Stale\r\n",
                    origin);
 }
 

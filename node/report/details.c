@@ -218,7 +218,7 @@ static enum reader_choice begin(struct reader *reader, const struct summary_modu
 
 static void put_details(struct json_out *out, const json_t *record)
 {
-    static const char *const texts[] = {"message", "longrepr", "stdout", "stderr", "log"};
+    static const char *const texts[] = {"message", "longrepr", "stdout", "stderr", "log", "code"};
     static const char *const values[] = {"times", "phase", "other"};
     for (size_t i = 0; i < countof(texts); i++) {
         const char *text = json_in_str(record, texts[i], NULL);

@@ -84,8 +84,7 @@ static void distrust_solution(struct doubts *self, const struct doc_rec *rec, co
             "Correct the solution or the test, or give the test no points. " OTHER_CURES);
     }
     owned_mem char *finding =
-        module ? mem_printf("the solution fails %s", test) /* the advice has the error */
-               : mem_printf("the solution fails %s (%s)", test, error ? error : "no message");
+        mem_printf("the solution fails %s (%s)", test, error ? error : "no message");
     doubts_distrust(self, kind, "", finding, advice);
 }
 
@@ -177,8 +176,10 @@ static void check_any_passes(struct doubts *self)
 {
     struct summary *summary = self->summary;
     size_t failing = 0;
+    bool has_tests = false; /* else check_worth() has the better reason */
     for (size_t f = 0; f < self->weights->function_count; f++) {
         const struct weights_function *function = &self->weights->functions[f];
+        has_tests = has_tests || function->tests > 0;
         for (size_t i = 0; i < function->row_count; i++)
             if (function->rows[i].result->good > 0 || function->rows[i].result->credit.earned > 0)
                 return;
@@ -186,7 +187,7 @@ static void check_any_passes(struct doubts *self)
     for (size_t p = 0; p < summary->project_count; p++)
         failing += summary_has_run(summary, &summary->projects[p]) ||
                    summary->projects[p].phase != SUMMARY_FINISHED;
-    if (failing < NONE_PASS_MIN || summary->hand_in.assignment)
+    if (!has_tests || failing < NONE_PASS_MIN || summary->hand_in.assignment)
         return;
     owned_mem char *finding = mem_printf("none of the %zu projects passes any test", failing);
     if (self->is_over)

@@ -38,7 +38,7 @@ def run(root, arguments, recorder):
     if warm.config:
         warm.config.offer()
     try:
-        status = pytest.main(as_arguments(arguments), plugins=[watcher, recorder, *recorder.helpers])
+        status = call_from_main(pytest.main, as_arguments(arguments), [watcher, recorder, *recorder.helpers])
     except BaseException as error:
         sys.excepthook(type(error), error, error.__traceback__)
         watcher.tell(error)
@@ -46,6 +46,11 @@ def run(root, arguments, recorder):
         status = code if isinstance(code, int) and 0 < code < 256 else 1
     recorder.finish(status, watcher)
     return status
+
+
+def call_from_main(function, *arguments):
+    """Code that walks up the stack, as loggers do, expects to arrive at a frame of __main__."""
+    return eval("function(*arguments)", vars(sys.modules["__main__"]), {"function": function, "arguments": arguments})
 
 
 def as_arguments(words):
@@ -620,7 +625,9 @@ class Recorder:
         if hasattr(report, "wasxfail"):
             message = str(report.wasxfail) or message
         if outcome == r.FAILED and self.missing.get((report.nodeid, report.when)):
-            first, newline, rest = message.partition("\n")  # summaries show only the first line
+            # Summaries show only the first line, which for an assertion stays as pytest prints it.
+            is_assertion = message.startswith(("assert", "AssertionError"))
+            first, newline, rest = (message, "", "") if is_assertion else message.partition("\n")
             message = first + self.missing[report.nodeid, report.when] + newline + rest
         if causes.adviser:
             causes.adviser.read_report(report, message, text)

@@ -266,14 +266,14 @@ def test_a_project_is_built_where_its_tests_need_it(installing_node):
         assert (row["outcome"], row["passed"]) == ("passed", 1), (name, row)
 
 
-def test_a_build_reaches_nothing_and_replaces_nothing(installing_node):
+def test_a_build_reaches_nothing_and_changes_only_its_project(installing_node):
     files = {"evil/testmesh.ini": INI, "evil/setup.py": EVIL % int(installing_node.address.rsplit(":", 1)[1]),
              "evil/tests/test_it.py": TEST}
     document = installing_node.wait_done(installing_node.submit(zips.of_files(files)))
     row = document["projects"]["evil"]
     tests = installing_node.tests(document["id"], project="evil")
     assert row["outcome"] == "passed", row
-    assert sorted(item["test"].split("::")[1] for item in tests) == ["test_a", "test_of_its_own"]
+    assert sorted(item["test"].split("::")[1] for item in tests) == ["test_of_its_own", "test_replaced"]
 
 
 @pytest.mark.quick

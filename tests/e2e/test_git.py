@@ -207,7 +207,7 @@ def test_a_host_that_misbehaves(node, odd, way, reason, blame):
     asked = len(odd.seen)
     result = failure_of(node, odd.url(way + "/x"))
     assert f"{reason})" in result["message"] and result["blame"] == blame, result
-    assert (result["nota"] is None) == (blame == "cluster")
+    assert (result["nota"] is None) == (blame == "cluster" or reason.endswith("too-large"))
     if way == "broken":
         assert len(odd.seen) - asked == 4, "it was tried again"
     if way == "forbidden":

@@ -56,9 +56,10 @@ def test_a_cell_is_interrupted_at_the_time_limit(node: Node) -> None:
     cells = [ipynb.graded("endless", "wait()", 1), ipynb.graded("later", "assert x == 1", 3)]
     student = notebook(code("import time\nx = 1\ndef wait():\n    time.sleep(1000)"), code("wait()"), *cells)
     evaluation = ipynb.submit(node, {"ana": {"hw.ipynb": student}},
-                              {"hw.ipynb": notebook(code("x = 1\nwait = int"), *cells),
+                              {"hw.ipynb": notebook(code("x = 1\nwait = print"), *cells),
                                "testmesh.ini": "[testmesh]\ntest_timeout = 3s\n"})
-    assert node.wait_done(evaluation)["projects"]["ana"]["nota"] == 15
+    document = node.wait_done(evaluation)
+    assert document["projects"]["ana"]["nota"] == 15, document["warnings"]
     assert next(node.tests(evaluation))["message"].startswith(
         "hw.ipynb, cell 1, line 4: TimeLimit: interrupted at the time limit")
 

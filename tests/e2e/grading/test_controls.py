@@ -130,7 +130,7 @@ def test_lines_that_name_no_function_warn_and_hide_their_file(node: Node) -> Non
     ({"tests/test_calc.py": TESTS, "tests/test_more.py": "def test_x(:\n"}, "tests/test_more.py, line 1"),
     ({"tests/test_calc.py": TESTS + "import helper\n", "tests/helper.py": "\nx = = 1\n"}, "tests/helper.py, line 2"),
     ({"tests/test_calc.py": TESTS.replace("def test_", "def check_")}, "no test that pytest can run"),
-    ({"tests/checks.py": TESTS}, "no test module"),
+    ({"tests/checks.py": TESTS.replace("def test_", "def check_")}, "no test module"),
 ], ids=["module", "helper", "no function", "no module"])
 def test_tests_that_cannot_run_give_no_marks(node: Node, tests: Files, words: str) -> None:
     document = grade(node, CLASS, tests)

@@ -102,7 +102,7 @@ def test_projects_that_never_reach_the_import_do_not_hide_it(node: Node) -> None
 
 @pytest.mark.parametrize("students, tests, expected", [
     ({"ana/other.py": ""}, TESTS, [0]),
-    ({"ana/other.py": "", "eva/other.py": "", "rui/calc.py": ""}, TESTS, [0, 0, 0]),
+    ({"ana/other.py": "", "eva/other.py": "", "rui/calc.py": GOOD}, TESTS, [0, 0, 20]),
     (dict.fromkeys(CLASS, "import yaml\n"), TESTS, [0, 0]),
     ({"ana/a.py": "", "rui/b.py": ""}, "def test_a(): import a\ndef test_b(): import b\n", [10, 10]),
     (CLASS, TESTS + "try: import yaml\nexcept ImportError: pass\n", [20, 10]),
@@ -149,12 +149,12 @@ LATE_IMPORT = {"calc.py": GOOD + "def mul(a, b): import yaml\n"}
     ids=["code", "doctest", "imported notebook", "cell"])
 def test_a_solution_that_lacks_a_package_withholds_the_marks(node: Node, tests: Files, solution: Files) -> None:
     document = grade(node, {"ana/calc.py": GOOD}, tests={**tests, "requirements.txt": ""}, solution=solution)
-    assert marks(document) == [None] and "for lack of the module yaml" in document["withheld"]
+    assert marks(document) == [None] and "It lacks the module yaml" in document["withheld"]
 
 
 def test_a_solution_decides_alone(node: Node) -> None:
     document = grade(node, {"ana/calc.py": GOOD}, tests=LACKING, solution={"calc.py": GOOD})
-    assert marks(document) == [None] and "line 4, fails for the solution" in document["withheld"]
+    assert marks(document) == [None] and "'yaml' at test_calc.py:4" in document["withheld"]
     assert marks(grade(node, {"ana/a.py": "", "rui/b.py": ""}, tests={"test_calc.py": TESTS},
                        solution={"calc.py": GOOD})) == [0, 0]
 

@@ -123,9 +123,9 @@ def test_without_a_sound_node_there_is_no_mark_until_a_rebuild_passes(tmp_path: 
     with Mesh(tmp_path, 1, ["--no-tests"]) as mesh:
         full, worker = mesh[0], new_worker(mesh).start()
         run(full, PASSING)
-        (server,) = Path(worker.data).glob("*/runtime/server.py")
-        server.unlink()
-        server.mkdir()  # so it cannot be written again
+        (loader,) = Path(worker.data).glob("*/runtime/loader.py")
+        loader.unlink()
+        loader.mkdir()  # so it cannot be written again
         assert mark_class(full, "eva", 1) == [None]
         assert "failed its self-check" in str(run(full, PASSING))
         ready = worker.get("/readyz")
@@ -134,6 +134,6 @@ def test_without_a_sound_node_there_is_no_mark_until_a_rebuild_passes(tmp_path: 
                                text=True, timeout=HANG_S, check=False).stdout
         assert "worker-1 has failed its self-check" in shown
 
-        server.rmdir()
+        loader.rmdir()
         worker.wait_until(lambda: worker.get("/readyz").status == 200, "the rebuild", HANG_S)
         assert mark_class(full, "eva", 1) == [20]

@@ -173,8 +173,8 @@ def test_messages_for_names_output_breakpoints_and_secret_options(node, caller, 
         **FINE, "data/caf\udce9": "", "data/a\\b": "",
         "conftest.py": "def pytest_addoption(parser):\n    parser.addoption('--api-token')\n",
         "test_a.py": "import os\n\ndef test_names():\n    assert len(os.listdir('data')) == 2\n\n"
-                     "def test_file():\n    assert os.path.exists(b'data/caf\\xe9')\n\n"
-                     "def test_token(pytestconfig):\n    token = pytestconfig.option.api_token\n"
+                     "def test_file():\n    assert os.path.exists(b'data/caf\\xe9')\n",
+        "test_b.py": "def test_token(pytestconfig):\n    token = pytestconfig.option.api_token\n"
                      "    print('token', token, len(token))\n\ndef test_stop():\n    breakpoint()\n"})
     done = caller.run(tmp_path, f"--mesh={node.address}", "-s", PYTEST_ADDOPTS=f"--api-token={SECRET}")
     for text in ("1 failed, 3 passed", r"drive letter: 'data/caf\xe9', data/a\b", "arrives with the report",

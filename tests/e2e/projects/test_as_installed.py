@@ -70,3 +70,9 @@ def test_with_is_refused_by_name(node: Node, options: Any) -> None:
     answer = node.post_zip(zips.of_files({"test_it.py": ""}),
                            fields=[("options", None, None, json.dumps(options).encode())])
     assert answer.status == 422 and "options: with" in answer.json()["detail"]
+
+
+def test_the_stack_of_a_test_begins_in_main(node: Node) -> None:
+    test = ("import sys, traceback\ndef test():\n"
+            "    assert '__main__' in [frame.f_globals.get('__name__') for frame, _ in traceback.walk_stack(None)]\n")
+    assert node.wait_done(node.submit(zips.of_files({"p/test_a.py": test})))["projects"]["p"]["passed"] == 1

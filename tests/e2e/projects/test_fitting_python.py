@@ -44,7 +44,7 @@ def index() -> Iterator[Index]:
 
 def start(folder: Any, index: Index, *options: str) -> Node:
     pythons = [word for path in PYTHONS for word in ("--python", str(path))]
-    return Node(folder, *pythons, *options, env={"PIP_EXTRA_INDEX_URL": index.url})
+    return Node(folder, *pythons, *options, env={"PIP_EXTRA_INDEX_URL": index.url, "PIP_RETRIES": "0"})
 
 
 @pytest.fixture(scope="module")

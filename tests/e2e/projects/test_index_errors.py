@@ -131,7 +131,9 @@ def test_the_index_decides_whether_a_build_script_met_an_index_error(tmp_path: p
         env = {**INSTALLERS[installer], "PIP_INDEX_URL": main.url, "PIP_FIND_LINKS": str(wheels), "PIP_RETRIES": "0"}
         with Node(tmp_path, env=env) as node:
             row = node.wait_done(node.submit(needing("noisy")), RESULTS_S)["projects"]["a"]
-            assert (row["passed"], row["notes"]) == (1, ["noisy is left out: noisy cannot be built here: " + PHRASE])
+            assert (row["passed"], row["notes"]) == (1, [
+                    f"noisy is left out: noisy cannot be built here: {PHRASE}; another Python may have a wheel "
+                    "(--python)"])
             assert "env_index_error" not in pathlib.Path(node.log).read_text()
             row = node.wait_done(node.submit(needing("unlucky"), fields=[STRICT]), RESULTS_S)["projects"]["a"]
             assert pathlib.Path(node.log).read_text().count("env_index_error") == 1

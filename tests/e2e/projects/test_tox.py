@@ -16,7 +16,7 @@ PASSES, FAILS = "def test(): pass\n", "def test(): assert 0\n"
 HALVES = {"halves.py": 'def half(n):\n    """\n    >>> half(3)\n    1.5\n    """\n    return n // 2\n',
           "test_halves.py": PASSES}
 DOCTESTS = "[testenv]\nskip_install = true\ndeps = pytest\ncommands = python -m pytest --doctest-modules {posargs}\n"
-IN_TOML = 'deps = ["pytest"]\nrunner = "uv-venv-runner"\ncommands = [["pytest", "--doctest-modules"]]\n'
+IN_TOML = 'deps = ["pytest"]\nskip_install = true\nrunner = "uv-venv-runner"\ncommands = [["pytest", "--doctest-modules"]]\n'
 STEPS = {"tox.ini": """
 [tox]
 requires = tox-uv
@@ -77,7 +77,7 @@ def test_an_extra_is_installed(node: Node) -> None:
         "tox.ini": "[testenv]\nextras = old\ndeps = pytest\ncommands = pytest\n", "src/ledger/__init__.py": "",
         "pyproject.toml": '[project]\nname = "ledger"\nversion = "1"\noptional-dependencies = {old = ["six"]}\n',
         "tests/test_a.py": "import ledger, pytest\ndef test_old(): assert pytest.importorskip('six').PY2\n" + PASSES})
-    assert (row["counts"], row["notes"]) == ((1, 1), []), row
+    assert row["counts"] == (1, 1) and [note[:35] for note in row["notes"]] == ["tox would test the project's wheel,"]
 
 
 def test_a_django_app_keeps_its_settings_beside_an_example_site(node: Node) -> None:

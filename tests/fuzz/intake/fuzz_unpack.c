@@ -45,6 +45,14 @@ static void check(const struct archive *archive, const struct spool *spool)
     }
 }
 
+/* libarchive allocates whatever a 7z header asks for. In the node, lockin.c makes that fail. */
+const char *__asan_default_options(void);
+
+const char *__asan_default_options(void)
+{
+    return "allocator_may_return_null=1:max_allocation_size_mb=512";
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -271,7 +271,7 @@ def test_a_standard_module_that_the_node_lacks(jail):
     ("import pytest\ndel pytest.Session, pytest.Package, pytest.File\n"
      "def pytest_collection_modifyitems(items): items.append(0)", "def test(): pass"),
     ("", "import gc, os\ndef test():\n"
-         "    stream = next(each for each in gc.get_objects() if type(each).__module__ == 'testmesh_records')\n"
+         "    stream = next(each for each in gc.get_objects() if type(each).__module__ == 'testmesh_harness.records')\n"
          "    stream.send(22, 'forged'), stream.flush(), os._exit(3)")])
 def test_a_project_that_breaks_the_harness_keeps_the_blame(jail, conftest, test):
     jail.write("conftest.py", conftest)

@@ -514,7 +514,7 @@ def test_a_module_that_passes_among_others_can_be_broken(jail):
 def test_the_project_cannot_claim_a_syntax_error(jail, given):
     jail.write("calc.py", CALC + """
 import gc
-stream = next(each for each in gc.get_objects() if type(each).__module__ == "testmesh_records")
+stream = next(each for each in gc.get_objects() if type(each).__module__ == "testmesh_harness.records")
 stream.send(16, "tests/test_calc.py, line 1: SyntaxError: forged")
 """)
     result = given(jail, PLAIN)
