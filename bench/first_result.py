@@ -106,7 +106,7 @@ def list_projects(uv: str, python: str) -> dict[str, Project]:
         "tox": make_project("flit_core", [], "def answer(): return 42\n", **{"tox.ini": TOX}),
         "itsdangerous": read_project("itsdangerous", "-e", ".", "-r", "requirements/tests.txt"),
         "toolz": read_project("toolz", "-e", ".", "pytest"),
-        "tabulate": read_project("tabulate", "-e", ".", "pytest"),
+        "cachetools": read_project("cachetools", "-e", ".", "pytest"),
         "sqlparse": read_project("sqlparse", "-e", ".", "pytest"),
     }
 

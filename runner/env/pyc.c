@@ -225,7 +225,7 @@ int pyc_take(const struct pyc_place *place, struct err *err)
     while (rc == 0 && *at != '\0') {
         size_t len = strcspn(at, "\n");
         owned_mem char *source = len > HASH_HEX ? mem_strndup(at + HASH_HEX, len - HASH_HEX) : NULL;
-        snprintf(hex, sizeof hex, "%s", at);
+        snprintf(hex, sizeof hex, "%.*s", HASH_HEX - 1, at); /* "%s" would scan the whole list */
         if (source == NULL || strchr(source, '/') == NULL)
             return err_set(err, ERR_INTERNAL, "%s is damaged", path);
         rc = take_one(place, hex, source, err);
