@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 import zips
-from index import Index
 from node import HANG_S, Node
+from packages import Index
 
 SETTINGS = ('[build-system]\nrequires = ["hatchling"]\nbuild-backend = "hatchling.build"\n'
             '[project]\nname = "shop"\nversion = "1"\ndependencies = ["slowlib"]\n')
