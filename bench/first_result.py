@@ -2,13 +2,13 @@
 
 Each run has a new node or a new cache of uv, which a project with only pytest has warmed. Both sides have the same uv,
 Python and index. By hand means `uv venv; uv pip install -e . pytest; pytest`, with `uv sync` for a lock file and tox
-with tox-uv for a tox.ini. Four projects are releases from the corpus, without the testmesh.ini that pins their packages.
+with tox-uv for a tox.ini. Four projects are releases from the corpus, without the testmesh.ini that pins their
+packages.
 """
 from __future__ import annotations
 
 import argparse
 import functools
-import os
 import pathlib
 import statistics
 import subprocess

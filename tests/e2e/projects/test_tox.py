@@ -16,7 +16,8 @@ PASSES, FAILS = "def test(): pass\n", "def test(): assert 0\n"
 HALVES = {"halves.py": 'def half(n):\n    """\n    >>> half(3)\n    1.5\n    """\n    return n // 2\n',
           "test_halves.py": PASSES}
 DOCTESTS = "[testenv]\nskip_install = true\ndeps = pytest\ncommands = python -m pytest --doctest-modules {posargs}\n"
-IN_TOML = 'deps = ["pytest"]\nskip_install = true\nrunner = "uv-venv-runner"\ncommands = [["pytest", "--doctest-modules"]]\n'
+IN_TOML = ('deps = ["pytest"]\nskip_install = true\nrunner = "uv-venv-runner"\n'
+           'commands = [["pytest", "--doctest-modules"]]\n')
 STEPS = {"tox.ini": """
 [tox]
 requires = tox-uv
