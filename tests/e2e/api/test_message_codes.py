@@ -97,7 +97,7 @@ def check_codes(node: Node, program: str, ids: dict[str, str], folder: Path) -> 
             for row in node.evaluation(ids["plain"])["remarks"] if row.get("code") == "no-python"] == ["eva"]
     (folder / "broken.zip").write_bytes(zips.of_files(PROJECTS)[:-30])
     refused = client(node, program, "run", str(folder / "broken.zip"))
-    assert refused.returncode == 2 and "hint: " in refused.stderr and "curl" not in refused.stderr, refused
+    assert refused.returncode == 4 and "hint: " in refused.stderr and "curl" not in refused.stderr, refused
 
 
 def check_program(program: str, folder: Path) -> None:

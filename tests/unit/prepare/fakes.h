@@ -50,6 +50,11 @@ struct job *engine_start(struct engine *self, const struct job_spec *spec,
     return (struct job *)&fake;
 }
 
+void engine_warm_if_free(struct engine *self, const struct job_environment *environment)
+{
+    (void)self, (void)environment;
+}
+
 void job_cancel(struct job *self)
 {
     assert(self && fake.job_done);
@@ -97,6 +102,12 @@ char *build_tools_find_missing(const struct python *pythons, size_t count)
     return fake.lacks_tools ? mem_strdup("gcc") : NULL;
 }
 
+bool env_store_has_jails(const struct env_store *self)
+{
+    (void)self;
+    return true;
+}
+
 void env_store_expect(struct env_store *self) { (void)self; }
 
 int env_store_read(const struct env_store *self, const struct describe_list *list, bool is_strict,
@@ -116,6 +127,13 @@ struct env_ticket *env_acquire(struct env_store *self, const struct env_request 
     snprintf(fake.python, sizeof fake.python, "%s", request->python ? request->python : "3.11.2");
     snprintf(fake.requirements, sizeof fake.requirements, "%s", request->requirements);
     return (struct env_ticket *)&fake;
+}
+
+/* No environment is requested early, so that at most one operation is pending. */
+bool env_must_wait(const struct env_ticket *ticket)
+{
+    (void)ticket;
+    return false;
 }
 
 void env_cancel(struct env_ticket *ticket_owned)
