@@ -204,7 +204,7 @@ LEGACY = "setuptools.build_meta:__legacy__"
 @pytest.mark.parametrize("table, build", [
     ("", ("setuptools>=64\n", LEGACY, [])),
     ("[build-system]\nrequires = ['hatchling', 'x']\nbuild-backend = 'hatchling.build'\n",
-     ("hatchling\nx\n", "hatchling.build", [])),
+     ("editables~=0.3\nhatchling\nx\n", "hatchling.build", [])),
     ("[build-system]\nrequires = ['a']\nbuild-backend = 'own:hooks'\nbackend-path = ['b', '../c', '/d']\n",
      ("a\n", "own:hooks", ["b"])),
     ("[build-system]\nrequires = 7\nbuild-backend = 'os; system()'\nbackend-path = 'x'\n",
