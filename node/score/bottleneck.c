@@ -1,8 +1,8 @@
 /* Finds the bottleneck in a timeline, which has one bar for each run of a test module. A sweep over
  * the bars' starts and ends measures idle time and concurrency. The first explanation that fits is
- * then chosen: one module or serial suite took two thirds of the run;
- * modules queued for half of it; or the last module took a third. `p` is a project's index, and
- * `rec` a module's stored result. */
+ * then chosen: one module or serial suite took two thirds of the run; modules queued for half of
+ * it; or the last module took a third, and no work was lost. `p` is a project's index, and `rec` a
+ * module's stored result. */
 #include "node/score/bottleneck.h"
 
 #include "node/score/summary.h"
@@ -146,7 +146,7 @@ static struct bottleneck diagnose_run(const struct timeline *timeline, struct bu
         put_share(timeline, " and the last waited for", stats.last_start_ms,
                   stats.has_loss ? ", after work was lost." : "; more nodes should help.", text);
         return (struct bottleneck){.help = stats.has_loss ? BOTTLENECK_NOTHING : BOTTLENECK_NODES};
-    } else if (3 * length_ms(stats.last) >= total_ms) {
+    } else if (!stats.has_loss && 3 * length_ms(stats.last) >= total_ms) {
         return blame_module(timeline, stats.last, text);
     }
     return (struct bottleneck){0};

@@ -191,6 +191,16 @@ static void a_late_start_beside_idle_slots_is_no_queue(void **unused)
     expect(38, BOTTLENECK_NOTHING, "");
 }
 
+static void lost_work_is_blamed_neither_on_a_module_nor_on_too_few_nodes(void **unused)
+{
+    (void)unused;
+    ran("a", 0, 10);
+    ran("a", 10, 20)->follows_loss = true;
+    expect(30, BOTTLENECK_NOTHING, "");
+    ran("a", 20, 30);
+    expect(30, BOTTLENECK_NOTHING, "waited for 20 s of the run's 30 s, after work was lost.");
+}
+
 static void time_without_modules_gets_no_cause(void **unused)
 {
     (void)unused;
@@ -345,6 +355,7 @@ int main(void)
         TEST(small_differences_of_time_are_tolerated),
         TEST(bars_that_start_together_keep_the_order_of_the_plan),
         TEST(running_modules_have_bars_until_now),
+        TEST(lost_work_is_blamed_neither_on_a_module_nor_on_too_few_nodes),
         TEST(time_without_modules_gets_no_cause),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
