@@ -185,6 +185,7 @@ int foreign_next(struct foreign *self, struct foreign_item *out, struct err *err
         return 0;
     if (rc < ARCHIVE_WARN || rc == ARCHIVE_EOF)
         return explain_failure(self, err);
+    errno = 0; /* libarchive exits if a name cannot be converted and an earlier ENOMEM is left */
     const char *hard_link =
         utf8_or_raw(archive_entry_hardlink_utf8(entry), archive_entry_hardlink(entry));
     const char *link = utf8_or_raw(archive_entry_symlink_utf8(entry), archive_entry_symlink(entry));
