@@ -28,10 +28,12 @@ def test_grading_with_python_3_8_and_pytest_6(tmp_path: Path, name: str) -> None
         pytest.skip("there is no Python 3.8 here")
     wheels = tmp_path / "wheels"
     subprocess.run([sys.executable, "-m", "pip", "download", "--quiet", "--only-binary=:all:", "--python-version=3.8",
-                    "--dest", wheels, "pytest==6.2.5"], check=True)
+                    "--dest", wheels, "pytest==6.2.5", "gradescope-utils"], check=True)
     env = {"TESTMESH_PYTHON": python, "PIP_FIND_LINKS": str(wheels), "PIP_NO_INDEX": "1"}
+    path = os.environ["PATH"] + os.pathsep + os.path.dirname(python)  # a reproduction looks for it there
     done = subprocess.run([sys.executable, "-m", "pytest", "-q", "--import-mode=importlib", "-p", "no:cacheprovider",
                            "-m", "not soak", "--basetemp", tmp_path / "t", Path(__file__).with_name(name)],
-                          env={**os.environ, "TESTMESH_TEST_NODE_ENV": json.dumps(env), "TESTMESH_TEST_KINDS": ""},
+                          env={**os.environ, "PATH": path, "TESTMESH_TEST_NODE_ENV": json.dumps(env),
+                               "TESTMESH_TEST_KINDS": ""},
                           capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout[-20000:]

@@ -70,7 +70,7 @@ def test_the_import_may_stand_in_any_file_of_the_tests(node: Node, tests: Files,
 
 
 IMPORT = "import json.absent"
-NOTEBOOK = {"hw1.ipynb": ipynb.notebook(ipynb.answer("own", "import json.of_the_student"),
+NOTEBOOK = {"hw1.ipynb": ipynb.notebook(ipynb.answer("own", "OWN = 1"),
                                         ipynb.managed("start", IMPORT + "\nX = 1", locked=True),
                                         ipynb.graded("test_x", "assert X", 1))}
 
@@ -81,8 +81,11 @@ NOTEBOOK = {"hw1.ipynb": ipynb.notebook(ipynb.answer("own", "import json.of_the_
         "q1", {"code": ">>> " + IMPORT})}, {**classrooms.WORKFLOW, "calc_test.py": IMPORT + "\n" + TESTS}],
     ids=["nbgrader", "otter", "python grader"])
 def test_the_import_may_fail_in_another_process(node: Node, tests: Files) -> None:
-    students = {f"{name}/hw1.ipynb": NOTEBOOK["hw1.ipynb"] for name in ("ana", "rui")}
-    assert "import of json.absent in " in grade(node, {**CLASS, **students}, tests=tests)["withheld"]
+    answer = NOTEBOOK["hw1.ipynb"].replace("OWN = 1", "import json.of_the_student")
+    students = {f"{name}/hw1.ipynb": answer for name in ("ana", "rui")}
+    # A source notebook contains its solution.
+    words = "It lacks the module json.absent." if tests is NOTEBOOK else "import of json.absent in "
+    assert words in grade(node, {**CLASS, **students}, tests=tests)["withheld"]
 
 
 @pytest.mark.ci
