@@ -529,7 +529,7 @@ static int add_download(struct invocation *self, struct err *err)
     struct client_upload upload = {0};
     owned_pack pack = {0};
     char *path = self->operands[0];
-    if (run_pack(&(struct opt_list){&path, 1}, &pack, &upload, err) != 0)
+    if (run_pack(&(struct opt_list){&path, 1}, NULL, &pack, &upload, err) != 0)
         return err->code;
     const struct http_part parts[] = {{"file", upload.zip, .file_name = upload.zip_name}, {0}};
     return post_form(self, "/download", parts, err);

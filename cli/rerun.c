@@ -5,6 +5,7 @@
 #include "cli/run.h"
 #include "cli/secrets.h"
 #include "cli/verb.h"
+#include "cli/withheld.h"
 #include "proto/base/mem.h"
 
 #include <string.h>
@@ -14,6 +15,7 @@ struct rerun_options {
     bool failed;
     struct opt_list projects;
     char *changed;
+    struct opt_list included;
     char *by;
     struct opt_list env;
     bool wait;
@@ -39,6 +41,7 @@ static const struct opt_row rows[] = {
      .help = "Late and corrected submissions: they replace those of the same students, or "
              "are added; only changed projects run",
      .offset = offsetof(struct rerun_options, changed)},
+    WITHHELD_INCLUDE_ROW(struct rerun_options),
     {.flag = "by",
      .type = OPT_STRING,
      .metavar = "NAME",
@@ -88,6 +91,22 @@ static void put_request(const struct rerun_options *self, struct buf *out)
     json_out_close_object(&json);
 }
 
+static int pack_changed(const struct rerun_options *self, struct http_client *http,
+                        struct pack *pack, struct client_upload *upload, struct err *err)
+{
+    char *changed = self->changed;
+    bool is_suite = false;
+    if (pack_is_folder(changed)) {
+        owned_mem char *path = mem_printf("/evaluation/%s", upload->rerun_of);
+        owned_json *earlier = client_get_json(http, path, err);
+        if (earlier == NULL)
+            return err->code;
+        is_suite = json_object_get(earlier, "verdict") != NULL; /* an instructor's tests give none */
+    }
+    const struct opt_list paths = {.items = &changed, .count = 1};
+    return run_pack(&paths, is_suite ? &self->included : NULL, pack, upload, err);
+}
+
 static int run(const void *options, const struct opt_list *operands, const struct cli_parts *parts)
 {
     (void)parts;
@@ -96,13 +115,11 @@ static int run(const void *options, const struct opt_list *operands, const struc
     owned_pack pack = {0};
     owned_buf request = BUF_INIT;
     put_request(self, &request);
-    char *changed = self->changed;
-    const struct opt_list paths = {.items = &changed, .count = 1};
     owned_http *http =
         self->wait ? verb_connect(&self->shared, &err) : http_open(self->shared.node, &err);
     owned_mem char *id = resolve_evaluation(http, &self->shared, operands->items[0], &err);
     struct client_upload upload = {.rerun_of = id, .options = buf_str(&request)};
-    if (id == NULL || (changed != NULL && run_pack(&paths, &pack, &upload, &err) != 0))
+    if (id == NULL || (self->changed != NULL && pack_changed(self, http, &pack, &upload, &err) != 0))
         return verb_fail(&err);
     owned_buf env = BUF_INIT;
     if (secrets_put(&self->env, http, &env, &err) != 0)

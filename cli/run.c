@@ -88,11 +88,7 @@ static const struct opt_row rows[] = {
      .metavar = "PATH",
      .help = "Only this test module or folder of a project",
      .offset = offsetof(struct run_options, paths)},
-    {.flag = "include",
-     .type = OPT_LIST,
-     .metavar = "GLOB",
-     .help = "Also send these files of a git checkout, although they are untracked and look like secrets",
-     .offset = offsetof(struct run_options, included)},
+    WITHHELD_INCLUDE_ROW(struct run_options),
     {.section = "Grading",
      .flag = "tests",
      .type = OPT_STRING,
@@ -312,8 +308,8 @@ static int prepare_repositories(const struct run_options *options, const struct 
 
 /* ---- what is sent ---------------------------------------------------------------------------- */
 
-int run_pack(const struct opt_list *paths, struct pack *pack, struct client_upload *upload,
-             struct err *err)
+int run_pack(const struct opt_list *paths, const struct opt_list *included, struct pack *pack,
+             struct client_upload *upload, struct err *err)
 {
     size_t folders = 0;
     for (size_t i = 0; i < paths->count; i++) {
@@ -329,7 +325,15 @@ int run_pack(const struct opt_list *paths, struct pack *pack, struct client_uplo
     }
     if (folders != paths->count)
         return err_set(err, ERR_INVALID, "use either folders or one zip, not both");
+    struct withheld *withheld =
+        included != NULL && folders == 1 ? withheld_new(paths->items[0], included) : NULL;
+    pack->withheld = withheld;
     int rc = pack_folders(pack, paths->items, paths->count, err);
+    pack->withheld = NULL;
+    owned_buf line = BUF_INIT;
+    withheld_put(withheld, &line);
+    withheld_free(withheld);
+    fputs(buf_str(&line), stderr);
     upload->zip = pack->path;
     upload->zip_name = "projects.zip";
     return rc;
@@ -361,7 +365,6 @@ static bool names_repositories(const struct opt_list *operands)
 struct sources {
     struct repositories repositories;
     struct pack projects;
-    struct withheld *withheld;
     struct instructor instructor;
     char *folder; /* the real path of a single one */
     struct client_upload upload;
@@ -371,7 +374,6 @@ static void sources_fini(struct sources *self)
 {
     repositories_fini(&self->repositories);
     pack_fini(&self->projects);
-    withheld_free(self->withheld);
     instructor_fini(&self->instructor);
     free(self->folder);
 }
@@ -401,21 +403,16 @@ static int collect(struct sources *self, const struct run_options *options,
     if (rc != 0)
         return rc;
     self->projects.omit = &self->instructor.solution_paths;
-    if (operands->count == 1 && pack_is_folder(operands->items[0]) && options->tests == NULL &&
-        options->layout != LAYOUT_CLASS)
-        self->projects.withheld = self->withheld = withheld_new(operands->items[0], &options->included);
+    bool is_class = options->tests != NULL || options->layout == LAYOUT_CLASS;
     if (names_repositories(operands))
         rc = prepare_repositories(options, operands, &self->repositories, upload, err);
     else if (options->token_file != NULL || options->statuses)
         rc = err_set(err, ERR_INVALID,
                      "--git-token-file and --statuses work only with repositories");
     else
-        rc = run_pack(operands, &self->projects, upload, err);
+        rc = run_pack(operands, is_class ? NULL : &options->included, &self->projects, upload, err);
     if (self->projects.path != NULL && operands->count == 1 && upload->name == NULL)
         name_after_folder(self, operands->items[0]);
-    owned_buf line = BUF_INIT;
-    withheld_put(self->withheld, &line);
-    fputs(buf_str(&line), stderr);
     return rc;
 }
 

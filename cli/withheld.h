@@ -1,4 +1,4 @@
-/* withheld: the files of a git checkout that `testmesh run` does not send, because git does not
+/* withheld: the files of a git checkout that the client does not send, because git does not
  * track them and they look like secrets. python/testmesh/plugin/secrets.txt has the rule. */
 #ifndef CLI_WITHHELD_H
 #define CLI_WITHHELD_H
@@ -7,6 +7,14 @@
 #include "proto/base/opt.h"
 
 #include <stdbool.h>
+
+#define WITHHELD_INCLUDE_ROW(options)                                                              \
+    {                                                                                              \
+        .flag = "include", .type = OPT_LIST, .metavar = "GLOB",                                    \
+        .help = "Also send these files of a git checkout, although they are untracked and look "   \
+                "like secrets",                                                                    \
+        .offset = offsetof(options, included)                                                      \
+    }
 
 struct withheld;
 
