@@ -71,7 +71,11 @@ void assignment_put_list(const json_t *items, size_t width, struct buf *out)
         tabular_add(&table, TEXT_PLAIN, "%s", buf_str(&deadline));
         tabular_add(&table, TEXT_PLAIN, "%" PRId64 "/%-4" PRId64, json_in_int(item, "handed_in", 0),
                     json_in_int(item, "student_count", 0));
-        tabular_add(&table, TEXT_PLAIN, "%s", publication_state(item));
+        const char *attention = json_in_str(item, "attention", NULL);
+        if (attention != NULL && width > 0) /* scripts get the released columns */
+            tabular_add(&table, TEXT_ODD, "%s, %s", attention, publication_state(item));
+        else
+            tabular_add(&table, TEXT_PLAIN, "%s", publication_state(item));
         tabular_add(&table, TEXT_PLAIN, "%s", json_in_str(item, "name", ""));
     }
     tabular_put(&table, width, false, out);
@@ -131,6 +135,11 @@ void assignment_put_head(const json_t *assignment, struct buf *out)
     buf_puts(out, ": ");
     put_field(assignment, "name", out);
     buf_putc(out, '\n');
+    if (json_in_str(assignment, "attention", NULL) != NULL) {
+        buf_puts(out, "  attention  ");
+        put_field(assignment, "attention", out);
+        buf_putc(out, '\n');
+    }
     put_rules(assignment, out);
     buf_printf(out, "  marks      out of %g; %s\n  handed in  %" PRId64 " of %" PRId64 " %s",
                json_in_real(assignment, "scale", 0), publication_state(assignment),

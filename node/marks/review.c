@@ -17,10 +17,10 @@
 #define FACT_NAME "name"
 #define E5        100000
 
-/* Returns an owned key. It has a hash, because a project's name may be too long for a key. */
-static char *make_mark_key(const char *project)
+/* Returns owned. */
+static char *make_mark_key(uint64_t project_id)
 {
-    return mem_printf("mark/%016" PRIx64, hash_u64(project, strlen(project)));
+    return mem_printf("mark/%016" PRIx64, project_id);
 }
 
 /* ---- one adjustment -------------------------------------------------------------------------- */
@@ -98,6 +98,15 @@ static uint32_t convert_scale(int64_t mark_e5, int64_t from, uint32_t to)
     return mark < UINT32_MAX ? (uint32_t)mark : UINT32_MAX;
 }
 
+bool review_has_mark(const struct doc *review, uint64_t project_id)
+{
+    if (!review)
+        return false;
+    owned_mem char *key = make_mark_key(project_id);
+    const struct doc_fact *fact = doc_fact(review, key);
+    return fact && *fact->value != '\0';
+}
+
 bool review_find(const struct doc *review, const char *project, uint32_t scale,
                  struct adjustment *out)
 {
@@ -105,7 +114,7 @@ bool review_find(const struct doc *review, const char *project, uint32_t scale,
     *out = (struct adjustment){0};
     if (!review)
         return false;
-    owned_mem char *key = make_mark_key(project);
+    owned_mem char *key = make_mark_key(review_project_id(project));
     const struct doc_fact *fact = doc_fact(review, key);
     owned_json *value = fact ? json_in_parse(fact->value, strlen(fact->value), NULL) : NULL;
     int64_t stored_scale = json_in_int(value, "scale", 0);
@@ -198,7 +207,7 @@ static void add_fact(const struct doc *review, const char *key, const char *valu
 void review_adjust(const struct doc *review, const char *project,
                    const struct adjustment *adjustment, uint64_t now_ms, struct review_change *out)
 {
-    owned_mem char *key = make_mark_key(project);
+    owned_mem char *key = make_mark_key(review_project_id(project));
     owned_buf value = BUF_INIT;
     if (adjustment) {
         struct json_out json;

@@ -74,9 +74,10 @@ static bool is_listed(const struct listing *self, const struct store_entry *entr
 static bool list_entry(void *arg, const struct store_entry *stored)
 {
     struct listing *listing = arg;
-    struct store_entry renamed = *stored;
-    const struct store_entry *entry = &renamed;
-    renamed.name = review_name(reviews_find(listing->request.backend, entry->origin), entry->name);
+    const struct doc *review = reviews_find(listing->request.backend, stored->origin);
+    struct store_entry reviewed = *stored;
+    const struct store_entry *entry = &reviewed;
+    reviewed.name = review_name(review, stored->name);
     char id[ID_EVAL_TEXT];
     if (!is_listed(listing, entry))
         return true;
@@ -88,6 +89,8 @@ static bool list_entry(void *arg, const struct store_entry *stored)
     listing->last_ms = entry->order_ms;
     listing->last_id = entry->id;
     json_out_str(&listing->ids, id_eval_format(entry->id, id));
+    for (size_t i = 0; review && i < stored->attention.unmarked; i++)
+        reviewed.attention.unmarked -= review_has_mark(review, stored->unmarked[i]);
     put_entry(&listing->items, entry);
     return true;
 }

@@ -1,12 +1,17 @@
 /* Derives the words that lead the status of an evaluation whose marks need attention. */
 #include "node/score/attention.h"
 
+bool attention_lacks_mark(const struct summary *summary, const struct summary_project *project)
+{
+    return summary->status == SUMMARY_DONE && !project->has_nota && !project->adjustment;
+}
+
 struct attention attention_of(const struct summary *summary)
 {
     struct attention self = {.is_withheld = summary->withheld != NULL,
                              .is_provisional = summary->degraded};
-    for (size_t p = 0; summary->status == SUMMARY_DONE && p < summary->project_count; p++)
-        self.unmarked += !summary->projects[p].has_nota && !summary->projects[p].adjustment;
+    for (size_t p = 0; p < summary->project_count; p++)
+        self.unmarked += attention_lacks_mark(summary, &summary->projects[p]);
     return self;
 }
 

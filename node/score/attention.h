@@ -13,7 +13,9 @@ struct attention {
     size_t unmarked;     /* projects or students that have ended without a mark */
 };
 
-/* Counts projects without a mark only when the evaluation is done. An adjustment is a mark. */
+/* A project lacks a mark only when its evaluation is done. An adjustment is a mark. */
+bool attention_lacks_mark(const struct summary *summary, const struct summary_project *project);
+
 struct attention attention_of(const struct summary *summary);
 
 /* Writes the field "attention" with a few words, such as "marks withheld", or nothing. */

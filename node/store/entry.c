@@ -1,6 +1,7 @@
 #include "node/store/entry.h"
 
 #include "node/doc/put.h"
+#include "node/doc/review_id.h"
 #include "node/store/id_set.h"
 #include "proto/base/json.h"
 #include "proto/base/mem.h"
@@ -32,9 +33,20 @@ void entry_free(struct entry *self)
     free(self->by);
     free(self->user_name);
     free(self->repository);
+    free(self->unmarked);
     free(self->file);
     free(self->stale);
     free(self);
+}
+
+static void list_unmarked(struct entry *self, const struct summary *summary)
+{
+    struct id_set found = {0};
+    for (size_t p = 0; p < summary->project_count; p++)
+        if (attention_lacks_mark(summary, &summary->projects[p]))
+            id_set_add(&found, review_project_id(summary->projects[p].name));
+    free(self->unmarked);
+    self->shown.unmarked = self->unmarked = found.ids;
 }
 
 static void show(struct entry *self, const struct summary *summary)
@@ -71,6 +83,7 @@ static void show(struct entry *self, const struct summary *summary)
     free(self->repository);
     self->shown.repository = self->repository = str_dup_or_null(summary->repository);
     self->shown.verdict = suite_verdict_of(self->doc->req, summary);
+    list_unmarked(self, summary);
 }
 
 static void find_sources(struct entry *self)
@@ -197,34 +210,45 @@ static uint64_t *tally_at(struct summary_tally *tally, size_t i)
     return at[i];
 }
 
-static void put_sources(struct json_out *json, const struct entry *self)
+static void put_ids(struct json_out *json, const char *key, const uint64_t *ids, size_t count)
 {
     char hex[17];
+    json_out_key_array(json, key);
+    for (size_t i = 0; i < count; i++) {
+        (void)snprintf(hex, sizeof hex, "%016" PRIx64, ids[i]);
+        json_out_str(json, hex);
+    }
+    json_out_close_array(json);
+}
+
+/* Returns owned; NULL if there are none. */
+static uint64_t *take_ids(const json_t *array, size_t *count)
+{
+    *count = json_array_size(array);
+    uint64_t *ids = *count > 0 ? mem_new_array(*count, sizeof *ids) : NULL;
+    for (size_t i = 0; i < *count; i++) {
+        const char *hex = json_string_value(json_array_get(array, i));
+        ids[i] = hex ? strtoull(hex, NULL, 16) : 0;
+    }
+    return ids;
+}
+
+static void put_sources(struct json_out *json, const struct entry *self)
+{
     if (self->base) {
         put_hex(json, "patch", self->patch);
         put_hex(json, "base", self->base);
     }
-    json_out_key(json, "sources");
-    json_out_open_array(json);
-    for (size_t i = 0; i < self->source_count; i++) {
-        (void)snprintf(hex, sizeof hex, "%016" PRIx64, self->sources[i]);
-        json_out_str(json, hex);
-    }
-    json_out_close_array(json);
+    put_ids(json, "sources", self->sources, self->source_count);
 }
 
 /* False where there are none: an earlier release wrote the line, and the document says it. */
 static bool take_sources(struct entry *self, const json_t *json)
 {
     const json_t *array = json_object_get(json, "sources");
-    size_t count = json_array_size(array);
     self->patch = strtoull(json_in_str(json, "patch", ""), NULL, 16);
     self->base = strtoull(json_in_str(json, "base", ""), NULL, 16);
-    self->sources = mem_new_array(count + 1, sizeof *self->sources);
-    for (size_t i = 0; i < count; i++) {
-        const char *hex = json_string_value(json_array_get(array, i));
-        self->sources[self->source_count++] = hex ? strtoull(hex, NULL, 16) : 0;
-    }
+    self->sources = take_ids(array, &self->source_count);
     return json_is_array(array);
 }
 
@@ -252,7 +276,7 @@ void entry_encode(const struct entry *self, struct buf *out)
     json_out_key_uint(&json, "verdict", shown.verdict);
     put_optional(&json, "repository", shown.repository);
     json_out_key_bool(&json, "incomplete", shown.incomplete);
-    json_out_key_uint(&json, "unmarked", shown.attention.unmarked);
+    put_ids(&json, "unmarked", shown.unmarked, shown.attention.unmarked);
     put_flag(&json, "withheld", shown.attention.is_withheld);
     put_flag(&json, "provisional", shown.attention.is_provisional);
     json_out_key_uint(&json, "eval_ms", shown.eval_ms);
@@ -315,8 +339,9 @@ static void take_shown(struct entry *self, const json_t *json)
     shown->has_mean_nota = json_in_bool(json, "has_mean_nota", false);
     shown->incomplete = json_in_bool(json, "incomplete", false);
     shown->attention = (struct attention){.is_withheld = json_in_bool(json, "withheld", false),
-                                          .is_provisional = json_in_bool(json, "provisional", false),
-                                          .unmarked = (size_t)take(json, "unmarked")};
+                                          .is_provisional = json_in_bool(json, "provisional", false)};
+    const json_t *unmarked = json_object_get(json, "unmarked");
+    shown->unmarked = self->unmarked = take_ids(unmarked, &shown->attention.unmarked);
     shown->eval_ms = take(json, "eval_ms");
     shown->is_search = json_in_bool(json, "search", false);
     shown->marking = marking_decode(json);
@@ -327,7 +352,7 @@ static void take_shown(struct entry *self, const json_t *json)
     shown->repository = self->repository = str_dup_or_null(json_in_str(json, "repository", NULL));
     uint64_t verdict = take(json, "verdict");
     shown->verdict = verdict < SUITE_VERDICTS ? (enum suite_verdict)verdict : SUITE_NO_VERDICT;
-    self->is_outdated = !json_object_get(json, "unmarked") && !self->is_gone &&
+    self->is_outdated = !json_is_array(unmarked) && !self->is_gone &&
                         !shown->is_search && !shown->marking.hand_in.assignment;
 }
 

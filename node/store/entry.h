@@ -17,6 +17,7 @@ struct entry {
     char *by;                 /* owned, as shown.by */
     char *user_name;          /* owned, as shown.user.name */
     char *repository;         /* owned, as shown.repository */
+    uint64_t *unmarked;       /* owned, as shown.unmarked */
     bool is_outdated;         /* an earlier release wrote its line of the index */
     struct doc *doc;          /* owned; NULL: only in its file */
     char *file;               /* owned, "2026-11/<id>.<digest>.json"; NULL: none */

@@ -131,6 +131,7 @@ struct store_entry {
     const char *repository; /* as in struct summary */
     bool incomplete;
     struct attention attention; /* without regard to adjustments */
+    const uint64_t *unmarked;   /* review_project_id() of each of `attention.unmarked` */
     uint64_t eval_ms;
     struct marking marking;
     uint64_t digest; /* changes whenever the document does: an ETag */

@@ -75,6 +75,19 @@ void assignment_json_receipt(const struct ledger *ledger, const struct ledger_ro
 
 /* ---- for the staff --------------------------------------------------------------------------- */
 
+/* Counts the students who have handed in, and will get no mark unless the staff act. */
+static size_t count_unmarked(const struct assignment_shown *self)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < self->ledger->assignment->student_count; i++) {
+        const struct ledger_row *row = &self->ledger->rows[i];
+        if (row->counted &&
+            (row->counted->state == MARKING_UNMARKED || row->counted->state == MARKING_STALLED))
+            count += !review_has_mark(self->review, review_project_id(row->student->project));
+    }
+    return count;
+}
+
 void assignment_json_head(const struct assignment_shown *self, struct json_out *out)
 {
     const struct assignment *assignment = self->ledger->assignment;
@@ -102,7 +115,7 @@ void assignment_json_head(const struct assignment_shown *self, struct json_out *
     json_out_key_uint(out, "stalled", self->ledger->stalled);
     attention_put((struct attention){.is_withheld = self->ledger->withheld != NULL,
                                      .is_provisional = self->ledger->provisional > 0,
-                                     .unmarked = self->ledger->stalled},
+                                     .unmarked = count_unmarked(self)},
                   out);
 }
 

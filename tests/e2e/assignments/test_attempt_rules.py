@@ -107,3 +107,14 @@ def test_a_discarded_repository_is_restored_without_another_clone(tmp_path: Path
         gate.open(node)
         client(course, "restore", "Ana", "1")
         assert course.wait_marked() == {"Ana": 20}
+
+
+def test_the_client_leads_with_marks_that_need_attention(school: Node) -> None:
+    course = Course.create(school, STAFF, {**TESTS, **HALF}, "Ana\n")  # a starter file, which replaces her work
+    assert "attention" not in course.read()
+    course.hand_in("Ana", FULL)
+    assert course.wait_marked() == {"Ana": None}
+    assert "attention 1 without a mark deadline" in client(course, "show")
+    route = f"/evaluation/{course.id}/marks/Ana"
+    assert course.ask("PUT", route, {"mark": 12, "comment": "by hand"}).status == 200
+    assert "attention" not in course.read()

@@ -26,8 +26,8 @@ def look(page: Any, name: str) -> None:
     check_accessible(page)
 
 
-def show(node: Node, id: str) -> str:
-    return subprocess.run([PROGRAM, "show", "--node", str(node.address), id], env=environment(), capture_output=True,
+def client(node: Node, *words: str) -> str:
+    return subprocess.run([PROGRAM, *words, "--node", str(node.address)], env=environment(), capture_output=True,
                           text=True, check=False).stdout
 
 
@@ -47,10 +47,28 @@ def test_withheld_marks_lead_in_the_document_the_list_and_the_client(tmp_path: p
         (warning,) = [one for one in document["warnings"] if one["kind"] == "solution-fails"]
         assert warning["brief"].startswith("The solution fails all 16 tests: ") and "tabulate" in warning["brief"]
         assert len(warning["tests"]) == 16
-        assert "marks withheld" in show(node, faulty)
+        assert "marks withheld" in client(node, "show", faulty)
     with Node(tmp_path) as node:  # the list now comes from the stored index
         listed = {item["id"]: item.get("attention") for item in node.get_json("/evaluation")["items"]}
         assert listed == {sound: None, faulty: "marks withheld"}
+
+
+def test_an_adjustment_counts_as_a_mark_in_the_list_too(tmp_path: pathlib.Path) -> None:
+    def attention() -> set[str | None]:
+        return {shown.get("attention") for shown in (node.wait_done(id), *node.get_json("/evaluation")["items"])}
+
+    files = {f"{name}/test_a.py": "def test(): pass\n" for name in ("ana", "ben", "eva")}
+    beyond_limit = {f"{name}/{'deep/' * 40}a.py": "" for name in ("ana", "ben")}
+    with Node(tmp_path, is_warm=True) as node:
+        id = node.submit(zips.of_files(files | beyond_limit))
+        assert attention() == {"2 without a mark"}
+        for name in "ana", "eva":
+            client(node, "adjust", id, name, "12", "-m", "marked by hand")
+        assert attention() == {"1 without a mark"}
+    with Node(tmp_path) as node:  # the list now comes from the stored index
+        assert attention() == {"1 without a mark"}
+        client(node, "adjust", id, "ben", "12", "-m", "marked by hand")
+        assert attention() == {None}
 
 
 @pytest.mark.ci
