@@ -20,13 +20,28 @@ SOURCE_MAX = 1 << 18  # bytes
 
 GIT_ERROR = r"(?i)not a git repository|InvalidGitRepositoryError|Command '[\[(]?'?(\S*/)?git[' ].* exit status 12[89]" \
             r"|args=[\[(]?'git[' ].*returncode=12[89]|No such file or directory: 'git'"
-MISSING = r"(?:No module named '|could not import '|\(not installed: )([\w-]+)"
+MISSING = r"(?:No module named '|could not import ')([\w-]+)"
 MENTIONS_ABSENCE = r"(?i)import|install|requir|need|missing|availab|found|\bno\b|without"
 NO_FIXTURE = r"fixture '(\w+)' not found"
 # The plugin that provides a fixture.
 PLUGINS = {"mocker": "pytest-mock", "benchmark": "pytest-benchmark", "httpx_mock": "pytest-httpx", "fs": "pyfakefs",
            "requests_mock": "requests-mock", "httpserver": "pytest-httpserver", "freezer": "pytest-freezer",
            "qtbot": "pytest-qt", "aiohttp_client": "pytest-aiohttp", "faker": "faker", "snapshot": "syrupy"}
+# The beginnings of well-known options, each with the package that declares it.
+OPTION_PLUGINS = (
+    ("--cov", "pytest-cov"), ("--no-cov", "pytest-cov"),
+    ("--numprocesses", "pytest-xdist"), ("-n", "pytest-xdist"), ("--dist", "pytest-xdist"),
+    ("--timeout", "pytest-timeout"), ("--reruns", "pytest-rerunfailures"),
+    ("--html", "pytest-html"), ("--self-contained-html", "pytest-html"),
+    ("--json-report", "pytest-json-report"), ("--asyncio", "pytest-asyncio"),
+    ("--ds", "pytest-django"), ("--reuse-db", "pytest-django"), ("--create-db", "pytest-django"),
+    ("--no-migrations", "pytest-django"), ("--nomigrations", "pytest-django"),
+    ("--benchmark", "pytest-benchmark"), ("--mypy", "pytest-mypy"), ("--flake8", "pytest-flake8"),
+    ("--black", "pytest-black"), ("--ruff", "pytest-ruff"), ("--pylint", "pytest-pylint"),
+    ("--random-order", "pytest-random-order"), ("--nbval", "nbval"), ("--nbmake", "nbmake"),
+    ("--snapshot-update", "syrupy"), ("--hypothesis", "hypothesis"), ("--alluredir", "allure-pytest"),
+)
+NO_ASYNC = r"async def function(s are not natively supported| and no async plugin)|requested an async fixture"
 FRAME = r"(?m)^(\S+\.py):\d+:|^ *File \"(.+?)\", line \d"  # in pytest's tracebacks, and in Python's
 IN_PACKAGE = r"/site-packages/(?!_pytest/|pluggy/)(\w+)"
 IMPORTED = r"""(?m)(?:^[ \t]*(?:try: *)?(?:import|from) +|(?:importorskip|find_spec|import_module)\(\s*["'])(\w+)"""
@@ -60,6 +75,9 @@ class Adviser:
 
     def read_failure(self, text: str) -> None:
         self._suggest_options(re.findall(MISSING, text), "failed")
+        for plugin in filter(is_missing, find_plugins_of_options(text)):
+            self._send_note("tests failed, and %s is missing: %s" % (plugin, self._plugin_remedy(plugin)))
+        self._suggest_async_plugin(text)
         for fixture in re.findall(NO_FIXTURE, text)[:1]:
             self._send_note("the fixture %s is missing; if a plugin provides it, --with %s installs that" % (
                 fixture, PLUGINS.get(fixture, "PACKAGE")))
@@ -78,10 +96,18 @@ class Adviser:
         self.skips.add((path, reason))
         if re.search(GIT_ERROR + r"|\bgit (repo|checkout|clone|work)", reason):
             self._send_note(NO_GIT)
+        self._suggest_async_plugin(reason)  # before 8.4, pytest skips such tests
         exact = re.findall(MISSING, reason)
         words = re.findall(r"\w[\w-]*", reason) if re.search(MENTIONS_ABSENCE, reason) else []
         if self.options and not self._suggest_options(exact or words, "were skipped") and not exact:
             self._suggest_options(read_imports(path), "were skipped")
+
+    def _plugin_remedy(self, plugin: str) -> str:
+        return self.remedy(plugin) or INSTALLS % ("--with " + plugin)
+
+    def _suggest_async_plugin(self, text: str) -> None:
+        if re.search(NO_ASYNC, text) and is_missing("pytest-asyncio"):
+            self._send_note("async tests need a plugin such as pytest-asyncio: " + self._plugin_remedy("pytest-asyncio"))
 
     def _suggest_options(self, modules: Iterable[str], outcome: str) -> bool:
         missing = [name for name in dict.fromkeys(modules) if self.remedy(name) and is_missing(name)]
@@ -91,6 +117,13 @@ class Adviser:
 
     def _send_note(self, text: str) -> None:
         self.stream.send(records.WARNED, "", CATEGORY, records.cut(text, records.MESSAGE_MAX), "", 0)
+
+
+def find_plugins_of_options(text: str) -> list[str]:
+    """If `text` begins with argparse's error about unknown options, returns the plugins that declare them."""
+    found = re.match(r"unrecognized arguments: (.*)", text)
+    words = found[1].split() if found else []
+    return list({plugin: None for word in words for start, plugin in OPTION_PLUGINS if word.startswith(start)})
 
 
 def find_failing_package(text: str) -> str:

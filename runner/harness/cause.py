@@ -30,20 +30,6 @@ UTF16_MARKS = ((b"\xff\xfe", "UTF-16"), (b"\xfe\xff", "UTF-16"))
 BYTE_ORDER_MARK = b"\xef\xbb\xbf"
 # The exceptions that pytest wraps around the real error.
 WRAPPERS = ("ConftestImportFailure", "PluginImportFailure", "CollectError")
-# The beginnings of well-known options, each with the package that declares it.
-PLUGINS = (
-    ("--cov", "pytest-cov"), ("--no-cov", "pytest-cov"),
-    ("--numprocesses", "pytest-xdist"), ("-n", "pytest-xdist"), ("--dist", "pytest-xdist"),
-    ("--timeout", "pytest-timeout"), ("--reruns", "pytest-rerunfailures"),
-    ("--html", "pytest-html"), ("--self-contained-html", "pytest-html"),
-    ("--json-report", "pytest-json-report"), ("--asyncio", "pytest-asyncio"),
-    ("--ds", "pytest-django"), ("--reuse-db", "pytest-django"), ("--create-db", "pytest-django"),
-    ("--no-migrations", "pytest-django"), ("--nomigrations", "pytest-django"),
-    ("--benchmark", "pytest-benchmark"), ("--mypy", "pytest-mypy"), ("--flake8", "pytest-flake8"),
-    ("--black", "pytest-black"), ("--ruff", "pytest-ruff"), ("--pylint", "pytest-pylint"),
-    ("--random-order", "pytest-random-order"), ("--nbval", "nbval"), ("--nbmake", "nbmake"),
-    ("--snapshot-update", "syrupy"), ("--hypothesis", "hypothesis"), ("--alluredir", "allure-pytest"),
-)
 
 # How python-decouple, Starlette and environs name a variable that is not set.
 UNSET = r"(\w+) not found\. Declare it as envvar|Config '(\w+)' is missing|Environment variable \"(\w+)\" not set"
@@ -487,12 +473,8 @@ def explain_encoding(name: str, data: bytes, at: int) -> str:
 def explain_usage(text: str) -> str:
     """Returns argparse's error without the usage text, and names the packages that declare the unknown options."""
     line = text.rsplit(": error: ", 1)[-1].split("\n")[0]
-    if line.startswith("unrecognized arguments: "):
-        wanted = {package: None for word in line.split()[2:] for start, package in PLUGINS
-                  if word.startswith(start)}
-        if wanted:
-            return "%s (not installed: %s)" % (line, ", ".join(wanted))
-    return line
+    wanted = advice.find_plugins_of_options(line)
+    return "%s (not installed: %s)" % (line, ", ".join(wanted)) if wanted else line
 
 
 def unwrap(error: BaseException) -> BaseException:

@@ -59,10 +59,16 @@ def test_there_is_one_home(node: Node) -> None:
     assert run(node, {"test_it.py": test})["nota"] == 20
 
 
-def test_a_missing_fixture_names_the_option_that_installs_it(node: Node) -> None:
-    files = {"test_it.py": "def test_it(mocker): pass\n"}
-    assert "--with pytest-mock" in str(run(node, files)["notes"])
-    assert run(node, files, **{"with": ["pytest-mock>=3"]})["nota"] == 20
+NEEDS_PLUGIN = {
+    "pytest-mock": {"test_it.py": "def test_it(mocker): pass\n"},
+    "pytest-timeout": {"test_it.py": "def test_it(): pass\n", "pytest.ini": "[pytest]\naddopts = --timeout=900\n"},
+    "pytest-asyncio": {"test_it.py": "import pytest\n@pytest.mark.asyncio\nasync def test_it(): pass\n"}}
+
+
+@pytest.mark.parametrize("plugin", NEEDS_PLUGIN)
+def test_a_missing_plugin_names_the_option_that_installs_it(node: Node, plugin: str) -> None:
+    assert f"--with {plugin}" in str(run(node, NEEDS_PLUGIN[plugin])["notes"])
+    assert run(node, NEEDS_PLUGIN[plugin], **{"with": [plugin + ">=1"]})["nota"] == 20
 
 
 @pytest.mark.parametrize("options", [{"with": ["-r other.txt"]}, {"with": ["six"], "mirror": True, "layout": "whole"}])
