@@ -16,7 +16,7 @@ VALUED_PIP = re.compile(r"-[rceift]|--(requirement|constraint|editable|(extra-)?
                         r"|extra|python|(no|only)-binary|upgrade-strategy|trusted-host)")
 PACKAGE = re.compile(r"[A-Za-z0-9][\w.-]*(?<!\.whl)(?<!\.gz)(?<!\.txt)(\[[\w, -]*\])?\s*([<>=!~][\w.*,<>=!~ ]+)?")
 TOOLS = ("pip", "setuptools", "wheel", "build", "uv", "poetry", "pdm", "hatch", "pipenv", "flit", "tox", "nox")
-CHOOSES_TESTS = ("--ignore", "--ignore-glob", "--deselect", "--doctest-modules", "--pyargs")
+CHOOSES_TESTS = ("--ignore", "--ignore-glob", "--deselect", "--doctest-modules", "--doctest-glob", "--pyargs")
 
 
 def find_job(project: Project) -> Optional[Job]:
@@ -84,9 +84,11 @@ def note_differences(project: Project, request: Request, job: Job, listed: Set[s
              os.path.isdir(os.path.join(project.top, folder, each.value))] or [os.path.normpath(folder)]
     options += ["--path " + shlex.quote(path) for path in paths if leaves_out(paths) and "$" not in path]
     options += ["%s %s" % (each.name, shlex.quote(each.value)) for each in arguments if each.name in ("-k", "-m")]
-    if options or any(each.name in CHOOSES_TESTS for each in arguments):
+    others = ["=".join(each.words) for each in arguments
+              if each.name in CHOOSES_TESTS or not each.name and "--pyargs" in words]
+    options += ["--env " + shlex.quote("PYTEST_ADDOPTS=" + " ".join(others))] * bool(others)
+    if options:
         facts = ["installs the extra " + ", ".join(extras)] * bool(extras) + \
             ["runs `pytest %s`" % shlex.join(words)] * bool(words) + ["starts in " + folder] * bool(folder)
-        project.note("the job %s of %s %s, which is not followed; %s" % (
-            job.name, job.file, " and ".join(facts),
-            "the closest options are " + " ".join(options) if options else "--path, -k and -m choose tests"))
+        project.note("the job %s of %s %s, which is not followed; the closest options are %s" % (
+            job.name, job.file, " and ".join(facts), " ".join(options)))

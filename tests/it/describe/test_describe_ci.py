@@ -48,6 +48,10 @@ def test_the_oldest_python_is_preferred_if_all_are_newer(tmp_path: Path, version
     (["run: pytest tests -m 'not slow' --cov shop -q"], "--path tests -m 'not slow'"),
     (["run: pip install -e '.[test,fast]'", "run: coverage run -m pytest"], "--extra fast"),
     (["run: uv sync --all-extras", "run: uv run pytest -k fast"], "--extra fast -k fast"),
+    (["run: pytest . --doctest-modules --doctest-glob '*.md' -v"],
+     "--env 'PYTEST_ADDOPTS=--doctest-modules --doctest-glob=*.md'"),
+    (["run: pytest -k fast --ignore lab"], "-k fast --env PYTEST_ADDOPTS=--ignore=lab"),
+    (["run: pytest --pyargs shop"], "--env 'PYTEST_ADDOPTS=--pyargs shop'"),
     (["run: cd lab && python -m pytest"], "--path lab"),
     (["{run: pytest test_a.py, working-directory: tests}"], "--path tests/test_a.py"),
     (["run: pip install .[test]", "run: pytest -v tests lab/ --junitxml out.xml"], None), (["run: pytest ."], None)])
