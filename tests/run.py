@@ -482,7 +482,7 @@ TOGETHER = [["test_api.py", "test_bad_input.py", "test_diff.py", "test_events.py
              "test_describe_reader.py", "test_describe_settings.py", "test_source_excerpts.py", "test_plugin_scan.py",
              "test_mesh_bench.py", "test_problems.py", "test_test_runner.py", "test_conflicting_requirements.py",
              "test_static_test_listing.py", "test_plugin_paths.py", "test_plugin_requests.py",
-             "test_promise_checker.py"]]
+             "test_promise_checker.py", "test_python_choice.py"]]
 
 
 # Tests of the HTTP API. They run against the debug build, whose sanitizers then see the handlers and the threads.

@@ -9,15 +9,15 @@ has no wheels at all counts for every Python, and so decides nothing.
 If the first version with the fewest such packages is not the first of all, it is printed with the reason, as
 ENV_OTHER_PYTHON in env.h has it. The resolver's errors go to standard error, where the node looks for those of the
 index.
+
+The only time limit is that of the whole installation. An early answer would let a node's load choose the Python.
 """
 import os
 import re
 import subprocess
 import sys
-import time
 from typing import List, NamedTuple, Optional, Sequence
 
-SECONDS = 60  # for all runs; after that, the best version so far stands
 UNSOLVED = "No solution found"
 MISFIT = re.compile(r"(?:Wheels are required for|only found wheels for|Wheels are available for) `([\w.-]+)`"
                     r"|\(e\.g\., ([\w.-]+)\S*(?: \S+)* only supports|([\w.-]+)[=<>]\S+ (?:depends on|requires) Python")
@@ -40,8 +40,8 @@ def find_name(pattern: "re.Pattern[str]", error: str, dropped: Sequence[str]) ->
     return min(names, key=lambda name: "you require %s==" % name not in error, default=None)
 
 
-def count(command: List[str], temp: str, version: str, enough: int, deadline: float) -> Misfits:
-    """Stops at `enough` packages. Raises TimeoutExpired."""
+def count(command: List[str], temp: str, version: str, enough: int) -> Misfits:
+    """Stops at `enough` packages."""
     path = os.path.join(temp, "misfits.txt")
     names: List[str] = []
     dropped: List[str] = []
@@ -49,8 +49,7 @@ def count(command: List[str], temp: str, version: str, enough: int, deadline: fl
         with open(path, "w", encoding="utf-8") as file:
             file.writelines("%s ; sys_platform == 'none'\n" % name for name in dropped)
         done = subprocess.run([*command, "--only-binary=:all:", "--python-version", version, "--override", path],
-                              stdin=subprocess.DEVNULL, capture_output=True, check=False,
-                              timeout=deadline - time.monotonic())
+                              stdin=subprocess.DEVNULL, capture_output=True, check=False)
         sys.stderr.buffer.write(done.stderr)
         error = " ".join(done.stderr.decode("utf-8", "replace").split())
         misfit = find_name(MISFIT, error, dropped)
@@ -63,18 +62,15 @@ def count(command: List[str], temp: str, version: str, enough: int, deadline: fl
 
 
 def choose(command: List[str], temp: str, versions: List[str]) -> str:
-    deadline, answer = time.monotonic() + SECONDS, ""
-    try:
-        best = first = count(command, temp, versions[0], sys.maxsize, deadline)
-        for version in versions[1:]:
-            found = count(command, temp, version, best.size, deadline) if best.names else best
-            gained = [name for name in first.names if name not in found.names]
-            if found.size < best.size and gained:
-                best, answer = found, "%s the required %s of %s %s no wheel that fits %s" % (
-                    version, "versions" if gained[1:] else "version", ", ".join(gained[:5]),
-                    "have" if gained[1:] else "has", versions[0].rpartition(".")[0])
-    except subprocess.TimeoutExpired:
-        pass
+    answer = ""
+    best = first = count(command, temp, versions[0], sys.maxsize)
+    for version in versions[1:]:
+        found = count(command, temp, version, best.size) if best.names else best
+        gained = [name for name in first.names if name not in found.names]
+        if found.size < best.size and gained:
+            best, answer = found, "%s the required %s of %s %s no wheel that fits %s" % (
+                version, "versions" if gained[1:] else "version", ", ".join(gained[:5]),
+                "have" if gained[1:] else "has", versions[0].rpartition(".")[0])
     return answer
 
 
