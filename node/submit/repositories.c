@@ -94,12 +94,26 @@ static const char *redact_url(const char *url)
                                                             : url;
 }
 
+/* Tables of marks have only the names, which do not say whose fork "lab-2" is. */
+static void remark_on_name(struct intake_result *out, const char *name, const char *source)
+{
+    if (out->remark_count == LAYOUT_NOTES_MAX) {
+        out->remarks_more++;
+        return;
+    }
+    out->remarks = mem_resize(out->remarks, out->remark_count + 1, sizeof *out->remarks);
+    out->remarks[out->remark_count++] = (struct intake_note){
+        .path = mem_strdup(name), .why = mem_printf("this is %.1000s, under a unique name", source)};
+}
+
 static void add_repository(struct intake_result *out, struct names *names,
                            const struct git_url *url)
 {
     struct buf source = BUF_INIT;
     git_url_put(url, &source);
     char *name = make_unique_name(names, git_url_name(url));
+    if (strcmp(name, git_url_name(url)) != 0)
+        remark_on_name(out, name, buf_str(&source));
     out->projects[out->project_count++] =
         (struct intake_project){.name = name, .source = buf_steal(&source)};
 }

@@ -117,6 +117,7 @@ def test_two_of_one_name_are_kept_apart(node, server):
     document = run(node, [server.url("o/calc"), server.url("other/calc")])
     assert sorted(document["projects"]) == ["calc", "calc-2"]
     assert "/other/calc" in document["projects"]["calc-2"]["source"]
+    assert [(row["path"], server.url("other/calc") in row["why"]) for row in document["remarks"]] == [("calc-2", True)]
 
 
 def test_history_is_not_fetched(node, server):
