@@ -40,7 +40,8 @@ static const struct opt_table table = {
     .examples = "week-3 'Ana Silva' 15.5 --comment 'A typo in a name'\n"
                 "week-3 'Ana Silva' --undo\n",
     .about = "Sets the mark of one project, on the scale of the evaluation or assignment. Exports "
-             "use the adjusted mark, also after a rerun; the automatic mark stays visible. In an "
+             "use the adjusted mark, and the automatic mark stays visible. `testmesh rerun` keeps "
+             "adjustments; another `testmesh run` starts without them. In an "
              "assignment, PROJECT may be a name, an e-mail address, a student number or an id.",
     .rows = rows,
     .row_count = countof(rows),

@@ -135,6 +135,12 @@ static bool is_same_type(const char *file, const char *route)
     return type != NULL && strcasecmp(type, strrchr(route, '.')) == 0;
 }
 
+static bool is_named_like_workbook(const char *file)
+{
+    return file != NULL && (is_same_type(file, ".xlsx") || is_same_type(file, ".xls") ||
+                            is_same_type(file, ".ods"));
+}
+
 /* Decides which output -o names. With both --into and --as, it names the worksheet unless it has
  * the format's extension, and that is one that no worksheet has. */
 static struct outputs choose_outputs(const struct export_options *self)
@@ -200,6 +206,10 @@ static int export_format(struct http_client *http, const char *id,
         fputs("note: for a group assignment use --into; this table takes each folder's number for "
               "a participant's id\n",
               stderr);
+    if (rc == 0 && self->format <= FORMAT_CANVAS && is_named_like_workbook(file))
+        fputs("note: the file is CSV text, not a workbook; a spreadsheet opens it if its name ends "
+              "in .csv\n",
+              stderr);
     return rc != 0 ? rc : worksheet_write(file, &answer.body, err);
 }
 
@@ -231,7 +241,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
     const struct export_options *self = options;
     struct err err = ERR_INIT;
     owned_http *http = check_options(self, &err) == 0 ? verb_connect(&self->shared, &err) : NULL;
-    owned_mem char *id = resolve_evaluation(http, &self->shared, opt_list_at(operands, 0), &err);
+    owned_mem char *id = resolve_for_export(http, &self->shared, opt_list_at(operands, 0), &err);
     if (id == NULL)
         return verb_fail(&err);
     owned_mem char *path = mem_printf("/evaluation/%s", id);

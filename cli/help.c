@@ -28,7 +28,7 @@ static const struct {
      {&show_verb, &tests_verb, &logs_verb, &matrix_verb, &diff_verb, &repro_verb, &ls_verb,
       &rm_verb}},
     {"Grade a class",
-     "export --into grades.csv",
+     "export -o marks.csv",
      {&check_verb, &assignment_verb, &adjust_verb, &export_verb}},
     {"Run single programs", "exec script.py", {&stress_verb, &exec_verb, &eval_verb}},
     {"Operate nodes",

@@ -150,17 +150,31 @@ static int announce_choice(struct http_client *http, const char *id, const char 
     return 0;
 }
 
-char *resolve_evaluation(struct http_client *http, const struct verb_shared *shared,
-                         const char *text, struct err *err)
+/* `kind` is for announce_choice(), or NULL to name only a linked or stored evaluation. */
+static char *choose(struct http_client *http, const struct verb_shared *shared, const char *text,
+                    const char *kind, struct err *err)
 {
     if (http == NULL)
         return NULL;
     bool is_linked = text == NULL && shared->linked != NULL;
     char *id = is_linked ? mem_strdup(shared->linked) : find_id(http, text, err);
-    if (id != NULL && (is_linked || temporary_node_is_started(shared->own)) &&
-        announce_choice(http, id, is_linked ? "linked" : "stored", err) != 0)
+    if (is_linked || temporary_node_is_started(shared->own))
+        kind = is_linked ? "linked" : "stored";
+    if (id != NULL && kind != NULL && announce_choice(http, id, kind, err) != 0)
         mem_free_at(&id);
     return id;
+}
+
+char *resolve_evaluation(struct http_client *http, const struct verb_shared *shared,
+                         const char *text, struct err *err)
+{
+    return choose(http, shared, text, NULL, err);
+}
+
+char *resolve_for_export(struct http_client *http, const struct verb_shared *shared,
+                         const char *text, struct err *err)
+{
+    return choose(http, shared, text, text == NULL ? "latest" : NULL, err);
 }
 
 char *resolve_assignment(struct http_client *http, const char *text, struct err *err)

@@ -23,6 +23,11 @@ const char *resolve_in_list(const json_t *items, const char *text, struct err *e
 char *resolve_evaluation(struct http_client *http, const struct verb_shared *shared,
                          const char *text, struct err *err) ERR_CHECKED;
 
+/* Like resolve_evaluation(), but always prints its choice if `text` is NULL. An exported file does
+ * not show which evaluation it came from. */
+char *resolve_for_export(struct http_client *http, const struct verb_shared *shared,
+                         const char *text, struct err *err) ERR_CHECKED;
+
 /* Returns the owned id of the assignment that `text` (not NULL) names, or NULL with `err` set. */
 char *resolve_assignment(struct http_client *http, const char *text, struct err *err) ERR_CHECKED;
 

@@ -238,6 +238,11 @@ int worksheet_fill_in(struct http_client *http, const char *id,
                       const struct worksheet_options *self, struct buf *out_of, struct err *err)
 {
     struct inputs inputs = {.id = id};
+    if (!file_exists(self->file))
+        return err_set(err, ERR_INVALID,
+                       "--into: %.300s does not exist. It must be a worksheet from your platform; "
+                       "-o writes a new file",
+                       self->file);
     int rc = read_input("--into", self->file, &inputs.table, err);
     if (rc == 0)
         rc = read_input("--groups", self->groups, &inputs.groups, err);

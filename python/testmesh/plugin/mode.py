@@ -80,7 +80,7 @@ def by_failure(failure: Failure, additions: Additions) -> str | None:
     top = failure.module.partition(".")[0]
     if top and not failure.is_found and (additions.absent or top in additions.modules
                                          or normalise(top) in additions.lists):
-        return f"{failure.module} cannot be imported here"
+        return f"{failure.module} cannot be imported here, so plain pytest fails; the mesh sets the project up itself"
     if top and additions.builds and (top in additions.modules or not failure.is_found):
         return f"{failure.module} cannot be imported here, where the project is not built"
     if additions.absent and LACKS_PLUGIN.search(failure.text):

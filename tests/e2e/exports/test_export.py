@@ -210,3 +210,14 @@ def test_the_client_writes_them(node: Node, id: str, tmp_path: Path) -> None:
     assert export("--as", "moodle", "--out-of", "10").count("Participant ") == 5
     assert export("--as", "feedback") == "" and zipfile.is_zipfile(tmp_path / "feedback.zip")
     assert export("--as", "junit", "-o", "r.xml") == "" and ElementTree.parse(tmp_path / "r.xml")
+
+
+def test_the_client_says_what_it_has_assumed(node: Node, id: str, tmp_path: Path) -> None:
+    def said(*words: str) -> str:
+        return subprocess.run([PROGRAM, "export", "--node", f"http://{node.address}", *words], cwd=tmp_path,
+                              stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False).stderr
+
+    latest = node.get_json("/evaluation")["items"][0]["name"]
+    assert f'using the latest evaluation "{latest}"' in said() and "using" not in said(id)
+    assert "is CSV text" in said(id, "-o", "marks.XLSX") and "CSV" not in said(id, "-o", "marks.csv")
+    assert "-o writes a new file" in said(id, "--into", "new.csv")

@@ -96,7 +96,7 @@ def test_settings_need_no_mesh(caller, tmp_path):
 
 
 @pytest.mark.parametrize("files, reason", [
-    ({**SHELF, "unit/test_a.py": "import shelf\n" + FINE}, "shelf cannot be imported here"),
+    ({**SHELF, "unit/test_a.py": "import shelf\n" + FINE}, "shelf cannot be imported here, so plain pytest fails"),
     ({**SHELF, "conftest.py": "pytest_plugins = ['shelf']\n"}, "shelf cannot be imported here"),
     ({".env.example": "KEY=1\n", "unit/conftest.py": READS_KEY}, "KEY is not set here"),
 ], ids=["module", "first conftest", "later conftest"])
