@@ -102,7 +102,8 @@ def test_a_node_that_dies_before_its_first_result_is_named(chromium: Browser, tm
         assert f"Work was lost on {lost};" in page.locator(".takeover").inner_text()
         page.locator(".legend .running").wait_for(state="detached")
         assert lost in page.locator(".lanes bdi").all_inner_texts()
-        assert f"Work was lost on {lost};" in show(mesh[0], id) and "more nodes" not in show(mesh[0], id)
+        shown = client(mesh[0], "show", id)
+        assert f"Work was lost on {lost};" in shown and "more nodes" not in shown
         look(page, "lost")
 
 
