@@ -12,12 +12,17 @@ if __name__ == "__main__":
     del sys.path[0]
 STARTED = frozenset(sys.modules)  # the modules that every interpreter has before its first line
 
+import _blake2  # noqa: E402
 import builtins  # noqa: E402
 import marshal  # noqa: E402
 import os  # noqa: E402
 from importlib._bootstrap_external import MAGIC_NUMBER, _compile_bytecode  # type: ignore[attr-defined]  # noqa: E402
 from types import CodeType, ModuleType  # noqa: E402
 from typing import Any, Dict, Sequence  # noqa: E402
+
+# The harness keeps this module to itself: pytest does not import it, so a project may have one of that name.
+if "_blake2" not in STARTED:
+    del sys.modules["_blake2"]
 
 RUNTIME = os.path.dirname(__file__)
 # Files of other folders, which the build copies beside ours (runner/job/CMakeLists.txt), and the plugin's package.
@@ -61,8 +66,8 @@ def import_module(name: str, globals: Any = None, locals: Any = None, fromlist: 
         return package
     if level or name in SHARED:
         return find_module(name)
-    if name == "_blake2":  # Imported once, before a file of the project could take its place.
-        return vars(package).get(name) or vars(package).setdefault(name, __import__(name))
+    if name == "_blake2":
+        return _blake2
     return __import__(name, globals, locals, fromlist)
 
 
