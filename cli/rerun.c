@@ -101,7 +101,8 @@ static int pack_changed(const struct rerun_options *self, struct http_client *ht
         owned_json *earlier = client_get_json(http, path, err);
         if (earlier == NULL)
             return err->code;
-        is_suite = json_object_get(earlier, "verdict") != NULL; /* an instructor's tests give none */
+        is_suite =
+            json_object_get(earlier, "verdict") != NULL; /* an instructor's tests give none */
     }
     const struct opt_list paths = {.items = &changed, .count = 1};
     return run_pack(&paths, is_suite ? &self->included : NULL, pack, upload, err);
@@ -119,7 +120,8 @@ static int run(const void *options, const struct opt_list *operands, const struc
         self->wait ? verb_connect(&self->shared, &err) : http_open(self->shared.node, &err);
     owned_mem char *id = resolve_evaluation(http, &self->shared, operands->items[0], &err);
     struct client_upload upload = {.rerun_of = id, .options = buf_str(&request)};
-    if (id == NULL || (self->changed != NULL && pack_changed(self, http, &pack, &upload, &err) != 0))
+    if (id == NULL ||
+        (self->changed != NULL && pack_changed(self, http, &pack, &upload, &err) != 0))
         return verb_fail(&err);
     owned_buf env = BUF_INIT;
     if (secrets_put(&self->env, http, &env, &err) != 0)

@@ -102,8 +102,9 @@ static void remark_on_name(struct intake_result *out, const char *name, const ch
         return;
     }
     out->remarks = mem_resize(out->remarks, out->remark_count + 1, sizeof *out->remarks);
-    out->remarks[out->remark_count++] = (struct intake_note){
-        .path = mem_strdup(name), .why = mem_printf("this is %.1000s, under a unique name", source)};
+    out->remarks[out->remark_count++] =
+        (struct intake_note){.path = mem_strdup(name),
+                             .why = mem_printf("this is %.1000s, under a unique name", source)};
 }
 
 static void add_repository(struct intake_result *out, struct names *names,

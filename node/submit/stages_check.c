@@ -25,7 +25,8 @@ static int check_controls(const struct submit *self, const struct given *given, 
         return 0;
     return err_refuse(err, ERR_UNPROCESSABLE, "unprocessable",
                       "no file of the instructor's defines a test, so there is nothing to check%s",
-                      self->input.options.has_solution ? "; are the tests and the solution swapped?" : "");
+                      self->input.options.has_solution ? "; are the tests and the solution swapped?"
+                                                       : "");
 }
 
 /* Checks that each path of the option `paths` exists in the upload. Repositories are not checked,

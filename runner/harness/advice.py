@@ -107,7 +107,7 @@ class Adviser:
 
     def _suggest_async_plugin(self, text: str) -> None:
         if re.search(NO_ASYNC, text) and is_missing("pytest-asyncio"):
-            self._send_note("async tests need a plugin such as pytest-asyncio: " + self._plugin_remedy("pytest-asyncio"))
+            self._send_note("async tests need a plugin like pytest-asyncio: " + self._plugin_remedy("pytest-asyncio"))
 
     def _suggest_options(self, modules: Iterable[str], outcome: str) -> bool:
         missing = [name for name in dict.fromkeys(modules) if self.remedy(name) and is_missing(name)]
