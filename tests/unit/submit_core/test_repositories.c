@@ -28,12 +28,7 @@ static int name(const char *const *urls, size_t count)
 static int forget(void **unused)
 {
     (void)unused;
-    for (size_t i = 0; i < result.project_count; i++) {
-        free(result.projects[i].name);
-        free(result.projects[i].source);
-        free(result.projects[i].failure);
-    }
-    free(result.projects);
+    intake_result_fini(&result);
     result = (struct intake_result){0};
     return 0;
 }
@@ -111,6 +106,8 @@ static void a_thousand_of_one_name(void **unused)
     assert_string_equal(project("calc")->source, urls[0]);
     assert_string_equal(project("Calc-2")->source, urls[1]);
     assert_string_equal(project("Calc-1000")->source, urls[COUNT - 1]);
+    assert_string_equal(result.remarks[0].path, "Calc-2");
+    assert_int_equal(result.remark_count + result.remarks_more, COUNT - 1);
     for (size_t i = 1; i < COUNT; i++)
         assert_true(strcmp(result.projects[i - 1].name, result.projects[i].name) < 0);
     for (size_t i = 0; i < COUNT; i++)
