@@ -124,6 +124,7 @@ def test_odd_files_are_left_out_and_named(node: Node, server: GitServer) -> None
     document = run(node, server.url("-o/-odd"), server.url("o/-", "/tree/main/a/pkg"))
     assert [project["nota"] for project in document["projects"].values()] == [20, 20], document
     assert set(remarks(document)) == {
+        "odd", "project",  # were renamed
         "odd/.gitattributes", "odd/Icon%0D", "odd/caf%E9", "odd/a%5Cb", f"odd/{'n' * 200}…", "odd/pipe",
         "odd/rooted.py", "odd/long", "project/README.md", "project/.gitattributes"}
     assert junit_errors(node, document["id"]) == []
