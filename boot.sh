@@ -320,10 +320,17 @@ end() {
     rm -f "$state/$1.pid" "$state/$1.start"
 }
 
-all_running() {
-    local file name
+# The nodes that were started and not stopped, including those that have died.
+all_started() {
+    local file
     for file in "$state"/node.pid "$state"/node-*.pid "$state"/member.pid; do
-        name=$(basename "$file" .pid)
+        [[ ! -f $file ]] || basename "$file" .pid
+    done
+}
+
+all_running() {
+    local name
+    for name in $(all_started); do
         if running "$name" >/dev/null; then
             printf '%s\n' "$name"
         fi
@@ -436,8 +443,9 @@ check_ports() {
 }
 
 start_nodes() {
-    local i other
-    step "starting $node_count nodes"
+    local i other alive
+    alive=$(all_running | grep -c .) || alive=''
+    step "starting $node_count nodes${alive:+ ($alive already running)}"
     for ((i = 1; i <= node_count; i++)); do
         say "    node-$i at http://$(address_of "$i")"
     done | paste -d '' - -
@@ -867,30 +875,30 @@ verb_restart() {
 
 # Nodes end side by side: each may wait for a module that runs.
 verb_stop() {
-    local name
-    local -a names
-    mapfile -t names < <(all_running)
-    if [[ ${#names[@]} -eq 0 ]] && ! running front >/dev/null; then
-        say "nothing is running from this folder"
-        return 0
+    local name outcome=stopped
+    if [[ -z $(all_running) ]] && ! running front >/dev/null; then
+        outcome="nothing is running from this folder"
     fi
     end front QUIT
-    for name in "${names[@]}"; do
+    for name in $(all_started); do
         end "$name" TERM &
     done
     wait
-    say "stopped"
+    say "$outcome"
 }
 
 verb_status() {
     local name pid at some=
     while read -r name; do
-        pid=$(running "$name") || continue
+        if ! pid=$(running "$name"); then
+            say "$name  is not running  log $state/$name.log"
+            continue
+        fi
         at=http://$(option_of "$name" --listen)
         at=${at/0.0.0.0/127.0.0.1}
         say "$name  pid $pid  $at  sees $(members "$name" "$at") nodes  log $state/$name.log"
         some=${some:-$at}
-    done < <(all_running)
+    done < <(all_started)
     if pid=$(running front); then
         say "nginx   pid $pid  $url  log $front/access.log"
         some=$url

@@ -60,6 +60,12 @@ static bool is_worker(const json_t *node)
     return strcmp(json_in_str(node, "role", ""), "worker") == 0;
 }
 
+static bool is_gone(const json_t *node)
+{
+    const char *state = json_in_str(node, "state", "");
+    return strcmp(state, "dead") == 0 || strcmp(state, "left") == 0;
+}
+
 static void warn(json_t *warnings, const char *who, const char *what)
 {
     owned_buf line = BUF_INIT;
@@ -222,9 +228,7 @@ static bool has_slots(const json_t *nodes)
 {
     for (size_t i = 0; i < json_array_size(nodes); i++) {
         const json_t *node = json_array_get(nodes, i);
-        const char *state = json_in_str(node, "state", "");
-        if (strcmp(state, "dead") != 0 && strcmp(state, "left") != 0 &&
-            json_in_int(json_object_get(node, "load"), "slots", 1) > 0)
+        if (!is_gone(node) && json_in_int(json_object_get(node, "load"), "slots", 1) > 0)
             return true;
     }
     return false;
@@ -294,7 +298,7 @@ static void put_tools(const json_t *tools, struct buf *out)
 
 static void add_node(struct tabular *list, const json_t *node)
 {
-    const json_t *load = json_object_get(node, "load");
+    const json_t *load = is_gone(node) ? NULL : json_object_get(node, "load");
     const char *state = json_in_str(node, "state", "?");
     owned_buf tools = BUF_INIT;
     tabular_add(list, TEXT_PLAIN, "%s", json_in_str(node, "address", "?"));
@@ -349,8 +353,7 @@ static void add_modules(json_t *nodes, const json_t *stats)
         json_array_foreach(json_object_get(stats, "nodes"), j, row)
         {
             if (strcmp(json_in_str(row, "address", ""), json_in_str(node, "address", "?")) == 0 &&
-                strcmp(json_in_str(node, "state", ""), "dead") != 0 &&
-                strcmp(json_in_str(node, "state", ""), "left") != 0)
+                !is_gone(node))
                 json_object_set(node, "modules", json_object_get(row, "modules"));
         }
     }

@@ -94,7 +94,9 @@ def test_status(boot):
 def test_a_killed_node_is_started_again_and_the_rest_left_alone(boot):
     before = boot.pids()
     kill(before["node-2"])
+    assert "node-2  is not running" in boot.must("status")
     said = boot.must("start")
+    assert "(3 already running)" in said
     after = boot.pids()
     assert after.pop("node-2") != before.pop("node-2") and after == before, said
 

@@ -44,7 +44,7 @@ def test_a_table_of_nodes():
     assert table[0].split() == ["address", "name", "state", "slots", "free", "waiting", "rtt", "ms", "modules", "tools"]
     assert table[1].split() == ["127.0.0.1:1001", "n1", "alive", "4", "3", "2", "-", "12"]
     assert table[2].split() == ["127.0.0.1:2001", "n2", "alive", "4", "3", "2", "3", "7"]
-    assert table[3].split() == ["127.0.0.1:3001", "n3", "dead", "4", "3", "2", "3", "-"]
+    assert table[3].split() == ["127.0.0.1:3001", "n3", "dead", "-", "-", "-", "3", "-"]
     assert len(table) == 4 and "\x1b" not in "".join(table)
 
 
