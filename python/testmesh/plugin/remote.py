@@ -175,7 +175,8 @@ class Remote:
         """The notes that depend on the finished report."""
         notes = self.early.list_retractions(self.results.tests, self.reported) + self.journals.note_written_files()
         if self.reported and self.journals.can_replay:
-            notes.append(f"to run the process of a failed test here, add --mesh-replay {self.evaluation.id}")
+            condition = "" if self.command.is_mirror else " once plain pytest can import the tests"
+            notes.append(f"to run the process of a failed test here, add --mesh-replay {self.evaluation.id}{condition}")
         return notes
 
     def report_warning(self, record: Record, when: str) -> None:
