@@ -140,7 +140,7 @@ struct doc_fault {
 
 /* Facts of an upload or a clone that can leave its project without a mark. They need `doc_req.is_lasting`. */
 struct doc_lacks {
-    bool access;    /* the host refused the sender's token, or a rerun has to do without it */
+    bool access;    /* the host refused the sender's token, or a rerun or a class may need one */
     bool submodule; /* the repository has one, whose files are not in the bundle */
     bool room;      /* its `failure` is a limit on uploads or clones. Needs DOC_VERSION_LIMITS */
 };

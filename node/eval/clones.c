@@ -33,7 +33,7 @@ struct clone {
     char *folder; /* of the child; gone at the end */
     struct fetch *fetch;
     bool has_token;
-    bool had_token;  /* a rerun has none, but its original may have had one */
+    bool may_need_token; /* and has none */
     bool knows_limits; /* the request has DOC_VERSION_LIMITS */
     bool is_lasting; /* only then may the document have `lacks` */
     uint64_t pause_key;
@@ -201,8 +201,8 @@ static int check_hand_in(const struct clone *self, const struct intake_project *
 static bool lacks_access(const struct clone *self, const struct err *err)
 {
     if (git_reason_is_denial(err->reason))
-        return self->has_token || self->had_token;
-    return self->had_token && strcmp(err_name(err), "repo-not-found") == 0;
+        return self->has_token || self->may_need_token;
+    return self->may_need_token && strcmp(err_name(err), "repo-not-found") == 0;
 }
 
 static void on_fetched(void *arg, struct intake_result *result, const struct fetch_facts *facts,
@@ -293,6 +293,14 @@ static int fetch_or_pause(struct clone *self, const char *token, struct err *err
     return 0;
 }
 
+/* An instructor who forgets the token must not give 0 to the students with private repositories. A
+ * student's own hand-in just does not count. */
+static bool is_class_without_token(const struct doc_req *req)
+{
+    return req->version >= DOC_VERSION_LIMITS && doc_hash_is_set(&req->overlay) &&
+           !req->hand_in.student && !doc_hash_is_set(&req->secret);
+}
+
 /* The token goes to the host that it was given for, and to no other. */
 static int start_child(struct clone *self, const struct doc_req *req, struct err *err)
 {
@@ -306,7 +314,7 @@ static int start_child(struct clone *self, const struct doc_req *req, struct err
                           "and it may have changed since", wait_ms / 1000);
     self->is_lasting = req->is_lasting;
     self->knows_limits = req->version >= DOC_VERSION_LIMITS;
-    self->had_token = req->projects[self->work.p].lacks.access;
+    self->may_need_token = req->projects[self->work.p].lacks.access || is_class_without_token(req);
     self->max_bytes = req->hand_in.max_bytes;
     self->needs_code = req->hand_in.needs_code;
     self->has_recipes = doc_has_recipes(req);

@@ -63,13 +63,13 @@ static bool is_wanted(const struct rerun *self, const struct entry *entry)
 }
 
 /* Lets a repository be cloned again if its clone failed, since it may be available now. A clone
- * that lacked access is not retried, because a rerun has no token. */
+ * whose token was refused is not retried, because a rerun has none. */
 static void retry_clone(const struct rerun *self, struct entry *entry)
 {
     uint32_t p = (uint32_t)entry->earlier;
     const struct doc_source *source = doc_source(self->earlier, p);
     const struct doc_req *req = self->earlier->req;
-    if (!source || !source->failure || source->lacks.access ||
+    if (!source || !source->failure || (source->lacks.access && doc_hash_is_set(&req->secret)) ||
         !(source->is_clusters || is_wanted(self, entry)))
         return;
     entry->project = req->projects[p];

@@ -8,6 +8,7 @@
 #include "node/marks/result.h"
 #include "node/marks/student.h"
 #include "proto/base/clock.h"
+#include "proto/base/str.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -36,10 +37,28 @@ static const char *message_of(const struct summary *summary, const struct summar
     return message ? message : "";
 }
 
+static bool is_cloned(const struct summary_project *project)
+{
+    return project->source && str_starts_with(project->source, "https://");
+}
+
+/* Says whether a repository got another name, as the forks "lab" and "lab-2" do. Only the URLs then
+ * tell whose the rows are. In an assignment, the rows have the students' names. */
+static bool has_renamed_repository(const struct summary *summary)
+{
+    for (size_t p = 0; p < summary->project_count; p++) {
+        const struct summary_project *project = &summary->projects[p];
+        if (is_cloned(project) && !project->standing.is_set &&
+            !strstr(project->source, project->name))
+            return true;
+    }
+    return false;
+}
+
 /* Writes the message cell. It first explains a mark that is missing, changed or above the
  * maximum. */
 static void put_message(const struct gradebook *self, struct csv *csv,
-                        const struct summary_project *project)
+                        const struct summary_project *project, bool has_urls)
 {
     owned_buf text = BUF_INIT;
     const char *message = message_of(self->summary, project);
@@ -57,6 +76,8 @@ static void put_message(const struct gradebook *self, struct csv *csv,
     buf_printf(&text, "%s%s", text.len > 0 && *message ? "; " : "", message);
     if (self->matrix && self->matrix->lacks_details[project - self->summary->projects])
         buf_printf(&text, "%s" RESULT_NO_DETAILS, text.len > 0 ? "; " : "");
+    if (has_urls && is_cloned(project))
+        buf_printf(&text, "%s%s", text.len > 0 ? "; " : "", project->source);
     csv_text(csv, buf_str(&text));
 }
 
@@ -81,6 +102,7 @@ void gradebook_results(const struct gradebook *self, struct buf *to)
                                         "errors",  "skipped", "outcome", "message"};
     struct csv csv = {.to = to};
     size_t tests = self->matrix ? self->matrix->test_count : 0;
+    bool has_urls = has_renamed_repository(self->summary);
     for (size_t i = 0; i < sizeof heads / sizeof *heads; i++)
         csv_plain(&csv, heads[i]);
     for (size_t t = 0; t < tests; t++)
@@ -95,7 +117,7 @@ void gradebook_results(const struct gradebook *self, struct buf *to)
         csv_count(&csv, project->tally.errors);
         csv_count(&csv, project->tally.skipped);
         csv_plain(&csv, outcome_of(project));
-        put_message(self, &csv, project);
+        put_message(self, &csv, project, has_urls);
         for (size_t t = 0; t < tests; t++)
             put_cell(self, &csv, p, t);
         csv_end_row(&csv);

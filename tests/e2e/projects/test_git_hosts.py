@@ -1,6 +1,7 @@
 """Odd files in repositories, the tokens and limits of git hosts, and what build servers are told."""
 from __future__ import annotations
 
+import csv
 import http.server
 import json
 import subprocess
@@ -14,7 +15,7 @@ import pytest
 import zips
 from gate import Gate
 from gitserver import GitServer
-from node import PROGRAM, Node, environment
+from node import PROGRAM, Node, environment, form
 from statusapi import StatusApi
 
 pytestmark = pytest.mark.ci
@@ -176,6 +177,32 @@ def test_a_rerun_without_the_token_gives_a_private_repository_no_mark(node: Node
     assert limited["projects"]["x"]["blame"] == "cluster"
     project = rerun(node, limited)["projects"]["x"]
     assert project["nota"] is None and "needs a token" in project["message"]
+
+
+def test_a_class_without_a_token_gives_an_invisible_repository_no_mark(node: Node, server: GitServer) -> None:
+    def marks(document: Any) -> list[float | None]:
+        return [document["projects"][name]["nota"] for name in ("open", "hidden", "later")]
+
+    code, tests = {"calc.py": ""}, {"test_b.py": "def test_it(): import calc\n"}
+    for name in "o/open", "private/hidden":
+        server.repository(name, code)
+    body = json.dumps({"projects": [server.url(name) for name in ("o/open", "private/hidden", "o/later")]})
+    kind, data = form([("projects", None, "application/json", body.encode()),
+                       ("tests", "tests.zip", "application/zip", zips.of_files(tests))])
+    first = node.wait_done(node.request("POST", "/evaluation", data, {"Content-Type": kind}).json()["id"])
+    assert marks(first) == [20, None, None] and first["attention"] == "2 without a mark"
+    server.repository("o/later", code)
+    assert marks(rerun(node, first)) == [20, None, 20]
+
+
+def test_the_table_of_marks_says_whose_fork_a_project_is(node: Node, server: GitServer) -> None:
+    def messages(*urls: str) -> list[str]:
+        table = node.get(f"/evaluation/{run(node, *urls)['id']}/results.csv").body.decode()
+        return [row["message"].partition("/tree/")[0] for row in csv.DictReader(table.splitlines())]
+
+    server.repository("ana/plain", PASSING)
+    urls = [server.url("o/plain"), server.url("ana/plain")]
+    assert messages(*urls) == urls and messages(urls[0]) == [""]
 
 
 def test_the_variable_goes_only_to_github(node: Node, server: GitServer, host: Host) -> None:
