@@ -35,10 +35,9 @@ const hasChanged = student =>
   student.counted?.status === 'marked' &&
   student.previous_mark !== null &&
   student.previous_mark !== student.counted?.mark;
-const lacksMark = student => !student.adjusted && ['unmarked', 'stalled'].includes(student.counted?.status);
 const kinds = {
   '': ['All', () => true],
-  attention: ['Needs attention', student => student.attention.length > 0 || lacksMark(student)],
+  attention: ['Needs attention', student => student.attention.length > 0],
   missing: ['Not handed in', student => !student.counted],
   late: ['Late', student => student.counted?.late_days > 0],
   changed: ['Changed by the new tests', hasChanged],

@@ -79,12 +79,8 @@ void assignment_json_receipt(const struct ledger *ledger, const struct ledger_ro
 static size_t count_unmarked(const struct assignment_shown *self)
 {
     size_t count = 0;
-    for (size_t i = 0; i < self->ledger->assignment->student_count; i++) {
-        const struct ledger_row *row = &self->ledger->rows[i];
-        if (row->counted &&
-            (row->counted->state == MARKING_UNMARKED || row->counted->state == MARKING_STALLED))
-            count += !review_has_mark(self->review, review_project_id(row->student->project));
-    }
+    for (size_t i = 0; i < self->ledger->assignment->student_count; i++)
+        count += standing_lacks_mark(&self->ledger->rows[i], self->review);
     return count;
 }
 

@@ -61,6 +61,13 @@ static const struct ledger_attempt *find_better(const struct ledger_row *row)
     return best == row->counted ? NULL : best;
 }
 
+bool standing_lacks_mark(const struct ledger_row *row, const struct doc *review)
+{
+    return row->counted &&
+           (row->counted->state == MARKING_UNMARKED || row->counted->state == MARKING_STALLED) &&
+           !review_has_mark(review, review_project_id(row->student->project));
+}
+
 void standing_init(struct standing *out, const struct ledger *ledger, const struct ledger_row *row,
                    const struct doc *review)
 {
@@ -73,6 +80,7 @@ void standing_init(struct standing *out, const struct ledger *ledger, const stru
     out->is_adjusted = review_find(review, row->student->project, out->scale, &out->adjustment);
     out->has_mark = out->is_adjusted || automatic.has_nota;
     out->mark_e5 = out->is_adjusted ? out->adjustment.mark_e5 : automatic.nota_e5;
+    out->warns[STANDING_NO_MARK] = standing_lacks_mark(row, review);
     if (out->is_adjusted) {
         out->warns[STANDING_OUTDATED] =
             !out->is_pending &&
@@ -104,7 +112,9 @@ static struct summary_project as_project(const struct standing *self)
 static void put_warning(const struct standing *self, enum standing_warning warning, struct buf *to)
 {
     const struct summary_project project = as_project(self);
-    if (warning == STANDING_ZERO) {
+    if (warning == STANDING_NO_MARK) {
+        buf_puts(to, "Remove the cause of the missing mark, or set one by hand.");
+    } else if (warning == STANDING_ZERO) {
         buf_puts(to, "The mark is 0.");
         result_put_changes(&project, self->scale * 100, " ", "", to);
     } else if (warning == STANDING_EARLIER_BETTER) {
@@ -121,6 +131,7 @@ static void put_warning(const struct standing *self, enum standing_warning warni
 void standing_put_attention(const struct standing *self, struct json_out *out)
 {
     static const char *const codes[STANDING_WARNINGS] = {
+        [STANDING_NO_MARK] = "no-mark",
         [STANDING_ZERO] = "zero",
         [STANDING_EARLIER_BETTER] = "earlier-better",
         [STANDING_OUTDATED] = "outdated-adjustment",

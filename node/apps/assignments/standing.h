@@ -9,8 +9,10 @@
 #include "node/marks/review.h"
 #include "node/marks/visibility.h"
 
-/* Reasons for the staff to look at a student. An adjustment settles the first two. */
+/* Reasons for the staff to look at a student. An adjustment settles all but the last. */
 enum standing_warning {
+    /* The attempt that counts will get no mark unless the staff act. */
+    STANDING_NO_MARK,
     /* The mark is 0. */
     STANDING_ZERO,
     /* An earlier attempt has a better mark than the one that counts. */
@@ -39,6 +41,9 @@ void standing_init(struct standing *out, const struct ledger *ledger, const stru
                    const struct doc *review);
 void standing_fini(struct standing *self); /* a zeroed one is fine */
 #define owned_standing __attribute__((cleanup(standing_fini))) struct standing
+
+/* Says whether the student has STANDING_NO_MARK, at less cost than standing_init(). */
+bool standing_lacks_mark(const struct ledger_row *row, const struct doc *review);
 
 /* The automatic mark of any attempt, counted or not. NULL has no mark. */
 struct doc_standing standing_of_attempt(const struct ledger_attempt *attempt, bool is_withheld);

@@ -115,6 +115,8 @@ def test_the_client_leads_with_marks_that_need_attention(school: Node) -> None:
     course.hand_in("Ana", FULL)
     assert course.wait_marked() == {"Ana": None}
     assert "attention 1 without a mark deadline" in client(course, "show")
+    assert [reason["code"] for reason in course.read()["students"][0]["attention"]] == ["no-mark"]
     route = f"/evaluation/{course.id}/marks/Ana"
     assert course.ask("PUT", route, {"mark": 12, "comment": "by hand"}).status == 200
     assert "attention" not in course.read()
+    assert course.read()["students"][0]["attention"] == []
