@@ -56,6 +56,7 @@ testmesh_room(cli
         ls.c
         matrix.c
         mesh.c
+        namesakes.c
         leave.c operator.c
         pack.c
         repositories.c

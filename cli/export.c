@@ -2,12 +2,14 @@
  * programs. The node produces each format; this file chooses the route and the output file. With
  * --into it also fills in a worksheet, the table of students and marks from a learning platform. */
 #include "cli/client.h"
+#include "cli/namesakes.h"
 #include "cli/resolve.h"
 #include "cli/sources.h"
 #include "cli/verb.h"
 #include "cli/warnings.h"
 #include "cli/worksheet.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -241,13 +243,15 @@ static int run(const void *options, const struct opt_list *operands, const struc
     const struct export_options *self = options;
     struct err err = ERR_INIT;
     owned_http *http = check_options(self, &err) == 0 ? verb_connect(&self->shared, &err) : NULL;
-    owned_mem char *id = resolve_for_export(http, &self->shared, opt_list_at(operands, 0), &err);
+    const char *wanted = opt_list_at(operands, 0);
+    owned_mem char *id = resolve_for_export(http, &self->shared, wanted, &err);
     if (id == NULL)
         return verb_fail(&err);
     owned_mem char *path = mem_printf("/evaluation/%s", id);
     owned_json *document = client_get_json(http, path, &err);
     if (document == NULL)
         return verb_fail(&err);
+    namesakes_report(http, document, wanted != NULL && !str_starts_with(id, wanted));
     if (self->format == FORMAT_SOURCES)
         return sources_write(http, document, self->output ? self->output : "sources", &err) != 0
                    ? verb_fail(&err)

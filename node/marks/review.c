@@ -14,13 +14,14 @@
 #include <inttypes.h>
 #include <string.h>
 
+#define FACT_MARK "mark/"
 #define FACT_NAME "name"
 #define E5        100000
 
 /* Returns owned. */
 static char *make_mark_key(uint64_t project_id)
 {
-    return mem_printf("mark/%016" PRIx64, project_id);
+    return mem_printf(FACT_MARK "%016" PRIx64, project_id);
 }
 
 /* ---- one adjustment -------------------------------------------------------------------------- */
@@ -105,6 +106,15 @@ bool review_has_mark(const struct doc *review, uint64_t project_id)
     owned_mem char *key = make_mark_key(project_id);
     const struct doc_fact *fact = doc_fact(review, key);
     return fact && *fact->value != '\0';
+}
+
+size_t review_count_marks(const struct doc *review)
+{
+    size_t count = 0;
+    for (const struct doc_fact *at = review ? doc_fact_after(review, FACT_MARK) : NULL;
+         at && str_starts_with(at->key, FACT_MARK); at = doc_fact_after(review, at->key))
+        count += *at->value != '\0';
+    return count;
 }
 
 bool review_find(const struct doc *review, const char *project, uint32_t scale,

@@ -55,6 +55,9 @@ void adjustment_put(const struct adjustment *self, bool is_outdated, bool is_stu
 /* Says whether the project with this review_project_id() has an adjustment. */
 bool review_has_mark(const struct doc *review, uint64_t project_id);
 
+/* Returns the number of projects that have an adjustment. */
+size_t review_count_marks(const struct doc *review);
+
 /* Finds a project's adjustment, and converts it to `scale`. Returns false if there is none. Call
  * adjustment_fini() in both cases. */
 bool review_find(const struct doc *review, const char *project, uint32_t scale,

@@ -36,7 +36,7 @@ static void put_verdict(struct json_out *out, const struct store_entry *entry)
     json_out_key_uint(out, "skipped", entry->tally.skipped);
 }
 
-static void put_entry(struct json_out *out, const struct store_entry *entry)
+static void put_entry(struct json_out *out, const struct store_entry *entry, size_t adjusted)
 {
     char id[ID_EVAL_TEXT];
     json_out_open_object(out);
@@ -46,6 +46,8 @@ static void put_entry(struct json_out *out, const struct store_entry *entry)
     if (entry->verdict != SUITE_NO_VERDICT)
         put_verdict(out, entry);
     attention_put(entry->attention, out);
+    if (adjusted > 0)
+        json_out_key_uint(out, "adjusted", adjusted);
     put_optional(out, "repository", entry->repository);
     document_put_time(out, "submitted_at", entry->created_ms);
     document_put_origin(out, entry->by, &entry->user, entry->rerun_of);
@@ -91,7 +93,7 @@ static bool list_entry(void *arg, const struct store_entry *stored)
     json_out_str(&listing->ids, id_eval_format(entry->id, id));
     for (size_t i = 0; review && i < stored->attention.unmarked; i++)
         reviewed.attention.unmarked -= review_has_mark(review, stored->unmarked[i]);
-    put_entry(&listing->items, entry);
+    put_entry(&listing->items, entry, review_count_marks(review));
     return true;
 }
 

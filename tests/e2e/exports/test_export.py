@@ -221,3 +221,24 @@ def test_the_client_says_what_it_has_assumed(node: Node, id: str, tmp_path: Path
     assert f'using the latest evaluation "{latest}"' in said() and "using" not in said(id)
     assert "is CSV text" in said(id, "-o", "marks.XLSX") and "CSV" not in said(id, "-o", "marks.csv")
     assert "-o writes a new file" in said(id, "--into", "new.csv")
+
+
+def test_an_export_warns_of_adjustments_in_another_run_of_the_class(node: Node) -> None:
+    def said(*words: str) -> str:
+        return subprocess.run([PROGRAM, *words, "--node", f"http://{node.address}"], stdin=subprocess.DEVNULL,
+                              capture_output=True, text=True, check=True).stderr
+
+    def run() -> str:
+        files = zips.of_files({"ana/test_a.py": zips.passing(1)})
+        return str(node.wait_done(node.submit(files, fields=[("name", None, None, b"lab 1 & 2")]))["id"])
+
+    first = run()
+    said("adjust", first, "ana", "12", "-m", "late")
+    assert said("export", "lab 1") == ""
+    second = run()
+    choice, warning = said("export", "lab 1").splitlines()
+    assert f"using the latest, evaluation {second} " in choice
+    assert first in warning and "1 adjusted mark," in warning
+    assert (said("export", first), said("export", second)) == ("", warning + "\n")
+    assert node.request("DELETE", f"/evaluation/{first}/marks/ana").status < 300
+    assert said("export", second) == ""
