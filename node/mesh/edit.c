@@ -1,9 +1,9 @@
 /* Makes a user's edit durable on two nodes. An edit changes facts (the key-value data of a
  * document) or deletes a document by writing its tombstone (`past`).
  *
- * The edit is first appended locally. Then each round sends the documents, in pieces, to one peer.
- * The edit succeeds as soon as the peer of any round has confirmed all pieces. A removal succeeds
- * even without a confirmation. */
+ * The edit is first appended locally. Then each round sends the documents, in pieces, to the peers
+ * that have not confirmed them. The edit succeeds when all peers have, or after LAG_ROUNDS when one
+ * has. A removal succeeds even without a confirmation. */
 #include "node/mesh/edit.h"
 
 #include "node/doc/doc_json.h"
@@ -15,6 +15,8 @@
 
 #define ROUND_MS 1000
 #define ROUNDS   10 /* All rounds must fit into the 15 s that nginx waits for an HTTP PUT. */
+/* How long an edit waits for slow peers, which may get the user's next request. */
+#define LAG_ROUNDS 2
 /* Pieces are small because a peer appends a whole piece if one fact in it is new. */
 #define PIECE_FACTS 64
 #define PIECE_BYTES 8192 /* Bytes of values in a piece; its last fact may exceed the limit. */
@@ -34,14 +36,15 @@ struct edit {
     bool is_removal;
     size_t appends; /* The number of local appends that are still running. */
     bool has_failed;
-    bool is_confirmed;
-    struct transfer transfers[ROUNDS];
+    bool is_confirmed;          /* by at least one peer */
+    struct transfer *transfers; /* owned; those of all rounds */
+    size_t transfer_count;
     size_t round;
     uint64_t next_ms;
     struct edit *next;
 };
 
-/* ---- the second node ------------------------------------------------------------------------- */
+/* ---- the peers ------------------------------------------------------------------------------- */
 
 static bool needs_peer(const struct mesh *self, const struct edit *edit)
 {
@@ -56,22 +59,25 @@ static bool can_store(const struct mesh *self, uint64_t node)
            !(view.member.flags & (WIRE_FLAG_DRAINING | WIRE_FLAG_WORKER));
 }
 
-/* Prefers the peers that were asked least often, and then working links. Returns 0 for none. */
-static uint64_t choose_peer(const struct mesh *self, const struct edit *edit)
+static bool lacks_copy(const struct mesh *self, const struct edit *edit, uint64_t node)
 {
-    size_t count, best_cost = SIZE_MAX;
-    const uint64_t *alive = swim_alive(self->swim, &count);
-    uint64_t best = 0;
-    for (size_t i = 0; i < count; i++) {
-        size_t cost = own_is_cut(self->own, alive[i]);
-        for (size_t r = 0; r < edit->round; r++)
-            cost += edit->transfers[r].peer == alive[i] ? 2 : 0;
-        if (cost < best_cost && can_store(self, alive[i])) {
-            best = alive[i];
-            best_cost = cost;
-        }
+    for (size_t i = 0; i < edit->transfer_count; i++) {
+        const struct transfer *transfer = &edit->transfers[i];
+        if (transfer->peer == node && transfer->sent > 0 && transfer->confirmed >= transfer->sent)
+            return false;
     }
-    return best;
+    return can_store(self, node);
+}
+
+/* Says whether a live peer could store the edit, and has not confirmed it. */
+static bool has_peer_to_ask(const struct mesh *self, const struct edit *edit)
+{
+    size_t count;
+    const uint64_t *alive = swim_alive(self->swim, &count);
+    for (size_t i = 0; i < count; i++)
+        if (lacks_copy(self, edit, alive[i]))
+            return true;
+    return false;
 }
 
 static void send_piece(struct mesh *self, struct transfer *transfer, const struct delta *piece)
@@ -106,25 +112,37 @@ static void send_doc(struct mesh *self, struct transfer *transfer, const struct 
     }
 }
 
-/* A round without a peer only waits, because one may come back. */
-static void begin_round(struct mesh *self, struct edit *edit, uint64_t peer)
+static void begin_transfer(struct mesh *self, struct edit *edit, uint64_t peer)
 {
-    assert(edit->round < ROUNDS);
-    struct transfer *transfer = &edit->transfers[edit->round++];
-    transfer->peer = peer;
-    edit->next_ms = self->now_ms + ROUND_MS;
-    for (size_t i = 0; peer && i < MESH_EDIT_DOCS && edit->ids[i]; i++) {
+    edit->transfers =
+        mem_resize(edit->transfers, edit->transfer_count + 1, sizeof *edit->transfers);
+    struct transfer *transfer = &edit->transfers[edit->transfer_count++];
+    *transfer = (struct transfer){.peer = peer};
+    for (size_t i = 0; i < MESH_EDIT_DOCS && edit->ids[i]; i++) {
         const struct doc *doc = mesh_doc(self, edit->ids[i]);
         if (doc)
             send_doc(self, transfer, doc);
     }
 }
 
+/* A round without a peer only waits, because one may come back. */
+static void begin_round(struct mesh *self, struct edit *edit)
+{
+    assert(edit->round < ROUNDS);
+    size_t count;
+    const uint64_t *alive = swim_alive(self->swim, &count);
+    edit->round++;
+    edit->next_ms = self->now_ms + ROUND_MS;
+    for (size_t i = 0; i < count; i++)
+        if (lacks_copy(self, edit, alive[i]))
+            begin_transfer(self, edit, alive[i]);
+}
+
 void edit_put_ok(struct mesh *self, uint64_t peer, const struct wire_put_ok *ok)
 {
     for (struct edit *edit = self->edits; edit; edit = edit->next) {
-        for (size_t r = 0; r < edit->round; r++) {
-            struct transfer *transfer = &edit->transfers[r];
+        for (size_t i = 0; i < edit->transfer_count; i++) {
+            struct transfer *transfer = &edit->transfers[i];
             uint32_t piece = (ok->rid - transfer->first_rid) & ~OWN_RID_SYNC;
             if (transfer->peer == peer && piece < transfer->sent)
                 edit->is_confirmed |= ++transfer->confirmed == transfer->sent;
@@ -172,7 +190,7 @@ void edit_begin(struct mesh *self, uint64_t token, const struct mesh_edit *chang
     struct edit edit = {.token = token, .is_removal = change->is_removal, .next = self->edits};
     for (size_t i = 0; i < MESH_EDIT_DOCS; i++)
         edit.ids[i] = change->deltas[i].id;
-    if (needs_peer(self, &edit) && !choose_peer(self, &edit)) {
+    if (needs_peer(self, &edit) && !has_peer_to_ask(self, &edit)) {
         report_outcome(self, &edit, "too-few-replicas");
         return;
     }
@@ -199,15 +217,16 @@ static bool advance_edit(struct mesh *self, struct edit *edit)
 {
     if (edit->appends > 0)
         return false;
-    if (edit->has_failed || edit->is_confirmed) {
+    bool is_due = self->now_ms >= edit->next_ms, has_peer = has_peer_to_ask(self, edit);
+    size_t ended_rounds = is_due ? edit->round : edit->round - 1;
+    if (edit->has_failed || (edit->is_confirmed && (!has_peer || ended_rounds >= LAG_ROUNDS))) {
         report_outcome(self, edit, edit->has_failed ? "store-not-writable" : NULL);
         return true;
     }
-    if (self->now_ms < edit->next_ms)
+    if (!is_due)
         return false;
-    uint64_t peer = choose_peer(self, edit);
-    if (edit->round < ROUNDS && (peer || needs_peer(self, edit))) {
-        begin_round(self, edit, peer);
+    if (edit->round < ROUNDS && (has_peer || needs_peer(self, edit))) {
+        begin_round(self, edit);
         return false;
     }
     report_outcome(self, edit, needs_peer(self, edit) ? "edit-unconfirmed" : NULL);
@@ -220,6 +239,7 @@ void edit_tick(struct mesh *self)
         struct edit *edit = *at;
         if (advance_edit(self, edit)) {
             *at = edit->next;
+            free(edit->transfers);
             free(edit);
         } else {
             at = &edit->next;
@@ -240,6 +260,7 @@ void edit_free(struct mesh *self)
 {
     for (struct edit *at = self->edits, *next; at; at = next) {
         next = at->next;
+        free(at->transfers);
         free(at);
     }
 }

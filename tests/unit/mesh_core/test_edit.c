@@ -92,6 +92,23 @@ static void any_sound_peer_is_enough(void **unused)
     }
 }
 
+static void a_slow_peer_has_the_edit_before_it_is_acknowledged(void **unused)
+{
+    (void)unused;
+    for (size_t slow = 1; slow < 4; slow++) {
+        struct meshes *world = meshes_new(4, 1);
+        world->nodes[slow].is_disk_stopped = true;
+        edit(&world->nodes[0], "mark", false);
+        pass(world, 1999);
+        assert_string_equal(outcome(&world->nodes[0]), "waits");
+        world->nodes[slow].is_disk_stopped = false;
+        settle(world);
+        assert_string_equal(outcome(&world->nodes[0]), "ok");
+        assert_true(has(&world->nodes[slow], "mark"));
+        meshes_free(world);
+    }
+}
+
 static void a_repeat_copies_what_was_not_confirmed(void **unused)
 {
     (void)unused;
@@ -140,6 +157,7 @@ int main(void)
         cmocka_unit_test(a_single_node_waits_only_for_its_disk),
         cmocka_unit_test(every_piece_must_be_on_the_second_disk),
         cmocka_unit_test(any_sound_peer_is_enough),
+        cmocka_unit_test(a_slow_peer_has_the_edit_before_it_is_acknowledged),
         cmocka_unit_test(a_repeat_copies_what_was_not_confirmed),
         cmocka_unit_test(workers_and_dead_or_draining_nodes_do_not_count),
     };
