@@ -137,7 +137,7 @@ def test_what_a_node_is_given_is_an_option_of_its():
                                                        text_of("nginx/container.sh")))
     given = set(re.findall(r"^ +(TESTMESH_\w+):", text_of("docker-compose.yml"), re.M))
     given |= set(re.findall(r"-e (TESTMESH_\w+)", text_of("deploy", "docker", "stack.sh")))
-    assert given - own - options <= {"TESTMESH_TOKEN", "TESTMESH_PYTHON_VERSIONS"}  # the client's, the build's
+    assert given - own - options <= {"TESTMESH_NODE", "TESTMESH_TOKEN", "TESTMESH_PYTHON_VERSIONS"}  # the client's, the build's
 
 
 @pytest.mark.skipif(shutil.which("docker-compose") is None, reason="docker-compose is not installed")

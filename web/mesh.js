@@ -120,7 +120,7 @@ function joining(nodes, self, isOpen) {
     quiet(
       isLocal
         ? 'This mesh listens on the loopback interface. Run this on the same machine'
-        : 'Run this on another machine',
+        : `Run this on another machine that reaches ${host}`,
       copies && `, with the ${copies} of this mesh`,
       ':',
     ),

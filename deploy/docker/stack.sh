@@ -56,6 +56,8 @@ find_compose() {
     else
         die "neither the compose plugin nor docker-compose is installed"
     fi
+    # Compose finds this file by itself only without -f.
+    [[ ! -f $root/docker-compose.override.yml ]] || compose+=(-f "$root/docker-compose.override.yml")
 }
 
 # ---- what depends on this machine -----------------------------------------------------------------
@@ -85,6 +87,7 @@ take_options() {
     done
     [[ -z $token_file ]] || exposure=tokens
     [[ -z $token_file || -s $token_file ]] || die "--token-file $token_file is empty or cannot be read"
+    [[ -z $token_file || -n $(staff_token) ]] || die "--token-file $token_file has no token with the scope evaluate"
 }
 
 # Loopback alone, unless others are to be served: then everybody must be told how.
@@ -123,7 +126,7 @@ choose_settings() {
 build_images() {
     local log=$state/docker-build.log
     check_user_namespaces
-    step "building the images: $*"
+    step "building the images: $* (some minutes at first; see $(short_path "$log"))"
     "${compose[@]}" build "$@" </dev/null >"$log" 2>&1 || {
         tail -n 20 "$log" >&2
         die "an image could not be built; the full output is in $log"
@@ -178,10 +181,14 @@ wait_stack() {
     done
 }
 
-first_token() { head -n 1 "${token_file:-/dev/null}" 2>/dev/null || true; }
+# The first token that may see the mesh and run the examples.
+staff_token() {
+    awk '{ sub(/\r$/, "") } NF && $1 !~ /^#/ && (!/[ \t]scope=/ || /[ \t]scope=[a-z,]*evaluate/) { print $1; exit }' \
+        "${token_file:-/dev/null}"
+}
 
 stack_members() {
-    TESTMESH_TOKEN=$(first_token) python3 - "$stack_url/network" <<'END' 2>/dev/null || printf '0\n'
+    TESTMESH_TOKEN=$(staff_token) python3 - "$stack_url/network" <<'END' 2>/dev/null || printf '0\n'
 import json, os, sys, urllib.request
 
 request = urllib.request.Request(sys.argv[1])
@@ -195,7 +202,7 @@ END
 run_examples() {
     local code=0
     step "running the projects in examples/"
-    TESTMESH_TOKEN=$(first_token) docker run --rm --network "${COMPOSE_PROJECT_NAME}_default" \
+    TESTMESH_TOKEN=$(staff_token) docker run --rm --network "${COMPOSE_PROJECT_NAME}_default" \
         -v "$root/examples:/examples:ro" -e TESTMESH_TOKEN \
         "$TESTMESH_IMAGE" run --node http://front:8080 --name examples /examples || code=$?
     case $code in
@@ -236,12 +243,16 @@ verb_docker() {
     run_examples
     cat <<END
 
-$(stack_members) nodes run behind $stack_url; the mesh survives the loss of any one (docker kill).
+$(stack_members) nodes run behind $stack_url; the mesh survives the loss of any one (docker kill, then docker start).
     curl -F file=@projects.zip $stack_url/evaluation
     ./boot.sh docker-scale 2                   run two more nodes
     ./boot.sh docker-node $((first_port + 4)) 127.0.0.1:$first_port  add one more container
     ./boot.sh docker-stop                      remove all containers; the data stays in volumes
     The key of the mesh is in ${stack_key#"$root/"}.
+The client runs in a container, which sees only the current folder:
+    alias testmesh='docker run --rm -i --init -u "\$(id -u):\$(id -g)" -v "\$PWD:\$PWD" -w "\$PWD" \\
+        --network ${COMPOSE_PROJECT_NAME}_default -e TESTMESH_NODE=http://front:8080 -e TESTMESH_TOKEN \\
+        --entrypoint testmesh $TESTMESH_IMAGE'
 END
     [[ -z $HOST_REAL_IP ]] || cat <<END
 Other machines reach the nodes at $HOST_REAL_IP:$first_port (TCP and UDP). There, with the same key:

@@ -5,6 +5,7 @@ Needs a Docker engine. Where none runs, the full run starts one of its own (test
 import json
 import os
 import re
+import shutil
 import subprocess
 import threading
 import time
@@ -49,8 +50,8 @@ class Stack(Node):
         self.address = f"127.0.0.1:{self.first + 5}"
         self.process = None
 
-    def boot(self, *words):
-        env = {**environment(), **self.engine.env, "TESTMESH_STATE": os.path.join(self.folder, "state"),
+    def boot(self, *words, **more):
+        env = {**environment(), **more, **self.engine.env, "TESTMESH_STATE": os.path.join(self.folder, "state"),
                "TESTMESH_PORT": str(self.first), "HTTP_PORT": self.address.rpartition(":")[2],
                "COMPOSE_PROJECT_NAME": PROJECT, "TESTMESH_IMAGE": PROJECT, "TESTMESH_JOBS": "2",
                "TESTMESH_FRONT_IMAGE": PROJECT + "-front", "TESTMESH_PYTHON_VERSIONS": "none"}
@@ -265,6 +266,20 @@ def test_no_dead_process_is_left_unreaped(stack):
     said = stack.engine.docker("exec", stack.container("node-1"), "sh", "-c", "cat /proc/[0-9]*/stat 2>/dev/null; true")
     states = re.findall(r"\) ([A-Z]) ", said)
     assert states and states.count("Z") <= 1, said
+
+
+def test_the_printed_client_grades_a_class_with_a_token_of_the_manual(stack, tmp_path):
+    staff = "5" * 32
+    tokens = tmp_path / "tokens"
+    tokens.write_text(f"# this term\n{'4' * 32} scope=submit name=ana\n{staff} scope=run,evaluate name=staff\n")
+    banner = stack.boot("docker", "--token-file", str(tokens), TESTMESH_BIND="127.0.0.1", HOST_REAL_IP="127.0.0.1")
+    assert stack.get("/network").status == 401 and staff not in banner
+    folder = shutil.copytree(os.path.join(ROOT, "examples", "class"), tmp_path / "my class")
+    script = [re.search(r"alias testmesh='[^']*'", banner)[0], "testmesh run submissions --tests tests",
+              "testmesh export -o marks.csv"]
+    subprocess.run(["bash", "-O", "expand_aliases", "-c", "\n".join(script)], cwd=folder, stdin=subprocess.DEVNULL,
+                   env={**environment(), **stack.engine.env, "TESTMESH_TOKEN": staff}, check=True)
+    assert ",16.00,4,1," in (folder / "marks.csv").read_text()
 
 
 def test_it_goes_without_a_trace(stack):

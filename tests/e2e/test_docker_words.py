@@ -36,6 +36,7 @@ true
 
 class Words:
     prefix = ()  # what boot.sh is run through
+    root = ROOT
 
     def __init__(self, folder):
         self.folder = str(folder)
@@ -53,7 +54,7 @@ class Words:
         env.update(PATH=f"{self.folder}:{env['PATH']}", FAKE_LOG=self.log, FAKE_KEY=KEY, FAKE_CONTAINER="c0ffee",
                    TESTMESH_STATE=os.path.join(self.folder, "state"), TESTMESH_PORT=str(self.first),
                    HTTP_PORT=str(self.first + 4), **more)
-        done = subprocess.run([*self.prefix, os.path.join(ROOT, "boot.sh"), *words], stdin=subprocess.DEVNULL, env=env,
+        done = subprocess.run([*self.prefix, os.path.join(self.root, "boot.sh"), *words], stdin=subprocess.DEVNULL, env=env,
                               text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=60, cwd="/")
         with open(self.log) as file:
             return done.returncode, done.stdout, file.read().splitlines()
@@ -139,6 +140,21 @@ def test_the_plugin_goes_first(words, version, whole):
     down = [call for call in calls if " down " in call]
     assert len(down) == 1 and down[0].startswith("docker compose -f ")
     assert ("whole-proc.yml" in down[0]) == whole and down[0].endswith("--remove-orphans --volumes")
+
+
+def test_the_override_file_is_read(words, tmp_path):
+    words.root = tmp_path
+    for name in "boot.sh", "deploy":
+        (tmp_path / name).symlink_to(os.path.join(ROOT, name))
+    (tmp_path / "docker-compose.override.yml").touch()
+    assert f"-f {tmp_path}/docker-compose.override.yml down" in words.run("docker-stop")[2][-1]
+
+
+@pytest.mark.parametrize("scope, expected", [("run", "no token with the scope evaluate"), ("run,evaluate", "building")])
+def test_the_script_needs_a_token_of_the_staff(words, tmp_path, scope, expected):
+    tokens = tmp_path / "tokens"
+    tokens.write_text(f"# this term\n\n{KEY} scope={scope} name=evaluate\n")
+    assert expected in words.run("docker", "--token-file", str(tokens), FAKE_UP="1", HOST_REAL_IP="192.0.2.9")[1]
 
 
 def test_a_port_that_is_taken_is_named(words):
