@@ -237,9 +237,13 @@ static int read_host(struct git_url *self, const struct start *start, const stru
         self->port = GIT_HTTPS_PORT;
     if (start->is_ssh)
         self->port = GIT_ANY_PORT;
-    if (hosts != &any_host && !git_host_is_allowed(self->host, &self->port, hosts))
-        return err_refuse(err, ERR_UNPROCESSABLE, "repo-host", "this node does not clone from %s",
-                          self->host);
+    if (hosts != &any_host && !git_host_is_allowed(self->host, &self->port, hosts)) {
+        owned_buf port = BUF_INIT;
+        if (self->port != GIT_ANY_PORT && self->port != GIT_HTTPS_PORT)
+            buf_printf(&port, ":%u", (unsigned)self->port);
+        return err_refuse(err, ERR_UNPROCESSABLE, "repo-host", "this node does not clone from %s%s",
+                          self->host, buf_str(&port));
+    }
     if (self->port == GIT_ANY_PORT)
         self->port = GIT_HTTPS_PORT;
     return 0;

@@ -205,6 +205,11 @@ def test_the_table_of_marks_says_whose_fork_a_project_is(node: Node, server: Git
     assert messages(*urls) == urls and messages(urls[0]) == [""]
 
 
+def test_a_refused_port_is_named(node: Node, server: GitServer) -> None:
+    document = run(node, server.url("o/plain"), f"https://{gitserver.HOST}:1/o/x")
+    assert f"does not clone from {gitserver.HOST}:1 " in document["projects"]["project-2"]["message"]
+
+
 def test_the_variable_goes_only_to_github(node: Node, server: GitServer, host: Host) -> None:
     def errors_of(*words: str) -> str:
         variables = {**environment(), "GITHUB_TOKEN": "made-up-value", "GH_HOST": f"{gitserver.HOST}:{server.port}"}
