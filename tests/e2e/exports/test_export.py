@@ -224,9 +224,10 @@ def test_the_client_says_what_it_has_assumed(node: Node, id: str, tmp_path: Path
 
 
 def test_an_export_warns_of_adjustments_in_another_run_of_the_class(node: Node) -> None:
-    def said(*words: str) -> str:
-        return subprocess.run([PROGRAM, *words, "--node", f"http://{node.address}"], stdin=subprocess.DEVNULL,
-                              capture_output=True, text=True, check=True).stderr
+    def said(*words: str) -> list[str]:
+        done = subprocess.run([PROGRAM, *words, "--node", f"http://{node.address}"], stdin=subprocess.DEVNULL,
+                              capture_output=True, text=True, check=True)
+        return [line for line in done.stderr.splitlines() if "no sandbox" not in line]
 
     def run() -> str:
         files = zips.of_files({"ana/test_a.py": zips.passing(1)})
@@ -234,11 +235,11 @@ def test_an_export_warns_of_adjustments_in_another_run_of_the_class(node: Node) 
 
     first = run()
     said("adjust", first, "ana", "12", "-m", "late")
-    assert said("export", "lab 1") == ""
+    assert said("export", "lab 1") == []
     second = run()
-    choice, warning = said("export", "lab 1").splitlines()
+    choice, warning = said("export", "lab 1")
     assert f"using the latest, evaluation {second} " in choice
     assert first in warning and "1 adjusted mark," in warning
-    assert (said("export", first), said("export", second)) == ("", warning + "\n")
+    assert (said("export", first), said("export", second)) == ([], [warning])
     assert node.request("DELETE", f"/evaluation/{first}/marks/ana").status < 300
-    assert said("export", second) == ""
+    assert said("export", second) == []
