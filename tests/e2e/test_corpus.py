@@ -30,6 +30,7 @@ def test_equal_to_pytest_by_hand(mode):
 
 
 @pytest.mark.skipif(bool(gitserver.missing()), reason=str(gitserver.missing()))
+@pytest.mark.soak
 def test_equal_as_repositories():
     argv = [sys.executable, COMPARE, "--git"]
     done = subprocess.run(argv + ([] if FULL else [SHORT["fork-server"], "iniconfig"]), stdout=subprocess.PIPE,

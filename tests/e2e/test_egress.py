@@ -157,8 +157,9 @@ def test_an_index_whose_files_lie_elsewhere(index, tmp_path, installer):
             assert project["passed"] == 1, project
 
 
-@pytest.mark.parametrize("scheme", ["http", "https"])
-@pytest.mark.parametrize("installer", ["uv", "pip"])
+@pytest.mark.parametrize("installer, scheme", [("uv", "https"), ("pip", "http"),
+                                               pytest.param("uv", "http", marks=pytest.mark.soak),
+                                               pytest.param("pip", "https", marks=pytest.mark.soak)])
 def test_an_index_that_is_not_there_is_the_clusters_fault(tmp_path, installer, scheme):
     """Though both installers say it in words of their own, and pip that there is no such package."""
     if installer == "uv":

@@ -177,17 +177,19 @@ class GitServer:
         sock = os.path.join(self.folder, "cgi.sock")
         if os.path.exists(sock):
             os.unlink(sock)
-        with open(os.path.join(self.folder, "out"), "ab") as out:
-            for words in ([find("fcgiwrap"), "-c", str(self.workers), "-s", "unix:" + sock],
-                          [find("nginx"), "-p", self.folder, "-e", self.folder + "/error.log", "-c",
-                           config]):
-                self.processes.append(subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=out,
+        # With fcgiwrap's own option -c, a handler of SIGCHLD can spin and take a whole core.
+        workers = ["bash", "-c", '"$0" <&0 & ' * self.workers + "wait", find("fcgiwrap")]
+        nginx = [find("nginx"), "-p", self.folder, "-e", self.folder + "/error.log", "-c", config]
+        with open(os.path.join(self.folder, "out"), "ab") as out, socket.socket(socket.AF_UNIX) as listener:
+            listener.bind(sock)
+            listener.listen(socket.SOMAXCONN)
+            for words, stdin in (workers, listener), (nginx, subprocess.DEVNULL):
+                self.processes.append(subprocess.Popen(words, stdin=stdin, stdout=out,
                                                        stderr=out, cwd=self.folder,
                                                        start_new_session=True))
         deadline = time.monotonic() + START_S
         while True:
             try:
-                os.stat(sock)
                 socket.create_connection(("127.0.0.1", self.port), timeout=1).close()
                 return self
             except OSError:
@@ -204,7 +206,7 @@ class GitServer:
                 process.kill()
                 process.wait()
             try:
-                os.killpg(process.pid, signal.SIGKILL)  # fcgiwrap's workers outlive it
+                os.killpg(process.pid, signal.SIGKILL)  # the workers outlive their shell
             except ProcessLookupError:
                 pass
         self.processes = []

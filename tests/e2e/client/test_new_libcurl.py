@@ -35,6 +35,7 @@ def test_the_location_of_an_accepted_upload_is_no_redirect(client: str, node: No
     assert done.returncode == 0 and re.search(r"calculator +13 ", done.stdout), done
 
 
+@pytest.mark.soak
 def test_the_tests_of_the_client_pass(client: str, tmp_path: Path) -> None:
     done = subprocess.run([sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", "--import-mode=importlib",
                            f"--basetemp={tmp_path}", "tests/it/test_cli.py", "tests/it/client"], cwd=ROOT,

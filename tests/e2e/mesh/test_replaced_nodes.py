@@ -88,7 +88,7 @@ def check_missing_details(node: Node, id: str) -> None:
 
 
 @pytest.mark.parametrize("how", [pytest.param("leave", marks=pytest.mark.soak), "kill"])
-@pytest.mark.parametrize("size", [3, 4])
+@pytest.mark.parametrize("size", [pytest.param(3, marks=pytest.mark.soak), 4])
 def test_every_node_is_replaced(tmp_path: Path, how: str, size: int) -> None:
     with Mesh(tmp_path, 2 * size, ["--slots", "1"], start=False) as mesh:
         old, new = mesh.nodes[:size], mesh.nodes[size:]

@@ -40,8 +40,9 @@ def fails_at(seed: int) -> dict[str, object]:
 
 # ---- ten wrong solutions ----
 
-@pytest.mark.parametrize("language", ["py", "cpp"])
-@pytest.mark.parametrize("wrong", WRONG, ids=[wrong.name for wrong in WRONG])
+@pytest.mark.parametrize("wrong, language", [  # CI takes the languages in turn
+    pytest.param(wrong, language, id=f"{wrong.name}-{language}", marks=[pytest.mark.soak] * ((row + column) % 2))
+    for row, wrong in enumerate(WRONG) for column, language in enumerate(("py", "cpp"))])
 def test_a_classic_mistake_is_found(node: Node, wrong: Wrong, language: str) -> None:
     # Later batches would search beside the one that counts; test_four_nodes_find_the_same_seeds has them.
     said = node.stress(wrong.request(language, rounds=1000 if FULL else wrong.first_seed + 5))

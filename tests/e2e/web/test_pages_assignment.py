@@ -145,6 +145,7 @@ def whole_course(chromium: Browser, address: str, folder: pathlib.Path, look: Ca
     chromium.open(staff.locator("dialog code").inner_text()).get_by_text("Your mark: 20.00 of 20").wait_for()
 
 
+@pytest.mark.soak
 def test_from_the_worksheet_to_the_worksheet(chromium: Browser, guarded: Node, tmp_path: pathlib.Path) -> None:
     whole_course(chromium, guarded.address, tmp_path, lambda page: None)
     chromium.check_quiet(401)
