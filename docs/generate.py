@@ -236,6 +236,29 @@ def codes() -> Blocks:
         yield table("Code Meaning", ([f"`{code}`", unquote(meaning)] for code, meaning in rows))
 
 
+def rules() -> Blocks:
+    source = (ROOT / "node/doc/rules.tbl").read_text("utf-8")
+    releases = dict(re.findall(r'^RELEASE\((\w+), \d+, "(.+)"', source, re.M))
+    keys = dict(re.findall(r"SWITCH_(\w+), +/\* (\S+)", (ROOT / "node/doc/rules.h").read_text("utf-8")))
+    yield "# Rules of each release"
+    yield ("A new upload gets the rules that all live nodes know, and keeps them after an "
+           "[upgrade](../operators/upgrading.md). Keys of its [stored request](messages.md#keys-of-the-document) imply "
+           "them. The column Rerun says when a rerun has a rule:")
+    yield ("* **kept**: if the earlier evaluation has it\n* **renewed**: if all live nodes know it\n"
+           "* **gained**: in both cases")
+    yield ("Each run of `pytest --mesh` counts as a new upload. A hand-in has the kept and gained rules of its "
+           "assignment's tests. Replacing those tests renews all rules but those of `grading.rules`, which the API "
+           "calls `marking_rules`; the later rules for tests need REAL_RUNNERS.")
+    _, *groups = re.split(r"/\* ---- (.+) ---- \*/", source)
+    for title, text in zip(groups[::2], groups[1::2]):
+        rows = re.findall(rf"^RULE\((\w+), +(\w+), +(\w+), +(\d+), +(\w+), +({STRING})", text, re.M)
+        assert len(rows) == text.count("RULE("), f"cannot read a row of rules.tbl under {title!r}"
+        yield "## " + title[0].upper() + title[1:]
+        yield table("Rule Release Stored Rerun Meaning",
+                    ([name, releases[release], f"`{keys[switch]}`" + (f" ≥ {value}" if value != "1" else ""),
+                      rerun.lower(), unquote(meaning)] for name, release, switch, value, rerun, meaning in rows))
+
+
 def families(source: str) -> Iterator[list[str]]:
     """The metrics of a C file. A running node would omit the labels of metrics that have no samples yet."""
     start = rf'(?i)_(counter|gauge|histogram|reasons)(?:\(\s*out)?,\s*"(\w+)",((?:\s*{STRING})+)'
@@ -259,7 +282,7 @@ def metrics() -> Blocks:
 
 def pages(program: str) -> dict[Path, str]:
     blocks = {"commands": commands(program), "options": options(program), "plugin": plugin(), "api": api(),
-              "errors": errors(), "codes": codes(), "metrics": metrics()}
+              "errors": errors(), "codes": codes(), "rules": rules(), "metrics": metrics()}
     notice = "<!-- Written by docs/generate.py. Do not edit. -->"
     return {REFERENCE / f"{name}.md": "\n\n".join([notice, *page]) + "\n" for name, page in blocks.items()}
 

@@ -284,3 +284,31 @@ def test_preparation_has_no_cycle():
     graph = references_within("node/prepare")
     stages = {module for module in graph if module.startswith("stage_")}
     assert {module: used & stages for module, used in graph.items() if used & stages} == {"prepare": stages}
+
+
+# The module of rules, and the encoders of documents and of the index.
+MAY_USE_SWITCHES = {"node/doc/rules.h", "node/doc/rules.c", "node/doc/table_grading.c", "node/doc/table_request.c",
+                    "node/score/marking.c"}
+SWITCH = re.compile(r"(?:\.|->)\s*switches\b|\bswitches\s*[.[]")
+RULE_IN_PYTHON = re.compile(r'"(\w+)" (?:not )?in [\w.]*rules\b')
+
+
+def read_code(path):
+    """The text of a file, without comments and strings if it is C."""
+    with open(os.path.join(ROOT, path), encoding="utf-8") as file:
+        text = file.read()
+    return text if path.endswith(".py") else re.sub(r"""/\*.*?\*/|(["'])(?:\\.|(?!\1).)*\1""", "", text, flags=re.S)
+
+
+def test_only_the_rules_and_the_encoders_use_the_switches():
+    users = {path for path in sources() if path.startswith("node/") and SWITCH.search(read_code(path))}
+    assert users == MAY_USE_SWITCHES
+
+
+def test_the_code_asks_for_exactly_the_rules_of_the_table():
+    """In Python, a misspelt name would be a rule that no request has."""
+    asked = {name for path in glob.glob(os.path.join(ROOT, "runner", "**", "*.py"), recursive=True)
+             for name in RULE_IN_PYTHON.findall(read_code(path))}
+    asked.update(name for path in sources() if path.startswith("node/")
+                 for name in re.findall(r"\bRULE_([A-Z_]+)", read_code(path)))
+    assert asked - {"COUNT"} == set(re.findall(r"^RULE\((\w+)", read_code("node/doc/rules.tbl"), re.M))

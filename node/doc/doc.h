@@ -13,7 +13,7 @@
  *   cancel            false < true
  *   res[p][plan][m]   (real, epoch, owner, -n, node, dig)   the result that counts so far
  *   seal              see enum doc_seal_state           the plans and results that count for ever
- *   com               (epoch, owner)                    without `req.is_lasting`: it is committed,
+ *   com               (epoch, owner)                    without RULE_LASTING_RESULTS: committed,
  *   degraded          false < true                      and was so once without a majority
  *   conflicts         union                             see enum doc_conflict
  *   bases             union                             replace the base of a patch (doc_base.h)
@@ -38,6 +38,7 @@
 #include "node/doc/doc_past.h"
 #include "node/doc/doc_recipe.h"
 #include "node/doc/doc_search.h"
+#include "node/doc/rules.h"
 #include "proto/base/ballot.h"
 #include "proto/base/buf.h"
 #include "proto/base/err.h"
@@ -110,7 +111,7 @@ struct doc_options {
     int32_t priority; /* -100 … 100 */
     bool network;     /* asked for more than the loopback */
     bool is_strict;   /* what a project requires is installed in whole, or it fails */
-    /* The rest needs `doc_req.rules`. */
+    /* The rest needs RULE_RUN_OPTIONS. */
     bool has_strict_verdicts; /* the option "strict" */
     bool is_undivided;        /* each suite runs in one process */
     enum doc_dist dist;
@@ -122,8 +123,8 @@ struct doc_options {
     struct doc_words fetch;          /* patterns of files that come back from the tests */
     struct doc_words variables;      /* NAME=VALUE; no secrets */
     uint32_t services;               /* to start; a set as in runner/services/services.h */
-    struct doc_words with; /* further requirements. Needs DOC_VERSION_FITTING */
-    /* The rest needs doc_has_recipes(). Each text replaces that key of testmesh.ini, or is NULL. */
+    struct doc_words with; /* further requirements. Needs DOC_VERSION_WITH */
+    /* The rest needs RULE_RECIPES. Each text replaces that key of testmesh.ini, or is NULL. */
     bool has_own_command; /* tox adds nothing to `pytest_args` and `directory` */
     bool is_mirror;       /* the upload describes the caller's environment: describe_mirror.py */
     uint32_t collected;   /* tests of the caller, which runs those without a result itself; or 0 */
@@ -138,11 +139,11 @@ struct doc_fault {
     int32_t exit_code;
 };
 
-/* Facts of an upload or a clone that can leave its project without a mark. They need `doc_req.is_lasting`. */
+/* Facts of an upload or a clone that can leave its project without a mark. They need RULE_CLONE_GAPS. */
 struct doc_lacks {
     bool access;    /* the host refused the sender's token, or a rerun or a class may need one */
     bool submodule; /* the repository has one, whose files are not in the bundle */
-    bool room;      /* its `failure` is a limit on uploads or clones. Needs DOC_VERSION_LIMITS */
+    bool room;      /* its `failure` is a limit on uploads or clones. Needs RULE_UNMARKED_LIMITS */
 };
 
 struct doc_project {
@@ -155,13 +156,13 @@ struct doc_project {
     const char *failure; /* why it cannot be run at all; NULL if it can */
     bool is_clusters;    /* the cluster is to blame for it, and not the project */
     struct doc_lacks lacks;
-    struct student_facts student; /* stored only with `doc_req.rules` */
+    struct student_facts student; /* stored only with RULE_STUDENT_FACTS */
     struct doc_standing standing;
-    /* The rest is stored only with doc_has_recipes(). */
+    /* The rest is stored only with RULE_RECIPES. */
     uint32_t committed_s; /* the time of a repository's commit, since 1970; 0: not known */
     uint32_t kept;        /* its row of `doc_req.kept`, from 1; 0: none */
-    const char *tags;     /* as in struct doc_source; stored only with DOC_RULES_BUILDS */
-    /* These need doc_has_recipes(), which hides them from older nodes, and no overlay. */
+    const char *tags;     /* as in struct doc_source; stored only with RULE_GIT_TAGS */
+    /* These need RULE_FILE_LISTINGS, which hides them from older nodes, and no overlay. */
     bool is_listed;       /* `bundle` has a listing, and `tree` is the hash of the merged listing */
     struct doc_base base; /* if set, `bundle` is a patch to it */
 };
@@ -169,7 +170,7 @@ struct doc_project {
 struct doc_ignored {
     const char *path;
     const char *why;
-    const char *code; /* of `why` (proto/base/message.h); or NULL. Needs DOC_VERSION_CODES */
+    const char *code; /* of `why` (proto/base/message.h); or NULL. Needs RULE_MESSAGE_CODES */
 };
 
 enum doc_kind { DOC_ZIP, DOC_GIT };
@@ -184,11 +185,8 @@ struct doc_user {
 
 struct doc_req {
     uint64_t created_ms; /* wall clock of the accepting node */
-    uint64_t order_ms;   /* replaces `created_ms` in the order of lists; or 0. Needs `is_lasting` */
-    bool is_lasting;     /* its leader commits with `doc_seal.state`, and never with `com` */
-    /* The protocol version that all live nodes had when it was accepted, which decides the keys
-     * that its document may get; 0 before DOC_VERSION_TOOLS. */
-    uint32_t version;
+    uint64_t order_ms;   /* replaces `created_ms` in the order of lists; or 0. Needs RULE_LIST_ORDER */
+    struct request_switches switches; /* imply its rules (rules.h) */
     enum doc_kind kind;
     const char *name; /* given by the user, or the file's name */
     struct doc_options options;
@@ -204,9 +202,8 @@ struct doc_req {
     const char *by;     /* who asked for it, in their own words; or NULL */
     struct doc_user user;
     uint64_t rerun_of;  /* the evaluation that this one runs again; 0: none */
-    uint64_t origin;    /* of a rerun: see doc_origin(); needs `rules` */
+    uint64_t origin;    /* of a rerun: see doc_origin(); needs RULE_RERUN_ORIGIN */
     uint64_t who; /* stands for who sent it, whose turns are shared (node/submit/submitter.h); 0: not known */
-    uint32_t rules;       /* DOC_RULES…; 0: nodes before DOC_VERSION_RULES may run its modules */
     struct doc_words env; /* names of the variables whose values are in `secret` */
     struct doc_words given_variables; /* NAME=VALUE: the section [env] of the instructor's tests */
     struct doc_words pythons; /* "3.11": the minor versions of the mesh, the most common default first */
@@ -243,7 +240,7 @@ struct doc_fence {
     uint64_t gen; /* the owner's generation: one process life; 0: handed to it by another */
     const struct id_node *reps;
     size_t rep_count;
-    const struct doc_leader *first; /* accepted the request; or NULL. Needs `doc_req.is_lasting` */
+    const struct doc_leader *first; /* accepted the request; or NULL. Needs RULE_FIRST_LEADER */
 };
 
 /* What a project's repository was found to hold: found by the owner after the request was
@@ -258,8 +255,8 @@ struct doc_source {
     struct hash tree;
     uint64_t bytes;
     uint32_t files;
-    uint32_t committed_s; /* must be 0 without doc_has_recipes() */
-    const char *tags;     /* of the commit (runner/git/refs.h); or NULL. Needs DOC_RULES_BUILDS */
+    uint32_t committed_s; /* must be 0 without RULE_PACKAGE_DATES */
+    const char *tags;     /* of the commit (runner/git/refs.h); or NULL. Needs RULE_GIT_TAGS */
     const char *failure;
     bool is_clusters;
     struct doc_lacks lacks;
@@ -296,13 +293,13 @@ struct doc_plan {
     const char *const *notes; /* for the user: what of it was not used, how to do better */
     size_t note_count;
     /* For each note its code (proto/base/message.h) or ""; empty if none has one. Needs
-     * DOC_VERSION_CODES in `doc_req.version`. */
+     * RULE_MESSAGE_CODES. */
     struct doc_words note_codes;
     struct doc_setup setup;
     /* It records a fault of the mesh, and loses to every plan that does not. Needs
-     * DOC_VERSION_MINORITY in `doc_req.version`. */
+     * RULE_MINORITY_FAULTS. */
     bool yields;
-    /* `setup` is a limit other than the sandbox's, so there is no mark. Needs DOC_VERSION_LIMITS. */
+    /* `setup` is a limit other than the sandbox's, so there is no mark. Needs RULE_UNMARKED_LIMITS. */
     bool is_over_limit;
     struct doc_fault fault; /* of the collection, where no module tells it */
     bool is_undivided;      /* all modules go to one session */
@@ -310,19 +307,19 @@ struct doc_plan {
     const char *python;        /* "3.11" */
     const char *left_out; /* the lines of its requirements that are not installed; or NULL */
     uint32_t services;    /* that run beside its tests; a set as in `doc_options.services` */
-    struct doc_recipe recipe; /* must be zeroed without doc_has_recipes() */
+    struct doc_recipe recipe; /* must be zeroed without RULE_RECIPES */
     struct doc_words replacing; /* the instructor's files that replace or shadow different ones */
     /* For each of them the version of the project's Python module that it displaces, or ""
-     * (runner/intake/given/clashes.h). Empty without `doc_grading.has_evidence`. */
+     * (runner/intake/given/clashes.h). Empty without RULE_FILE_EVIDENCE. */
     struct doc_words replaced;
     /* A sign that the instructor's files were written for another place, and its remedy
-     * (runner/intake/given/misplaced.h); or NULL. Both need `doc_grading.has_evidence`. */
+     * (runner/intake/given/misplaced.h); or NULL. Both need RULE_FILE_EVIDENCE. */
     const char *misplaced, *remedy;
     /* A build has failed on a node without compilers or headers, so failed tests give no mark: the
-     * message; or NULL. Needs DOC_VERSION_TOOLS in `doc_req.version`. */
+     * message; or NULL. Needs RULE_BUILD_TOOLS. */
     const char *lacks_tools;
     const struct doc_module *modules; /* in the order of pytest */
-    const struct slices *slices; /* of each (parts.h); NULL: no file is divided. Needs `doc_req.rules` */
+    const struct slices *slices; /* of each (parts.h); NULL: no file is divided. Needs RULE_DIVIDED_FILES */
     size_t module_count;
 };
 
@@ -381,16 +378,16 @@ struct doc_rec {
     size_t function_count;
     const char *const *late; /* names of those of which a test was over its time; a few at most */
     size_t late_count;
-    const char *repeated;  /* why an earlier run did not count; or NULL. Needs `doc_req.rules` */
-    bool follows_loss;     /* an earlier attempt began and was lost. Needs `doc_req.is_lasting` */
-    const char *lost_on;   /* the name of that attempt's node; or NULL. Needs DOC_VERSION_LOSSES */
+    const char *repeated;  /* why an earlier run did not count; or NULL. Needs RULE_REPEAT_REASONS */
+    bool follows_loss;     /* an earlier attempt began and was lost. Needs RULE_REDONE_RUNS */
+    const char *lost_on;   /* the name of that attempt's node; or NULL. Needs RULE_LOST_NODES */
     bool is_over_limit;    /* as in struct doc_plan; `message` names the limit */
     const char *disturbed; /* how the machine disturbed this run; likewise */
-    const char *skips;     /* why tests were skipped; or NULL. Needs doc_has_recipes() */
+    const char *skips;     /* why tests were skipped; or NULL. Needs RULE_SKIP_REASONS */
     const char *broken; /* a syntax error in the instructor's files, which this module met; or NULL */
     const char *missing; /* imports that failed, as in struct job_result; or NULL */
     const char *notes;  /* what a format or advice.py noted on the project, a line each; or NULL */
-    /* The codes of `message` and `notes`, for message_find(); or NULL. Needs DOC_VERSION_CODES. */
+    /* The codes of `message` and `notes`, for message_find(); or NULL. Needs RULE_MESSAGE_CODES. */
     const char *codes;
     uint64_t collected;       /* of a sliced module: as in struct slices_report; or 0 */
     const uint32_t *slice_ms; /* with `collected`: the time of each of the SLICES; else NULL */
@@ -639,37 +636,16 @@ void delta_each_blob(const struct delta *self, doc_blob_fn *fn, void *arg);
 #define DOC_VERSION_RULES  4 /* the first that knows strict verdicts, and faults */
 #define DOC_VERSION_HAND_IN 4 /* the first that knows assignments */
 #define DOC_VERSION_RECIPES 5 /* the first that knows recipes */
-#define DOC_VERSION_RUNNERS 5 /* and DOC_MARKING_REAL_RUNNERS */
 #define DOC_VERSION_ATTEMPTS 5 /* and attempt rules 2, `closes` and discarded attempts */
-#define DOC_VERSION_LASTING 6 /* the first that knows `is_lasting` and `order_ms` */
-#define DOC_VERSION_BUILDS  6 /* and DOC_RULES_BUILDS */
-#define DOC_VERSION_TOOLS   7 /* the first that knows `doc_req.version` and `doc_plan.lacks_tools` */
-#define DOC_VERSION_KEYS    7 /* and `doc_req.key_hash` */
-#define DOC_VERSION_MINORITY 7 /* and `doc_plan.yields` */
-#define DOC_VERSION_CODES   7 /* and the codes of messages */
-#define DOC_VERSION_SOLUTION 7 /* and `doc_grading.solution_decides` */
-#define DOC_VERSION_LIMITS  7 /* and the flags `is_over_limit` */
-#define DOC_VERSION_FITTING 7 /* and DOC_RULES_FITTING, `doc_options.with` */
-#define DOC_VERSION_LOSSES  7 /* and `doc_rec.lost_on` */
-
-/* The values of `doc_req.rules`. Each includes the one before. */
-#define DOC_RULES         1
-#define DOC_RULES_RECIPES 2
-#define DOC_RULES_BUILDS  3
-#define DOC_RULES_FITTING 4 /* the Python follows the wheels, and workflows and local packages count */
-
-/* Says whether the projects' tools are asked, and their recipes stored. Otherwise projects are
- * detected as in the releases before DOC_VERSION_RECIPES. */
-static inline bool doc_has_recipes(const struct doc_req *req)
-{
-    return req->rules >= DOC_RULES_RECIPES;
-}
+#define DOC_VERSION_LISTED  6 /* the first that knows `doc_grading.listed` */
+#define DOC_VERSION_KEYS    7 /* the first that knows `doc_req.key_hash` */
+#define DOC_VERSION_WITH    7 /* and `doc_options.with` */
 
 /* Says whether projects are always built, and get all their groups for tests. That holds neither
  * for an instructor's tests nor for `pytest --mesh`. */
 static inline bool doc_installs_as_author(const struct doc_req *req)
 {
-    return req->rules >= DOC_RULES_BUILDS && !req->options.has_own_command &&
+    return rules_apply(req, RULE_AS_AUTHOR) && !req->options.has_own_command &&
            !req->options.is_mirror && !(req->grading && req->grading->module_count > 0);
 }
 

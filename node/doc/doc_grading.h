@@ -9,6 +9,7 @@
 #define NODE_DOC_DOC_GRADING_H
 
 #include "node/doc/doc_function.h"
+#include "node/doc/rules.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -61,14 +62,6 @@ struct doc_weight {
  * solution. They are the last projects of a request, in this order, and belong to no student. */
 enum doc_control { DOC_CONTROL_EMPTY, DOC_CONTROL_SOLUTION, DOC_CONTROLS };
 
-/* Versions of the rules of marking. Marks are computed from stored results and must never change,
- * so any change that would alter a mark needs a new version. */
-enum doc_marking {
-    DOC_MARKING_IMITATED,     /* the runners of other graders are imitated */
-    DOC_MARKING_REAL_RUNNERS, /* their real runners are used; needs protocol DOC_VERSION_RUNNERS */
-    DOC_MARKING_NEWEST = DOC_MARKING_REAL_RUNNERS,
-};
-
 struct doc_grading {
     const char *const *modules; /* the paths of the given modules, in byte order */
     size_t module_count;        /* if 0, each project's own tests make its mark */
@@ -82,12 +75,11 @@ struct doc_grading {
     size_t point_count;
     const struct doc_hidden *hidden;
     size_t hidden_count;
+    struct grading_switches switches; /* imply the rules of marking (rules.h) */
 
-    /* The remaining members are zero in evaluations that are marked by the oldest rules. They may
-     * be set only if `doc_req.rules` is, because earlier releases do not know them. */
-    uint64_t seed;          /* secret, 1 … ID_EVAL_MAX: the source of the tests' random inputs */
-    uint32_t control_count; /* 0 … DOC_CONTROLS */
-    bool keeps_own;         /* a project's folder of tests is not replaced */
+    /* The remaining members need RULE_CONTROL_RUNS, because earlier releases do not know them. */
+    uint32_t control_count;           /* 0 … DOC_CONTROLS */
+    bool keeps_own;                   /* a project's folder of tests is not replaced */
     const char *settings_path;        /* the path of testmesh.ini, or NULL */
     const struct doc_weight *weights; /* in order of (module, id) */
     size_t weight_count;
@@ -97,44 +89,27 @@ struct doc_grading {
      * runner/intake/given/placement.h; or NULL. */
     const char *placement;
     /* For each module, the number of its complete run (1 … module_count), or 0. The modules of a
-     * complete run share one process. NULL if there are no such runs. Needs
-     * DOC_MARKING_REAL_RUNNERS. */
+     * complete run share one process. NULL if there are no such runs. Needs RULE_REAL_RUNNERS. */
     const uint32_t *runs;
-    enum doc_marking rules;
     /* The students' conftest.py and plugins are loaded for the given tests. Needs
-     * DOC_MARKING_REAL_RUNNERS. */
+     * RULE_NO_STUDENT_PLUGINS. */
     bool loads_own_plugins;
-    /* Marks are not withheld when the tests themselves look broken. Needs
-     * DOC_MARKING_REAL_RUNNERS. */
+    /* Marks are not withheld when the tests themselves look broken. Needs RULE_CLASS_SYMPTOMS. */
     bool trusts_tests;
-
-    /* The remaining members need the protocol version DOC_VERSION_LASTING. */
-    /* The document records evidence for judging the tests: which of a project's modules they
-     * replaced (`doc_plan.replaced`), and which imports the solution lacked (`doc_function.lacks`).
-     * Also, no pytest hook has changed the id of a test. Needs DOC_MARKING_REAL_RUNNERS. */
-    bool has_evidence;
     /* "MODULE::NAME" for each function that the survey saw in the source, if any test is hidden. A
-     * run may have more functions, or fewer. */
+     * run may have more functions, or fewer. Needs DOC_VERSION_LISTED. */
     const char *const *listed;
     size_t listed_count;
-
-    /* The remaining members need the protocol version DOC_VERSION_SOLUTION. */
-    /* Any failure of the solution withholds the marks, and so does a data file that the class
-     * cannot find (node/score/doubts_solution.c). Needs DOC_MARKING_REAL_RUNNERS. */
-    bool solution_decides;
     /* The instructor's files are placed below this folder of each project, and the tests start
-     * there; or NULL. The paths in this struct do not include it. */
+     * there; or NULL. The paths in this struct do not include it. Needs RULE_TESTS_FOLDER. */
     const char *folder;
 };
 
 /* Says whether the survey found a format. Returns false if `self` is NULL. */
 bool doc_has_format(const struct doc_grading *self);
 
-/* Says whether the rules are DOC_MARKING_REAL_RUNNERS or later. Returns false if `self` is NULL. */
-bool doc_has_real_runners(const struct doc_grading *self);
-
-/* Says whether a run ignores pytest hooks that change the ids of tests. It does not under
- * DOC_MARKING_IMITATED, nor if an earlier release may have stored weights under changed ids. */
+/* Says whether a run ignores pytest hooks that change the ids of tests. It does not without
+ * RULE_FIXED_IDS, nor if an earlier release may have stored weights under changed ids. */
 bool doc_keeps_ids(const struct doc_grading *self);
 
 /* Returns the part of the id `test` after "MODULE::", borrowed; NULL if it begins otherwise. */

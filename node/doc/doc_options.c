@@ -80,7 +80,7 @@ const struct doc_option doc_options_rows[] = {
     {{"mirror", FIELD_BOOL(is_mirror)}, .version = 5},
     {{"collected", FIELD_UINT(collected, UINT32_MAX)}, .version = 5, .min = 1, .max = INT32_MAX},
     {{"with", FIELD_TEXTS(with.items, with.count, DOC_WITH_MAX), .flags = FIELD_ASSERTED},
-     .version = DOC_VERSION_FITTING, .fits = is_requirement,
+     .version = DOC_VERSION_WITH, .fits = is_requirement,
      .why = "must be a list of requirements, such as \"pytest-mock>=3\""},
 };
 /* clang-format on */

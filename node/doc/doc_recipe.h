@@ -2,8 +2,7 @@
  * project first stores this recipe in the project's plan, so that other nodes set it up in the same
  * way. A rerun carries part of it in its request.
  *
- * Earlier releases do not know these fields, so they may be set only if doc_has_recipes() holds for
- * the request. */
+ * Earlier releases do not know these fields, so they may be set only with RULE_RECIPES. */
 #ifndef NODE_DOC_DOC_RECIPE_H
 #define NODE_DOC_DOC_RECIPE_H
 
@@ -40,14 +39,14 @@ struct doc_recipe {
      * alike share that file. */
     struct hash ini;
     /* The variables of the run that `ini` cannot set, with commas; or NULL. Needs
-     * DOC_VERSION_CODES. */
+     * RULE_MESSAGE_CODES. */
     const char *unset;
     /* With the option `mirror`, which reproduces the client's environment: a JSON object that
      * compares the node's wheels with the client's. Otherwise NULL. At most DOC_VERSIONS_MAX
      * bytes. */
     const char *compared;
     /* The build that the project declares has succeeded, so every node must build it. Needs
-     * DOC_RULES_BUILDS. */
+     * RULE_AS_AUTHOR. */
     bool is_built;
 };
 

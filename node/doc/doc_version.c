@@ -2,8 +2,8 @@
  *
  * A node drops keys that it does not know, and would then never agree with its peers on the
  * document's digest. So a document is sent only to nodes of at least this version. The version
- * follows from the request, which never changes. A feature that adds keys needs a row in `needs`. A
- * tombstone (`past`) remembers the version of the document that it replaces. */
+ * follows from the request, which never changes. A feature that adds keys needs a row in `needs` or
+ * in rules.tbl. A tombstone (`past`) remembers the version of the document that it replaces. */
 #include "node/doc/doc.h"
 
 #include "node/doc/doc_options.h"
@@ -21,18 +21,11 @@ unsigned doc_req_version(const struct doc_req *req)
         {req->who != 0, DOC_VERSION_WHO},
         {req->hand_in.assignment != 0, DOC_VERSION_HAND_IN},
         {req->hand_in.order_ms != 0 || req->hand_in.needs_code, DOC_VERSION_ATTEMPTS},
-        {req->rules != 0, DOC_VERSION_RULES},
-        {doc_has_recipes(req), DOC_VERSION_RECIPES},
-        {req->rules >= DOC_RULES_BUILDS, DOC_VERSION_BUILDS},
-        {req->rules >= DOC_RULES_FITTING, DOC_VERSION_FITTING},
-        {doc_has_real_runners(req->grading), DOC_VERSION_RUNNERS},
-        {req->is_lasting || req->order_ms != 0, DOC_VERSION_LASTING},
-        {req->grading && (req->grading->has_evidence || req->grading->listed_count > 0),
-         DOC_VERSION_LASTING},
-        {req->grading && (req->grading->solution_decides || req->grading->folder),
-         DOC_VERSION_SOLUTION},
+        {req->order_ms != 0, rules_first_version(RULE_LIST_ORDER)},
+        {req->grading && req->grading->listed_count > 0, DOC_VERSION_LISTED},
+        {req->grading && req->grading->folder, rules_first_version(RULE_TESTS_FOLDER)},
         {req->key_hash != 0, DOC_VERSION_KEYS},
-        {req->version != 0, req->version},
+        {true, rules_version(req)},
         {req->user.id || req->user.name || req->user.is_limited, DOC_VERSION_USER},
     };
     unsigned version = doc_options_version(&req->options);

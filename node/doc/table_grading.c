@@ -83,7 +83,7 @@ static void check_grading(void *self, struct take *in)
 static void finish_grading(void *self)
 {
     struct doc_grading *grading = self;
-    if (grading->seed)
+    if (rules_apply_to_tests(grading, RULE_CONTROL_RUNS))
         return;
     grading->settings_path = NULL;
     for (size_t i = 0; i < grading->point_count; i++)
@@ -104,7 +104,7 @@ static const struct field doc_grading_rows[] = {
      .flags = FIELD_ASSERTED},
     {"hidden", FIELD_ARRAY(hidden, hidden_count, doc_hidden, DOC_GRADING_ROWS),
      .flags = FIELD_ASSERTED},
-    {"seed", FIELD_UINT(seed, ID_EVAL_MAX), .flags = FIELD_ASSERTED},
+    {"seed", FIELD_UINT(switches.seed, ID_EVAL_MAX), .flags = FIELD_ASSERTED},
     {"controls", FIELD_UINT(control_count, DOC_CONTROLS)},
     {"keeps_own", FIELD_BOOL(keeps_own)},
     {"settings_path", FIELD_TEXT(settings_path, DOC_PATH_MAX)},
@@ -113,12 +113,12 @@ static const struct field doc_grading_rows[] = {
     {FIELD_CUSTOM(.write = write_runs, .read = read_runs, .copy = copy_runs)},
     {"formats", FIELD_TEXTS(formats, format_count, DOC_FORMATS_MAX)},
     {"placement", FIELD_TEXT(placement, DOC_PLACEMENT_MAX)},
-    {"rules", FIELD_UINT(rules, DOC_MARKING_NEWEST)},
+    {"rules", FIELD_UINT(switches.rules, RULES_MARKING_MAX)},
     {"own_plugins", FIELD_BOOL(loads_own_plugins)},
     {"trusts_tests", FIELD_BOOL(trusts_tests)},
-    {"evidence", FIELD_BOOL(has_evidence)},
+    {"evidence", FIELD_BOOL(switches.has_evidence)},
     {"listed", FIELD_TEXTS(listed, listed_count, DOC_LISTED_MAX), .flags = FIELD_ASSERTED},
-    {"solution_decides", FIELD_BOOL(solution_decides)},
+    {"solution_decides", FIELD_BOOL(switches.solution_decides)},
     {"folder", FIELD_TEXT(folder, DOC_PATH_MAX)},
 };
 FIELD_TABLE(doc_grading, .after_read = check_grading, .after_copy = finish_grading);

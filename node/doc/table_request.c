@@ -137,18 +137,18 @@ static void check_request(void *self, struct take *in)
         take_refuse(in, "controls", "exceeds the number of projects");
 }
 
-/* Clears the fields of projects that are newer than the request's `rules`. Nodes of earlier
+/* Clears the fields of projects that are newer than the request's rules. Nodes of earlier
  * releases may receive such a request. They would drop these keys and compute another digest. */
 static void finish_request(void *self)
 {
     struct doc_req *req = self;
     for (size_t i = 0; i < req->project_count; i++) {
         struct doc_project *project = (struct doc_project *)&req->projects[i];
-        if (!req->rules)
+        if (!rules_apply(req, RULE_STUDENT_FACTS))
             project->student = (struct student_facts){0};
-        if (!doc_has_recipes(req))
+        if (!rules_apply(req, RULE_PACKAGE_DATES))
             project->committed_s = 0;
-        if (req->rules < DOC_RULES_BUILDS)
+        if (!rules_apply(req, RULE_GIT_TAGS))
             project->tags = NULL;
         if (project->kept > req->kept_count) /* the project is from another request */
             project->kept = 0;
@@ -175,9 +175,9 @@ static const struct field doc_req_rows[] = {
     {"origin", FIELD_UINT(origin, ID_EVAL_MAX)},
     {"who", FIELD_UINT(who, ID_EVAL_MAX), .flags = FIELD_CAPPED},
     {FIELD_INLINE(user, doc_user)},
-    {"rules", FIELD_UINT(rules, UINT32_MAX)},
-    {"lasting", FIELD_BOOL(is_lasting)},
-    {"version", FIELD_UINT(version, DOC_VERSION)},
+    {"rules", FIELD_UINT(switches.rules, UINT32_MAX)},
+    {"lasting", FIELD_BOOL(switches.is_lasting)},
+    {"version", FIELD_UINT(switches.version, DOC_VERSION)},
     {"order_ms", FIELD_UINT(order_ms, ID_EVAL_MAX)},
     {"env", FIELD_WORDS(env)},
     {"given_variables", FIELD_WORDS(given_variables)},

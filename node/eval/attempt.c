@@ -108,7 +108,7 @@ static bool has_hidden_line(const struct doc_grading *grading, const char *modul
     return false;
 }
 
-/* The keys that came with `doc_grading.seed`. */
+/* The keys that came with RULE_EXACT_WEIGHTS. */
 static void add_details(struct functions *self, const struct job_result *result,
                         const struct doc_req *req, const char *module, struct doc_rec *rec)
 {
@@ -133,7 +133,7 @@ static void add_details(struct functions *self, const struct job_result *result,
     rec->notes = result->verdict.notes[0] ? result->verdict.notes : NULL;
     rec->broken = is_control && result->broken[0] ? result->broken : NULL;
     rec->missing = result->missing[0] ? result->missing : NULL;
-    if (req->grading->has_evidence && rec->p == doc_student_count(req) + DOC_CONTROL_SOLUTION)
+    if (rules_apply(req, RULE_SOLUTION_IMPORTS) && rec->p == doc_student_count(req) + DOC_CONTROL_SOLUTION)
         lacking_mark(&result->cases, module, self->all, rec->function_count, &self->lacking);
 }
 
@@ -150,7 +150,7 @@ static const char *keep_evidence(struct functions *self, const struct variables 
     return self->evidence.items[self->evidence.count - 1];
 }
 
-/* The keys that came with `doc_grading.solution_decides`. */
+/* The keys that came with RULE_SOLUTION_DECIDES. */
 static void add_evidence(struct functions *self, const struct job_result *result,
                          const struct variables *secrets, bool is_solution)
 {
@@ -179,7 +179,7 @@ static void check_limits(const struct doc_req *req, const struct job_result *res
         if (tests > DOC_CASES_MAX && tests > (size_t)function->good + function->bad)
             excess = "a function with skipped tests has more than 65536 tests, which is the limit";
     }
-    rec->is_over_limit = excess && req->version >= DOC_VERSION_LIMITS;
+    rec->is_over_limit = excess && rules_apply(req, RULE_UNMARKED_LIMITS);
     if (excess)
         rec->message = excess;
 }
@@ -195,13 +195,13 @@ static void mask(const struct variables *secrets, struct job_result *result)
     variables_mask_text(secrets, result->fault.text);
 }
 
-/* The keys that came with `doc_req.rules`. Without them a fault can only be the module's message. */
+/* The keys that came with RULE_RUN_OPTIONS. Without them a fault can only be the module's message. */
 static void add_ending(const struct attempt *attempt, const struct doc_req *req,
                        const struct job_result *result, struct doc_rec *rec)
 {
     const char *fault = result->fault.text[0] ? result->fault.text : NULL;
     struct job_files *files = result->files;
-    if (!req->rules) {
+    if (!rules_apply(req, RULE_RUN_OPTIONS)) {
         rec->message = rec->message ? rec->message : fault;
         return;
     }
@@ -222,7 +222,7 @@ static void add_ending(const struct attempt *attempt, const struct doc_req *req,
 static char *add_disturbance(const struct attempt *attempt, const struct doc_req *req,
                              const struct job_result *result, struct doc_rec *rec)
 {
-    if (req->rules) {
+    if (rules_apply(req, RULE_REPEAT_REASONS)) {
         bool is_second = attempt->work.turn == WORK_SECOND;
         rec->repeated = result->repeated[0] ? result->repeated
                         : is_second         ? "another node's machine disturbed them"
@@ -416,24 +416,24 @@ void attempt_over(struct attempt *attempt, struct job_result *result)
         uint32_t slice_ms[SLICES];
         divide_record(doc_slices(plan, work->m), &result->verdict.slices, slice_ms, &rec);
         add_ending(attempt, doc->req, result, &rec);
-        owned_mem char *skips = doc_has_recipes(doc->req) && rec.tally.skipped > 0
+        owned_mem char *skips = rules_apply(doc->req, RULE_SKIP_REASONS) && rec.tally.skipped > 0
                                     ? skips_of_tests(&result->cases)
                                     : NULL;
         rec.skips = skips;
-        rec.follows_loss = work->follows_loss && doc->req->is_lasting;
-        owned_mem char *lost_on = work->lost_on && doc->req->version >= DOC_VERSION_LOSSES
+        rec.follows_loss = work->follows_loss && rules_apply(doc->req, RULE_REDONE_RUNS);
+        owned_mem char *lost_on = work->lost_on && rules_apply(doc->req, RULE_LOST_NODES)
                                       ? self->config.events->name(self->config.arg, work->lost_on)
                                       : NULL;
         rec.lost_on = lost_on;
         if (doc_installs_as_author(doc->req) && result->verdict.notes[0])
             rec.notes = result->verdict.notes;
-        if (doc->req->version >= DOC_VERSION_CODES && result->verdict.codes[0])
+        if (rules_apply(doc->req, RULE_MESSAGE_CODES) && result->verdict.codes[0])
             rec.codes = result->verdict.codes;
         owned_mem char *why = add_disturbance(attempt, doc->req, result, &rec);
         excuse_missing_tools(doc->req, plan, &rec);
-        if (doc->req->grading && doc->req->grading->seed)
+        if (rules_apply(doc->req, RULE_EXACT_WEIGHTS))
             add_details(&functions, result, doc->req, plan->modules[work->m].path, &rec);
-        if (doc->req->grading && doc->req->grading->solution_decides && rec.function_count > 0)
+        if (rules_apply(doc->req, RULE_SOLUTION_DECIDES) && rec.function_count > 0)
             add_evidence(&functions, result, &attempt->project->secrets,
                          rec.p == doc_student_count(doc->req) + DOC_CONTROL_SOLUTION);
         check_limits(doc->req, result, &rec);

@@ -26,16 +26,13 @@ struct clone {
     bool lacks_secret; /* so it ends without a result, and the mesh fetches the secret */
     uint64_t max_bytes; /* of its files; 0: the policy's limit */
     bool needs_code;
-    bool has_recipes;   /* only then may the document have the date of the commit */
+    struct rules rules; /* of the request */
     bool keeps_tags;
-    bool has_codes;
     char tags[GIT_TAGS_MAX + 1]; /* `found` borrows them */
     char *folder; /* of the child; gone at the end */
     struct fetch *fetch;
     bool has_token;
     bool may_need_token; /* and has none */
-    bool knows_limits; /* the request has DOC_VERSION_LIMITS */
-    bool is_lasting; /* only then may the document have `lacks` */
     uint64_t pause_key;
     uint64_t paused_ms;   /* in all, since its evaluation last got a repository with this key */
     struct event *resume; /* ends CLONE_PAUSED */
@@ -222,8 +219,10 @@ static void on_fetched(void *arg, struct intake_result *result, const struct fet
         return;
     if (!result) {
         found_fail(&self->found, buf_str(&source), err);
-        self->found.source.lacks.access = self->is_lasting && lacks_access(self, err);
-        self->found.source.lacks.room = self->knows_limits && intake_reason_is_limit(err->reason);
+        self->found.source.lacks.access =
+            rules_have(self->rules, RULE_CLONE_GAPS) && lacks_access(self, err);
+        self->found.source.lacks.room =
+            rules_have(self->rules, RULE_UNMARKED_LIMITS) && intake_reason_is_limit(err->reason);
         return;
     }
     reset_waits(self);
@@ -236,14 +235,17 @@ static void on_fetched(void *arg, struct intake_result *result, const struct fet
         return;
     }
     found_take(&self->found, buf_str(&source), result);
-    for (size_t i = 0; i < self->found.source.remark_count && !self->has_codes; i++)
+    bool has_codes = rules_have(self->rules, RULE_MESSAGE_CODES);
+    for (size_t i = 0; i < self->found.source.remark_count && !has_codes; i++)
         self->found.remarks[i].code = NULL;
-    self->found.source.committed_s = self->has_recipes ? facts->committed_s : 0;
+    self->found.source.committed_s =
+        rules_have(self->rules, RULE_PACKAGE_DATES) ? facts->committed_s : 0;
     memcpy(self->tags, facts->tags, sizeof self->tags);
     self->found.source.tags = self->keeps_tags && *self->tags ? self->tags : NULL;
     if (!self->found.path)
         return;
-    self->found.source.lacks.submodule = self->is_lasting && facts->has_submodule;
+    self->found.source.lacks.submodule =
+        rules_have(self->rules, RULE_CLONE_GAPS) && facts->has_submodule;
     self->state = CLONE_ADOPTING;
     store_adopt_blob(self->store, self->found.path, &self->found.source.bundle, STORE_EXT_BUNDLE,
                      on_adopted, self);
@@ -297,7 +299,7 @@ static int fetch_or_pause(struct clone *self, const char *token, struct err *err
  * student's own hand-in just does not count. */
 static bool is_class_without_token(const struct doc_req *req)
 {
-    return req->version >= DOC_VERSION_LIMITS && doc_hash_is_set(&req->overlay) &&
+    return rules_apply(req, RULE_UNSEEN_REPOSITORIES) && doc_hash_is_set(&req->overlay) &&
            !req->hand_in.student && !doc_hash_is_set(&req->secret);
 }
 
@@ -312,13 +314,10 @@ static int start_child(struct clone *self, const struct doc_req *req, struct err
         return err_refuse(err, ERR_UNAVAILABLE, "repo-timeout",
                           "the mesh did not begin to clone it within %" PRIu64 " s of the hand-in, "
                           "and it may have changed since", wait_ms / 1000);
-    self->is_lasting = req->is_lasting;
-    self->knows_limits = req->version >= DOC_VERSION_LIMITS;
+    self->rules = rules_of_request(req);
     self->may_need_token = req->projects[self->work.p].lacks.access || is_class_without_token(req);
     self->max_bytes = req->hand_in.max_bytes;
     self->needs_code = req->hand_in.needs_code;
-    self->has_recipes = doc_has_recipes(req);
-    self->has_codes = req->version >= DOC_VERSION_CODES;
     self->keeps_tags = doc_installs_as_author(req);
     if (doc_hash_is_set(&req->secret))
         rc = secret_open(&owner->config.secrets, req, &secret, err);

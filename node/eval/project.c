@@ -180,12 +180,12 @@ static const char **list_notes(const struct prepared *prepared, const char *firs
     return all;
 }
 
-/* The keys that came with `doc_req.rules`. */
+/* The keys that came with RULE_RUN_OPTIONS. */
 static void add_rules(const struct project *project, const struct prepared *prepared,
                       struct doc_plan *plan)
 {
     const struct doc *doc = executor_doc(project->owner, project->eval);
-    if (!doc || !doc->req || !doc->req->rules || plan->setup.outcome != OUTCOME_NONE)
+    if (!doc || !rules_apply(doc->req, RULE_RUN_OPTIONS) || plan->setup.outcome != OUTCOME_NONE)
         return;
     const struct doc_options *options = &doc->req->options;
     const struct prepared *own = project->own ? project->own : prepared;
@@ -195,7 +195,7 @@ static void add_rules(const struct project *project, const struct prepared *prep
     plan->is_undivided = fits && (is_asked || own->is_undivided);
     if (fits || !(is_asked || own->is_undivided))
         return;
-    plan->is_over_limit = doc->req->version >= DOC_VERSION_LIMITS;
+    plan->is_over_limit = rules_apply(doc->req, RULE_UNMARKED_LIMITS);
     plan->setup = (struct doc_setup){
         .outcome = OUTCOME_SETUP_FAILED,
         .blame = BLAME_PROJECT,
@@ -216,10 +216,10 @@ static void add_parts(const struct project *project, const struct prepared *prep
 }
 
 /* Stores the recipe, if the preparation has got that far. `plan` borrows from `line` then. */
-static bool has_version(const struct project *project, uint32_t version)
+static bool has_rule(const struct project *project, enum rule rule)
 {
     const struct doc *doc = executor_doc(project->owner, project->eval);
-    return doc && doc->req && doc->req->version >= version;
+    return doc && rules_apply(doc->req, rule);
 }
 
 /* Sets the plan's `note_codes`. Returns the array that they borrow, owned. */
@@ -244,7 +244,7 @@ static void add_recipe(const struct project *project, const struct prepared *pre
     const struct doc *doc = executor_doc(project->owner, project->eval);
     owned_buf versions = BUF_INIT;
     owned_buf ini = BUF_INIT;
-    if (!doc || !doc->req || !doc_has_recipes(doc->req) || !plan->python || !plan->requirements)
+    if (!doc || !rules_apply(doc->req, RULE_RECIPES) || !plan->python || !plan->requirements)
         return;
     if (prepared->env)
         packages_list_pins(prepared->env, &versions);
@@ -255,7 +255,7 @@ static void add_recipe(const struct project *project, const struct prepared *pre
                                      .versions = buf_str(&versions)};
     recipe_put_line(&text, line);
     recipe_put_ini(&text, &ini, unset);
-    plan->recipe.unset = has_version(project, DOC_VERSION_CODES) && unset->len > 0 ? buf_str(unset) : NULL;
+    plan->recipe.unset = has_rule(project, RULE_MESSAGE_CODES) && unset->len > 0 ? buf_str(unset) : NULL;
     variables_mask(&project->secrets, &ini);
     plan->recipe.line = buf_str(line);
     keep_log(project->owner->config.store, &ini, &plan->recipe.ini);
@@ -294,12 +294,12 @@ static void tell_plan(struct project *project, const struct prepared *prepared, 
                             .lacks_tools = find_lack_of_tools(project),
                             .modules = modules,
                             .module_count = module_count};
-    if (grading_of(project) && grading_of(project)->has_evidence) {
+    if (has_rule(project, RULE_FILE_EVIDENCE)) {
         plan.replaced = doc_words_of(&project->prepared->replaced);
         plan.misplaced = project->prepared->misplaced;
         plan.remedy = project->prepared->remedy;
     }
-    plan.is_over_limit = prepared->is_over_limit && plan.setup.message && has_version(project, DOC_VERSION_LIMITS);
+    plan.is_over_limit = prepared->is_over_limit && plan.setup.message && has_rule(project, RULE_UNMARKED_LIMITS);
     add_rules(project, prepared, &plan);
     __attribute__((cleanup(divide_fini))) struct division division = {0};
     add_parts(project, prepared, notes, &division, &plan);
@@ -313,7 +313,7 @@ static void tell_plan(struct project *project, const struct prepared *prepared, 
     owned_buf unset = BUF_INIT;
     add_recipe(project, prepared, &recipe, &unset, &plan);
     owned_mem const char **codes =
-        has_version(project, DOC_VERSION_CODES) ? add_note_codes(&prepared->describe, &plan) : NULL;
+        has_rule(project, RULE_MESSAGE_CODES) ? add_note_codes(&prepared->describe, &plan) : NULL;
     owned_buf log = BUF_INIT;
     put_set_up(prepared, &log);
     keep_log(self->config.store, &log, &plan.setup.log);

@@ -96,7 +96,7 @@ static uint64_t derive_seed(uint64_t secret, enum suite suite_id)
 {
     owned_mem char *text =
         mem_printf("%" PRIu64 " %s", secret, suite_id == SUITE_HIDDEN ? "hidden" : "visible");
-    return secret ? hash_u64(text, strlen(text)) | 1 : 0;
+    return hash_u64(text, strlen(text)) | 1;
 }
 
 const struct job_given *suite_rules_init(struct suite_rules *self,
@@ -116,12 +116,17 @@ const struct job_given *suite_rules_init(struct suite_rules *self,
     given->has_settings = grading->has_settings;
     given->has_credit = doc_has_format(grading);
     given->loads_own_plugins = grading->loads_own_plugins;
-    given->has_real_runners = doc_has_real_runners(grading);
+    given->has_real_runners = rules_apply_to_tests(grading, RULE_REAL_RUNNERS);
+    given->blocks_plugins = rules_apply_to_tests(grading, RULE_NO_STUDENT_PLUGINS);
+    given->finds_standard_names = rules_apply_to_tests(grading, RULE_STANDARD_NAMES);
+    given->reports_missing = rules_apply_to_tests(grading, RULE_CLASS_SYMPTOMS);
     given->folder = grading->folder;
     given->keeps_ids = doc_keeps_ids(grading);
-    given->seed = derive_seed(grading->seed, given->is_whole ? SUITE_VISIBLE : suite_id);
+    if (!rules_apply_to_tests(grading, RULE_SEEDED_TESTS))
+        return given;
+    given->seed = derive_seed(rules_seed(grading), given->is_whole ? SUITE_VISIBLE : suite_id);
     if (given->is_whole && suite_id == SUITE_HIDDEN)
-        given->hidden_seed = derive_seed(grading->seed, suite_id);
+        given->hidden_seed = derive_seed(rules_seed(grading), suite_id);
     return given;
 }
 

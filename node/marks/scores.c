@@ -127,5 +127,5 @@ void score_put_fields(struct score score, struct json_out *out)
 
 bool scores_counts_skips(const struct scores *self, const struct summary_module *module)
 {
-    return module->is_given && self->weights.grading && self->weights.grading->seed;
+    return module->is_given && rules_apply_to_tests(self->weights.grading, RULE_FAILING_SKIPS);
 }

@@ -202,7 +202,7 @@ static void reject_large_plan(struct mesh *self, const struct delta *delta, cons
         .p = work->p,
         .ballot = work->ballot,
         .tree = delta->plans[0].tree,
-        .is_over_limit = doc && doc->req && doc->req->version >= DOC_VERSION_LIMITS,
+        .is_over_limit = doc && rules_apply(doc->req, RULE_UNMARKED_LIMITS),
         .setup = {.outcome = OUTCOME_SETUP_FAILED,
                   .blame = BLAME_PROJECT,
                   .message = "the names of its test modules have more than 8 MiB in total",

@@ -82,7 +82,7 @@ static void give_up_chore(struct mesh *self, const struct work *work, enum blame
         lack = why_absent(self, doc, work->p);
     plan.setup.message = lack ? lack : plan.setup.message;
     plan.ballot = work->ballot;
-    plan.yields = plan.setup.blame == BLAME_CLUSTER && doc->req->version >= DOC_VERSION_MINORITY &&
+    plan.yields = plan.setup.blame == BLAME_CLUSTER && rules_apply(doc->req, RULE_MINORITY_FAULTS) &&
                   !OWN_BREAKS(self, OWN_FAULT_WINS);
     plan.hash = 0;
     pending_append(self, PENDING_NOBODY,

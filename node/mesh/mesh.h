@@ -11,7 +11,7 @@
  *   frame ───> (by kind) swim | own | queue | agent | sync
  *   appended ─> whoever asked for it; and what became true of a document: own, queue, agent
  *
- * The node drives it with a real network, disk and runner (node/mesh/host.h), the simulator with
+ * The node drives it with a real network, disk and runner (node/host/host.h), the simulator with
  * false ones (tests/sim): it is the same code. So a node is told events and does effects, and what
  * it does must keep these promises:
  *

@@ -55,7 +55,7 @@ void accept_submit(struct own *self, const struct own_event *event)
     }
     const struct doc_leader first = {self->self, self->config.name, self->config.addr};
     struct doc_fence fence = {.ballot = {.epoch = 1, .owner = self->self},
-                              .first = delta->req->is_lasting && first.name ? &first : NULL,
+                              .first = rules_apply(delta->req, RULE_FIRST_LEADER) && first.name ? &first : NULL,
                               .gen = self->config.gen,
                               .reps = reps,
                               .rep_count = count};

@@ -21,7 +21,7 @@ static bool may_be_complete(const struct doc *doc)
 static bool is_lasting(const struct own *self, const struct doc *doc)
 {
     (void)self;
-    return doc->req->is_lasting && !OWN_BREAKS(self, OWN_OLD_ORDER);
+    return rules_apply(doc->req, RULE_LASTING_RESULTS) && !OWN_BREAKS(self, OWN_OLD_ORDER);
 }
 
 /* Stores `seal`, which has this leader's ballot, as the result. */

@@ -25,7 +25,8 @@ void package_date_init(struct package_date *self, const struct doc_req *req, uin
     bool has_given_tests = req->grading && req->grading->module_count > 0;
     *self = (struct package_date){.committed_s = committed_s,
                                   .chooses_python = as_of_chooses_python(req)};
-    if (!doc_has_recipes(req) || req->options.has_strict_verdicts || has_given_tests)
+    if (!rules_apply(req, RULE_PACKAGE_DATES) || req->options.has_strict_verdicts ||
+        has_given_tests)
         return;
     self->state = PACKAGE_DATE_OPEN;
     (void)as_of_commit(committed_s, req->created_ms, self->date);

@@ -355,8 +355,6 @@ static void keep_request(struct prepare_work *work, const struct prepare_spec *s
     if (spec->req)
         req = (struct doc_req){.options = spec->req->options,
                                .kind = spec->req->kind,
-                               .version = spec->req->version,
-                               .rules = spec->req->rules,
                                .services = spec->req->services,
                                .given_services = spec->req->given_services,
                                .given_setup = spec->req->given_setup,
@@ -388,10 +386,11 @@ static void keep_request(struct prepare_work *work, const struct prepare_spec *s
     }
     work->was_planned_with_tools = spec->plan && !spec->plan->lacks_tools;
     work->has_given_tests = spec->req && spec->req->grading && spec->req->grading->module_count > 0;
-    work->has_real_runners = spec->req && doc_has_real_runners(spec->req->grading);
+    work->rules = rules_of_request(spec->req);
     work->is_as_author = spec->req && doc_installs_as_author(spec->req);
     work->tags = arena_text(work->arena, spec->tags, DOC_NAME_MAX);
-    work->compares = work->has_given_tests && spec->given_count > 0 && spec->req->grading->seed;
+    work->compares = work->has_given_tests && spec->given_count > 0 &&
+                     rules_have(work->rules, RULE_COMPARED_FILES);
     work->keeps_own = work->compares && spec->req->grading->keeps_own;
     if (spec->overlay_path && spec->req && spec->req->grading) {
         work->placement = arena_text(work->arena, spec->req->grading->placement, DOC_PLACEMENT_MAX);

@@ -92,7 +92,7 @@ struct prepare_work {
     bool compares;         /* the overlay with the project */
     bool keeps_own;        /* the project's folder of tests */
     bool has_given_tests;  /* the request has, though this tree may not */
-    bool has_real_runners; /* doc_has_real_runners() */
+    struct rules rules;    /* of the request; `req` has none */
     bool is_as_author;     /* doc_installs_as_author() */
     const char *tags;      /* as in struct doc_project; in `arena` */
     char commit_day[DOC_DATE_TEXT]; /* empty for an archive, and for a commit of the last day */

@@ -88,9 +88,11 @@ static void put_tox(const struct prepare_work *work, struct buf *out)
             buf_printf(out, "--path=%s\n", options->paths[i]);
 }
 
-static void put_fitting(const struct prepare_work *work, struct buf *out)
+static void put_rules(const struct prepare_work *work, struct buf *out)
 {
-    buf_puts(out, "--fitting\n");
+    buf_puts(out, "--rules=");
+    rules_put_names(work->rules, out);
+    buf_puts(out, "\n");
     if (work->is_as_author && work->req->options.pytest_arg_count > 0)
         buf_puts(out, "--has-arguments\n");
     if (work->is_as_author && *work->commit_day && !*work->choices.aged.note)
@@ -112,16 +114,13 @@ static void put_arguments(const struct prepare_work *work, struct buf *out)
     put_repeated_flag("extra", options->extras, out);
     put_repeated_flag("group", options->groups, out);
     put_repeated_flag("with", options->with, out);
-    if (work->req->rules >= DOC_RULES_FITTING)
-        put_fitting(work, out);
+    put_rules(work, out);
     if (options->coverage != DOC_COVERAGE_AS_SET)
         buf_puts(out, "--coverage\n");
     if (work->has_given_tests)
         buf_puts(out, "--given\n");
     if (work->folder)
         buf_printf(out, "--folder=%s\n", work->folder);
-    if (work->has_given_tests && !work->has_real_runners)
-        buf_puts(out, "--imitated\n");
     if (options->is_mirror)
         buf_puts(out, "--mirror\n");
     if (options->is_mirror && options->directory && !strchr(options->directory, '\n'))
@@ -130,9 +129,7 @@ static void put_arguments(const struct prepare_work *work, struct buf *out)
         buf_puts(out, work->req->kind == DOC_GIT ? "--as-author\n--url\n" : "--as-author\n");
     if (work->is_as_author && work->tags && !strchr(work->tags, '\n'))
         buf_printf(out, "--tags=%s\n", work->tags);
-    if (doc_has_recipes(work->req))
-        buf_puts(out, "--recipes\n");
-    if (doc_has_recipes(work->req) && !work->has_given_tests)
+    if (rules_have(work->rules, RULE_PROJECT_TOOLS) && !work->has_given_tests)
         put_tox(work, out);
 }
 

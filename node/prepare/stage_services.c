@@ -32,7 +32,7 @@ static char *explain_absence(const struct prepare_work *work, uint32_t service_b
     owned_mem char *known = service_name_set(UINT32_MAX);
     if (!service_bit)
         return mem_printf("is not supported; the services are %s", known);
-    if (!work->req->rules)
+    if (!rules_have(work->rules, RULE_SERVICES))
         return mem_strdup("is not available while a node runs an earlier release");
     return mem_printf("is on no node (package %s; see `testmesh doctor`)",
                       get_service(service_bit)->packages);

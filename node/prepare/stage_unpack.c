@@ -99,7 +99,8 @@ static enum stage_result start(struct prepare_work *work)
                                     .overlay_path = work->overlay_path,
                                     .overlay = work->overlay,
                                     .replaces_tests = work->given_count > 0 && !work->keeps_own,
-                                    .reserves = work->given_count > 0 && work->has_real_runners,
+                                    .reserves = work->given_count > 0 &&
+                                                rules_have(work->rules, RULE_NO_STUDENT_PLUGINS),
                                     .placement = work->placement,
                                     .clashes_path = clashes,
                                     .settings_dir = settings,

@@ -16,11 +16,11 @@ static void add_grading(struct hash_state *state, const struct doc_grading *grad
 {
     if (grading->module_count > 0)
         add_text(state, "given");
-    if (grading->module_count > 0 && grading->seed)
+    if (grading->module_count > 0 && rules_apply_to_tests(grading, RULE_COMPARED_FILES))
         add_text(state, grading->keeps_own ? "keeps" : "swaps");
     if (grading->placement)
         add_text(state, grading->placement);
-    if (doc_has_real_runners(grading))
+    if (rules_apply_to_tests(grading, RULE_NO_STUDENT_PLUGINS))
         add_text(state, "real runners 2");
 }
 

@@ -566,7 +566,7 @@ void document_put(struct buf *text, const struct view *view, const struct host_l
         put_texts(&out, "formats", view->doc->req->grading->formats,
                   view->doc->req->grading->format_count);
     if (summary->grading && summary->grading->module_count > 0)
-        json_out_key_uint(&out, "marking_rules", summary->grading->rules);
+        json_out_key_uint(&out, "marking_rules", rules_marking(rules_of_tests(summary->grading)));
     put_flag(&out, "own_plugins", summary->grading && summary->grading->loads_own_plugins);
     put_flag(&out, "keeps_own_tests", summary->grading && summary->grading->keeps_own);
     if (summary->grading && !view->is_student)

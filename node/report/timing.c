@@ -82,7 +82,7 @@ static void put_timeline(struct json_out *out, const struct timing *self,
     json_out_key_uint(out, "total_ms", timeline->total_ms);
     json_out_key_uint(out, "untimed", timeline->untimed);
     json_out_key_bool(out, "clocks_differ", timeline->is_skewed);
-    json_out_key_bool(out, "knows_redone", self->doc->req && self->doc->req->is_lasting);
+    json_out_key_bool(out, "knows_redone", rules_apply(self->doc->req, RULE_REDONE_RUNS));
     put_names(out, self, timeline);
     json_out_key(out, "bottleneck");
     put_bottleneck(out, timeline);

@@ -8,7 +8,7 @@
 #define READERS (SCOPE_EVALUATE | SCOPE_READ)
 
 /* The actions that scopes grant. */
-static const struct rule {
+static const struct access_rule {
     const char *description; /* the action, as error messages name it */
     unsigned any;            /* scopes that grant it for every subject */
     unsigned own;            /* scopes that grant it for the viewer's own evaluations */
@@ -75,7 +75,7 @@ static int refuse_scopes(const struct viewer *viewer, const char *description, u
                    buf_str(&names));
 }
 
-static bool has_needed_scope(const struct rule *rule, const struct viewer *viewer,
+static bool has_needed_scope(const struct access_rule *rule, const struct viewer *viewer,
                              const struct access_subject *subject)
 {
     bool is_own = !subject || (viewer->id != 0 && viewer->id == subject->user);
@@ -84,7 +84,7 @@ static bool has_needed_scope(const struct rule *rule, const struct viewer *viewe
 
 /* Returns whether the viewer may know that the subject exists. An account's stress test is private
  * even from the staff; only the operator also sees it. */
-static bool is_visible(const struct rule *rule, const struct viewer *viewer,
+static bool is_visible(const struct access_rule *rule, const struct viewer *viewer,
                        const struct access_subject *subject)
 {
     if (subject->account)
@@ -113,7 +113,7 @@ int access_decide(const struct viewer *viewer, enum access_action action,
                   const struct access_subject *subject, struct err *err)
 {
     assert(action < ACCESS_ACTIONS);
-    const struct rule *rule = &rules[action];
+    const struct access_rule *rule = &rules[action];
     if (action == ACCESS_UNSET)
         return err_set(err, ERR_FORBIDDEN, "nobody may do this");
     if (action == ACCESS_PUBLIC || (action == ACCESS_SIGN_UP && viewer->may_sign_up))

@@ -93,7 +93,7 @@ void as_of_fill(struct summary_project *project, const struct summary_module *mo
 {
     const struct doc_req *req = doc->req;
     const struct doc_plan *plan = doc_plan(doc, project->p);
-    if (!plan || !doc_has_recipes(req))
+    if (!plan || !rules_apply(req, RULE_PACKAGE_DATES))
         return;
     project->as_of = plan->recipe.choices.as_of;
     project->todays_error = plan->recipe.choices.todays_error;

@@ -99,8 +99,8 @@ static bool may_divide(const struct doc *doc, const struct doc_rec *rec)
 {
     const struct doc_req *req = doc->req;
     bool is_graded = req->grading && req->grading->module_count > 0;
-    return req->rules && !is_graded && !is_serial(doc, rec->p) && !doc_plan(doc, rec->p)->slices &&
-           (uint64_t)rec->tally.passed + rec->tally.failed > 1;
+    return rules_apply(req, RULE_DIVIDED_FILES) && !is_graded && !is_serial(doc, rec->p) &&
+           !doc_plan(doc, rec->p)->slices && (uint64_t)rec->tally.passed + rec->tally.failed > 1;
 }
 
 static struct bottleneck blame_module(const struct timeline *timeline,

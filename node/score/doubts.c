@@ -450,7 +450,7 @@ void doubts_find_caveats(struct summary *summary, const struct doc *doc)
 void doubts_find(struct summary *summary, const struct doc *doc, const struct weights *weights)
 {
     struct doubts self = {.summary = summary, .doc = doc, .weights = weights, .is_over = true};
-    if (!weights->grading->seed)
+    if (!rules_apply_to_tests(weights->grading, RULE_CONTROL_RUNS))
         return;
     for (size_t p = 0; p < summary->project_count + summary->control_count; p++)
         self.is_over = self.is_over && summary->projects[p].phase == SUMMARY_FINISHED;

@@ -10,7 +10,7 @@
 /* Fills the warnings, `withheld` and `is_undecided` of `summary`, and removes the marks if either
  * is set. If a line of [hidden] in testmesh.ini matches no test, extends `summary->grading` to hide
  * whole modules. Call it after the projects are marked, and before they are summed. Does nothing
- * for evaluations under the first rules of marking, which have no `grading->seed`. */
+ * for evaluations without RULE_CONTROL_RUNS. */
 void doubts_find(struct summary *summary, const struct doc *doc, const struct weights *weights);
 
 /* Adds a warning for each module whose failures count although the machine disturbed its last run.

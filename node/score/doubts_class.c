@@ -84,15 +84,15 @@ static bool may_have_free_marks(const struct summary *summary, const struct symp
 void doubts_check_class(struct doubts *self)
 {
     struct summary *summary = self->summary;
-    if (!doc_has_real_runners(summary->grading) || summary->withheld)
+    if (!rules_apply_to_tests(summary->grading, RULE_CLASS_SYMPTOMS) || summary->withheld)
         return;
     const struct summary_project *solution = summary_control(summary, DOC_CONTROL_SOLUTION);
-    bool is_narrow = solution && !summary->grading->solution_decides;
+    bool is_narrow = solution && !rules_apply_to_tests(summary->grading, RULE_SOLUTION_DECIDES);
     uint32_t key = is_narrow ? symptoms_of(summary, solution).imports[0] : 0;
     if (key)
         report_failed_import(self, solution, key, "the solution",
                              "nobody submitted that module as a part of the solution");
-    else if (is_narrow && summary->grading->has_evidence)
+    else if (is_narrow && rules_apply_to_tests(summary->grading, RULE_SOLUTION_IMPORTS))
         check_solution(self, solution);
     owned_mem struct symptoms *all = mem_new_array(summary->project_count + 1, sizeof *all);
     for (size_t p = 0; p < summary->project_count; p++)

@@ -84,7 +84,8 @@ void doubts_check_misplaced(struct doubts *self)
     const struct summary *summary = self->summary;
     const struct summary_project *solution = summary_control(summary, DOC_CONTROL_SOLUTION);
     const struct summary_project *empty = summary_control(summary, DOC_CONTROL_EMPTY);
-    if (summary->withheld || (solution && summary->grading->solution_decides))
+    if (summary->withheld ||
+        (solution && rules_apply_to_tests(summary->grading, RULE_SOLUTION_DECIDES)))
         return;
     if (solution && find_sign(self, solution->p)) {
         if (count_most_failing(self, solution) > 0)

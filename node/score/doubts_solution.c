@@ -1,4 +1,4 @@
-/* The rules of `doc_grading.solution_decides`. If the model solution fails a test that counts
+/* Applies RULE_SOLUTION_DECIDES. If the model solution fails a test that counts
  * towards the maximum, the tests are at fault, or they start in the wrong place. Without a
  * solution, a data file that the class looks for in the wrong place shows the same. */
 #include "node/score/doubts.h"
@@ -199,7 +199,8 @@ static void check_any_passes(struct doubts *self)
 void doubts_check_solution(struct doubts *self)
 {
     const struct summary_project *solution = summary_control(self->summary, DOC_CONTROL_SOLUTION);
-    if (!self->summary->grading->solution_decides || self->summary->withheld)
+    if (!rules_apply_to_tests(self->summary->grading, RULE_SOLUTION_DECIDES) ||
+        self->summary->withheld)
         return;
     if (solution)
         check_solution(self, solution);

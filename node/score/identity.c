@@ -45,7 +45,7 @@ static const char *folder_name(const struct doc_req *req, uint32_t p)
 {
     const char *name = req->projects[p].name;
     bool is_unnamed = req->options.has_own_command && strcmp(name, "project") == 0;
-    return is_unnamed && req->is_lasting && req->name && *req->name ? req->name : name;
+    return is_unnamed && rules_apply(req, RULE_FOLDER_IDENTITY) && req->name && *req->name ? req->name : name;
 }
 
 char *summary_identity(const struct doc *doc, uint32_t p)

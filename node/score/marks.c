@@ -2,9 +2,7 @@
  * function in one project, to that project's earnings. A second pass adds up each project's maximum
  * from its finished modules, and divides. All arithmetic is in integers.
  *
- * "Given" modules are the instructor's, and `nota_e5` is a mark times 100,000. Old evaluations,
- * which have no `grading->seed`, keep the first rules of marking, so that their marks never
- * change. */
+ * "Given" modules are the instructor's, and `nota_e5` is a mark times 100,000. */
 #include "node/score/marks.h"
 
 #include "proto/base/array.h"
@@ -44,7 +42,7 @@ static void add_row(const struct weights *weights, const struct weights_function
     sum->tests += (int64_t)share.tests - common_tests(function);
     if (share.tests == 0 && function->source != WEIGHTS_BY_POOL)
         sum->neutral += function->worth;
-    else if (weights->grading->seed)
+    else if (rules_apply_to_tests(weights->grading, RULE_EXACT_WEIGHTS))
         sum->earned += weights_earned(weights, function, row);
     else
         sum->earned += (credit_wide)summary_share(share.good, share.tests, FIRST_RULES_RESOLUTION) *
@@ -79,7 +77,7 @@ static void mark_project(const struct weights *weights, struct sum *sum,
                          struct summary_project *project)
 {
     const struct summary *summary = weights->summary;
-    bool has_current_rules = weights->grading->seed != 0;
+    bool counts_skips = rules_apply_to_tests(weights->grading, RULE_FAILING_SKIPS);
     summary_wide given_worth = 0;
     for (size_t i = 0; i < project->module_count; i++) {
         const struct summary_module *module = &summary->modules[project->first_module + i];
@@ -92,7 +90,7 @@ static void mark_project(const struct weights *weights, struct sum *sum,
         if (given && !given->is_unknown)
             sum->whole += given->worth;
         else
-            add_tally(module, given ? given->worth : 0, given && has_current_rules, sum);
+            add_tally(module, given ? given->worth : 0, given && counts_skips, sum);
         given_worth += given ? sum->whole - before : 0;
     }
     if (weights->maximum > 0 && given_worth > 0)
@@ -103,7 +101,7 @@ static void mark_project(const struct weights *weights, struct sum *sum,
     project->has_score = sum->whole > 0 && doc_has_format(weights->grading);
     if (sum->whole > 0) /* otherwise the unweighted mark stays */
         project->marks.nota_e5 = compute_mark_e5(sum, summary->scale);
-    if (has_current_rules) {
+    if (counts_skips) {
         project->tests_passed = sum->passed;
         project->failed_skips = sum->skipped;
         project->tests_total = (uint64_t)sum->tests;

@@ -42,8 +42,9 @@ static bool is_blocked(const struct summary_module *module)
 struct symptoms symptoms_of(const struct summary *summary, const struct summary_project *project)
 {
     const struct summary_project *empty = summary_control(summary, DOC_CONTROL_EMPTY);
-    if (!doc_has_real_runners(summary->grading) || !summary_has_run(summary, project) ||
-        !project->has_nota || (project->standing.is_set && !project->standing.has_nota))
+    if (!rules_apply_to_tests(summary->grading, RULE_CLASS_SYMPTOMS) ||
+        !summary_has_run(summary, project) || !project->has_nota ||
+        (project->standing.is_set && !project->standing.has_nota))
         return (struct symptoms){0};
     struct symptoms self = {.is_known = true,
                             .has_free_marks = summary_has_full_marks(project) &&

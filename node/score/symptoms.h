@@ -23,7 +23,7 @@ struct symptoms {
 };
 
 /* Returns the symptoms of a project of `summary`, whose marks must be computed. They are all zero
- * under marking rules older than DOC_MARKING_REAL_RUNNERS. */
+ * without RULE_CLASS_SYMPTOMS. */
 struct symptoms symptoms_of(const struct summary *summary, const struct summary_project *project);
 
 /* Returns the line that describes the project's failed import `key`, owned and without its line

@@ -10,8 +10,7 @@
  *   5. Add up each module.
  *
  * The controls are the runs on an empty project and on the solution. A result `is_missed` if the
- * project could not collect the function. Branches for a missing `grading->seed` keep the marks of
- * old evaluations unchanged. */
+ * project could not collect the function. */
 #include "node/score/weights.h"
 
 #include "node/doc/doc_runs.h"
@@ -177,7 +176,7 @@ static void count_tests(const struct weights *self, struct weights_function *fun
     function->tests = function->collected = kept ? kept : median_size(rows, count);
     if (function->collected > 0)
         excuse_common_skips(function, rows, count);
-    else if (!is_collected || !self->grading->seed)
+    else if (!is_collected || !rules_apply_to_tests(self->grading, RULE_EXACT_WEIGHTS))
         function->tests = 1;
 }
 
@@ -253,7 +252,7 @@ static void assign_own_points(const struct weights *self, struct weights_functio
     const struct weights_row *solution = function->controls[DOC_CONTROL_SOLUTION];
     const struct weights_row *empty = function->controls[DOC_CONTROL_EMPTY];
     uint32_t rule = (solution ? solution : empty ? empty : function->rows)->result->rule;
-    if (!grading->seed) {
+    if (!rules_apply_to_tests(grading, RULE_EXACT_WEIGHTS)) {
         for (size_t i = 0; i < function->row_count; i++)
             if (function->rows[i].result->milli * MILLI > function->worth)
                 function->worth = function->rows[i].result->milli * MILLI;
@@ -418,7 +417,7 @@ static void set_pool_maximum(const struct weights *self, const struct group *gro
  * the more exact maximum. */
 static bool is_rounded_sum(const struct weights *self, const struct group *group)
 {
-    return doc_has_real_runners(self->grading) &&
+    return rules_apply_to_tests(self->grading, RULE_REAL_RUNNERS) &&
            (group->modules[0]->pool_points + MILLI / 2) / MILLI * MILLI ==
                remaining_points(self, group);
 }
@@ -477,11 +476,11 @@ static void sum_module(struct weights *self, uint32_t index)
             continue;
         if (function->tests == 0)
             function->worth = 0;
-        if (!self->grading->seed)
+        if (!rules_apply_to_tests(self->grading, RULE_EXACT_WEIGHTS))
             function->worth -= function->worth % MILLI;
         module->worth += function->is_extra ? 0 : function->worth;
     }
-    if (!self->grading->seed)
+    if (!rules_apply_to_tests(self->grading, RULE_EXACT_WEIGHTS))
         module->is_unknown = module->worth == 0;
     else if (module->is_unknown && points && points->milli > 0 && !is_extra)
         module->worth = points->milli * MILLI;
@@ -559,7 +558,7 @@ struct weights_share weights_share(const struct weights *self,
 {
     struct weights_share share = {row->result->good, count_cases(row),
                                   count_cases(row) - count_ran(row)};
-    if (!self->grading->seed)
+    if (!rules_apply_to_tests(self->grading, RULE_FAILING_SKIPS))
         return share;
     if (function->source == WEIGHTS_BY_POOL)
         return share;

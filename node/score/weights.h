@@ -22,9 +22,8 @@
  * skipped test has failed. Without a solution, a skipped test has also failed if it has a format's
  * rule and belongs to a complete run, whose modules share one process.
  *
- * Old evaluations, without `doc_grading.seed`, keep the first rules of marking: the median includes
- * projects that could not collect the function, and a project's skipped tests do not count for
- * it. */
+ * Without RULE_EXACT_WEIGHTS, the median includes projects that could not collect the function.
+ * Without RULE_FAILING_SKIPS, a project's skipped tests do not count for it. */
 #ifndef NODE_SCORE_WEIGHTS_H
 #define NODE_SCORE_WEIGHTS_H
 

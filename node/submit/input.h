@@ -54,12 +54,12 @@ struct submit_input {
     struct rerun_request rerun;   /* SUBMIT_RERUN */
     uint64_t rerun_of; /* the evaluation to rerun or, for other kinds, to take files from */
 
-    uint64_t assignment;    /* SUBMIT_CHECK: the assignment that gets these tests; or 0 */
-    uint64_t tests;         /* SUBMIT_CUSTOM: the evaluation that holds the assignment's tests */
-    uint64_t seed;          /* the random seed for the tests; 0 draws a new one */
-    enum doc_marking rules; /* with `seed`: the marking rules of the tests being replaced */
-    struct delta draft;     /* SUBMIT_CUSTOM: a request that the stages complete */
-    char *draft_bundle;     /* SUBMIT_CUSTOM: the path of the draft's files, if not stored yet */
+    uint64_t assignment; /* SUBMIT_CHECK: the assignment that gets these tests; or 0 */
+    uint64_t tests;      /* SUBMIT_CUSTOM: the evaluation that holds the assignment's tests */
+    uint64_t seed;       /* the random seed for the tests; 0 draws a new one */
+    struct rules rules;  /* with `seed`: the marking rules of the tests being replaced */
+    struct delta draft;  /* SUBMIT_CUSTOM: a request that the stages complete */
+    char *draft_bundle;  /* SUBMIT_CUSTOM: the path of the draft's files, if not stored yet */
     /* SUBMIT_CUSTOM: an error that refuses the submission, unless it is a retry of an accepted
      * request. ERR_NONE if there is none. */
     struct err refusal;

@@ -74,7 +74,7 @@ static void retry_clone(const struct rerun *self, struct entry *entry)
         return;
     entry->project = req->projects[p];
     entry->project.lacks.access |=
-        source->is_clusters && req->is_lasting && doc_hash_is_set(&req->secret);
+        source->is_clusters && rules_apply(req, RULE_CLONE_GAPS) && doc_hash_is_set(&req->secret);
 }
 
 /* Applies an upload to an existing project. The project keeps its name, and the student's data from
@@ -389,20 +389,27 @@ static uint32_t keep_recipe(const struct rerun *self, const struct entry *entry,
     return row;
 }
 
-/* A rerun normally detects the setup of projects by the earlier evaluation's rules. It takes the
- * current rules if its options need recipes, or if it sends changed files with new options: that is
- * really a new evaluation with a smaller upload. */
-static void choose_rules(const struct rerun *self, struct doc_req *req)
+/* A rerun normally sets up its projects by the earlier evaluation's rules. If those have no
+ * recipes, new options replace them when the options need recipes, or come with changed files. */
+static bool has_new_setup(const struct rerun *self)
 {
-    const struct doc_req *sent = self->sent;
-    bool is_new =
-        self->request->options && (self->request->has_changes || submit_run_find_recipe_key(sent));
-    if (is_new && doc_has_recipes(sent) && !doc_has_recipes(req)) {
-        req->rules = sent->rules;
-        req->pythons = sent->pythons;
-    } else if (sent->rules && !req->rules) {
-        req->rules = DOC_RULES;
-    }
+    if (!self->request->options || !rules_apply(self->sent, RULE_RECIPES))
+        return false;
+    return !rules_apply(self->earlier->req, RULE_RECIPES) &&
+           (self->request->has_changes || submit_run_find_recipe_key(self->sent));
+}
+
+/* `req` must have its projects. */
+static void set_rules(const struct rerun *self, bool keeps_results, struct doc_req *req)
+{
+    enum rules_occasion occasion = has_new_setup(self) ? RULES_FOR_NEW_SETUP
+                                   : keeps_results     ? RULES_FOR_PARTIAL_RERUN
+                                                       : RULES_FOR_RERUN;
+    struct rules offered = rules_with_projects(rules_of_request(self->sent), req);
+    rules_store(rules_choose(occasion, offered, rules_of_request(self->earlier->req)), req);
+    if (occasion == RULES_FOR_NEW_SETUP)
+        req->pythons = self->sent->pythons;
+    req->origin = rules_apply(req, RULE_RERUN_ORIGIN) ? doc_origin(self->earlier) : 0;
 }
 
 /* Returns the earlier request with the sender and the options of the new one. */
@@ -418,8 +425,6 @@ static struct doc_req renew_request(const struct rerun *self)
     req.who = self->sent->who;
     req.user = self->sent->user;
     req.rerun_of = self->earlier->id;
-    choose_rules(self, &req);
-    req.origin = req.rules ? doc_origin(self->earlier) : 0;
     req.env = self->sent->env;
     req.services = self->sent->services;
     req.secret = (struct hash){0};
@@ -469,13 +474,14 @@ static void build_delta(const struct rerun *self, struct delta *out)
     struct doc_req req = renew_request(self);
     req.projects = projects;
     req.project_count = total;
+    set_rules(self, delta.plan_count > 0, &req);
     req.kept = kept.rows;
     req.kept_count = kept.count;
     __attribute__((cleanup(kept_weights_fini))) struct kept_weights weights;
     bool keeps_results = delta.res_count > 0 && recs[0].p < self->count;
     req.grading = kept_weights_init(&weights, self->earlier, keeps_results);
     const struct submit_options *options = self->request->asked;
-    if (options && options->trusts_tests && doc_has_real_runners(req.grading))
+    if (options && options->trusts_tests && rules_apply(&req, RULE_CLASS_SYMPTOMS))
         weights.grading.trusts_tests = true;
     req.ignored = ignored;
     req.ignored_count = left_out.count;

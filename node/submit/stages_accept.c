@@ -176,29 +176,22 @@ const struct submit_stage submit_stage_store = {store_blobs, on_stored};
 
 #define OLD_ORDER " runs a release before 0.3.0, so a network partition may change this result"
 
-/* Sets `is_lasting` if all nodes support it. That selects the order among competing final results
- * under which a network partition cannot change the result. Otherwise a remark names the outdated
- * node. A rerun inherits neither the flag nor the remark. */
-static void choose_order(struct submit *self, const struct submit_facts *facts)
+/* Adapts the remarks, which a rerun has inherited, to the request's rules. */
+static void renew_remarks(struct submit *self, const struct submit_facts *facts)
 {
     struct doc_req *req = &self->announced_req;
     size_t count = 0;
-    req->is_lasting = facts->version >= DOC_VERSION_LASTING;
-    /* Earlier releases would give marks to projects that could not be fully cloned. Setting the
-     * flag keeps such a rerun from those releases. */
-    for (size_t p = 0; p < req->project_count; p++)
-        req->is_lasting |= req->projects[p].lacks.access || req->projects[p].lacks.submodule;
     self->remarks = mem_resize(self->remarks, req->remark_count + 1, sizeof *self->remarks);
     for (size_t i = 0; i < req->remark_count; i++)
         if (message_identify(req->remarks[i].code, req->remarks[i].why) != MESSAGE_OLD_ORDER)
             self->remarks[count++] = req->remarks[i];
-    if (!req->is_lasting) {
+    if (!rules_apply(req, RULE_LASTING_RESULTS)) {
         free(self->old_order);
-        self->old_order = mem_printf("%s" OLD_ORDER, facts->oldest);
+        self->old_order = mem_printf("%s" OLD_ORDER, facts->oldest ? facts->oldest : "a node");
         count -= count == DOC_IGNORED_MAX;
         self->remarks[count++] = (struct doc_ignored){.path = "", .why = self->old_order};
     }
-    for (size_t i = 0; i < count && req->version < DOC_VERSION_CODES; i++)
+    for (size_t i = 0; i < count && !rules_apply(req, RULE_MESSAGE_CODES); i++)
         self->remarks[i].code = NULL;
     req->remarks = self->remarks;
     req->remark_count = count;
@@ -208,7 +201,8 @@ static void choose_order(struct submit *self, const struct submit_facts *facts)
  * assignment appear in no list, and have their order in `hand_in`. */
 static uint64_t place_in_lists(const struct doc_req *req, const struct submit_facts *facts)
 {
-    bool is_ordered = req->is_lasting && !req->hand_in.assignment && facts->find_order;
+    bool is_ordered =
+        rules_apply(req, RULE_LIST_ORDER) && !req->hand_in.assignment && facts->find_order;
     return is_ordered ? facts->find_order(facts->order_arg, req) : 0;
 }
 
@@ -223,16 +217,9 @@ static int announce_evaluation(struct submit *self, const struct submit_facts *f
     self->outcome.id = self->input.key ? hash_key(self) : facts->free_id;
     self->announced_req = *self->delta.req;
     self->announced_req.secret = self->sealed;
-    self->announced_req.version = facts->version >= DOC_VERSION_TOOLS ? facts->version : 0;
-    /* What a rerun keeps may have the keys of the earlier request's version. */
-    bool keeps_keys = self->delta.plan_count > 0;
-    for (size_t p = 0; p < self->delta.req->project_count; p++)
-        keeps_keys |= self->delta.req->projects[p].lacks.room;
-    if (keeps_keys && self->delta.req->version > self->announced_req.version)
-        self->announced_req.version = self->delta.req->version;
     self->announced_req.key_hash =
         self->input.key && facts->version >= DOC_VERSION_KEYS ? self->outcome.id : 0;
-    choose_order(self, facts);
+    renew_remarks(self, facts);
     self->announced_req.order_ms = place_in_lists(&self->announced_req, facts);
     self->announced = self->delta;
     self->announced.req = &self->announced_req;

@@ -58,20 +58,17 @@ static int check_settings(struct submit *self, const struct submit_facts *facts,
     if (submit_grading_read(grading, given, &input->options, err) ||
         check_controls(self, given, err))
         return err->code;
+    uint64_t seed = input->seed ? input->seed : facts->random % ID_EVAL_MAX + 1;
     if (tests)
-        grading->doc.seed = input->seed ? input->seed : facts->random % ID_EVAL_MAX + 1;
-    if (grading->doc.module_count > 0)
-        grading->doc.rules = self->rules;
-    grading->doc.trusts_tests = input->options.trusts_tests && doc_has_real_runners(&grading->doc);
-    grading->doc.loads_own_plugins &= doc_has_real_runners(&grading->doc);
-    if (facts->version >= DOC_VERSION_LASTING) {
-        grading->doc.has_evidence = doc_has_real_runners(&grading->doc);
+        rules_store_in_tests(self->rules, seed, &grading->doc);
+    grading->doc.trusts_tests =
+        input->options.trusts_tests && rules_apply_to_tests(&grading->doc, RULE_CLASS_SYMPTOMS);
+    grading->doc.loads_own_plugins &= rules_apply_to_tests(&grading->doc, RULE_NO_STUDENT_PLUGINS);
+    if (facts->version >= DOC_VERSION_LISTED) {
         grading->doc.listed = doc_words_of(&grading->listed).items;
         grading->doc.listed_count = grading->doc.hidden_count > 0 ? grading->listed.count : 0;
     }
-    grading->doc.solution_decides =
-        facts->version >= DOC_VERSION_SOLUTION && doc_has_real_runners(&grading->doc);
-    if (grading->doc.folder && !grading->doc.solution_decides)
+    if (grading->doc.folder && !rules_apply_to_tests(&grading->doc, RULE_TESTS_FOLDER))
         return err_refuse(err, ERR_UNPROCESSABLE, "bad-settings",
                           "%.200s: folder needs test modules, the current rules of marking, and "
                           "release 0.4.0 on all nodes",

@@ -47,7 +47,7 @@ static void put_question(const struct submit *self, const struct given *given, s
     struct err ignored = ERR_INIT; /* submit_stage_check reports invalid settings later */
     json_out_init(json, out);
     json_out_open_object(json);
-    json_out_key_bool(json, "has_real_runners", self->rules >= DOC_MARKING_REAL_RUNNERS);
+    json_out_key_bool(json, "has_real_runners", rules_have(self->rules, RULE_REAL_RUNNERS));
     json_out_key_bool(json, "has_solution", has_own_solution(self, given));
     json_out_key_array(json, "modules");
     for (size_t i = 0; i < given->module_count; i++)
@@ -65,13 +65,6 @@ static void put_question(const struct submit *self, const struct given *given, s
     json_out_close_object(json);
 }
 
-static enum doc_marking choose_marking(const struct submit_input *input, unsigned version)
-{
-    if (input->seed)
-        return input->rules;
-    return version >= DOC_VERSION_RUNNERS ? DOC_MARKING_REAL_RUNNERS : DOC_MARKING_IMITATED;
-}
-
 static int start_survey(struct submit *self, const struct submit_facts *facts,
                         struct submit_effect *out, struct err *err)
 {
@@ -79,8 +72,9 @@ static int start_survey(struct submit *self, const struct submit_facts *facts,
     (void)err;
     if (!tests)
         return 0;
-    self->rules = choose_marking(&self->input, facts->version);
-    if (self->rules == DOC_MARKING_IMITATED)
+    self->rules = rules_choose(self->input.seed ? RULES_FOR_NEW_TESTS : RULES_FOR_UPLOAD,
+                               rules_of_mesh(facts->version), self->input.rules);
+    if (!rules_have(self->rules, RULE_PYTEST_TOML))
         given_ignore_toml(tests->given);
     put_question(self, tests->given, &self->question);
     *out = (struct submit_effect){

@@ -34,8 +34,8 @@ static enum submit_archive archive_of(const struct submit *self)
 static bool needs_listing(const struct submit *self, const struct submit_facts *facts)
 {
     const struct submit_input *input = &self->input;
-    bool may_begin =
-        input->options.layout == INTAKE_LAYOUT_WHOLE && facts->version >= DOC_VERSION_RECIPES;
+    bool may_begin = input->options.layout == INTAKE_LAYOUT_WHOLE &&
+                     facts->version >= rules_first_version(RULE_FILE_LISTINGS);
     if (input->kind != SUBMIT_RERUN)
         return may_begin && input->kind == SUBMIT_ARCHIVE && !input->has_archive[SUBMIT_TESTS];
     return self->changed.is_listed || (may_begin && input->rerun.has_changes &&

@@ -132,7 +132,7 @@ struct submit {
     struct intake_result controls; /* the empty project and the solution (enum doc_control) */
     struct opt_list env_names;
     struct buf question;      /* the survey's input, as JSON */
-    enum doc_marking rules;   /* the marking rules, fixed at the survey even if the mesh changes */
+    struct rules rules;       /* of the tests, fixed at the survey even if the mesh changes */
     char *top_name;           /* the name for a project at the top of the archive */
     struct git_url token_url; /* the first repository: only its host gets the token */
     struct hash base;         /* the bundle that tests inherit from */

@@ -490,7 +490,7 @@ void submit_grading_note_limit(struct submit_grading *self, uint32_t timeout_s, 
 
 void submit_grading_note_rules(struct submit_grading *self, bool is_inherited)
 {
-    if (self->doc.module_count > 0 && self->doc.rules < DOC_MARKING_NEWEST)
+    if (self->doc.module_count > 0 && !rules_apply_to_tests(&self->doc, RULE_REAL_RUNNERS))
         add_note(self, SURVEY_PATH,
                  mem_printf("the earlier rules of marking apply, because %s: the runners of other "
                             "graders are imitated, and a student's conftest.py is loaded",

@@ -1,6 +1,5 @@
 /* submit_request: builds the `struct doc_req` with which a new evaluation's document begins: its
- * projects, options, marking and remarks. It also chooses the version of the rules by which every
- * node will run the evaluation, which depends on the oldest release in the mesh. */
+ * projects, options, marking and remarks. Its rules depend on the oldest release in the mesh. */
 #include "node/submit/stages.h"
 
 #include "node/doc/doc_copy.h"
@@ -44,8 +43,8 @@ static struct doc_project *make_projects(const struct submit *self,
                                            .is_clusters = from->is_clusters,
                                            .student = from->student,
                                            .is_listed = from->is_listed};
-        projects[i].lacks.room =
-            facts->version >= DOC_VERSION_LIMITS && intake_reason_is_limit(from->reason);
+        projects[i].lacks.room = facts->version >= rules_first_version(RULE_UNMARKED_LIMITS) &&
+                                 intake_reason_is_limit(from->reason);
         if (from->is_patch)
             projects[i].base = self->changed.base;
     }
@@ -96,39 +95,53 @@ static bool needs_seed(const struct doc_grading *grading)
         if (grading->points[i].milli == 0 || grading->points[i].is_extra)
             return true;
     return grading->control_count > DOC_CONTROL_SOLUTION || grading->keeps_own ||
-           doc_has_format(grading) || grading->placement || doc_has_real_runners(grading);
+           doc_has_format(grading) || grading->placement ||
+           rules_apply_to_tests(grading, RULE_REAL_RUNNERS);
 }
 
-/* Chooses the newest rules that all nodes understand, so that both releases can work during an
- * upgrade. A request that older nodes would misread gets newer rules anyway. For example, they
- * would show a limited user's evaluation as the staff's. */
-static void choose_rules(struct draft *self, const struct submit *submit,
-                         const struct submit_facts *facts)
+/* Returns the newest rules that all nodes understand, so that both releases can work during an
+ * upgrade. A request that older nodes would misread is offered newer rules anyway. For example,
+ * they would show a limited user's evaluation as the staff's. */
+static struct rules offer_rules(const struct draft *self, const struct submit *submit,
+                                unsigned version)
 {
-    struct doc_user user = access_user_of(&submit->input.viewer);
+    const struct submit_input *input = &submit->input;
+    struct rules rules = rules_of_mesh(version);
+    if (access_user_of(&input->viewer).is_limited)
+        rules = rules_with(rules, RULE_OWNERS);
+    if (submit_run_needs_rules(&self->req) || input->kind == SUBMIT_CHECK ||
+        needs_seed(&self->grading))
+        rules = rules_with(rules, RULE_RUN_OPTIONS);
     /* An older node may have joined since the unpacking. It must not get a bundle with a file
      * listing. */
-    bool keeps_rules = submit->input.kind == SUBMIT_RERUN && submit->changed.is_listed;
-    bool has_recipes =
-        facts->version >= DOC_VERSION_RECIPES || (self->projects[0].is_listed && !keeps_rules);
-    if (has_recipes || facts->version >= DOC_VERSION_RULES || submit_run_needs_rules(&self->req) ||
-        submit->input.kind == SUBMIT_CHECK || needs_seed(&self->grading) || user.is_limited) {
-        self->req.rules = has_recipes ? DOC_RULES_RECIPES : DOC_RULES;
-        if (facts->version >= DOC_VERSION_BUILDS)
-            self->req.rules = DOC_RULES_BUILDS;
-        if (facts->version >= DOC_VERSION_FITTING)
-            self->req.rules = DOC_RULES_FITTING;
+    bool inherits_listing = input->kind == SUBMIT_RERUN && submit->changed.is_listed;
+    if (self->projects[0].is_listed && !inherits_listing)
+        rules = rules_with(rules, RULE_FILE_LISTINGS);
+    return rules;
+}
+
+/* Sets the fields that only some rules have, and explains what an older node prevents. */
+static void follow_rules(struct draft *self, const struct submit *submit,
+                         const struct submit_facts *facts)
+{
+    struct doc_req *req = &self->req;
+    if (rules_apply(req, RULE_OWNERS))
+        req->user = access_user_of(&submit->input.viewer);
+    if (rules_apply(req, RULE_SERVICES))
+        req->services = facts->services;
+    if (rules_apply(req, RULE_ONE_PYTHON)) {
+        req->pythons = facts->pythons;
+        req->given_python = submit->grading.python;
+    }
+    if (rules_apply(req, RULE_PROJECT_TOOLS)) {
         /* Every release of `pytest --mesh` sends this layout, but not always `pytest_args`. */
-        self->req.options.has_own_command =
-            doc_has_recipes(&self->req) && submit->input.options.layout == INTAKE_LAYOUT_WHOLE;
-        self->req.user = user;
-        self->req.pythons = facts->pythons;
-        self->req.services = facts->services;
-        self->req.given_python = submit->grading.python;
-        if (!doc_has_recipes(&self->req))
-            self->older = mem_printf("%s runs an earlier release: tox and build backends are not "
-                                     "asked in this evaluation, and no recipe is stored",
-                                     facts->oldest);
+        req->options.has_own_command = submit->input.options.layout == INTAKE_LAYOUT_WHOLE;
+        return;
+    }
+    if (rules_apply(req, RULE_RUN_OPTIONS)) {
+        self->older = mem_printf("%s runs an earlier release: tox and build backends are not "
+                                 "asked in this evaluation, and no recipe is stored",
+                                 facts->oldest);
         return;
     }
     self->older = mem_printf("%s runs an earlier release: there a skip may replace a failure, and "
@@ -140,7 +153,7 @@ static void choose_rules(struct draft *self, const struct submit *submit,
                                  : "");
     self->req.project_count -= self->grading.control_count;
     self->grading.control_count = 0;
-    self->grading.seed = 0;
+    rules_store_in_tests(RULES_NONE, 0, &self->grading);
 }
 
 static void remark_on_older(struct draft *self)
@@ -199,8 +212,11 @@ static void draft_init(struct draft *self, const struct submit *submit,
         add_notes(self, &submit->grading);
     if (tests->project_count > 0)
         self->req.overlay = tests->projects[0].bundle;
-    if (input->kind != SUBMIT_SEARCH)
-        choose_rules(self, submit, facts);
+    struct rules offered = offer_rules(self, submit, facts->version);
+    enum rules_occasion occasion = self->req.search ? RULES_FOR_SEARCH : RULES_FOR_UPLOAD;
+    rules_store(rules_choose(occasion, offered, RULES_NONE), &self->req);
+    if (!self->req.search)
+        follow_rules(self, submit, facts);
     if (self->older)
         remark_on_older(self);
 }

@@ -54,13 +54,13 @@ def start_run(project: Project, asked: Request, tox: Optional[Tox], settings: Di
 def describe_folder(project: Project, asked: Request, packages: List[str],
                     ini_files: List[Dict[str, Any]]) -> Description:
     """`packages` are the requirements of an instructor's tests, and `ini_files` every testmesh.ini of the upload."""
-    project.ini_files, project.has_recipes = ini_files, asked.has_recipes
-    project.demotes_tests_require = asked.makes_choices and not asked.extras
+    project.ini_files, project.rules = ini_files, asked.rules
+    project.demotes_tests_require = "WEAK_TESTS_REQUIRE" in asked.author_rules and not asked.extras
     project.answers = load_answers(project.top, asked.answers)
     testmesh = read_settings(project)
     rules = choose_rules(asked, testmesh)
     project.tag = choose_tag(asked.tags) if rules.is_as_author else {}
-    if rules.has_recipes:
+    if "PROJECT_TOOLS" in asked.rules:
         find_metadata(project, may_ask=not asked.given)
     date = find_date(project, testmesh.as_of, asked)
 
@@ -70,7 +70,7 @@ def describe_folder(project: Project, asked: Request, packages: List[str],
         settings["testpaths"] = tox.run.test_paths
     candidates, is_cut = find_candidates(project, settings)
 
-    job = find_job(project) if asked.makes_choices and rules.is_as_author else None
+    job = find_job(project) if "WORKFLOWS" in asked.rules and rules.is_as_author else None
     lists = choose_lists(project, rules, tox, job)
     own = own_dependencies(project)
     run = start_run(project, asked, tox, settings, candidates)
@@ -83,7 +83,7 @@ def describe_folder(project: Project, asked: Request, packages: List[str],
                                      tox.passes if tox else None))
     run.update(testmesh.run)
     parts = keep_own(project, lists)
-    if asked.is_fitting and parts:
+    if "LOCAL_METADATA" in asked.rules and parts:
         run["locals"] = list(filter(None, (own_metadata(part.inner) for part in parts)))
     run["paths"] = [part.path for part in parts] + source_roots(project) + run.get("paths", [])
 
@@ -91,28 +91,31 @@ def describe_folder(project: Project, asked: Request, packages: List[str],
                          job.pythons if job and not find_file(project) else ())
     in_use = python.version or "".join(date.pythons[:1])
     add_versions(project, rules, lists, testmesh, in_use)
-    plain = in_plain_form(project, rules, lists)
+    plain = in_plain_form(project, lists)
     build = find_build(project, rules.detects_packages, rules.is_as_author)
     if build["is_declared"]:
         run["build"] = name_versions(project)
-    if build["is_declared"] and asked.makes_choices:
+    if build["is_declared"] and "BUILD_CHANGES" in asked.author_rules:
         run["keeps_changes"] = True
     if rules.is_as_author:
         run["advice"] = find_advice(project, asked, (plain.full or plain.basic).text, in_use)
     locked = is_locked([plain.basic, plain.full or plain.basic])
-    if rules.is_as_author and asked.commit_day and date.is_open and not date.day and not locked:
+    advises_date = rules.is_as_author and "DATE_ADVICE" in asked.rules
+    if advises_date and asked.commit_day and date.is_open and not date.day and not locked:
         run["advice"]["commit_day"] = asked.commit_day
 
     modules = run["tests"] or candidates
     if job and not tox:
         note_differences(project, asked, job, package_names(lists.longest_first()[0].text), modules)
+    may_be_dated = "PACKAGE_DATES" in asked.rules and not asked.given
     tests = Tests(
         settings=settings, candidates=modules, is_cut=is_cut, divides=testmesh.divides,
         files=[] if tox and asked.paths else find_test_files(project, modules),
         is_simple=bool(candidates) and not is_cut and
         is_simple(project, settings, run, lists._replace(basic=plain.basic).longest_first()),
-        error_filter=find_error_filter(project, modules) if rules.has_recipes and not asked.given else None,
+        error_filter=find_error_filter(project, modules) if may_be_dated else None,
         near=explain_no_tests(project, settings, modules))
+    follows_wheels = "PYTHON_BY_WHEELS" in asked.author_rules and not tox and not date.day
     source = Source(
         name=own.name, python_bytes=count_source_bytes(project), has_src_layout=has_src_layout(project),
         may_need_newer=not project.questions and may_need_newer(project, asked, python),
@@ -122,7 +125,7 @@ def describe_folder(project: Project, asked: Request, packages: List[str],
     return Description(
         source=source, tests=tests, lists=plain, is_locked=locked,
         python=python._replace(is_wish=python.is_wish and not (tox and python.version),
-                               others=python.others if asked.makes_choices and not tox and not date.day else ()),
+                               others=python.others if follows_wheels else ()),
         date=date, tox=tox.name if tox else None, run=run if any(run.values()) else {}, services=services.wanted,
         settings=quote_settings(project, testmesh, asked.given), questions=list(project.questions.values()),
         refusal=None if project.questions else refusal, notes=project.notes)

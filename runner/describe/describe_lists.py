@@ -26,13 +26,12 @@ class Rules(NamedTuple):
     detects_packages: bool  # Sources other than testmesh.ini count.
     follows_uv: bool        # uv's overrides and its export of uv.lock apply.
     is_as_author: bool      # The project is built, and gets all of its groups for tests.
-    has_recipes: bool       # as in Request
 
 
 def choose_rules(asked: Request, testmesh: Settings) -> Rules:
     detects = not testmesh.names_requirements
-    return Rules(detects_packages=detects, follows_uv=detects and asked.has_recipes,
-                 is_as_author=detects and asked.is_as_author and not asked.given, has_recipes=asked.has_recipes)
+    return Rules(detects_packages=detects, follows_uv=detects and "PROJECT_TOOLS" in asked.rules,
+                 is_as_author=detects and asked.is_as_author and not asked.given)
 
 
 class Lists(NamedTuple):
@@ -79,9 +78,9 @@ def add_versions(project: Project, rules: Rules, lists: Lists, testmesh: Setting
     add_constraints(project, testmesh, lists.longest_first())
 
 
-def in_plain_form(project: Project, rules: Rules, lists: Lists) -> Lists:
+def in_plain_form(project: Project, lists: Lists) -> Lists:
     """Returns the lists as an installer may see them. A rejected line outside of the basic list costs only a note."""
-    least = LEAST_OF_RECIPES if rules.has_recipes else LEAST
+    least = LEAST_OF_RECIPES if "PACKAGE_DATES" in project.rules else LEAST
 
     def check(found: PackageList, notes: List[str]) -> PackageList:
         text, rows = read_lines(found.text, notes, least, project.is_url)

@@ -9,7 +9,7 @@ import functools
 import os
 import re
 import stat
-from typing import Any, Callable, Dict, List, Optional, Sequence, Set, TypeVar
+from typing import Any, Callable, Dict, FrozenSet, List, Optional, Sequence, Set, TypeVar
 
 from describe_document import document_text
 
@@ -62,9 +62,7 @@ class Project:
         self.ancestors = ["../" * count for count in range(folder.count("/") + 2 if folder else 1)]
         self.notes: List[str] = []
         self.ini_files: List[Dict[str, Any]] = []  # every testmesh.ini of the upload, parsed (describe_settings.py)
-        # Whether the newer rules of detection apply, which came with recipes (stored setups). It is set only for the
-        # folder that is described.
-        self.has_recipes = False
+        self.rules: FrozenSet[str] = frozenset()  # as in Request; set only for the folder that is described
         self.demotes_tests_require = False  # see describe_tests_require.py
         # The answers of tox, uv and the build backend, and the questions to them that are still open, by key.
         self.answers: Dict[str, Dict[str, Any]] = {}

@@ -43,7 +43,7 @@ def find_python(project: Project, request: Request, settings: Settings, declared
     version = requested_python(request, required) or python_of_tox(request, settings, required)
     if version or request.python:
         found = PythonChoice(version, None, False, False)
-    elif is_class or settings.python or required and not request.has_recipes:
+    elif is_class or settings.python or required and "PINNED_PYTHON" not in request.rules:
         found = PythonChoice(choose_python(required, versions), required, False, False)
     else:
         found = choose_by_project(project, request, required, versions, tested)
@@ -61,7 +61,8 @@ def python_of_tox(request: Request, settings: Settings, required: Optional[str])
     """Returns the version in the name of the selected tox environment, such as py312-django, if it is usable; else
     ""."""
     factor = re.search(r"(?:^|-)(?:py3\.?|3\.)(\d+)(?:$|-)", request.tox or settings.tox or "")
-    if not factor or request.python or request.given or not request.has_recipes or settings.names_requirements:
+    asks_tox = "PROJECT_TOOLS" in request.rules and not request.given
+    if not factor or request.python or not asks_tox or settings.names_requirements:
         return ""
     return requested_python(request._replace(prefer_python="3." + factor[1]), required)
 
@@ -75,8 +76,8 @@ def choose_by_project(project: Project, request: Request, required: Optional[str
     allowed = [version for version in versions if choose_python(ranges, [version])]
     if ranges and not allowed:
         return PythonChoice("", ranges, not required, False)
-    pin = read_pin(project) if request.has_recipes or not ranges else None
-    is_wish = not ranges or not request.has_recipes or request.versions[0] in allowed
+    pin = read_pin(project) if "PINNED_PYTHON" in request.rules or not ranges else None
+    is_wish = not ranges or "PINNED_PYTHON" not in request.rules or request.versions[0] in allowed
     if pin is not None and not choose_python(ranges, ["3.%d" % pin]):
         project.note("the pinned Python 3.%d is ignored, because the project requires %s" % (pin, ranges))
         pin = None
@@ -108,7 +109,7 @@ def read_pin(project: Project) -> Optional[int]:
 def may_need_newer(project: Project, request: Request, python: PythonChoice) -> bool:
     """Whether the project names no Python, and has a syntax error that a newer installed version might accept. The node
     then imports the test modules to find out, which is too slow to do for every project."""
-    return python.is_unnamed and request.has_recipes and \
+    return python.is_unnamed and "NEWER_PYTHON" in request.rules and \
         any(minor_of(release) > minor_of(python.version) for release in request.here) and has_syntax_error(project)
 
 

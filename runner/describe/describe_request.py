@@ -4,7 +4,7 @@ The arguments carry the options of the user's request and facts about the node. 
 they can call for extras, dependency groups and pytest-cov.
 """
 import re
-from typing import Dict, List, NamedTuple, Optional, Sequence, Tuple
+from typing import Dict, FrozenSet, List, NamedTuple, Optional, Sequence, Tuple
 
 from describe_local import find_local_packages
 from describe_project import Project, normalise, table
@@ -33,24 +33,26 @@ class Request(NamedTuple):
     dated_pythons: List[str]  # the versions among which that date chooses; empty for all
     settings: str        # the path of a JSON file with the upload's parsed testmesh.ini files
     answers: str         # the path of a file with the answers that tox, uv and the backend have given so far
-    # False for evaluations from before recipes (stored setups), which keep the earlier rules of detection.
-    has_recipes: bool
+    rules: FrozenSet[str]  # the names of the request's rules (node/doc/rules.tbl)
     is_mirror: bool      # Mirror mode: the caller's own environment is reproduced, and nothing is detected.
     directory: str       # with `is_mirror`: where pytest starts, relative to the top
-    has_real_runners: bool  # with `given`: graders run as in the original; false for their earlier imitations
     is_as_author: bool   # The project is installed as its author would do it: built, and with all test groups.
     is_url: bool         # with `is_as_author`: the project was sent as the URL of a repository
     folder: str          # with `given`: the instructor's files are placed below this folder
     tags: List[str]      # with `is_url`: the git tags of its commit
     packages: List[str]  # further requirements
-    is_fitting: bool     # False for evaluations from before DOC_RULES_FITTING (node/doc/doc.h)
-    has_arguments: bool  # with `makes_choices`: the request has arguments for pytest
-    commit_day: str      # with `makes_choices`: a date for packages that may be suggested
+    has_arguments: bool  # with `is_as_author`: the request has arguments for pytest
+    commit_day: str      # with `is_as_author`: a date for packages that may be suggested
 
     @property
-    def makes_choices(self) -> bool:
-        """Whether wheels and a workflow may choose the Python, and a workflow may add packages."""
-        return self.is_fitting and self.is_as_author and not self.given
+    def author_rules(self) -> FrozenSet[str]:
+        """For the rules that apply only to a project that is installed as its author would do it."""
+        return self.rules if self.is_as_author and not self.given else frozenset()
+
+    @property
+    def has_real_runners(self) -> bool:
+        """False only if an instructor's tests get the earlier imitations of their graders."""
+        return not self.given or "REAL_RUNNERS" in self.rules
 
 
 def read_request(args: Sequence[str]) -> Request:
@@ -63,10 +65,10 @@ def read_request(args: Sequence[str]) -> Request:
                    "--given" in args, next(iter(values("class-python")), None), values("here"), values("service"),
                    "".join(values("tox")), values("path"), "--own-command" in args,
                    "".join(values("as-of")), values("dated-python"),
-                   "".join(values("settings")), "".join(values("answers")), "--recipes" in args, "--mirror" in args,
-                   "".join(values("directory")), "--imitated" not in args,
+                   "".join(values("settings")), "".join(values("answers")),
+                   frozenset("".join(values("rules")).split(",")), "--mirror" in args, "".join(values("directory")),
                    "--as-author" in args, "--url" in args, "".join(values("folder")),
-                   "".join(values("tags")).split(), values("with"), "--fitting" in args, "--has-arguments" in args,
+                   "".join(values("tags")).split(), values("with"), "--has-arguments" in args,
                    "".join(values("commit-day")))
 
 

@@ -207,7 +207,7 @@ class ListBuilder:
         bounds = [" ".join(line.split()) for line in strings(uv.get("constraint-dependencies"))]
         if bounds:
             self.constraints += [self.mark(1, "[tool.uv] constraint-dependencies")] + bounds
-        if uv.get("override-dependencies") and not self.project.has_recipes:
+        if uv.get("override-dependencies") and "PROJECT_TOOLS" not in self.project.rules:
             self.project.note("[tool.uv] override-dependencies is ignored")
 
     def text(self) -> str:

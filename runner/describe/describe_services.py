@@ -59,7 +59,7 @@ def find_services(project: Project, key: Optional[str], request: Request, requir
         project.note("testmesh.ini: with an instructor's tests only their key services applies")
     explicit = list(dict.fromkeys(request.services + ([] if is_class else ini_names)))[:NAMES_MAX]
     containers = [] if is_class or (key is not None and not explicit) else find_containers(project)
-    is_none = project.has_recipes and key is not None and not ini_names
+    is_none = "RECIPES" in project.rules and key is not None and not ini_names
     found = Services([], {}, [server for server in SERVERS if is_none and server.name not in explicit])
     for server in SERVERS:
         matching = [container for container in containers if server_of(container) is server]

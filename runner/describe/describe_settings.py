@@ -146,7 +146,7 @@ def read_values(project: Project, file: Dict[str, Any]) -> Tuple[Dict[str, str],
     for section, valid in texts.items():
         for key, row in read_section(file["rows"], section).items():
             why = check_value(row)
-            if section == "testmesh" and key in RECIPE_KEYS and not project.has_recipes:
+            if section == "testmesh" and key in RECIPE_KEYS and "RECIPES" not in project.rules:
                 why = "%s has no effect, because this evaluation follows the rules of an earlier release" % key
             if why:
                 notes.append("line %d: %s" % (row.line, why))

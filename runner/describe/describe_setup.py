@@ -13,7 +13,7 @@ def find_setup(project: Project, settings: Settings, has_given_tests: bool) -> O
     """Returns the commands and their working folder, which is that of the testmesh.ini. Returns None without the key,
     or if the project runs an instructor's tests."""
     files = nearest_files(project)
-    if has_given_tests and project.has_recipes and read_own_key(project, "setup") is not None:
+    if has_given_tests and "RECIPES" in project.rules and read_own_key(project, "setup") is not None:
         project.note("testmesh.ini: with an instructor's tests only their key setup applies")
     if has_given_tests or settings.setup is None:
         return None

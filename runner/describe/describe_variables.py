@@ -1,8 +1,8 @@
 """Guesses values for the environment variables that a project's tests cannot do without, for describe.py.
 
 Developers copy .env.example before they run the tests, and CI sets variables in its workflow. A value is taken from
-these sources only if the code reads the variable without a default, and a note names each one. Under the newer rules of
-detection (`has_recipes`), a variable that only switches to another branch is not taken.
+these sources only if the code reads the variable without a default, and a note names each one. Under the rule
+NEEDED_VARIABLES, a variable that only switches to another branch is not taken.
 """
 import os
 import re
@@ -68,7 +68,7 @@ def guess_values(project: Project, sources: List[Source], known: Set[str], is_gi
     # A variable that an `if` tests is taken only if CI sets it. An example's value would turn on a part of the
     # deployment, such as another database.
     needed |= tested & from_jobs
-    branches = find_switches(code, needed) if project.has_recipes else set()
+    branches = find_switches(code, needed) if "NEEDED_VARIABLES" in project.rules else set()
     needed -= branches
     if is_given:
         note_names(project, needed, "{names} not guessed; only the [env] of the instructor's tests applies")

@@ -146,7 +146,10 @@ struct job_given {
     bool is_whole;   /* the suite is a complete run, or a second run (node/doc/doc_runs.h) */
     bool has_credit; /* the evaluation has a format, so its tests may be told their credit */
     bool loads_own_plugins; /* as in struct doc_grading */
-    bool has_real_runners; /* doc_has_real_runners() */
+    bool has_real_runners; /* RULE_REAL_RUNNERS (node/doc/rules.tbl) */
+    bool blocks_plugins;   /* RULE_NO_STUDENT_PLUGINS */
+    bool finds_standard_names; /* RULE_STANDARD_NAMES */
+    bool reports_missing;  /* RULE_CLASS_SYMPTOMS */
     bool keeps_ids;        /* doc_keeps_ids() */
     const char *folder;    /* as in struct doc_grading; or NULL */
 };
@@ -282,7 +285,7 @@ struct job_result {
      * "tests/helpers.py, line 3: SyntaxError: invalid syntax". Empty for none. The project cannot
      * influence it. */
     char broken[RECORD_BROKEN_MAX + 1];
-    /* With `job_given.has_real_runners`: the imports in the instructor's files that found no module
+    /* With `job_given.reports_missing`: the imports in the instructor's files that found no module
      * and caused a failure, as lines such as "yaml tests/test_a.py, line 1". The project can forge
      * them. */
     char missing[RECORD_BROKEN_MAX + 2];

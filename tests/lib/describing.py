@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import importlib
 import json
+import re
 import subprocess
 import sys
 import tarfile
@@ -12,7 +13,16 @@ from typing import Any, Sequence
 
 from node import PROGRAM
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "runner" / "describe"))
+ROOT = Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(ROOT / "runner" / "describe"))
+
+RULES = re.findall(r"^RULE\((\w+), +(\w+),", (ROOT / "node/doc/rules.tbl").read_text(), re.M)
+RELEASES = {"--recipes": "V0_2B", "--fitting": "V0_4"}  # in tests, each word stands for the rules that a release added
+
+
+def name_rules(args: Sequence[str]) -> list[str]:
+    names = [name for name, release in RULES if release in map(RELEASES.get, args)]
+    return [*(word for word in args if word not in RELEASES), "--rules=" + ",".join(["REAL_RUNNERS", *names])]
 
 
 def helper(*words: str | Path) -> Any:
@@ -35,4 +45,4 @@ def describe(root: str, args: Sequence[str] = (), is_given: bool = False) -> dic
     with tempfile.TemporaryDirectory() as scratch:
         if any(Path(root).rglob("testmesh.ini")):
             args = [*args, "--settings=%s" % parse_settings(root, Path(scratch), is_given)]
-        return dict(importlib.import_module("describe").describe(root, args))
+        return dict(importlib.import_module("describe").describe(root, name_rules(args)))

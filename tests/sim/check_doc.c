@@ -188,7 +188,7 @@ static void check_done(struct sim *self, struct sim_node *node, const struct doc
         return;
     eval->finals |= 1u << node->index;
     if (doc_is_provisional(doc)) {
-        if ((eval->committed >> node->index & 1) && eval->req.is_lasting)
+        if ((eval->committed >> node->index & 1) && eval->req.switches.is_lasting)
             check_violation(self, "I8", "%s has made the result of %" PRIu64 " provisional",
                             node->label, doc->id);
         return;
@@ -222,7 +222,7 @@ static bool is_commit_lost(const struct sim *self, const struct sim_eval *eval)
 void check_lasting(struct sim *self, const struct sim_node *node, const struct doc *doc)
 {
     const struct sim_eval *eval = load_find(self, doc->id);
-    if (!eval || !eval->is_done_seen || !eval->req.is_lasting || doc->past || !doc_is_final(doc))
+    if (!eval || !eval->is_done_seen || !eval->req.switches.is_lasting || doc->past || !doc_is_final(doc))
         return;
     if (doc_is_provisional(doc) && is_commit_lost(self, eval))
         return;

@@ -149,7 +149,7 @@ static bool evals_are_done(struct sim *self, const char **id, struct buf *why)
 {
     for (size_t i = 0; i < self->eval_count; i++) {
         struct sim_eval *eval = &self->evals[i];
-        if (!eval->req.is_lasting && check_is_torn(self, eval->id))
+        if (!eval->req.switches.is_lasting && check_is_torn(self, eval->id))
             continue;
         if (eval->is_probe && !eval->is_acked) {
             buf_printf(why, "%" PRIu64 " was submitted and is not acknowledged", eval->id);

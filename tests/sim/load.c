@@ -123,7 +123,7 @@ void load_give_key(struct sim_eval *eval)
 {
     eval->is_keyed = true;
     eval->req.key = "key";
-    eval->req.key_hash = eval->req.version ? eval->id : 0;
+    eval->req.key_hash = eval->req.switches.version ? eval->id : 0;
 }
 
 struct sim_eval *load_make(struct sim *self, unsigned projects)
@@ -145,8 +145,8 @@ struct sim_eval *load_make(struct sim *self, unsigned projects)
             list[p].bundle = hash_of(&chance, sizeof chance);
     }
     eval->req = (struct doc_req){
-        .is_lasting = self->options.mode != SIM_UPGRADE || eval->id % 6 == 0,
-        .version = is_new(self, eval) ? DOC_VERSION : 0,
+        .switches.is_lasting = self->options.mode != SIM_UPGRADE || eval->id % 6 == 0,
+        .switches.version = is_new(self, eval) ? DOC_VERSION : 0,
         .kind = DOC_ZIP,
         .name = "projects.zip",
         .options = {.timeout_s = 10,
@@ -586,7 +586,7 @@ void load_init(struct sim *self)
     for (unsigned i = 0; i < swarm->evals; i++) {
         struct sim_eval *eval = load_make(self, (unsigned)sim_draw(&self->user_rand, 1, 3));
         eval->is_keyed = sim_chance(&self->user_rand, 300000);
-        if (eval->is_keyed && eval->req.version)
+        if (eval->is_keyed && eval->req.switches.version)
             load_give_key(eval);
         uint64_t at = sim_draw(&self->user_rand, SIM_S, swarm->fault_us);
         plan_act(self, at, USER_SUBMIT, eval->id, 0);

@@ -4,6 +4,7 @@
 #include "tests/sim/jobs.h"
 
 #include "proto/base/mem.h"
+#include "tests/lib/switches.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -54,7 +55,7 @@ void pythons_request(const struct sim *self, struct doc_req *req)
 {
     if (!has_pythons(self))
         return;
-    req->rules = DOC_RULES;
+    req->switches.rules = DOC_RULES;
     req->pythons = (struct doc_words){versions, countof(versions)};
 }
 

@@ -99,7 +99,7 @@ static void read_tests(struct assignment *self, const struct doc_fact *fact)
                                   .scale = (uint32_t)read_number(value, "scale", DOC_SCALE_MAX),
                                   .takes_documents = json_in_bool(value, "documents", false),
                                   .has_solution = json_in_bool(value, "solution", false)};
-    self->tests.rules = (enum doc_marking)read_number(value, "rules", DOC_MARKING_NEWEST);
+    self->tests.rules = rules_of_marking((unsigned)read_number(value, "rules", RULES_MARKING_MAX));
 }
 
 static bool read_student(struct assignment *self, const struct doc *doc,

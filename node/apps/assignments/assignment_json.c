@@ -103,7 +103,7 @@ void assignment_json_head(const struct assignment_shown *self, struct json_out *
     document_put_time(out, "changed_at", assignment->tests.changed_ms);
     put_id(out, "previous", assignment->tests.previous);
     json_out_key_bool(out, "solution", assignment->tests.has_solution);
-    json_out_key_uint(out, "marking_rules", assignment->tests.rules);
+    json_out_key_uint(out, "marking_rules", rules_marking(assignment->tests.rules));
     json_out_close_object(out);
     json_out_key_uint(out, "student_count", assignment->student_count);
     json_out_key_uint(out, "handed_in", self->ledger->handed_in);

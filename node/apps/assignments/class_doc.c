@@ -54,10 +54,10 @@ void class_draft_init(struct class_draft *out, const struct ledger *ledger,
         .req = {.created_ms = assignment->created_ms,
                 .name = arena_text(arena, assignment->settings.name, DOC_NAME_MAX),
                 .user.name = arena_text(arena, assignment->owner, DOC_BY_MAX),
-                .hand_in.assignment = assignment->id,
-                .rules = DOC_RULES},
+                .hand_in.assignment = assignment->id},
         .projects = arena_take_array(arena, capacity, sizeof *out->projects),
         .has_results = arena_take_array(arena, capacity, sizeof *out->has_results)};
+    rules_store(rules_with(RULES_NONE, RULE_STUDENT_FACTS), &out->req);
     for (size_t i = 0; i < assignment->student_count; i++) {
         const struct ledger_attempt *attempt = ledger->rows[i].counted;
         owned_adjustment adjustment = {0};

@@ -62,24 +62,23 @@ void derived_doc_draft(const struct assignment *assignment, const struct assigne
     bool by_staff = earlier ? earlier->hand_in.by_staff : files != NULL;
     if (files)
         project = derived_doc_files(&project, files);
-    const struct doc_req req = {
-        .name = assignment->settings.name,
-        .hand_in = {.assignment = assignment->id,
-                    .student = student->id,
-                    .at_ms = place.at_ms,
-                    .order_ms = place.order_ms,
-                    .tests = assignment->tests.id,
-                    .max_bytes = files ? 0 : assignment->settings.max_bytes,
-                    .needs_code = !files && assignment_needs_code(assignment),
-                    .by_staff = by_staff},
-        .user = {.id = assignment_user(assignment->id, student->id),
-                 .name = user,
-                 .is_limited = true},
-        .rules = DOC_RULES,
-        .projects = &project,
-        .project_count = 1,
-        .ignored = earlier ? earlier->ignored : NULL,
-        .ignored_count = earlier ? earlier->ignored_count : 0};
+    struct doc_req req = {.name = assignment->settings.name,
+                          .hand_in = {.assignment = assignment->id,
+                                      .student = student->id,
+                                      .at_ms = place.at_ms,
+                                      .order_ms = place.order_ms,
+                                      .tests = assignment->tests.id,
+                                      .max_bytes = files ? 0 : assignment->settings.max_bytes,
+                                      .needs_code = !files && assignment_needs_code(assignment),
+                                      .by_staff = by_staff},
+                          .user = {.id = assignment_user(assignment->id, student->id),
+                                   .name = user,
+                                   .is_limited = true},
+                          .projects = &project,
+                          .project_count = 1,
+                          .ignored = earlier ? earlier->ignored : NULL,
+                          .ignored_count = earlier ? earlier->ignored_count : 0};
+    rules_store(rules_with(RULES_NONE, RULE_STUDENT_FACTS), &req);
     delta_copy(&(struct delta){.req = &req}, out);
 }
 
@@ -105,7 +104,8 @@ static bool has_usable_controls(const struct doc *check)
     return doc_is_complete(check);
 }
 
-void derived_doc_attempt(const struct doc *check, const struct doc_req *sent, struct delta *out)
+void derived_doc_attempt(const struct doc *check, const struct doc_req *sent, unsigned version,
+                         struct delta *out)
 {
     assert(derived_doc_is_check(check, sent->hand_in.assignment) && sent->project_count == 1);
     const struct doc_req *tests = check->req;
@@ -120,7 +120,6 @@ void derived_doc_attempt(const struct doc *check, const struct doc_req *sent, st
     req.options = tests->options;
     req.overlay = tests->overlay;
     req.grading = tests->grading;
-    req.rules = tests->rules;
     req.given_variables = tests->given_variables;
     req.pythons = tests->pythons;
     req.given_python = tests->given_python;
@@ -128,6 +127,8 @@ void derived_doc_attempt(const struct doc *check, const struct doc_req *sent, st
     req.given_services = tests->given_services;
     req.given_setup = tests->given_setup;
     req.given_as_of = tests->given_as_of;
+    struct rules offered = rules_with_projects(rules_of_mesh(version), &req);
+    rules_store(rules_choose(RULES_FOR_ATTEMPT, offered, rules_of_request(tests)), &req);
     derived_doc_work(check, 0, has_usable_controls(check) ? controls : 0, 1, true, &work);
     work.req = &req;
     delta_copy(&work, out);

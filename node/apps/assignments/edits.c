@@ -168,10 +168,11 @@ void edits_set_tests(struct edits *self, const struct doc *doc, uint64_t id,
     bool has_solution = grading->control_count > DOC_CONTROL_SOLUTION;
     if (assignment_read(&before, doc) && before.tests.id == id)
         return;
-    owned_json *value = json_pack("{s:I, s:I, s:I, s:i, s:b}", "id", (json_int_t)id, "previous",
-                                  (json_int_t)before.tests.id, "seed", (json_int_t)grading->seed,
-                                  "scale", (int)doc_scale(grading), "solution", has_solution);
-    json_object_set_new(value, "rules", json_integer(grading->rules));
+    owned_json *value =
+        json_pack("{s:I, s:I, s:I, s:i, s:b}", "id", (json_int_t)id, "previous",
+                  (json_int_t)before.tests.id, "seed", (json_int_t)rules_seed(grading), "scale",
+                  (int)doc_scale(grading), "solution", has_solution);
+    json_object_set_new(value, "rules", json_integer(rules_marking(rules_of_tests(grading))));
     json_object_set_new(value, "documents", json_boolean(takes_documents));
     change_json(self, doc, ASSIGNMENT_TESTS, value);
     if (before.tests.has_solution && !has_solution)

@@ -69,7 +69,7 @@ static bool is_better(const struct marking *later, const struct marking *earlier
 {
     return !earlier || later->state < earlier->state || earlier->state == MARKING_FAULT ||
            (is_provisional(earlier) && has_verdict(later) && !is_provisional(later) &&
-            later->version >= DOC_VERSION_MINORITY);
+            rules_have(later->rules, RULE_CONFIRMED_ATTEMPTS));
 }
 
 static void choose_runs(struct ledger_attempt *self, const struct assignment *assignment,
@@ -133,7 +133,7 @@ static void judge_attempt(struct ledger_attempt *self, const struct ledger *ledg
     if (self->run && self->state == MARKING_MARKED)
         self->mark_e5 = deduct_late_penalty(settings, self->run, self->late_days);
     self->is_unconfirmed = self->is_permitted && is_provisional(self->run) &&
-                           (self->run->version >= DOC_VERSION_MINORITY ||
+                           (rules_have(self->run->rules, RULE_CONFIRMED_ATTEMPTS) ||
                             self->run->created_ms < assignment->confirm_ms);
 }
 

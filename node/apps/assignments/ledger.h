@@ -129,7 +129,7 @@ bool ledger_must_stop(const struct ledger_attempt *attempt);
 bool ledger_is_due(const struct ledger_attempt *attempt, uint64_t now_ms);
 
 /* Says whether an attempt needs a new run to replace its provisional result, with the same backoff.
- * That holds for results from before DOC_VERSION_MINORITY only after the staff's retry. */
+ * That holds for results without RULE_CONFIRMED_ATTEMPTS only after the staff's retry. */
 bool ledger_needs_confirmation(const struct ledger_attempt *attempt, uint64_t now_ms);
 
 #endif

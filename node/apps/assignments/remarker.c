@@ -82,7 +82,7 @@ static bool can_confirm(const struct host *host)
 {
     struct swim_view older;
     return (host_count_full(host) > 1 || !host_may_be_stale(host)) &&
-           !host_find_older(host, DOC_VERSION_MINORITY, &older);
+           !host_find_older(host, rules_first_version(RULE_CONFIRMED_ATTEMPTS), &older);
 }
 
 /* Attempts that count go first. A random start keeps runs that are always refused from blocking

@@ -40,7 +40,7 @@ static void put_verdict(struct json_out *out, const struct weights *weights)
     const struct summary_project *solution = summary_control(summary, DOC_CONTROL_SOLUTION);
     const char *problems[4];
     size_t count = 0;
-    if (summary->hand_in.assignment && doc_has_real_runners(weights->grading) &&
+    if (summary->hand_in.assignment && rules_apply_to_tests(weights->grading, RULE_REAL_RUNNERS) &&
         weights_lack_maximum(weights))
         problems[count++] = "The tests state no maximum, so each attempt would be measured against "
                             "its own sum of points. Set \"maximum\" in testmesh.ini, or name a "

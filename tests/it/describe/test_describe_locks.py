@@ -8,6 +8,7 @@ import sys
 from typing import Any, Callable, Dict, List
 
 import pytest
+from describing import name_rules
 from packaging.markers import Marker
 from packaging.specifiers import SpecifierSet
 from poetry.core.constraints.version import Version, parse_constraint
@@ -32,7 +33,7 @@ def read(tmp_path: pathlib.Path) -> Read:
         for name, text in files.items():
             (root / name).parent.mkdir(parents=True, exist_ok=True)
             (root / name).write_text(text)
-        got = describe.describe(str(root), args)
+        got = describe.describe(str(root), name_rules(args))
         found = got["full"] or got["requirements"]
         return dict(got, lines=sorted(found["text"].splitlines()), pins=found["constraints"].splitlines(),
                     rows=found["rows"])

@@ -28,7 +28,7 @@ static void finish(bool has_majority)
     struct statement statement;
     for (unsigned step = 0; step < WORLD_STEPS; step++) {
         say(&statement, ID, step);
-        statement.req.is_lasting = true;
+        statement.req.switches.is_lasting = true;
         statement.delta.com = (struct ballot){0};
         statement.seal.state = has_majority ? DOC_COMMITTED : DOC_PROVISIONAL;
         statement.seal.ballot.epoch = has_majority ? 1 : 2;

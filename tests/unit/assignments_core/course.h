@@ -76,7 +76,7 @@ static inline void course_init(struct course *out, const char *settings, const c
     edits_create(&out->edits, "token staff");
     course_set(out, settings);
     course_enrol(out, roster, has_groups);
-    edits_set_tests(&out->edits, out->doc, TESTS, &(struct doc_grading){.seed = 9}, false);
+    edits_set_tests(&out->edits, out->doc, TESTS, &(struct doc_grading){.switches.seed = 9}, false);
     assert_true(course_store(out));
 }
 

@@ -125,7 +125,8 @@ static void new_tests_take_the_marks_away_until_the_attempts_have_run_again(void
     course_init(&course, "{\"attempts\": 1}", "Ana\n", false);
     const struct marking first = run(&course, 10, MARKING_MARKED, 20);
     const struct marking extra = run(&course, 20, MARKING_MARKED, 5);
-    edits_set_tests(&course.edits, course.doc, TESTS + 1, &(struct doc_grading){.seed = 9}, false);
+    edits_set_tests(&course.edits, course.doc, TESTS + 1, &(struct doc_grading){.switches.seed = 9},
+                    false);
     course_store(&course);
     LEDGER(waiting, course, first, extra);
     assert_int_equal(waiting.rows[0].counted->state, MARKING_RUNNING);
@@ -474,7 +475,7 @@ static void a_late_retry_waits_while_its_first_copy_may_be_refused(void **unused
 
 static struct marking of_version(unsigned version, bool is_provisional, struct marking run)
 {
-    run.version = version;
+    run.rules = rules_of_mesh(version);
     run.caveats = is_provisional ? CAVEAT_BIT(CAVEAT_PROVISIONAL) : 0;
     return run;
 }
@@ -484,7 +485,7 @@ static void a_provisional_mark_counts_until_a_new_run_confirms_one(void **unused
     (void)unused;
     owned_course course;
     course_init(&course, "{}", "Ana\n", false);
-    const unsigned new = DOC_VERSION_MINORITY;
+    const unsigned new = rules_first_version(RULE_CONFIRMED_ATTEMPTS);
     const struct marking first = of_version(new, true, run(&course, 10, MARKING_MARKED, 11));
     const struct {
         struct marking second;

@@ -7,6 +7,7 @@
 #include "node/doc/doc_json.h"
 #include "proto/base/mem.h"
 #include "proto/base/rand.h"
+#include "tests/lib/switches.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -94,8 +95,8 @@ static const struct doc_req random_req = {
     .rerun_of = ID_EVAL_MAX,
     .origin = ID_EVAL_MAX - 1,
     .who = 77,
-    .version = DOC_VERSION,
-    .rules = DOC_RULES_RECIPES,
+    .switches.version = DOC_VERSION,
+    .switches.rules = DOC_RULES_RECIPES,
     .env = {random_words, 2},
     .given_variables = {random_variables, 2},
     .services = 3,

@@ -3,6 +3,7 @@
 #include "tests/unit/doc_core/random_doc.h"
 
 #include "proto/base/json.h"
+#include "tests/lib/switches.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -227,7 +228,7 @@ static void expect_version(const struct doc_req *req, unsigned version)
 static struct doc_req first_req(void)
 {
     struct doc_req req = random_req;
-    req.version = 0;
+    req.switches.version = 0;
     req.grading = NULL;
     req.search = NULL;
     req.options = (struct doc_options){.timeout_s = 30,
@@ -238,7 +239,7 @@ static struct doc_req first_req(void)
     req.by = NULL;
     req.rerun_of = req.origin = 0;
     req.who = 0;
-    req.rules = 0;
+    req.switches.rules = 0;
     req.services = req.given_services = 0;
     req.given_setup = req.given_as_of = NULL;
     req.kept_count = 0;
@@ -276,14 +277,14 @@ static void a_request_announces_what_is_new(void **unused)
     req.options.path_count = 0;
     req.who = 1;
     expect_version(&req, 3);
-    req.rules = DOC_RULES;
+    req.switches.rules = DOC_RULES;
     expect_version(&req, 4);
-    req.rules = DOC_RULES_RECIPES;
+    req.switches.rules = DOC_RULES_RECIPES;
     assert_int_equal(doc_req_version(&req), 5);
-    req.rules = DOC_RULES_BUILDS;
+    req.switches.rules = DOC_RULES_BUILDS;
     assert_int_equal(doc_req_version(&req), 6);
-    req.rules = DOC_RULES_RECIPES;
-    req.grading = &(struct doc_grading){.has_evidence = true};
+    req.switches.rules = DOC_RULES_RECIPES;
+    req.grading = &(struct doc_grading){.switches.has_evidence = true};
     assert_int_equal(doc_req_version(&req), 6);
     req.grading = &(struct doc_grading){.listed = random_args, .listed_count = 1};
     assert_int_equal(doc_req_version(&req), 6);

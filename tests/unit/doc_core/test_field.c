@@ -2,6 +2,7 @@
  */
 #include "node/doc/doc_copy.h"
 #include "node/doc/doc_json.h"
+#include "tests/lib/switches.h"
 #include "tests/unit/doc_core/random_fields.h"
 #include "tests/unit/doc_core/released_docs.h"
 
@@ -79,11 +80,11 @@ static void copying_clears_fields_that_earlier_rules_lack(void **unused)
     const struct doc_points points = {.what = "test_a.py", .line = 3};
     struct arena *arena = arena_new(4096);
     for (uint32_t rules = 0; rules <= DOC_RULES_BUILDS; rules++) {
-        struct doc_grading grading = {.points = &points, .point_count = 1, .seed = rules};
+        struct doc_grading grading = {.points = &points, .point_count = 1, .switches.seed = rules};
         struct doc_req req = {
-            .rules = rules, .grading = &grading, .projects = &project, .project_count = 1};
+            .switches.rules = rules, .grading = &grading, .projects = &project, .project_count = 1};
         const struct doc_req *copy = doc_copy_req(arena, &req);
-        assert_int_equal(copy->grading->points->line != 0, grading.seed != 0);
+        assert_int_equal(copy->grading->points->line != 0, grading.switches.seed != 0);
         assert_int_equal(copy->projects->student.id != NULL, rules >= DOC_RULES);
         assert_int_equal(copy->projects->committed_s != 0, rules >= DOC_RULES_RECIPES);
         assert_int_equal(copy->projects->tags != NULL, rules >= DOC_RULES_BUILDS);

@@ -1,5 +1,6 @@
 /* The driver with the real stages, a real cache folder and fake operations. */
 #include "node/prepare/stage.h"
+#include "tests/lib/switches.h"
 #include "tests/unit/prepare/fakes.h"
 
 #include <setjmp.h>
@@ -121,7 +122,7 @@ static void open_world(const char *description, bool is_search)
     fake = (struct fake){0};
     world = (struct world){.dir = mem_printf("%s/stages-XXXXXX", tmp ? tmp : "/tmp"),
                            .base = event_base_new(),
-                           .req = {.rules = DOC_RULES_RECIPES,
+                           .req = {.switches.rules = DOC_RULES_RECIPES,
                                    .created_ms = UINT64_C(1) << 41,
                                    .services = service_find("redis"),
                                    .pythons = {pythons, countof(pythons)}},
@@ -776,16 +777,16 @@ static void test_a_failed_build_without_tools(void **state)
         uint32_t version, tools_of_mesh;
         const struct doc_plan *plan;
         enum blame blame;
-    } rows[] = {{DOC_VERSION_TOOLS, 0, NULL, BLAME_NONE},
-                {DOC_VERSION_TOOLS, 0, &without, BLAME_NONE},
-                {DOC_VERSION_TOOLS, 0, &with, BLAME_CLUSTER},
-                {DOC_VERSION_TOOLS, SERVICE_BUILD_TOOLS, NULL, BLAME_CLUSTER},
+    } rows[] = {{DOC_VERSION, 0, NULL, BLAME_NONE},
+                {DOC_VERSION, 0, &without, BLAME_NONE},
+                {DOC_VERSION, 0, &with, BLAME_CLUSTER},
+                {DOC_VERSION, SERVICE_BUILD_TOOLS, NULL, BLAME_CLUSTER},
                 {0, SERVICE_BUILD_TOOLS, NULL, BLAME_NONE}};
     for (size_t i = 0; i < countof(rows); i++) {
         open_world(PROJECT(""), false);
         assert_false(run_to(ORDER_ROWS));
         fake.lacks_tools = true;
-        world.req.version = rows[i].version;
+        world.req.switches.version = rows[i].version;
         world.req.services |= rows[i].tools_of_mesh;
         world.plan = rows[i].plan;
         restart_node();

@@ -1,4 +1,5 @@
 #include "node/prepare/package_date.h"
+#include "tests/lib/switches.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -10,8 +11,9 @@
 #define AUGUST_2020_S 1596844799 /* the last second of 2020-08-07 */
 #define YEAR_S        (365 * 24 * 3600)
 
-static const struct doc_req a_year_later = {
-    .rules = DOC_RULES_RECIPES, .created_ms = (AUGUST_2020_S + YEAR_S + 1) * UINT64_C(1000)};
+static const struct doc_req a_year_later = {.switches.rules = DOC_RULES_RECIPES,
+                                            .created_ms =
+                                                (AUGUST_2020_S + YEAR_S + 1) * UINT64_C(1000)};
 
 static struct package_date begin(struct doc_req req, uint32_t committed_s)
 {
@@ -39,7 +41,7 @@ static void only_an_old_commit_in_default_mode_gets_a_date(void **unused)
         assert_false(take(&aged, 0, 4));
     }
     struct doc_req others[] = {a_year_later, a_year_later, a_year_later};
-    others[0].rules = DOC_RULES;
+    others[0].switches.rules = DOC_RULES;
     others[1].options.has_strict_verdicts = true;
     others[2].grading = &(struct doc_grading){.module_count = 1};
     for (size_t i = 0; i < 3; i++)

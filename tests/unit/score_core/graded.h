@@ -5,6 +5,7 @@
 
 #include "node/score/weights.h"
 #include "proto/base/mem.h"
+#include "tests/lib/switches.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -94,7 +95,7 @@ static inline void describe(const char *empty, const char *solution, const char 
 {
     memset(&course, 0, sizeof course);
     course.req = (struct doc_req){.name = "class",
-                                  .rules = DOC_RULES_RECIPES,
+                                  .switches.rules = DOC_RULES_RECIPES,
                                   .grading = &course.grading,
                                   .projects = course.projects};
     for (size_t m = 0; m < MODULES; m++)
@@ -106,11 +107,11 @@ static inline void describe(const char *empty, const char *solution, const char 
     course.grading =
         (struct doc_grading){.modules = paths,
                              .module_count = empty ? course.empty->plan.module_count : 0,
-                             .seed = 1,
+                             .switches.seed = 1,
                              .control_count = solution ? 2 : empty != NULL,
                              .settings_path = "testmesh.ini",
-                             .rules = DOC_MARKING_REAL_RUNNERS,
-                             .has_evidence = true};
+                             .switches.rules = DOC_MARKING_REAL_RUNNERS,
+                             .switches.has_evidence = true};
 }
 
 /* The results of the empty project, of the solution (each may be NULL), and of the students. */

@@ -2,6 +2,7 @@
 #include "node/score/weights.h"
 
 #include "proto/base/mem.h"
+#include "tests/lib/switches.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -90,7 +91,7 @@ static void grade(const struct course *course)
     struct doc_project projects[STUDENTS + DOC_CONTROLS];
     struct doc_grading grading = {.modules = given + !has_twin,
                                   .module_count = 1 + has_twin,
-                                  .seed = 1,
+                                  .switches.seed = 1,
                                   .scale = 100,
                                   .control_count = 1 + course->has_solution,
                                   .points = course->points,
@@ -104,7 +105,7 @@ static void grade(const struct course *course)
     doc = doc_new(7);
     hear((struct delta){.req =
                             &(struct doc_req){.name = "class",
-                                              .rules = DOC_RULES,
+                                              .switches.rules = DOC_RULES,
                                               .grading = &grading,
                                               .projects = projects,
                                               .project_count = STUDENTS + grading.control_count}});

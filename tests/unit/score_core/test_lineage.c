@@ -51,7 +51,7 @@ static void a_project_of_the_plugin_has_the_name_of_its_evaluation(void **unused
     struct doc_project project = {.name = "project", .source = "project.zip"};
     struct doc_req req = {.name = "shop-1.2", .projects = &project, .project_count = 1};
     for (unsigned flags = 0; flags < 4; flags++) {
-        req.is_lasting = flags & 1;
+        req.switches.is_lasting = flags & 1;
         req.options.has_own_command = flags & 2;
         owned_mem char *lineage = lineage_of(&(struct doc){.req = &req}, 0);
         assert_string_equal(lineage, flags == 3 ? "shop" : "project");

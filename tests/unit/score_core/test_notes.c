@@ -2,6 +2,7 @@
 #include "graded.h"
 #include "node/score/as_of.h"
 #include "node/score/skips.h"
+#include "tests/lib/switches.h"
 
 #define COMMIT_S      1596800000 /* 2020-08-07 */
 #define YEAR_LATER_MS ((COMMIT_S + UINT64_C(31536000)) * 1000)
@@ -61,7 +62,7 @@ static void a_date_is_suggested_if_most_modules_miss_a_name_of_a_library(void **
     course.grading.module_count = 1;
     assert_string_equal(note(), "");
     course.req.grading = NULL;
-    course.req.rules = DOC_RULES;
+    course.req.switches.rules = DOC_RULES;
     assert_string_equal(note(), "");
 }
 

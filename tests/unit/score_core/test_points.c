@@ -1,6 +1,7 @@
 /* The worth of functions and modules in the less common courses. */
 #include "graded.h"
 #include "node/score/kept_weights.h"
+#include "tests/lib/switches.h"
 
 static void an_attempt_without_a_solution_weighs_each_function_the_same(void **unused)
 {
@@ -143,7 +144,7 @@ static void a_rounded_maximum_costs_no_points(void **unused)
         .is_reported = true, .has_points = true, .points = 666500000, .earned = 666500000};
     POINTS({.what = "a.py", .milli = 667, .is_of_format = true});
     expect("20");
-    course.grading.rules = DOC_MARKING_IMITATED;
+    course.grading.switches.rules = DOC_MARKING_IMITATED;
     expect("19.99");
 }
 
@@ -203,7 +204,7 @@ static void a_rerun_keeps_the_weights_of_all_modules(void **unused)
     CLASS("! !|!|!", NULL, ". ..|...|.... !");
     mark();
     assert_int_equal(kept_weights_init(&kept, doc, true)->weight_count, 4);
-    assert_true(kept.grading.seed == 1 && kept.grading.module_count == 3);
+    assert_true(kept.grading.switches.seed == 1 && kept.grading.module_count == 3);
     CLASS("! !|!|!", NULL, ".. F|F|F", "FF .|F|F", "FF F|.|F");
     course.grading.weights = kept.grading.weights;
     course.grading.weight_count = kept.grading.weight_count;

@@ -2,6 +2,7 @@
 #include "node/doc/doc_runs.h"
 #include "node/score/summary.h"
 #include "proto/base/mem.h"
+#include "tests/lib/switches.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -61,12 +62,12 @@ static void begin(uint32_t visible_milli)
         .hidden_count = 1,
         .points = &(struct doc_points){"a.py::test_f", visible_milli, .is_of_format = true},
         .point_count = 1,
-        .seed = 1,
+        .switches.seed = 1,
         .control_count = 1,
-        .rules = DOC_MARKING_REAL_RUNNERS};
+        .switches.rules = DOC_MARKING_REAL_RUNNERS};
     doc = doc_new(7);
     hear((struct delta){.req = &(struct doc_req){.name = "class",
-                                                 .rules = DOC_RULES,
+                                                 .switches.rules = DOC_RULES,
                                                  .grading = &grading,
                                                  .projects = projects,
                                                  .project_count = countof(projects)}});

@@ -1,6 +1,7 @@
 /* Marks that may yet be withheld are not shown while the class runs. */
 #include "node/score/summary.h"
 #include "proto/base/mem.h"
+#include "tests/lib/switches.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -50,12 +51,12 @@ static enum shown judge(const char *results, enum doc_marking rules, bool trusts
                                                   {.name = "empty", .source = ""}};
     const struct doc_grading grading = {.modules = &path,
                                         .module_count = 1,
-                                        .seed = 1,
+                                        .switches.seed = 1,
                                         .control_count = 1,
-                                        .rules = rules,
+                                        .switches.rules = rules,
                                         .trusts_tests = trusts_tests};
     struct doc_req req = {.name = "class",
-                          .rules = DOC_RULES,
+                          .switches.rules = DOC_RULES,
                           .grading = &grading,
                           .projects = projects,
                           .project_count = countof(projects)};
@@ -63,7 +64,8 @@ static enum shown judge(const char *results, enum doc_marking rules, bool trusts
     struct summary summary;
     unsigned changed;
     assert_int_equal(doc_apply(doc, &(struct delta){.id = 7, .req = &req}, &changed, NULL), 0);
-    assert_int_equal(doc_version(doc), rules ? DOC_VERSION_RUNNERS : DOC_VERSION_RULES);
+    assert_int_equal(doc_version(doc),
+                     rules ? rules_first_version(RULE_REAL_RUNNERS) : DOC_VERSION_RULES);
     for (uint32_t p = 0; p < countof(projects); p++)
         add_project(doc, p, results[p]);
     summary_init(&summary, doc, NULL);

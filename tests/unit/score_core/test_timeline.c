@@ -2,6 +2,7 @@
 #include "node/score/bottleneck.h"
 
 #include "proto/base/mem.h"
+#include "tests/lib/switches.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -30,7 +31,7 @@ static int begin(void **unused)
         modules[m].path = m == 0 ? "first.py" : "other.py";
     req = (struct doc_req){.name = "p",
                            .created_ms = CREATED_MS,
-                           .rules = DOC_RULES,
+                           .switches.rules = DOC_RULES,
                            .projects = &project,
                            .project_count = 1};
     plan = (struct doc_plan){.ballot = {1, 1}, .modules = modules};

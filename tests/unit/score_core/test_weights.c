@@ -5,6 +5,7 @@
 #include "node/score/kept_weights.h"
 #include "proto/base/mem.h"
 #include "proto/base/rand.h"
+#include "tests/lib/switches.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -104,14 +105,14 @@ static void grade(const struct course *course)
         count++;
     grading.modules = given;
     grading.module_count = 1;
-    grading.seed = 1;
+    grading.switches.seed = 1;
     grading.control_count = course->solution.functions[0] ? 2 : 1;
     for (size_t p = 0; p < countof(projects); p++)
         projects[p] = (struct doc_project){.name = "p", .source = "c.zip"};
     tear_down(NULL);
     doc = doc_new(7);
     hear((struct delta){.req = &(struct doc_req){.name = "class",
-                                                 .rules = DOC_RULES,
+                                                 .switches.rules = DOC_RULES,
                                                  .grading = &grading,
                                                  .projects = projects,
                                                  .project_count = count + grading.control_count}});

@@ -2,6 +2,7 @@
 #include "graded.h"
 #include "node/score/doubts.h"
 #include "node/score/lacking.h"
+#include "tests/lib/switches.h"
 
 #define NO_YAML "ModuleNotFoundError: No module named 'yaml'"
 
@@ -153,7 +154,7 @@ static void notes_and_messages_count_only_in_new_evaluations(void **unused)
     expect("20 solution-fails");
     course.solution->recs[1].notes = course.solution->recs[2].notes = NO_YAML;
     expect("- missing-package! solution-fails");
-    course.grading.has_evidence = false;
+    course.grading.switches.has_evidence = false;
     expect("20 solution-fails");
     CLASS("|!", "|.", ".|.");
     course.solution->recs[0].outcome = OUTCOME_ERROR;
@@ -257,7 +258,7 @@ static void an_import_of_the_tests_that_no_project_gets_past_withholds(void **un
     expect("6.667 13.33 6.667");
     course.works[0].recs[1].missing = "earlier b.py, line 1\n";
     expect("- - - missing-package!");
-    course.grading.rules = DOC_MARKING_IMITATED;
+    course.grading.switches.rules = DOC_MARKING_IMITATED;
     expect("6.667 13.33 6.667");
 }
 

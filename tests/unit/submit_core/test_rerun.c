@@ -2,6 +2,7 @@
 #include "node/submit/rerun_request.h"
 #include "node/submit/submit_options.h"
 #include "proto/base/mem.h"
+#include "tests/lib/switches.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -160,7 +161,8 @@ static void secret_variables_must_be_given_again(void **unused)
 /* Everybody has one list of versions. The arguments apply only to Max. */
 static void set_up_with_recipes(const char *missing, const char *as_of)
 {
-    const struct doc_req req = {.rules = DOC_RULES_RECIPES, .projects = class, .project_count = 3};
+    const struct doc_req req = {
+        .switches.rules = DOC_RULES_RECIPES, .projects = class, .project_count = 3};
     doc_free(earlier);
     earlier = doc_new(1);
     join(&(struct delta){.id = 1, .req = &req});
@@ -227,13 +229,14 @@ static void earlier_rules_stay(void **unused)
         {"{\"options\": {}, \"changes\": {}}", NULL, DOC_RULES_RECIPES},
     };
     for (size_t i = 0; i < countof(cases); i++) {
-        const struct doc_req sent = {.rules = DOC_RULES_RECIPES, .options.setup = cases[i].setup};
+        const struct doc_req sent = {.switches.rules = DOC_RULES_RECIPES,
+                                     .options.setup = cases[i].setup};
         rerun_request_fini(&request);
         delta_fini(&again);
         assert_int_equal(rerun_request_read(&request, cases[i].body, strlen(cases[i].body), &err),
                          0);
         assert_int_equal(rerun_delta(earlier, &request, &sent, &again, &err), 0);
-        assert_int_equal(again.req->rules, cases[i].rules);
+        assert_int_equal(again.req->switches.rules, cases[i].rules);
     }
 }
 

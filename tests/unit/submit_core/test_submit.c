@@ -127,7 +127,7 @@ static void world_init(struct world *self, const struct scenario *scenario)
                           .project_count = 1};
     struct err err = ERR_INIT;
     unsigned changed;
-    const struct doc_grading check = {.seed = 1, .control_count = 1};
+    const struct doc_grading check = {.switches.seed = 1, .control_count = 1};
     if (scenario->stages) {
         req.hand_in.assignment = COURSE;
         req.grading = &check;

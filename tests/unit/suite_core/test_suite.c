@@ -27,7 +27,7 @@ static const struct doc_grading grading = {.modules = modules,
                                            .hidden_count = countof(hidden),
                                            .points = points,
                                            .point_count = countof(points),
-                                           .seed = 7};
+                                           .switches.seed = 7};
 
 static void test_which_modules_share_a_session(void **unused)
 {
