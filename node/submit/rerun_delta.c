@@ -46,6 +46,14 @@ struct rerun {
     size_t count;          /* excludes the control projects, which follow in `entries` */
 };
 
+/* `pytest --mesh` sends a run as a rerun of the previous one only to upload less, so the result
+ * must be that of a new evaluation. */
+static bool is_run_of_checkout(const struct rerun *self)
+{
+    return self->request->options && self->sent->options.has_own_command &&
+           !doc_hash_is_set(&self->earlier->req->overlay);
+}
+
 /* ---- the list of projects -------------------------------------------------------------------- */
 
 static bool is_same_tree(const struct doc_project *a, const struct doc_project *b)
@@ -300,7 +308,7 @@ static bool is_outdated(const struct rerun *self, const struct doc_ignored *row)
     enum message message = message_identify(row->code, row->why);
     if (message == MESSAGE_VERSIONS_LOST || message == MESSAGE_NO_EFFECT)
         return true;
-    if (self->sent->project_count == 0)
+    if (self->sent->project_count == 0 && !is_run_of_checkout(self))
         return false;
     owned_mem char *path = mem_strdup(row->path);
     for (char *rest = path; rest;)
@@ -393,6 +401,8 @@ static uint32_t keep_recipe(const struct rerun *self, const struct entry *entry,
  * recipes, new options replace them when the options need recipes, or come with changed files. */
 static bool has_new_setup(const struct rerun *self)
 {
+    if (is_run_of_checkout(self))
+        return true;
     if (!self->request->options || !rules_apply(self->sent, RULE_RECIPES))
         return false;
     return !rules_apply(self->earlier->req, RULE_RECIPES) &&

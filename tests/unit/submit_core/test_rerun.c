@@ -240,6 +240,35 @@ static void earlier_rules_stay(void **unused)
     }
 }
 
+static void a_run_of_the_plugin_is_set_up_as_a_new_upload(void **unused)
+{
+    (void)unused;
+    static const char *const pythons[] = {"3.11", "3.13"}, body[] = "{\"options\": {}}";
+    const struct doc_ignored remark = {"", "a node runs an earlier release", NULL};
+    assert_int_equal(rerun_request_read(&request, body, strlen(body), &err), 0);
+    for (unsigned kind = 0; kind < 4; kind++) {
+        bool is_plugin = kind & 1, has_tests = kind & 2, is_new = is_plugin && !has_tests;
+        const struct doc_req req = {.switches.rules = DOC_RULES_BUILDS,
+                                    .overlay = {{has_tests}},
+                                    .pythons = {pythons, 1},
+                                    .projects = class,
+                                    .project_count = 1,
+                                    .remarks = &remark,
+                                    .remark_count = 1};
+        const struct doc_req sent = {.switches.rules = DOC_RULES_FITTING,
+                                     .pythons = {pythons, 2},
+                                     .options.has_own_command = is_plugin};
+        doc_free(earlier);
+        earlier = doc_new(1);
+        join(&(struct delta){.id = 1, .req = &req});
+        delta_fini(&again);
+        assert_int_equal(rerun_delta(earlier, &request, &sent, &again, &err), 0);
+        assert_int_equal(rules_apply(again.req, RULE_LOCAL_METADATA), is_new);
+        assert_int_equal(again.req->pythons.count, is_new ? 2 : 1);
+        assert_int_equal(again.req->remark_count, is_new ? 0 : 1);
+    }
+}
+
 static void only_some_projects(void **unused)
 {
     (void)unused;
@@ -380,6 +409,7 @@ int main(void)
         STORY(only_some_projects),
         STORY(unchanged_projects_share_their_versions),
         STORY(earlier_rules_stay),
+        STORY(a_run_of_the_plugin_is_set_up_as_a_new_upload),
         STORY(secret_variables_must_be_given_again),
         STORY(what_was_sent_takes_its_place),
         STORY(a_project_that_could_not_be_set_up),
