@@ -5,13 +5,17 @@ import fcntl
 import os
 import subprocess
 
-from node import ROOT
+import pytest
+from node import FULL, ROOT
 
 COMMIT = "e463c74d35e7a0f5ff452d78557295a4e1300930"  # the first release
 PREVIOUS = "a4f71426544a131dc41569024e842714177f0d95"  # the last one without strict mode
 ASSIGNMENTS = "3fc932f707e5a7375ee983cf9b6604f1ab076130"  # the first one with assignments and adjusted marks
 RECIPES = "cb011e49beca099683087b7c7132c4ca39a19f9b"  # the first one with recipes, and the last 0.2.0
 LATEST = "130d947043e7f46e428973723e258436ff897216"  # 0.3.0
+V0_4 = "8458bf612c4f212807411268d1d3d22f9c54ab9f"
+ALL = [COMMIT, PREVIOUS, ASSIGNMENTS, RECIPES, LATEST, V0_4]  # of the data formats 1, 2, …
+IN_CI = ALL[-1]  # the older programs run only with --full
 FOLDER = os.path.join(ROOT, "build", "released")
 BUILD_S = 600
 
@@ -20,8 +24,15 @@ class NoHistory(Exception):
     """Says why the program cannot be had."""
 
 
+def cases(*older: str) -> list:
+    """Parameters for a test that runs the last release in CI, and these with --full."""
+    return [pytest.param(commit, id=commit[:7], marks=() if commit == IN_CI else pytest.mark.soak)
+            for commit in (*older, IN_CI)]
+
+
 def program(commit: str = COMMIT) -> str:
     """Its path. What is built already is not built again; who comes while another one builds it waits."""
+    assert commit == IN_CI or FULL or not os.environ.get("TESTMESH_TEST_KINDS"), "this test needs the marker soak"
     path = os.path.join(FOLDER, commit, "build", "testmesh")
     os.makedirs(FOLDER, exist_ok=True)
     with open(os.path.join(FOLDER, "lock"), "w") as lock:
@@ -61,5 +72,5 @@ def compile_tree(folder: str) -> None:
 
 if __name__ == "__main__":
     with contextlib.suppress(NoHistory):  # the tests are skipped with that reason
-        for release in COMMIT, PREVIOUS, ASSIGNMENTS, RECIPES, LATEST:
+        for release in ALL if FULL else [IN_CI]:
             program(release)

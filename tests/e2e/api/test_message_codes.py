@@ -118,8 +118,7 @@ def check_stored(program: str, folder: Path) -> None:
         check_decisions(node, program, ids)
 
 
-@pytest.mark.ci
-@pytest.mark.parametrize("check", [check_program, check_stored])
+@pytest.mark.parametrize("check", [check_program, pytest.param(check_stored, marks=pytest.mark.soak)])
 def test_the_decisions(check: Any, tmp_path: Path) -> None:
     check(PROGRAM, tmp_path)
 

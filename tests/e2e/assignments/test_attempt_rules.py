@@ -75,7 +75,7 @@ def test_a_discard_stops_the_run_and_a_restored_attempt_runs_again(school: Node)
     assert course.students()["Ana"]["counted"]["received_at"] == receipt["received_at"]
 
 
-@pytest.mark.ci
+@pytest.mark.soak
 def test_both_sides_warn_when_an_older_node_joins_later(old_program: str, tmp_path: Path) -> None:
     with mesh_with_tokens(tmp_path, 2) as mesh:
         new, old = mesh.nodes

@@ -117,6 +117,7 @@ def test_the_client_prints_the_changes(course: Course, tmp_path: Path) -> None:
     assert "Owls 80.00 - " in " ".join(said.split()) and '"closes"' in said
 
 
+@pytest.mark.soak
 def test_an_older_node_applies_no_dry_run(old_program: str, tmp_path: Path) -> None:
     with Node(tmp_path, *token_options(tmp_path), program=old_program) as node:
         course = Course.create(node, STAFF, TESTS, "Ana\n")

@@ -59,6 +59,7 @@ def test_namesakes_are_never_guessed(node: Node) -> None:
         assert [row["mark"] for row in course.read()["students"][1:]] == [None, mark]
 
 
+@pytest.mark.soak
 def test_links_of_the_latest_release_stay(old_program: str, tmp_path: Path) -> None:
     rosters = ["ID,Name,Gruppe,Bewertung,Bestwertung\nTeilnehmer/in1,Ivo,Standard-Gruppe,,20\n"
                "Teilnehmer/in2,Tess,Standard-Gruppe,,20\n",

@@ -84,7 +84,7 @@ def losing_responses(node: Node) -> Iterator[str]:
         yield f"127.0.0.1:{listener.getsockname()[1]}"
 
 
-@pytest.mark.parametrize("has_older_node", [False, True])
+@pytest.mark.parametrize("has_older_node", [False, pytest.param(True, marks=pytest.mark.soak)])
 def test_a_lost_response_is_asked_for_again_only_with_a_key(tmp_path: Path, has_older_node: bool) -> None:
     with Mesh(tmp_path, 2, start=False) as mesh, ThreadPoolExecutor(2) as pool:
         try:

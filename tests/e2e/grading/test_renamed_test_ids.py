@@ -62,6 +62,7 @@ def test_a_hidden_line_matches_although_the_empty_project_cannot_be_set_up(node:
     assert "SECRET" in seen and "test_add" not in seen
 
 
+@pytest.mark.soak
 def test_the_last_release_keeps_its_marks_and_new_runs_are_corrected(tmp_path: Path) -> None:
     try:
         program = released.program(released.RECIPES)

@@ -167,8 +167,7 @@ def test_empty_nodes_that_miss_an_address_serve_with_a_warning(tmp_path: Path) -
         assert mesh.wait_same(id)["status"] == "done"
 
 
-@pytest.mark.ci
-@pytest.mark.parametrize("release", [released.PREVIOUS, released.ASSIGNMENTS], ids=lambda commit: commit[:7])
+@pytest.mark.parametrize("release", released.cases(released.PREVIOUS, released.ASSIGNMENTS))
 def test_an_empty_node_catches_up_with_an_earlier_release(tmp_path: Path, release: str) -> None:
     with Mesh(tmp_path, 2, ["--slots", "1"], start=False) as mesh:
         old, new = mesh.nodes

@@ -62,8 +62,8 @@ def client(node: Node, *words: str) -> subprocess.CompletedProcess[str]:
                           env={**environment(), "TESTMESH_TOKEN": STAFF}, capture_output=True, timeout=120)
 
 
-@pytest.mark.parametrize("release", ["", released.ASSIGNMENTS, released.RECIPES, released.LATEST],
-                         ids=lambda commit: commit[:7] or "same")
+@pytest.mark.parametrize("release", [pytest.param("", id="same"),
+                                     *released.cases(released.ASSIGNMENTS, released.RECIPES, released.LATEST)])
 def test_edits_outlive_the_disk_that_took_them(pair: Mesh, release: str) -> None:
     first, second = pair.nodes
     try:

@@ -201,6 +201,7 @@ def test_a_retry_counts_the_replicas_that_have_returned(tmp_path: Path) -> None:
         assert [(each["id"], each["replicas"]) for each in receipts] == [(id, 2)] * 2
 
 
+@pytest.mark.soak
 def test_a_stored_provisional_mark_is_marked_again_on_request(tmp_path: Path) -> None:
     gate = Gate()
     with mesh_with_tokens(tmp_path, 2) as mesh:
@@ -245,6 +246,7 @@ def test_a_key_in_both_halves_has_two_evaluations_and_then_one_answer(tmp_path: 
             assert node.submit(upload, headers=KEY) == min(results, key=int)
 
 
+@pytest.mark.soak
 def test_stored_twins_of_an_attempt_warn_in_the_exports_of_all_nodes(tmp_path: Path) -> None:
     """The node of the second request has cancelled it, so it lists no attempt at all."""
     with mesh_with_tokens(tmp_path, 3) as mesh:
@@ -268,6 +270,7 @@ def test_stored_twins_of_an_attempt_warn_in_the_exports_of_all_nodes(tmp_path: P
             assert "two-requests" in [each["kind"] for each in course.get(f"/evaluation/{course.id}")["warnings"]]
 
 
+@pytest.mark.soak
 def test_two_stored_requests_under_one_id_both_stay_with_a_warning(tmp_path: Path) -> None:
     upload = coins()
     with Mesh(tmp_path, 4, start=False) as mesh:
@@ -290,6 +293,7 @@ def test_two_stored_requests_under_one_id_both_stay_with_a_warning(tmp_path: Pat
         mesh.wait(lambda: all("conflicts" not in own_row(node) for node in mesh.nodes), "the deletion", AGREE_S)
 
 
+@pytest.mark.soak
 def test_the_previous_release_shares_a_mesh_and_keeps_its_marks(tmp_path: Path) -> None:
     try:
         previous = released.program(released.RECIPES)

@@ -54,7 +54,6 @@ def views(node: Node, id: str) -> dict[str, bytes]:
     return {path: answer.body for path, answer in answers.items()}
 
 
-@pytest.mark.quick
 def test_a_leaving_node_hands_its_files_over(tmp_path: Path) -> None:
     with Mesh(tmp_path, 2, ["--slots", "1", "--allow-single"], start=False) as mesh:
         old, new = mesh.nodes
@@ -137,6 +136,7 @@ def test_the_copies_of_a_leaving_node_are_hashed(tmp_path: Path) -> None:
         last.process.expect_end(WAIT_S)
 
 
+@pytest.mark.soak
 def test_a_released_node_takes_batches(tmp_path: Path) -> None:
     """There are more evaluations than it fetches at once."""
     with Mesh(tmp_path, 2, ["--slots", "1", "--allow-single"], start=False) as mesh:

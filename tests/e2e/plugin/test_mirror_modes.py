@@ -135,6 +135,7 @@ def test_no_node_has_the_python(caller, node, tmp_path):
     check_fallback(caller, node, folder, "no node has Python 3.30")
 
 
+@pytest.mark.soak
 def test_a_node_of_the_last_release_and_its_peer(caller, tmp_path):
     try:
         program = released.program(released.ASSIGNMENTS)

@@ -133,7 +133,7 @@ def test_recipes_of_tox_a_date_and_a_lock_file_are_repeated(tmp_path: Path) -> N
                 assert show(node, again, "--recipe") == ini
 
 
-@pytest.mark.ci
+@pytest.mark.soak
 def test_recipes_begin_when_the_last_node_is_upgraded(old_program: str, tmp_path: Path) -> None:
     with Mesh(tmp_path, 2, ["--slots", "1"], start=False) as mesh:
         old, new = mesh.nodes

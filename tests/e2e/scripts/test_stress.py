@@ -54,7 +54,6 @@ def test_a_classic_mistake_is_found(node: Node, wrong: Wrong, language: str) -> 
     assert example["size"] <= 1 + (wrong.first_seed - 1) % SIZE
 
 
-@pytest.mark.quick
 def test_equal_programs_are_the_same(node: Node) -> None:
     said = node.stress(GOOD)
     assert (said["verdict"], said["rounds"], said["counterexample"]) == ("same", 40, None)
@@ -111,7 +110,6 @@ print(input())
     assert said["verdict"] == "same", said
 
 
-@pytest.mark.quick
 def test_a_checker_decides_where_one_is_sent(node: Node) -> None:
     checker = """
 import sys
@@ -218,6 +216,7 @@ def test_a_killed_leader_changes_nothing(mesh: Mesh) -> None:
     assert said["rounds"] == EVERY
 
 
+@pytest.mark.soak
 def test_a_mesh_with_an_earlier_release_takes_none(tmp_path: str) -> None:
     """Its node would take a search for something else, and is never told of one."""
     try:

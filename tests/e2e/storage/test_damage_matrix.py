@@ -25,10 +25,10 @@ ROUTES = ["results.csv", "results.csv?tests=1", "sources/ida", "logs/ida"]
 WAYS = {**damage.WAYS, "unreadable": damage.make_unreadable}
 
 
-def cases(sample: pytest.MarkDecorator, rest: pytest.MarkDecorator) -> list[object]:
-    """The sample has each kind and each way once."""
+def cases(rest: pytest.MarkDecorator) -> list[object]:
+    """CI has each kind and each way at least once; the other cases get the size `rest`."""
     return [
-        pytest.param(kind, way, marks=sample if row == (column + 1) % len(WAYS) else rest)
+        pytest.param(kind, way, marks=pytest.mark.ci if row == (column + 1) % len(WAYS) else rest)
         for row, kind in enumerate(KINDS)
         for column, way in enumerate(WAYS)
     ]
@@ -108,7 +108,7 @@ def member(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Victim]:
         yield Victim(*mesh.nodes)
 
 
-@pytest.mark.parametrize(("kind", "way"), cases(pytest.mark.quick, pytest.mark.ci))
+@pytest.mark.parametrize(("kind", "way"), cases(pytest.mark.ci))
 def test_alone(single: Victim, kind: str, way: str) -> None:
     with single.start_damaged(kind, way) as node:
         assert single.wrong_responses() == []
@@ -116,7 +116,7 @@ def test_alone(single: Victim, kind: str, way: str) -> None:
         node.wait_until(lambda: node.get("/evaluation").status == 200, "the node to serve the rest", HANG_S)
 
 
-@pytest.mark.parametrize(("kind", "way"), cases(pytest.mark.ci, pytest.mark.soak))
+@pytest.mark.parametrize(("kind", "way"), cases(pytest.mark.soak))
 def test_with_two_peers(member: Victim, kind: str, way: str) -> None:
     def is_repaired() -> bool:
         assert member.wrong_responses() == []

@@ -60,14 +60,12 @@ KINDS: dict[str, tuple[str, Callable[[Node], None], str]] = {
     "env-manifest": (ENV + ".manifest", mark_class, "removed"),
     "same": ("envs/*.same", run_project, "changed"),
 }
-QUICK = {("source", "changed"), ("source", "removed"), ("byte-code", "truncated"), ("package", "removed")}
+IN_CI = {("source", "changed"), ("source", "removed"), ("byte-code", "truncated"), ("package", "removed")}
 UNLOGGED = {("tree-manifest", "removed"), ("same", "removed")}  # a kill can leave the same state
 
 
 def size_of(kind: str, way: str) -> pytest.MarkDecorator:
-    if (kind, way) in QUICK:
-        return pytest.mark.quick
-    return pytest.mark.ci if way == KINDS[kind][2] else pytest.mark.soak
+    return pytest.mark.ci if way == KINDS[kind][2] or (kind, way) in IN_CI else pytest.mark.soak
 
 
 def warnings(node: Node) -> int:
@@ -124,7 +122,7 @@ def test_a_copied_environment_is_sound(tmp_path: Path) -> None:
         assert "env_built" not in node.tail()
 
 
-@pytest.mark.ci
+@pytest.mark.soak
 def test_an_environment_of_the_last_release_is_adopted(tmp_path: Path) -> None:
     try:
         program = released.program(released.ASSIGNMENTS)

@@ -118,7 +118,7 @@ def test_a_damaged_backup_is_named_and_repaired(data: Path, backup: Path, tmp_pa
     assert_restores(backup, tmp_path / "new")
 
 
-@pytest.mark.ci
+@pytest.mark.soak
 def test_a_backup_of_the_last_release(tmp_path: Path) -> None:
     try:
         old = released.program(released.ASSIGNMENTS)

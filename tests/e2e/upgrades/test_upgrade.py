@@ -6,6 +6,7 @@ from typing import NamedTuple
 import pytest
 import released
 import zips
+from data_folders import assert_kept
 from gate import Gate
 from mesh import Member, Mesh, differences
 from node import PROGRAM, Node
@@ -24,8 +25,7 @@ MIXED = {
 }
 
 
-@pytest.fixture(scope="module", params=[released.COMMIT, released.PREVIOUS, released.LATEST],
-                ids=["first", "previous", "latest"])
+@pytest.fixture(scope="module", params=released.cases(released.COMMIT, released.PREVIOUS, released.LATEST))
 def release(request: pytest.FixtureRequest) -> str:
     return request.param
 
@@ -76,19 +76,6 @@ def past(old_program: str, tmp_path_factory: pytest.TempPathFactory) -> Past:
 
 # ---- data folders ----
 
-def assert_kept(before: object, now: object, where: str = "") -> None:
-    """All that was said is said still; more may be."""
-    if isinstance(before, dict) and isinstance(now, dict):
-        for key, value in before.items():
-            assert key in now, f"{where}/{key} is gone"
-            assert_kept(value, now[key], f"{where}/{key}")
-    elif isinstance(before, list) and isinstance(now, list) and len(before) == len(now):
-        for number, pair in enumerate(zip(before, now)):
-            assert_kept(*pair, f"{where}/{number}")
-    else:
-        assert before == now, where
-
-
 def test_a_data_folder_opens_whole(release: str, past: Past) -> None:
     """What was finished reads the same; what was not is finished."""
     with past.node as node:
@@ -97,7 +84,7 @@ def test_a_data_folder_opens_whole(release: str, past: Past) -> None:
         assert_kept({**past.said, "stats": {}}, read_all(node, past.done))
         assert [row["verdict"] for row in node.get_json("/evaluation")["items"] if row["id"] == past.done] == ["failed"]
         timeline = node.get_json(f"/evaluation/{past.done}/timeline")
-        assert timeline["knows_redone"] == (release == released.LATEST)
+        assert timeline["knows_redone"] == (release in (released.LATEST, released.V0_4))
         assert sum(map(len, timeline["nodes"].values())) + timeline["untimed"] == 4
         assert node.submit(past.body, headers={"Idempotency-Key": "half"}) == past.half
         document = node.wait_done(past.half)
@@ -184,7 +171,7 @@ def test_a_mesh_is_upgraded_node_by_node(release: str, old_program: str, past: P
         for id in ids:
             check_steady(mesh, id)
         mesh.wait_agree()
-        if release == released.LATEST:
+        if release in (released.LATEST, released.V0_4):
             of_class = graded(new[0])
             assert [node.wait_done(of_class)["projects"]["ana"]["nota"] for node in new] == [20, 20]
             mesh.wait(lambda: all(results(node.try_json(f"/evaluation/{of_class}")) for node in old), "the class", 60)

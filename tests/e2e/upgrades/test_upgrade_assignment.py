@@ -73,6 +73,7 @@ def check_switching(course: Course) -> None:
     assert course.students()["Ana"]["mark"] == 50 and warning not in course.read()["warnings"]
 
 
+@pytest.mark.soak
 def test_a_data_folder_opens_with_the_same_marks(old_program: str, tmp_path: Path) -> None:
     with Node(tmp_path, *token_options(tmp_path), program=old_program) as node:
         course = start_course(node)
@@ -118,6 +119,7 @@ def check_both_run_modules(mesh: Mesh, receiver: Node) -> None:
         assert {row["node"]: row["passed"] for row in rows} == {member.home: 1 for member in mesh.nodes}
 
 
+@pytest.mark.soak
 def test_both_releases_work_in_one_mesh(old_program: str, tmp_path: Path) -> None:
     with mesh_with_tokens(tmp_path, 2, "--slots", "1") as mesh:
         old, new = mesh.nodes
@@ -145,9 +147,10 @@ def test_both_releases_work_in_one_mesh(old_program: str, tmp_path: Path) -> Non
         wait_for_marks(mesh, here.id, {"Ana": 50, "Rui": 87.5, "Zoé": 100})
 
 
-def test_an_assignment_of_the_latest_release_goes_on_during_the_upgrade(tmp_path: Path) -> None:
+@pytest.mark.parametrize("release", released.cases(released.LATEST))
+def test_an_assignment_of_the_latest_release_goes_on_during_the_upgrade(tmp_path: Path, release: str) -> None:
     try:
-        program = released.program(released.LATEST)
+        program = released.program(release)
     except released.NoHistory as why:
         pytest.skip(str(why))
     with mesh_with_tokens(tmp_path, 2, "--slots", "1") as mesh:

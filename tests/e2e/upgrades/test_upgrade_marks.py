@@ -17,7 +17,7 @@ import zips
 from mesh import Mesh
 from node import PROGRAM, Node, form
 
-pytestmark = pytest.mark.ci
+pytestmark = pytest.mark.soak
 
 ADD = "def add(a, b):\n    return a + b\n"
 GOOD = ADD + "def mul(a, b):\n    return a * b\nCASES = range(4)\n"

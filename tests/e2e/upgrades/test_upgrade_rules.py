@@ -42,7 +42,8 @@ LESSONS = {
     "classroom": Lesson({**{path: text for path, text in classrooms.WORKFLOW.items() if path != "calc_test.py"},
                          "tests/calc_test.py": classrooms.CALC_TEST}, *list(classrooms.SUBMISSIONS.values())[:2]),
 }
-IN_CI = ("gradescope",)
+
+pytestmark = pytest.mark.soak
 
 
 def pack(**students: Files) -> tuple[str, str, bytes]:
@@ -73,8 +74,7 @@ def old_node(old_program: str, tmp_path: Path) -> Iterator[Node]:
         yield node
 
 
-@pytest.mark.parametrize("name", [pytest.param(name, marks=pytest.mark.ci if name in IN_CI else pytest.mark.soak)
-                                  for name in LESSONS])
+@pytest.mark.parametrize("name", LESSONS)
 def test_only_new_tests_get_the_new_rules(old_node: Node, name: str) -> None:
     node, lesson = old_node, LESSONS[name]
     stored = grade(node, lesson)
@@ -99,7 +99,6 @@ def test_only_new_tests_get_the_new_rules(old_node: Node, name: str) -> None:
     assert course.wait_marked() == in_course
 
 
-@pytest.mark.ci
 def test_a_mesh_with_an_older_node_uses_its_rules(old_program: str, tmp_path: Path) -> None:
     with mesh_with_tokens(tmp_path, 2, "--slots", "1") as mesh:
         old, new = mesh.nodes
