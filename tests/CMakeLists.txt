@@ -14,6 +14,8 @@ function(testmesh_tests kind)
             set(test ${kind}_${target}_${test})
             add_executable(${test} EXCLUDE_FROM_ALL ${source})
             target_link_libraries(${test} PRIVATE ${target} PkgConfig::CMOCKA)
+            # Fully optimising the tests themselves would take longer than running them.
+            target_compile_options(${test} PRIVATE "$<$<CONFIG:RelWithDebInfo>:-Og;-g1>")
             set_target_properties(${test} PROPERTIES
                 RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
             add_test(NAME ${test} COMMAND ${test})

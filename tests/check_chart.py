@@ -16,7 +16,8 @@ CHART = ROOT / "deploy" / "helm"
 AUTOSCALING = {"enabled": True, "prometheusUrl": "http://prometheus:9090"}
 INGRESS = {"enabled": True, "host": "marks.example", "tlsSecretName": "certificate"}
 
-pytestmark = pytest.mark.skipif(shutil.which("helm") is None, reason="needs helm (deps/conda-test.txt)")
+pytestmark = [pytest.mark.ci,
+              pytest.mark.skipif(shutil.which("helm") is None, reason="needs helm (deps/conda-test.txt)")]
 
 
 def helm(values: dict[str, Any], release: str = "testmesh") -> subprocess.CompletedProcess[str]:

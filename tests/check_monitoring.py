@@ -139,6 +139,7 @@ def promtool(*argv, stdin=None):
     return done.stdout
 
 
+@pytest.mark.ci
 @needs_promtool
 def test_the_configuration_is_well_formed():
     promtool("check", "config", os.path.join(PROMETHEUS, "prometheus.yml"))
@@ -241,6 +242,7 @@ def test_every_alert_has_a_case():
     assert set(CASES) == set(alerts())
 
 
+@pytest.mark.ci
 @needs_promtool
 def test_alerts_fire_when_they_should(tmp_path):
     tests = []

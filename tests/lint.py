@@ -158,7 +158,7 @@ def main(argv: list[str]) -> int:
     except Skipped as error:
         print(f"lint: skipped: {error}")
         return 0
-    tools = os.path.dirname(ensure_venv("lint-venv", "python-lint.txt", "python-tests.txt"))
+    tools = os.path.dirname(ensure_venv("lint-venv", "python-lint.txt", "python-tests.txt", "python-ci.txt"))
     count = 0
     with concurrent.futures.ThreadPoolExecutor(int(os.environ.get("TESTMESH_JOBS") or os.cpu_count() or 1)) as pool:
         for check in plan(files, tools, os.path.abspath(options.debug)):

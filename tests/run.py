@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Runs the tests and counts them. `./boot.sh test` installs what they need, and calls this with --build.
 
-    python3 tests/run.py                   the quick tests
-    python3 tests/run.py --ci              the other tests that CI runs
+    python3 tests/run.py                   the quick tests, on the release build
+    python3 tests/run.py --ci              the other tests that CI runs, and all C tests with sanitizers
     python3 tests/run.py --full [PART …]   all tests with large numbers, or some parts of that
     python3 tests/run.py --only unit       one suite, in both of the first two sizes
     python3 tests/run.py --only test_api   programs and files whose name has that in it
@@ -36,6 +36,7 @@ import time
 import typing
 import xml.etree.ElementTree as xml
 
+import needs
 import parts
 import surroundings
 from lib import cpu_time, sandbox_probe, stretched
@@ -147,11 +148,6 @@ def cut(text):
 
 # ---- builds ----
 
-TARGETS = {"release": ["testmesh", "testmesh-core", "it_intake_intake"],
-           "debug": ["all", "job-run", "http_testmain", "it_intake_intake"],
-           "sim": ["mesh-sim"], "fuzz": ["fuzzers"], "tsan": ["testmesh"]}
-
-
 def run_step(name, argv, env=None):
     """Runs a command that tests depend on. If it fails, the run ends with one failure."""
     def run(lane):
@@ -168,29 +164,23 @@ def run_step(name, argv, env=None):
         sys.exit(1)
 
 
-def build_preset(preset, targets=(), name=None, settings=""):
-    script = f'cmake --preset {preset} {settings} && cmake --build --preset {preset} --parallel {CORES} --target "$@"'
-    run_step(f"build-{name or preset}", ["sh", "-c", script, "sh", *(targets or TARGETS[preset])])
-
-
-def build_for(suites, options):
-    """Builds what these jobs need besides the release and debug programs."""
-    names = [row[0] for kind in ("unit", "it") if kind in suites for row in wanted_programs(kind, options)]
-    if names:
-        build_preset("debug", names, "tests")
+def build_preset(preset, targets, options):
     # Optimising doubles the time of the fuzzers' build, which only their long runs repay.
-    level = "-DTESTMESH_SANITIZE_LEVEL=" + ("g" if options.full else "0")
-    for suite, preset, settings in (("sim", "sim", ""), ("fuzz", "fuzz", level), ("e2e-tsan", "tsan", "")):
-        if suite in suites and "ci" in options.sizes and not (suite == "fuzz" and why_no_fuzzers()):
-            build_preset(preset, settings=settings)
-    if "ci" in options.sizes and not options.only and not options.parts:  # else the first test that needs one builds it
-        run_step("build-releases", [sys.executable, os.path.join(ROOT, "tests", "lib", "released.py")])
+    settings = f"-DTESTMESH_SANITIZE_LEVEL={'g' if options.full else '0'}" if preset == "fuzz" else ""
+    script = f'cmake --preset {preset} {settings} && cmake --build --preset {preset} --parallel {CORES} --target "$@"'
+    run_step(f"build-{preset}", ["sh", "-c", script, "sh", *targets])
+
+
+def require(programs, options):
+    """With --build, builds each (preset, target) once. A suite calls this before it collects its tests."""
+    missing = set(programs) - options.built if options.build else set()
+    options.built |= missing
+    for preset in sorted({preset for preset, _ in missing}):
+        build_preset(preset, sorted(target for own, target in missing if own == preset), options)
 
 
 # ---- cmocka ----
 
-# The programs of the size `ci`; the others are quick.
-CI_PROGRAMS = re.compile(r"it_env_env")
 TAP_LINE = re.compile(r"^\s*(not ok|ok) (\d+)(?: - (\S+))?(.*)$")
 
 
@@ -232,33 +222,32 @@ def run_program(name, path):
 
 
 def programs(kind, options):
-    """The cmocka programs of one kind that ctest knows: what no longer belongs to the tree is not
-    run although it may still lie in the build folder."""
-    ctest = subprocess.run(["ctest", "--show-only=json-v1", "--test-dir", options.debug], text=True,
-                           stdout=subprocess.PIPE, stderr=subprocess.PIPE, stdin=subprocess.DEVNULL)
-    if ctest.returncode != 0:
-        return [("ctest", "")]
-    names = [test["name"] for test in json.loads(ctest.stdout)["tests"]]
-    return [(name, os.path.abspath(os.path.join(options.debug, "tests", name)))
-            for name in sorted(names) if name.startswith(kind + "_")]
+    """(name, path) of the cmocka programs of one kind, as tests/CMakeLists.txt names them."""
+    sources = glob.glob(os.path.join(ROOT, "tests", kind, "*", "test_*.c"))
+    names = [f"{kind}_{folder}_{file[:-2].replace('test_', '')}"
+             for *_, folder, file in (source.split("/") for source in sources)]
+    return [(name, os.path.abspath(os.path.join(getattr(options, options.preset), "tests", name)))
+            for name in sorted(names)]
 
 
 def wanted_programs(kind, options):
     return [(name, path) for name, path in programs(kind, options)
-            if options.wants(kind, name) and ("ci" if CI_PROGRAMS.fullmatch(name) else "quick") in options.sizes]
+            if options.wants(kind, name) and options.has_part(parts.part_of(kind))]
 
 
 def suite_unit(options):
     """Short jobs that only compute: they come last, and keep the processor busy while the last others wait."""
-    return [Job(row[0], lambda lane, row=row: [run_program(*row)], parts.part_of("unit"))
-            for row in wanted_programs("unit", options)]
+    wanted = wanted_programs("unit", options)
+    require([(options.preset, name) for name, _ in wanted], options)
+    return [Job(row[0], lambda lane, row=row: [run_program(*row)], parts.part_of("unit")) for row in wanted]
 
 
 def suite_it(options):
     """One job: these programs set limits on real processes, and none runs beside another one."""
-    wanted, part = wanted_programs("it", options), parts.part_of("it")
+    wanted, part = wanted_programs("it", options) if "ci" in options.sizes else [], parts.part_of("it")
     if sandbox_probe.why_not():
         return [skipped_job(name, part) for name, _ in wanted]
+    require([(options.preset, name) for name, _ in wanted], options)
     return [Job("it", lambda lane: [run_program(*row) for row in wanted], part)] if wanted else []
 
 
@@ -302,17 +291,19 @@ def suite_fuzz(options):
         missing.fail(name, f"{path} has not been built")
         return missing
 
-    names = [name for name in names if options.wants("fuzz", name) and "ci" in options.sizes]
+    names = [name for name in names if options.wants("fuzz", name) and "ci" in options.sizes
+             and options.has_part(parts.part_of("fuzz"))]
     if names and why_no_fuzzers():
         return [skipped_job("fuzz", parts.part_of("fuzz"), len(names), why_no_fuzzers())]
+    require([("fuzz", name) for name in names], options)
     return [Job(name, lambda lane, name=name: [run(name)], parts.part_of("fuzz")) for name in names]
 
 
 # ---- pytest ----
 
-def ensure_venv(name="test-venv", *lists):
+def ensure_venv(name, *lists):
     """A virtual environment with what is pinned in deps/, made anew when the pins change."""
-    lists = [os.path.join(ROOT, "deps", file) for file in lists or ("python-tests.txt",)]
+    lists = [os.path.join(ROOT, "deps", file) for file in lists]
     pins = [word for file in lists for word in ("-r", file)]
     stamp = hashlib.sha256((sys.version + " compiled").encode())
     for path in lists:
@@ -347,6 +338,12 @@ def ensure_venv(name="test-venv", *lists):
     return python
 
 
+def python_for(options):
+    if "ci" in options.sizes:
+        return ensure_venv("test-venv", "python-tests.txt", "python-ci.txt")
+    return ensure_venv("quick-venv", "python-tests.txt")
+
+
 def pytest_environment(options, build=None):
     """`build`: the folder of the program under test, if that is not the release build."""
     kept = {name: value for name, value in os.environ.items()
@@ -358,7 +355,7 @@ def pytest_environment(options, build=None):
         kept.update(TESTMESH_SANITIZED="1", **{name: kept.get(name, "") + ":exitcode=86"
                                                for name in ("ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS")})
     for name in ("TESTMESH_BUILD_DEBUG", "TESTMESH_BUILD_DIR", "TESTMESH_BUILD"):
-        kept[name] = os.path.abspath(options.debug)
+        kept[name] = os.path.abspath(getattr(options, options.preset))
     # Tests give a node no variable of ours; it finds uv as a user's node would, on PATH.
     if os.environ.get("TESTMESH_UV"):
         kept["PATH"] = os.path.dirname(os.environ["TESTMESH_UV"]) + ":" + kept.get("PATH", "")
@@ -394,7 +391,7 @@ def node_id(test):
 
 
 PYTEST = ["-m", "pytest", "-q", "-ra", "-p", "no:cacheprovider", "-o", "python_files=test_*.py check_*.py", "-o",
-          "junit_family=xunit1", "--rootdir", ROOT, "--import-mode=importlib", "--strict-markers"]
+          "junit_family=xunit1", "--rootdir", ROOT, "--import-mode=importlib", "--strict-markers", "-o", "markers=ci"]
 
 
 def run_pytest(name, files, options, lane=0, build=None, kinds=()):
@@ -406,7 +403,7 @@ def run_pytest(name, files, options, lane=0, build=None, kinds=()):
     begin = time.monotonic()
     try:
         with VENV:  # one makes it for all
-            python = ensure_venv()
+            python = python_for(options)
     except (OSError, subprocess.CalledProcessError) as error:
         result.fail(name, f"the environment for pytest cannot be made: {error}")
         return result
@@ -432,13 +429,15 @@ def run_pytest(name, files, options, lane=0, build=None, kinds=()):
     return result
 
 
-def suite_pytest(name, pattern):
-    """One process for all files."""
-    def jobs(options):
-        files = wanted_files(name, pattern, options)
-        job = Job(name, lambda lane: [run_pytest(name, files, options, lane)], parts.part_of(name))
-        return [job] if files and "quick" in options.sizes else []
-    return jobs
+def suite_layers(options):
+    """The static checks, in one process. All are quick unless they need a tool of CI, which repeats the others on the
+    objects of the debug build."""
+    files, part = wanted_files("layers", "tests/check_*.py", options), parts.part_of("layers")
+    if not files or not options.has_part(part):
+        return []
+    require({("release", "testmesh"), *needs.find_helpers(files, options.preset)}, options)
+    words = files if "ci" in options.sizes else [*files, "-m", "not ci"]
+    return [Job("layers", lambda lane: [run_pytest("layers", words, options, lane)], part)]
 
 
 def wanted_files(name, pattern, options):
@@ -453,7 +452,7 @@ def list_tests(name, files, options):
     """(file, kind, whether it is harmless) of each test, as tests/lib/sizes.py reads them from the markers."""
     with tempfile.NamedTemporaryFile("r", encoding="utf-8") as listing:
         # Exit code 5: all files are skipped.
-        run_step(f"collect-{name}", ["sh", "-c", '"$@" || [ $? = 5 ]', "sh", ensure_venv(), *PYTEST, "-q",
+        run_step(f"collect-{name}", ["sh", "-c", '"$@" || [ $? = 5 ]', "sh", python_for(options), *PYTEST, "-q",
                                      "--collect-only", *files],
                  dict(pytest_environment(options), TESTMESH_TEST_LISTING=listing.name))
         return [json.loads(line) for line in listing]
@@ -485,7 +484,8 @@ TOGETHER = [["test_api.py", "test_bad_input.py", "test_diff.py", "test_events.py
              "test_promise_checker.py", "test_python_choice.py"]]
 
 
-# Tests of the HTTP API. They run against the debug build, whose sanitizers then see the handlers and the threads.
+# Tests of the HTTP API. --ci runs them against the debug build, whose sanitizers then see the handlers and the threads.
+# That includes their quick tests.
 API = ["test_access.py", "test_api.py", "test_bad_input.py", "test_diff.py", "test_events.py", "test_examples.py",
        "test_execute.py", "test_export.py", "test_grading.py", "test_openapi.py", "test_repro.py", "test_seeds.py",
        "test_worksheet.py", "test_compression_and_cors.py", "test_eval.py", "test_live_logs.py", "test_matrix.py",
@@ -512,10 +512,15 @@ def suite_pytest_side_by_side(name, pattern, chooses=lambda options, file: True,
 
     def jobs(options):
         files = [file for file in wanted_files(name, pattern, options) if chooses(options, os.path.basename(file))]
+        files = [file for file in files if ("ci" in options.sizes or needs.has_quick_tests(file))
+                 and any(options.has_part(parts.part_of(name, file, is_alone)) for is_alone in (False, True))]
+        # A program with sanitizers uses the release build for its helpers.
+        program = [("release", "testmesh"), (build or "release", "testmesh")] if files and name != "sim" else []
+        require({*program, *needs.find_helpers(files, build or "release")}, options)
         rows = {}
         for file, kind, is_harmless in list_tests(name, files, options) if files else ():
             size, _, alone = kind.partition("-")
-            if size in options.sizes:
+            if size in options.sizes or (build and size == "quick"):
                 row = next((row for row in TOGETHER if os.path.basename(file) in row), [file])
                 key = row[0], parts.part_of(name, file, bool(alone)), bool(alone)
                 rows.setdefault(key, []).append((file, kind, is_harmless))
@@ -530,16 +535,22 @@ def suite_pytest_side_by_side(name, pattern, chooses=lambda options, file: True,
 
 E2E = "tests/e2e/test_*.py"
 
+
+def is_sanitized(options, file):
+    return file in API and "ci" in options.sizes
+
+
 # What they have to do goes into one queue.
 SUITES = {
-    "layers": suite_pytest("layers", "tests/check_*.py"),
+    "layers": suite_layers,
     "unit": suite_unit,
     "it": suite_it,
     "fuzz": suite_fuzz,
     "sim": suite_pytest_side_by_side("sim", "tests/sim/test_*.py"),
     "pytest-it": suite_pytest_side_by_side("pytest-it", "tests/it/test_*.py"),
-    "e2e": suite_pytest_side_by_side("e2e", E2E, lambda options, file: options.full or file not in API),
-    "e2e-asan": suite_pytest_side_by_side("e2e-asan", E2E, lambda options, file: options.full or file in API, "debug"),
+    "e2e": suite_pytest_side_by_side("e2e", E2E, lambda options, file: options.full or not is_sanitized(options, file)),
+    "e2e-asan": suite_pytest_side_by_side("e2e-asan", E2E,
+                                          lambda options, file: options.full or is_sanitized(options, file), "debug"),
     "e2e-tsan": suite_pytest_side_by_side("e2e-tsan", E2E, lambda options, file: options.full and file in THREADED,
                                           "tsan"),
 }
@@ -655,7 +666,8 @@ def show_costliest(results):
 
 
 def parse(argv):
-    parser = argparse.ArgumentParser(description="Runs the tests and counts them. By default, the quick ones.")
+    parser = argparse.ArgumentParser(description="Runs the tests and counts them. By default, the quick ones.",
+                                     allow_abbrev=False)
     size = parser.add_mutually_exclusive_group()
     size.add_argument("--ci", action="store_true", help="the other tests that CI runs; fails without a sandbox")
     size.add_argument("--full", nargs="*", choices=parts.NAMES, metavar="PART", dest="parts",
@@ -676,8 +688,17 @@ def parse(argv):
     options.left_out = collections.Counter()  # pytest tests of the other sizes
     if options.record and (options.full or options.only):
         parser.error("--record needs all quick tests, or all of --ci")
-    options.wants = lambda suite, name: (not options.only or suite in options.only or any(
-        word in name for word in options.only if word not in SUITES))
+    options.preset = "debug" if "ci" in options.sizes else "release"  # of the C tests
+    options.built = set()
+    options.unmatched = set(options.only)
+
+    def wants(suite, name):
+        words = {word for word in options.only if (word == suite if word in SUITES else word in name)}
+        options.unmatched -= words
+        return bool(words) or not options.only
+
+    options.wants = wants
+    options.has_part = lambda part: not options.parts or part in options.parts
     return options
 
 
@@ -702,23 +723,22 @@ def main(argv):
     else:  # a sanitizer that holds back less of what was freed needs fewer new pages
         os.environ.setdefault("ASAN_OPTIONS", "quarantine_size_mb=32")
     counter, machine_s, begin = cpu_time.Counter(), cpu_time.of_machine(), time.monotonic()
-    if options.build:
-        build_preset("release")
-        build_preset("debug")
-    suites = {name: [job for job in jobs(options) if not options.parts or job.part in options.parts]
-              for name, jobs in SUITES.items()}
+    suites = {name: [job for job in jobs(options) if options.has_part(job.part)] for name, jobs in SUITES.items()}
     suites = {name: jobs for name, jobs in suites.items() if jobs}
-    if options.build:
-        build_for(suites, options)
+    if options.unmatched:
+        sys.exit(f"--only {min(options.unmatched)} matches no suite, program or file")
+    if options.build and "ci" in options.sizes and not options.only and not options.parts:  # else a test builds them
+        run_step("build-releases", [python_for(options), os.path.join(ROOT, "tests", "lib", "released.py")])
     ended = run_parts([job for jobs in suites.values() for job in jobs], options)
     totals, all_results = [0, 0, 0], []
     for name, jobs in suites.items():
         results = [result for job in jobs for result in ended[job.name]]
         totals = [total + count for total, count in zip(totals, show(name, results))]
         all_results += results
-    for size, option in ("ci", "--ci"), ("soak", "--full"):
-        if options.left_out[size]:
-            print(f"not in this run: {options.left_out[size]} pytest tests that need {option}")
+    if "ci" not in options.sizes:
+        print("not in this run: the tests of --ci and --full")
+    elif options.left_out["soak"]:
+        print(f"not in this run: {options.left_out['soak']} pytest tests that need --full")
     print(f"CPU time{'' if counter.seconds() else ' of the whole machine'}: "
           f"{counter.seconds() or cpu_time.of_machine() - machine_s:.0f} s in {time.monotonic() - begin:.0f} s")
     if len(all_results) > 1:

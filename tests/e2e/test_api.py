@@ -9,7 +9,7 @@ import zips
 from gate import Gate
 from node import form
 
-pytestmark = pytest.mark.harmless
+pytestmark = [pytest.mark.quick, pytest.mark.harmless]
 
 SMALL = zips.of_files(zips.project("small", test_one="def test_a():\n    pass\n"))
 MODULE_KEYS = {"%passed", "%failed", "passed", "failed", "errors", "skipped", "time", "status",

@@ -38,7 +38,6 @@ EVERYWHERE = {"connect-out", "daemons", "disk-fill", "escape-calls", "exit-zero"
               "read-the-host", "threads", "write-outside"}
 # The default run has these with services: each session starts the servers.
 WITH_SERVICES = {"gain-privileges", "kill-all", "write-outside"}
-QUICK = {"connect-out", "daemons", "exit-zero", "gain-privileges", "kill-all", "read-the-host", "write-outside"}
 
 
 def usual(mode):
@@ -56,7 +55,7 @@ def why_not(mode, name, expect):
 def size_of(mode, name, expect):
     if expect.get("slow") or mode == "preloaded" or (mode != "warm" and name not in usual(mode)):
         return pytest.mark.soak
-    return pytest.mark.quick if mode == "warm" and name in QUICK else pytest.mark.ci
+    return pytest.mark.ci
 
 
 def cases():

@@ -250,7 +250,6 @@ def test_many_wait_for_the_end(slow_node):
     assert len(bodies) == 1 and json.loads(bodies.pop())["status"] == "done"
 
 
-@pytest.mark.quick
 def test_a_node_that_stops_lets_the_waiting_go(slow_node):
     id = slow_node.submit(slow_class(40, 1))
     slow_node.wait_until(lambda: slow_node.evaluation(id)["executing"] > 0, "it to run")

@@ -276,7 +276,6 @@ def test_a_build_reaches_nothing_and_changes_only_its_project(installing_node):
     assert sorted(item["test"].split("::")[1] for item in tests) == ["test_of_its_own", "test_replaced"]
 
 
-@pytest.mark.quick
 def test_a_project_with_setuptools_is_installed(node):
     files = {"tool/pyproject.toml": '[project]\nname = "tool"\nversion = "1.2"\n',
              "tool/testmesh.ini": INI,

@@ -103,7 +103,6 @@ def run(node, requirements, **more):
     return node.wait_done(node.submit(of_projects(requirements, **more), fields=[STRICT]))["projects"]
 
 
-@pytest.mark.quick
 def test_an_index_is_reached_and_what_lies_beside_is_not(node, index):
     """Plain connections lead nowhere; what was refused, and caught, does no harm."""
     with socket.create_server(("127.0.0.2", 0)) as other:
@@ -130,7 +129,6 @@ def test_what_was_tried_is_named(node, index):
         assert f"({reason})" in project["message"], project
 
 
-@pytest.mark.quick
 def test_a_url_is_refused_before_anything_runs(node):
     (project,) = run(node, {"a": "xegressfine @ https://unasked.example/fine-1.0.tar.gz"}).values()
     assert project["blame"] == "project" and "unasked.example" in project["message"], project

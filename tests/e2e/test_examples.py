@@ -16,6 +16,7 @@ def test_every_example_has_an_expectation():
     assert folders - {"class"} == set(EXPECTED["projects"])
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("name", sorted(EXPECTED["projects"]))
 def test_marks(examples, name):
     expected = EXPECTED["projects"][name]

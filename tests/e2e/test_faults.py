@@ -201,7 +201,6 @@ def node(tmp_path, request):
         yield running
 
 
-@pytest.mark.quick
 def test_a_full_disk_refuses_uploads(disk, node):
     id = node.submit(SMALL)
     check_done(node, id)
@@ -291,7 +290,6 @@ TAILS = {"half a line": b'{"id":1,"req":{"created', "zeros": bytes(512), "noise"
 
 
 @pytest.mark.parametrize("tail", list(TAILS.values()) if FULL else [TAILS["half a line"]])
-@pytest.mark.quick
 def test_a_torn_tail_of_the_log(node, tail):
     """What a power cut leaves behind the last synced line is not ours."""
     files = zips.project("torn", **{f"test_{n}": zips.sleeping(0.5, 2) for n in range(3)})

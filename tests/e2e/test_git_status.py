@@ -81,7 +81,6 @@ def wait_states(node, api, repository, states):
     node.wait_until(lambda: api.states(repository) == states, f"{states} of {repository}", 50)
 
 
-@pytest.mark.quick
 def test_each_project_is_told(node, server, api):
     document = run(node, server, ["o/good", "o/bad", "private/good", "o/none"])
     wanted = {"o/good": ("good", "success", "20/20, 3 of 3 passed"),

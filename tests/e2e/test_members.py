@@ -79,7 +79,6 @@ def operator(node, method, path, body=None, token=None):
 # ---- joining -----------------------------------------------------------------------------------
 
 
-@pytest.mark.quick
 def test_join_through_any_node(start):
     a = start("a")
     b = start("b", "--join", a.address)
@@ -138,7 +137,6 @@ def test_a_users_token_is_not_the_operators(tmp_path, start):
     assert operator(a, "GET", "/nodes", token="").status == 401
 
 
-@pytest.mark.quick
 def test_drain_is_seen_by_all_and_takes_nothing_new(mesh):
     done = client("drain", "--node", mesh[0].address, "--data", mesh[0].data)
     assert done.returncode == 0, done.stderr
@@ -170,7 +168,6 @@ def test_a_node_that_leaves_is_left_at_once(mesh, how):
 # ---- dying, coming back ------------------------------------------------------------------------
 
 
-@pytest.mark.quick
 def test_a_killed_node_is_seen_dead_and_is_back_under_its_id(mesh):
     ids = {row["name"]: (row["id"], row["generation"]) for row in mesh[1].get_json("/nodes")["nodes"]}
     mesh[0].kill()

@@ -62,7 +62,6 @@ def worked(tmp_path_factory):
 
 # ---- the form ----
 
-@pytest.mark.quick
 def test_its_form(worked):
     node = worked.node
     answer = node.get("/metrics")
@@ -117,7 +116,6 @@ def test_labels_are_of_small_sets_and_name_nobody(worked):
     assert values["route"] == {route.pattern for route in routes()} | {"other"}
 
 
-@pytest.mark.quick
 def test_it_needs_a_token_where_there_are_tokens(tmp_path):
     tokens = tmp_path / "tokens"
     tokens.write_text(TOKEN + "\n")
@@ -134,7 +132,6 @@ def test_it_needs_a_token_where_there_are_tokens(tmp_path):
 
 # ---- the numbers ----
 
-@pytest.mark.quick
 def test_numbers_move_as_the_work_does(worked):
     before, after = worked.before, worked.after
     assert before.total("testmesh_modules_total") == before.total("testmesh_evaluations") == 0

@@ -105,7 +105,6 @@ def test_the_python_that_a_project_names_is_a_wish(tmp_path):
 
 
 @pytest.mark.parametrize("python", ["/nonexistent/python3", "/bin/true"])
-@pytest.mark.quick
 def test_a_python_that_is_none(tmp_path, python):
     """The system's is taken in its place, and the banner says so."""
     if not os.path.exists(SYSTEM):

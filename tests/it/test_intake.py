@@ -193,7 +193,6 @@ REFUSED = {
 
 
 @pytest.mark.parametrize("name", REFUSED)
-@pytest.mark.quick
 def test_refused_by_name_at_once_with_nothing_left(name, call):
     data, reason = REFUSED[name]
     outcome = call(data)

@@ -22,7 +22,6 @@ HERE = pathlib.Path(__file__).resolve().parent / "job"
 # What a module comes to
 
 
-@pytest.mark.quick
 def test_outcomes_are_the_worst_of_the_phases(runner):
     result = runner.module("""
         import pytest, unittest
@@ -66,7 +65,6 @@ def test_outcomes_are_the_worst_of_the_phases(runner):
     assert result["begun"] and result["wall_ms"] > 0 and result["max_rss"] > 1 << 20
 
 
-@pytest.mark.quick
 def test_one_outcome_for_each_kind_of_module(runner):
     runner.write("test_pass.py", "def test(): pass")
     runner.write("test_fail.py", "def test(): assert 0")
@@ -300,7 +298,6 @@ def test_description_needs_no_environment(runner):
 # Limits and ends
 
 
-@pytest.mark.quick
 def test_a_time_limit_keeps_what_was_reported(runner):
     result = runner.module("""
         import time

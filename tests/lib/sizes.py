@@ -13,7 +13,7 @@ import cpu_time
 import pytest
 import sandbox_probe
 
-SIZES = {"quick": "runs in ./boot.sh test; the default", "ci": "runs with --ci", "soak": "runs only with --full"}
+SIZES = {"quick": "runs in ./boot.sh test", "ci": "runs with --ci; the default", "soak": "runs only with --full"}
 MARKERS = {**SIZES, "alone": "no other test runs beside it", "harmless": "may run on a machine without a sandbox"}
 COUNTER = cpu_time.Counter()
 
@@ -25,7 +25,7 @@ def pytest_configure(config: pytest.Config) -> None:
 
 def kind_of(item: pytest.Item) -> str:
     """The size of a function or of its parameter wins over that of its file."""
-    size = next((mark.name for mark in item.iter_markers() if mark.name in SIZES), "quick")
+    size = next((mark.name for mark in item.iter_markers() if mark.name in SIZES), "ci")
     return size + "-alone" if item.get_closest_marker("alone") else size
 
 

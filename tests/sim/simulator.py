@@ -18,6 +18,10 @@ def fast():
     return os.path.join(ROOT, "build", "sim", "mesh-sim")
 
 
+def as_released():
+    return os.path.join(os.path.dirname(folder("TESTMESH_PROGRAM", "release/testmesh")), "mesh-sim")
+
+
 def sanitized():
     return os.path.join(folder("TESTMESH_BUILD_DEBUG", "debug"), "mesh-sim")
 

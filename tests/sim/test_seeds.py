@@ -14,7 +14,6 @@ MODES = ("crash", "part", "perm", "disk", "blackout", "upgrade")
 COUNT = 400 if FULL else 10
 
 
-@pytest.mark.quick
 @pytest.mark.harmless
 @pytest.mark.parametrize("mode", MODES)
 def test_one_seed_in_the_debug_build(mode):

@@ -46,7 +46,6 @@ def test_a_large_backlog_of_one_refuses_and_delays_nobody_else(node: Node) -> No
     node.request("DELETE", f"/evaluation/{large}")
 
 
-@pytest.mark.quick
 def test_who_sends_many_evaluations_has_one_turn(tmp_path: pathlib.Path) -> None:
     """Each submitter has one slot. The modules of the first never end, so one more turn would block the second."""
     gate = Gate()

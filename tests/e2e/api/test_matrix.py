@@ -27,7 +27,6 @@ def client(node: Node, *words: str) -> str:
     return done.stdout
 
 
-@pytest.mark.quick
 def test_each_test_of_each_project_has_a_letter(node: Node, id: str) -> None:
     answer = node.get_json(f"/evaluation/{id}/matrix")
     names = ["test_add[1]", "test_add[2]", "test_add[3]", "test_mul[1]", "test_mul[2]", "test_div"]
@@ -35,7 +34,6 @@ def test_each_test_of_each_project_has_a_letter(node: Node, id: str) -> None:
                       "projects": calculators.LETTERS, "waiting": 0}
 
 
-@pytest.mark.quick
 def test_equal_failures_are_one(node: Node, id: str) -> None:
     answer = node.get_json(f"/evaluation/{id}/matrix?failures=1")
     check(described(), {"$ref": "#/Matrix"}, answer)
@@ -67,7 +65,6 @@ def test_hidden_tests_are_not_found_by_name(node: Node) -> None:
     assert len(list(node.tests(id, **asked))) == 5
 
 
-@pytest.mark.quick
 def test_the_client_shows_letters_and_failures(node: Node, id: str) -> None:
     shown = client(node, "matrix", id)
     assert "     4      3  tests/test_calc.py::test_mul[1]\n" in shown

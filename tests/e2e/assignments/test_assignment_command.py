@@ -53,6 +53,7 @@ def fixture_desk(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Desk]:
         yield desk
 
 
+@pytest.mark.quick
 def test_from_the_roster_to_the_worksheet(desk: Desk) -> None:
     solution = desk.folder / "solution" / "bank.py"
     desk.must("assignment", "new", "Week 3", *NEW, "--deadline", "2001-03-01 23:59", "--late", "1%", "--scale", "100")

@@ -40,5 +40,5 @@ def test_the_tests_of_the_client_pass(client: str, tmp_path: Path) -> None:
     done = subprocess.run([sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", "--import-mode=importlib",
                            f"--basetemp={tmp_path}", "tests/it/test_cli.py", "tests/it/client"], cwd=ROOT,
                           env={**os.environ, "TESTMESH_PROGRAM": client, "TESTMESH_BIN": client,
-                               "TESTMESH_TEST_KINDS": "quick"}, capture_output=True, text=True, check=False)
+                               "TESTMESH_TEST_KINDS": "ci"}, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout[-6000:]

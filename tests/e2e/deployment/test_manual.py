@@ -51,7 +51,6 @@ def test_with_a_node(page: str, start: str, node: Node, clone: Path, env: dict[s
     transcript.check(text[text.index(start):], clone, {**env, "TESTMESH_NODE": f"http://{node.address}"})
 
 
-@pytest.mark.quick
 def test_instructors_need_no_node(tmp_path: Path, clone: Path, env: dict[str, str]) -> None:
     """With a network and a /var/lib of its own, so that the default port and data folder are free."""
     data = tmp_path / "var"

@@ -17,7 +17,9 @@ SCRIPT = """
 mkdir conda
 mount --bind conda /usr/src
 "$0" create --yes --quiet --prefix /usr/src/new --override-channels --channel conda-forge "$@"
-PKG_CONFIG_PATH=/usr/src/new/lib/pkgconfig tree/boot.sh test
+export PKG_CONFIG_PATH=/usr/src/new/lib/pkgconfig
+tree/boot.sh test
+tree/boot.sh test --only unit it test_cli test_intake test_git.py test_export.py  # the users of these libraries
 ldd tree/build/release/testmesh tree/build/debug/tests/unit_base_buf
 """
 

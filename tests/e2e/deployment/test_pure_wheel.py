@@ -105,7 +105,6 @@ class Redirect(http.server.BaseHTTPRequestHandler):
         self.end_headers()
 
 
-@pytest.mark.quick
 def test_a_private_certificate_authority(tmp_path: pathlib.Path) -> None:
     """The server's redirect shows that a request has reached it."""
     authority = Authority(tmp_path / "authority")

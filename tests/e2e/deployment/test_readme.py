@@ -12,7 +12,8 @@ from booted import Boot
 from node import ROOT
 from readme import Reader, section, serve_calculator
 
-pytestmark = [pytest.mark.harmless, pytest.mark.skipif(bool(gitserver.missing()), reason=str(gitserver.missing()))]
+pytestmark = [pytest.mark.quick, pytest.mark.harmless,
+              pytest.mark.skipif(bool(gitserver.missing()), reason=str(gitserver.missing()))]
 
 
 @pytest.fixture

@@ -75,7 +75,6 @@ def test_gradescope(node: Node, mode: str) -> None:
     assert "did not earn" not in feedback + results + comments
 
 
-@pytest.mark.quick
 def test_ordinary_tests(node: Node) -> None:
     feedback, results = export(node, {"test_calc.py": ORDINARY, "testmesh.ini": "[hidden]\ntest_hidden = name\n"},
                                "feedback.txt", "gradescope.json")

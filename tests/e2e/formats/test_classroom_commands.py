@@ -42,7 +42,6 @@ def grade(node: Node, tmp_path: pathlib.Path) -> Grade:
     return run
 
 
-@pytest.mark.quick
 def test_a_template_repository_grades_repositories_and_single_files(grade: Grade) -> None:
     """The starter file replaces nobody's file, and the test after a timeout still has the files of the first setup."""
     config = classrooms.autograding(
@@ -122,7 +121,6 @@ ANSWERS = {
 }
 
 
-@pytest.mark.quick
 def test_the_feedback_of_a_pair_has_the_input_and_the_difference(grade: Grade, tmp_path: pathlib.Path) -> None:
     marks, _ = grade({"1.in": "1\n2\n", "1.out": "3\n"}, {"max": {"a.py": "print(input() + input())"}})
     with zipfile.ZipFile(tmp_path / "feedback.zip") as texts:

@@ -48,7 +48,6 @@ def test_a_hidden_file_of_examples_is_absent_from_visible_tests(node: Node, vers
     test_marks(node, {**tests, "requirements.txt": "pytest" + version})
 
 
-@pytest.mark.quick
 def test_check50_is_refused_by_name(node: Node) -> None:
     response = node.post_zip(zips.of_files(CLASS), fields=fields_of({".cs50.yml": "check50: true\n"}))
     assert (response.status, response.json()["code"]) == (422, "tests-refused")

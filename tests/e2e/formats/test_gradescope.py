@@ -59,7 +59,6 @@ echo "$RESULTS" > results/results.json
 """
 
 
-@pytest.mark.quick
 def test_what_becomes_of_results(node: Node) -> None:
     def says(**results: object) -> str:
         return f"RESULTS='{json.dumps(results)}'\n"

@@ -39,7 +39,6 @@ def test_nbgrader(node: Node) -> None:
     assert "SECRET_hidden" in str(list(node.tests(evaluation, project="spy")))
 
 
-@pytest.mark.quick
 def test_otter(node: Node) -> None:
     spy = ipynb.handed_in(code(ipynb.SPY + "def mean(xs):\n    raise ValueError(spy())"))
     evaluation = ipynb.submit(node, {"partly": ipynb.OTTER_CLASS["partly"][0], "spy": spy}, ipynb.AUTOGRADER)

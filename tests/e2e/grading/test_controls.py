@@ -158,7 +158,6 @@ def test_zero(a):
                                "def test_x():\n    assert more.X\n"}
 
 
-@pytest.mark.quick
 def test_a_skip_earns_nothing(node: Node) -> None:
     lazy = {"lazy/calc.py": ADD}
     files = {**lazy, "tried/calc.py": ADD + WRONG_MUL, "tried/more.py": "X = 0\n"}
@@ -189,7 +188,6 @@ def test_a_late_submission_changes_no_other_mark(node: Node) -> None:
     assert marks(late(second, four=9, five=9))["one"] == 5
 
 
-@pytest.mark.quick
 def test_no_points_and_extra_credit(node: Node) -> None:
     tests = {"tests/test_calc.py": TESTS + "\n\ndef test_style():\n    assert calc.__doc__\n",
              "tests/testmesh.ini": "[points]\ntest_add = 4\ntest_mul = +1\ntest_style = 0\n"}

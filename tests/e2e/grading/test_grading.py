@@ -2,6 +2,7 @@
 
 import json
 
+import pytest
 import zips
 from node import Node
 
@@ -36,6 +37,7 @@ def marks(document: dict) -> dict[str, float]:
     return {name: round(project["nota"], 2) for name, project in document["projects"].items()}
 
 
+@pytest.mark.quick
 def test_they_alone_make_the_mark(node: Node) -> None:
     document = grade(node, CLASS, {"tests/test_calc.py": TESTS})
     assert marks(document) == {"ana": 20, "rui": 15}
@@ -43,6 +45,7 @@ def test_they_alone_make_the_mark(node: Node) -> None:
         assert list(modules) == ["tests/test_calc.py"] and modules["tests/test_calc.py"]["given"] is True
 
 
+@pytest.mark.quick
 def test_own_tests_count_where_it_is_said(node: Node) -> None:
     """They run without the instructor's files; a module of the same name is the instructor's."""
     spy = "import os\n\n\ndef test_spy():\n    assert not os.path.exists('tests/secret.txt')\n"
@@ -54,6 +57,7 @@ def test_own_tests_count_where_it_is_said(node: Node) -> None:
     assert marks(document) == {"ana": round(20 * 6 / 7, 2), "rui": round(20 * 4 / 6, 2)}
 
 
+@pytest.mark.quick
 def test_settings_beside_the_tests(node: Node) -> None:
     settings = "[testmesh]\nscale = 100\n[points]\ntest_calc.py = 10\ntest_mul = 4\n"
     document = grade(node, CLASS, {"tests/test_calc.py": TESTS, "tests/testmesh.ini": settings})
@@ -68,6 +72,7 @@ def test_a_file_that_is_no_test_leaves_the_projects_their_own(node: Node) -> Non
     assert any("the upload contains no test module" in row["why"] for row in document["remarks"])
 
 
+@pytest.mark.quick
 def test_tests_that_lie_beside_the_students(node: Node) -> None:
     document = grade(node, {**CLASS, "tests/test_calc.py": TESTS}, None)
     assert marks(document) == {"ana": 20, "rui": 15}

@@ -62,7 +62,6 @@ def marks(document: dict) -> dict[str, float]:
     return {name: project["nota"] for name, project in document["projects"].items()}
 
 
-@pytest.mark.quick
 def test_late_and_corrected_submissions(node: Node) -> None:
     """Max has corrected his, Zoe sends the same again, and Tom is late: only what is new runs."""
     first = grade(node)
@@ -101,7 +100,6 @@ def test_students_are_known_by_id_and_found_by_name(node: Node) -> None:
     assert "more than one" in post(node, after["id"], {"projects": ["Eva O'Neill"]}).json()["detail"]
 
 
-@pytest.mark.quick
 def test_what_failed(node: Node) -> None:
     first = grade(node)
     after = done(node, post(node, first, {"only": "failed"}))

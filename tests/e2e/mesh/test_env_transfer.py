@@ -89,7 +89,6 @@ def spread(mesh: Mesh, name: str) -> None:
     check_passes(mesh[0], submit(mesh[0], name, count=6))
 
 
-@pytest.mark.quick
 def test_a_wheel_is_downloaded_once(mesh: Mesh, index: SlowIndex, tmp_path: pathlib.Path) -> None:
     index.add_wheel("xparcelonce")
     spread(mesh, "xparcelonce")

@@ -62,7 +62,6 @@ def results(document: dict[str, Any]) -> set[tuple[float, str]]:
     return {(project["nota"], project["python"]) for project in document["projects"].values()}
 
 
-@pytest.mark.quick
 def test_nodes_announce_their_tools(mixed: tuple[Mesh, str, str]) -> None:
     mesh, usual, rare = mixed
     tools = {node["name"]: node["tools"] for node in mesh[0].get_json("/nodes")["nodes"]}

@@ -43,13 +43,11 @@ def documents_of(worker: Member) -> str:
     (["--worker", "--join", "127.0.0.1:1", "--no-tests"], "exclude each other"),
     (["--exit-when-idle", "5m"], "--exit-when-idle needs --worker"),
 ])
-@pytest.mark.quick
 def test_options_that_make_no_sense_are_refused(words: list[str], cause: str, tmp_path: Path) -> None:
     done = command("node", "--data", str(tmp_path), *words)
     assert done.returncode == 4 and cause in done.stderr, done
 
 
-@pytest.mark.quick
 def test_work_waits_for_a_worker_and_outlives_it(tmp_path: Path) -> None:
     with Mesh(tmp_path, 1, ["--no-tests"]) as mesh:
         full = mesh[0]

@@ -225,7 +225,7 @@ def passed(reports: list[Report]) -> set[str]:
     return having("call") & having("teardown")
 
 
-@pytest.mark.parametrize("mode, seed", [*(pytest.param("detect", seed, marks=pytest.mark.quick) for seed in SEEDS[:5]),
+@pytest.mark.parametrize("mode, seed", [*(("detect", seed) for seed in SEEDS[:5]),
                                         *(("detect", seed) for seed in SEEDS[5 if FULL or CHOSEN else 20:]),
                                         *(("mirror", seed) for seed in (SEEDS if FULL or CHOSEN else RARE[:2]))])
 def test_a_suite_is_judged_as_pytest_judges_it(node, tmp_path, mode, seed):

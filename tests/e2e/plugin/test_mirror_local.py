@@ -117,7 +117,7 @@ def stored(node: Node, output: str) -> dict[str, Any]:
     return {key: project[key] for key in ("passed", "failed", "errors", "skipped", "elsewhere") if project.get(key)}
 
 
-@pytest.mark.parametrize("dist", [pytest.param("loadfile", marks=pytest.mark.quick), "no"])
+@pytest.mark.parametrize("dist", ["loadfile", "no"])
 def test_red_tests_stay_red(node: Node, caller: Caller, tmp_path: Path, dist: str) -> None:
     folder, variables = checkout(tmp_path, RED), {"RUN_SLOW": "1", "UNRELATED": "1"}
     caller.run(folder, "--junitxml=plain.xml", **variables)

@@ -39,7 +39,6 @@ def until_line(folder: pathlib.Path, start: str, *words: str) -> tuple[str, str]
     return line, rest
 
 
-@pytest.mark.quick
 def test_a_failure_is_printed_at_once_without_secrets(node, tmp_path):
     folder = write(tmp_path, {"test_a.py": FAILS + SLEEPS})
     line, rest = until_line(folder, "mesh: FAILED", "-q", f"--mesh={node.address}", "--mesh-env=KEY=hush-hush-hush")

@@ -119,7 +119,6 @@ def test_no_fallback_sends_a_planted_secret(tmp_path, name, has_git):
     assert f"are not sent: {withheld}; --mesh-include" in done.stdout
 
 
-@pytest.mark.quick
 def test_a_mistyped_option_sends_nothing(caller, tmp_path):
     with mock_node(lambda body: (500, {})) as tap:
         done = caller.run(write(tmp_path, FINE), f"--mesh={tap.address}", "--cov=.", "--verbsoe")

@@ -76,7 +76,6 @@ def test_other_options_are_refused_by_name(node, tmp_path, word):
     assert done.returncode == 4 and word in done.stdout + done.stderr, done
 
 
-@pytest.mark.quick
 def test_tests_get_the_variables_that_are_named(node, tmp_path):
     folder = write(tmp_path, {"test_a.py": "import os\n\n\ndef test_a():\n    print(os.environ['KEY'])\n"
                                            "    assert [os.getenv(name) for name in ('CI', 'N', 'OTHER')] == "
@@ -88,7 +87,6 @@ def test_tests_get_the_variables_that_are_named(node, tmp_path):
     assert done.returncode == 4 and "KEY is not set" in done.stderr
 
 
-@pytest.mark.quick
 def test_a_fault_gives_its_exit_code(node, tmp_path):
     folder = write(tmp_path, {"test_a.py": FINE,
                               "conftest.py": "def pytest_sessionfinish(session):\n    session.exitstatus = 7\n"})

@@ -121,7 +121,6 @@ def caller(tmp_path_factory: pytest.TempPathFactory) -> Caller:
     return Caller(tmp_path_factory.mktemp("venv"))
 
 
-@pytest.mark.quick
 def test_reports_are_those_of_plain_pytest(caller: Caller, node: Node, tmp_path: Path) -> None:
     write(tmp_path, {"conftest.py": FIELDS, "test_parity.py": KINDS,
                      "pytest.ini": "[pytest]\nmarkers = late\njunit_family = xunit1\n"})

@@ -86,7 +86,7 @@ def test_a_replay_has_the_same_tests_order_and_seeds(node: Node, caller: Caller,
     assert other.returncode == 4 and "no record of a process in which test_a.py failed" in other.stderr
 
 
-@pytest.mark.parametrize("mode", ["detect", pytest.param("mirror", marks=pytest.mark.quick)])
+@pytest.mark.parametrize("mode", ["detect", "mirror"])
 def test_properties_arrive_and_written_files_are_named(node: Node, caller: Caller, tmp_path: Path, mode: str) -> None:
     write(tmp_path, {"test_a.py": RECORDING, "old.txt": "old",
                      "pytest.ini": "[pytest]\naddopts = --junitxml=report.xml\n"})

@@ -62,7 +62,6 @@ def test_the_backend_gives_the_metadata(tmp_path: pathlib.Path) -> None:
                         "ZeroDivisionError: division by zero"])}
 
 
-@pytest.mark.quick
 @pytest.mark.harmless
 def test_inspect_only_names_the_question(tmp_path: pathlib.Path) -> None:
     (tmp_path / "setup.py").write_text(SETUP % f"version=open({str(tmp_path / 'ran')!r}, 'w').name")

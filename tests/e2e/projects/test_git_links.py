@@ -151,7 +151,6 @@ def test_a_repository_without_its_history(node, server, banco):
     assert run(node, [server.url("o/shallow")])["projects"]["shallow"]["passed"] == 6
 
 
-@pytest.mark.quick
 def test_the_only_branch_is_the_default(node, server):
     """HEAD names a branch that nobody ever pushed."""
     server.repository("o/headless", modules(2), branch="trunk")

@@ -93,7 +93,6 @@ def test_a_broken_backend_hides_no_test_outside(node: Node, conftest: str, passe
     assert list(tests.values()).count("passed") == passed and "error" in tests.values(), project
 
 
-@pytest.mark.quick
 def test_data_stays_beside_the_only_folder_with_python(node: Node) -> None:
     project, tests = run(node, BACKEND)
     assert list(tests.values()) == ["passed"] * 3, project

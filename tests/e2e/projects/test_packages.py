@@ -44,7 +44,6 @@ def bound(url: str) -> Dict[str, str]:
 
 
 @needs_uv
-@pytest.mark.quick
 def test_a_further_index_serves_only_the_projects_that_name_it(tmp_path: pathlib.Path) -> None:
     with Index() as main, Index() as further, Index() as other:
         further.absent = 403

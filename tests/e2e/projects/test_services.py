@@ -59,7 +59,6 @@ def serving(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
         yield node
 
 
-@pytest.mark.quick
 def test_named_services_run_with_their_variables_and_end_with_the_session(serving: Node) -> None:
     test = USES_REDIS + '''
 def test_database():

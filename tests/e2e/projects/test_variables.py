@@ -94,7 +94,6 @@ def many(count: int) -> bytes:
 
 # ---- on one node ----
 
-@pytest.mark.quick
 def test_secrets_come_before_options_and_those_before_the_file(node: Node) -> None:
     files = {"shop/testmesh.ini": "[env]\nOF_FILE = file\nOF_OPTION = file\nOF_SECRET = file\n",
              "shop/test_a.py": expects(OF_FILE="file", OF_OPTION="option", OF_SECRET="secret")}

@@ -40,7 +40,6 @@ def packs(node):
     return glob.glob(os.path.join(node.data, "cache", "*", "pyc-*.codes"))
 
 
-@pytest.mark.quick
 def test_only_new_content_is_compiled(own_node):
     """The kept code of lib.py is changed on the disk, so its result shows whether it was compiled again."""
     assert passed(own_node, "first", {"lib.py": library(7001), "test_lib.py": TEST % 7001}) == 3

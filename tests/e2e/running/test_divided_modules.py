@@ -101,7 +101,6 @@ def check_mixed(node: Node, id: str) -> list[dict[str, Any]]:
     return tests
 
 
-@pytest.mark.quick
 def test_each_test_counts_once_in_one_entry(wide: Node) -> None:
     id = submit_mixed(wide, "mixed")
     process = {test["test"].partition("::")[2]: test.get("stdout") for test in check_mixed(wide, id)}

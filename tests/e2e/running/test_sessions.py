@@ -22,7 +22,6 @@ def rows_of(document: dict[str, Any]) -> dict[str, dict[str, Any]]:
     return {name: row for name, row in document["module_results"].get("steady", {}).items() if row["status"] == "done"}
 
 
-@pytest.mark.quick
 def test_a_node_that_is_killed_in_mid_session_repeats_only_what_had_no_record(tmp_path: pathlib.Path) -> None:
     files = zips.project("steady", **{f"test_{n:02}": zips.sleeping(0.3, 1) for n in range(MODULES)})
     gate = Gate()

@@ -46,7 +46,6 @@ def slots_seen(viewer: Node, node: Node) -> int:
     return load["slots"]
 
 
-@pytest.mark.quick
 def test_a_given_number_is_kept(tmp_path: Path) -> None:
     with Node(tmp_path, "--slots", "1", is_warm=True) as node:
         id = node.submit(sleepers(3, zips.sleeping(0.5)))

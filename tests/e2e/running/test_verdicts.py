@@ -153,7 +153,6 @@ def test_the_tests_behind_a_crash_run(node: Node, tmp_path: pathlib.Path, words:
                                       "test_after": "passed", "test_ok": "passed"}
 
 
-@pytest.mark.quick
 def test_a_skip_does_not_replace_a_failure(node: Node, tmp_path: pathlib.Path) -> None:
     skips = ("import pytest\nimport state\n\n\ndef test_use():\n    if not state.made:\n        pytest.skip('alone')\n"
              "    assert 1 == 2\n")
@@ -166,7 +165,6 @@ def test_a_file_without_tests_leaves_no_note(node: Node, tmp_path: pathlib.Path)
     assert (ran.code, ran.project["notes"]) == (0, []) and "no_tests" not in ran.text, ran.text
 
 
-@pytest.mark.quick
 def test_a_retry_counts_only_if_it_passed(node: Node, tmp_path: pathlib.Path) -> None:
     tests = ("calls = []\n\n\ndef test_second():\n    calls.append(1)\n    assert len(calls) > 1\n\n\n"
              "def test_never():\n    assert 1 == 2\n")

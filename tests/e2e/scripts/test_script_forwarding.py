@@ -31,7 +31,6 @@ def test_a_busy_node_passes_scripts_on(tmp_path: Path) -> None:
         assert sum(shares) == 9 and min(shares) > 0, shares
 
 
-@pytest.mark.quick
 def test_a_node_that_dies_loses_no_script(tmp_path: Path) -> None:
     gate = Gate()
     with Mesh(tmp_path, 2, ("--calls", "1")) as mesh, concurrent.futures.ThreadPoolExecutor(2) as pool:

@@ -99,7 +99,6 @@ def run(person: Person) -> str:
     return str(answer.json()["output"])
 
 
-@pytest.mark.quick
 def test_the_whole_way(node: Node) -> None:
     person = Person(node, "way").enter()
     room = person.ask("PUT", "/rooms/update", {**ROOM, "id": 1}).json()
@@ -164,7 +163,6 @@ def test_what_is_no_account(node: Node, wrong: dict[str, object]) -> None:
     assert (answer.status, answer.json()["code"]) == (422, "bad-account")
 
 
-@pytest.mark.quick
 def test_wrong_log_ins(node: Node, ana: Person) -> None:
     refused(Person(node, "nobody").log_in(), 401, "Incorrect username or password")
     refused(Person(node, "ana").log_in("wrong"), 401, "Incorrect username or password")

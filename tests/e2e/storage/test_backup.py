@@ -31,7 +31,6 @@ def a_class(seconds: float = 0) -> bytes:
                           **zips.project("alan", test_b=zips.passing(3))})
 
 
-@pytest.mark.quick
 def test_a_mesh_from_its_backup(tmp_path: Path) -> None:
     """All nodes are saved to one folder while modules run; a new node goes on with that, and tells a newer one."""
     folder = tmp_path / "backup"

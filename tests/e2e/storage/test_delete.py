@@ -47,7 +47,6 @@ def mesh(tmp_path: Path) -> Iterator[Mesh]:
         yield running
 
 
-@pytest.mark.quick
 def test_deleted_on_every_node(mesh: Mesh) -> None:
     first, second, third = mesh.nodes
     kept = first.submit(a_class(b"this one stays"))
@@ -90,7 +89,6 @@ def test_one_that_runs_is_stopped(tmp_path: Path) -> None:
         assert node.wait_done(again)["status"] == "cancelled"
 
 
-@pytest.mark.quick
 def test_what_is_old_goes_by_itself(tmp_path: Path) -> None:
     """First the files, then the results; the totals still count it, and a rerun says what is lacking."""
     with Node(tmp_path, "--keep", "12s", is_warm=True) as node:

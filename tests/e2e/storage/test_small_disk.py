@@ -78,7 +78,6 @@ def test_a_large_upload_waits_for_room(disk: SmallDisk, node: Node) -> None:
     assert answer.status == 503 and answer.json()["code"] == "disk-full", answer
 
 
-@pytest.mark.quick
 def test_a_full_disk_says_so_until_it_has_room(disk: SmallDisk, node: Node) -> None:
     id = node.submit(a_class(1))
     node.wait_done(id)

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from node import PROGRAM, ROOT
 
-pytestmark = pytest.mark.harmless
+pytestmark = [pytest.mark.quick, pytest.mark.harmless]
 
 
 def test_format_and_protocol_are_those_recorded_for_the_version() -> None:

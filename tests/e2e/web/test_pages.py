@@ -64,7 +64,6 @@ def test_each_page_is_small(node: Node) -> None:
     assert size <= GZIPPED_MAX
 
 
-@pytest.mark.quick
 def test_programs_get_text_and_files_are_kept(node: Node) -> None:
     assert node.get("/").headers["content-type"].startswith("text/plain")
     page = node.get("/", headers={"Accept": "text/html,*/*;q=0.8"})
@@ -75,7 +74,6 @@ def test_programs_get_text_and_files_are_kept(node: Node) -> None:
     assert node.get("/assets/0/main.js").status == 404
 
 
-@pytest.mark.quick
 def test_from_a_file_to_a_failure(chromium: Browser, own_node: Node, tmp_path: pathlib.Path) -> None:
     (tmp_path / "class.zip").write_bytes(calculators.download())
     (tmp_path / "tests.zip").write_bytes(calculators.tests()[3])

@@ -58,7 +58,6 @@ def test_the_failing_line_is_marked(chromium: Browser, run: str) -> None:
     chromium.check_quiet()
 
 
-@pytest.mark.quick
 def test_adjust_a_mark_and_rename_the_run(chromium: Browser, run: str) -> None:
     page = chromium.open(run + "/Ana")
     press(page, "Adjust the mark …")

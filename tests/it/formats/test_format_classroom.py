@@ -121,7 +121,6 @@ def test_a_template_repository_has_tests_and_starter_files(tmp_path, base):
     assert {path for path in surveyed.tests if path[0] != "."} == {path for path in template if path[0] != "."}
 
 
-@pytest.mark.quick
 def test_names_are_unique_and_hidden_tests_run_last(tmp_path):
     tests = [{"name": name, "run": "echo %d >> log; cat log; false" % at}
              for at, name in enumerate(["x", "a[1]", "a[1]"])]

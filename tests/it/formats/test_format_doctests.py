@@ -82,7 +82,6 @@ def python(folder: Path, *words: str) -> str:
 
 
 @pytest.mark.parametrize("student", STUDENTS)
-@pytest.mark.quick
 def test_docstrings_give_what_doctest_gives(tmp_path: Path, student: str) -> None:
     said = python(formats.write(tmp_path / "own", {"calc.py": STUDENTS[student]}), "-m", "doctest", "-v", "calc.py")
     wanted = {name: not failed for failed, name in re.findall(r"(?m)^ +(\d+ of +)?\d+ (?:tests? )?in (calc\S*)$", said)}

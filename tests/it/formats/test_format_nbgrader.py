@@ -31,7 +31,6 @@ def test_the_survey(surveyed: formats.Surveyed) -> None:
 
 
 @pytest.mark.parametrize("name", ipynb.NBGRADER_CLASS if ipynb.FULL else ["edited", "warns"])
-@pytest.mark.quick
 def test_points_are_those_of_nbgrader(surveyed: formats.Surveyed, name: str) -> None:
     results = surveyed.run(ipynb.NBGRADER_CLASS[name][0])
     assert {test.partition("::")[2]: result.earned for test, result in results.items()

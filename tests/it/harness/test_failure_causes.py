@@ -45,7 +45,6 @@ def broken(line, above):
     return text, above + 1
 
 
-@pytest.mark.quick
 def test_a_module_that_cannot_be_imported_says_where(jail):
     chance, expected = random.Random(5), {}
     for number, (line, message) in enumerate(LINES.items()):

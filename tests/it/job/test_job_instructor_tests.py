@@ -54,7 +54,6 @@ def messages(result):
     return {case["test"].split("::", 1)[-1]: case.get("message") for case in result["cases"]}
 
 
-@pytest.mark.quick
 def test_functions_are_summed_up(runner, given):
     runner.write("calc.py", CALC)
     result = given(runner, PLAIN)
@@ -178,7 +177,6 @@ def test_a_conftest_that_ignores_files_is_not_heard(jail, given):
     assert functions(given(jail, PLAIN), *NAMES) == GOOD
 
 
-@pytest.mark.quick
 def test_a_skip_counts_for_whoever_wrote_it(jail, given):
     jail.write("calc.py", """
         import pytest, unittest

@@ -88,7 +88,6 @@ def with_packages(tmp_path: pathlib.Path, *packages: str) -> Runner:
     return Runner(jobrun.environment(jobrun.VERSIONS[-1], *packages), tmp_path, True, False)
 
 
-@pytest.mark.quick
 def test_inputs_depend_only_on_the_seed_and_the_test(runner: Runner) -> None:
     runner.write("calc.py", QUIET)
     alone = draw(runner, FILES)

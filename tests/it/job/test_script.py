@@ -108,7 +108,6 @@ def test_encodings(bare: Bare) -> None:
     assert bare.run("print(__file__.split('/')[-1])", name="été 1.py")["output"] == "été 1.py\n"
 
 
-@pytest.mark.quick
 def test_what_it_wrote_outlives_its_sandbox(bare: Bare) -> None:
     result = bare.run("open('a.txt', 'w').write('x')\nopen('b', 'w').write(str(5))")
     assert result["outcome"] == "passed"

@@ -20,7 +20,6 @@ def outcomes(found: dict[str, dict[str, Any]]) -> dict[str, str]:
     return {name: result["outcome"] for name, result in found.items()}
 
 
-@pytest.mark.quick
 def test_each_module_has_its_own_result(runner: Any) -> None:
     found = together(runner, {
         "test_a.py": "def test_one(): pass\ndef test_two(): print('said by two')",
@@ -50,7 +49,6 @@ def test_what_is_printed_is_each_modules_own(runner: Any) -> None:
         assert f"test_{name}.py" in output and "\x1e" not in output
 
 
-@pytest.mark.quick
 def test_the_better_of_both_runs_counts(runner: Any) -> None:
     found = together(runner, {
         "test_a.py": "count = 0\ndef test():\n    global count\n    count += 1",

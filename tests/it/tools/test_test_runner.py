@@ -65,8 +65,9 @@ def test_a_pass_on_the_second_try_is_a_failure() -> None:
 MARKED = """
 import pytest
 pytestmark = pytest.mark.ci
+quick = pytest.mark.quick
 def test_of_the_file(): pass
-@pytest.mark.quick
+@quick
 @pytest.mark.harmless
 def test_harmless(): pass
 @pytest.mark.parametrize("size", [pytest.param(size, marks=getattr(pytest.mark, size)) for size in ("quick", "soak")])
@@ -110,3 +111,33 @@ def test_the_cpu_time_of_orphans_counts() -> None:
             pytest.skip("the kernel allows no counters")
         subprocess.check_output([sys.executable, "-c", orphan])  # returns when the orphan closes the pipe
         assert counter.seconds() > 0.25
+
+
+# Prints the builds of a run, which collects and runs nothing.
+BUILDS = """
+import sys
+import run
+
+run.programs = lambda kind, options: [(f"{kind}_base_{name}", "") for name in ("buf", "str")]
+run.list_tests = lambda *unused: []
+run.build_preset = lambda preset, targets, options: print("build", preset, *targets)
+run.run_step = lambda *unused: None
+run.run_parts = lambda *unused: sys.exit()
+run.main(["--build", *sys.argv[1:]])
+"""
+
+
+@pytest.mark.parametrize("words, builds", [
+    ("", {"release all", "release mesh-sim", "release testmesh", "release unit_base_buf", "release unit_base_str"}),
+    ("--only unit_base_buf", {"debug unit_base_buf"}), ("--only test_rosters", {"release testmesh"}),
+    ("--only it/test_job.py", {"release testmesh", "debug job-run"}), ("--only sim/test_workers", {"sim mesh-sim"})])
+def test_a_run_builds_only_its_programs(words: str, builds: set[str]) -> None:
+    said = subprocess.check_output([sys.executable, "-c", BUILDS, *words.split()], cwd=TESTS, text=True)
+    assert {f"{preset} {target}" for preset, targets in re.findall(r"^build (\w+) (.*)", said, re.M)
+            for target in targets.split()} == builds
+
+
+def test_a_name_that_selects_nothing_is_refused() -> None:
+    done = subprocess.run([sys.executable, "-c", BUILDS, "--only", "test_rosters", "test_rostres"], cwd=TESTS,
+                          capture_output=True, text=True, check=False)
+    assert done.returncode == 1 and "--only test_rostres matches no" in done.stderr

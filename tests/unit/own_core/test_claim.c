@@ -1,4 +1,5 @@
 /* Claiming, sealing, and what happens without a majority. */
+#include "tests/lib/faults.h"
 #include "tests/unit/own_core/one_node.h"
 
 /* ---- claiming -------------------------------------------------------------------------------- */
@@ -30,6 +31,7 @@ static void who_would_claim_asks_the_replicas_first(void **unused)
 static void claiming_without_asking_is_noticed(void **unused)
 {
     (void)unused;
+    require_faults();
     assert_true(claims_over_the_living(OWN_NO_PREREAD_NO_GRACE));
 }
 
@@ -59,6 +61,7 @@ static void who_just_came_learns_before_he_claims(void **unused)
 static void claiming_right_after_boot_is_noticed(void **unused)
 {
     (void)unused;
+    require_faults();
     assert_true(claims_right_after_boot(OWN_NO_PREREAD_NO_GRACE));
 }
 
@@ -136,6 +139,7 @@ static void what_may_be_committed_is_adopted(void **unused)
 static void not_adopting_is_noticed(void **unused)
 {
     (void)unused;
+    require_faults();
     assert_int_equal(passed_in_the_seal(OWN_NO_ADOPTION), 9);
 }
 

@@ -1,4 +1,5 @@
 /* Accepting, the acceptor's side, what people ask. */
+#include "tests/lib/faults.h"
 #include "tests/unit/own_core/one_node.h"
 
 /* ---- accepting ------------------------------------------------------------------------------- */
@@ -41,6 +42,7 @@ static void accepted_means_that_every_replica_has_it(void **unused)
 static void acknowledging_early_is_noticed(void **unused)
 {
     (void)unused;
+    require_faults();
     start_with_peers(A, OWN_ACK_BEFORE_REPLICAS);
     submit(one);
     durable(one);
@@ -233,6 +235,7 @@ static void a_put_is_answered_when_it_is_durable(void **unused)
 static void answering_before_it_is_durable_is_noticed(void **unused)
 {
     (void)unused;
+    require_faults();
     start_with_peers(B, OWN_ACK_BEFORE_FSYNC);
     struct delta delta = {.id = ID, .req = &one_req, .fence = one_fence(1, A, 1)};
     says_put(one, A, WIRE_PUT_SUBMIT, &delta);
@@ -330,6 +333,7 @@ static void a_promise_is_kept(void **unused)
 static void a_promise_that_is_not_kept_is_noticed(void **unused)
 {
     (void)unused;
+    require_faults();
     assert_false(delayed_seal_is_low(OWN_NO_PROMISE));
 }
 

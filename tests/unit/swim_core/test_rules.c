@@ -1,4 +1,5 @@
 /* The state machine of one member in another's eyes, row by row, as docs/reference/messages.md has it. */
+#include "tests/lib/faults.h"
 #include "solo.h"
 
 /* ---- nobody ------------------------------------------------------------------------------------
@@ -361,6 +362,7 @@ static void news_of_our_own_death_are_refuted(void **unused)
 static void a_node_that_may_not_refute_is_silent(void **unused)
 {
     (void)unused;
+    require_faults();
     start(SWIM_TIMING, 1, SWIM_FAULT_NO_REFUTE);
     answers[1] = true;
     tell_alive(1, 1, 100, 0);

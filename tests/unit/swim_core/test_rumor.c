@@ -1,4 +1,5 @@
 /* Who is told what, in which order, how often. */
+#include "tests/lib/faults.h"
 #include "solo.h"
 
 #define row(test) cmocka_unit_test_teardown(test, ends)
@@ -77,7 +78,14 @@ static void a_rumor_that_did_not_fit_loses_nothing(void **unused)
 {
     (void)unused;
     assert_int_equal(least_told(0), 4);
-    assert_true(least_told(SWIM_FAULT_COUNT_UNSENT) < 4); /* the test would see it */
+    start(SWIM_TIMING, 1, 0);
+}
+
+static void counting_an_unsent_rumor_is_noticed(void **unused)
+{
+    (void)unused;
+    require_faults();
+    assert_true(least_told(SWIM_FAULT_COUNT_UNSENT) < 4);
     start(SWIM_TIMING, 1, 0);
 }
 
@@ -313,6 +321,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         row(a_rumor_is_told_as_often_as_the_mesh_is_large),
         row(a_rumor_that_did_not_fit_loses_nothing),
+        row(counting_an_unsent_rumor_is_noticed),
         row(nobody_is_told_of_himself_nor_is_it_counted),
         row(a_mesh_at_rest_says_only_its_pings),
         row(answers_come_first_then_what_concerns_the_reader_then_rumors),

@@ -1,4 +1,5 @@
 /* Stories of a few machines, and swarms of faults: whatever happened, once it is calm all agree. */
+#include "tests/lib/faults.h"
 #include "tests/lib/rounds.h"
 #include "world.h"
 
@@ -323,6 +324,7 @@ static uint64_t deaths_under_loss(uint32_t faults)
 static void without_refutation_loss_would_kill(void **unused)
 {
     (void)unused;
+    require_faults();
     uint64_t with = deaths_under_loss(0);
     uint64_t without = deaths_under_loss(SWIM_FAULT_NO_REFUTE);
     printf("30 %% loss, 6 machines, 10 min: %llu wrong deaths, without refutation %llu\n",

@@ -1,6 +1,7 @@
 /* own and sync together, under faults, for many seeds; and that breaking a rule is noticed.
  *
  * SEED=n runs one seed with a trace (MODE=0…3, MUTATION=0…9), SEEDS=n so many of each mode. */
+#include "tests/lib/faults.h"
 #include "tests/lib/rounds.h"
 #include "tests/unit/sync_core/cluster.h"
 
@@ -434,6 +435,7 @@ static void nothing_is_lost_or_counted_twice(void **unused)
 static void broken_rules_are_noticed(void **unused)
 {
     (void)unused;
+    require_faults();
     static const struct {
         enum own_mutation mutation;
         enum mode mode;
