@@ -242,13 +242,25 @@ install_pythons() {
 
 # ---- building -----------------------------------------------------------------------------------
 
+# show_progress LOG: writes its input to LOG, and prints every 50th step of ninja.
+show_progress() {
+    local line
+    while IFS= read -r line || [[ -n $line ]]; do
+        printf '%s\n' "$line" >&3
+        if [[ $line =~ ^\[([1-9][0-9]*)/([0-9]+)\] ]] && ((BASH_REMATCH[1] % 50 == 0)); then
+            say "    building: ${BASH_REMATCH[1]} of ${BASH_REMATCH[2]} steps"
+        fi
+    done 3>"$1"
+}
+
 # build PRESET TARGET…
 build() {
     local preset=$1 log=$state/build-$1.log
+    local -x NINJA_STATUS='[%f/%t] '
     shift
     step "building $preset"
     if ! { cmake --preset "$preset" && cmake --build --preset "$preset" --parallel "$jobs" \
-        --target "$@"; } </dev/null >"$log" 2>&1; then
+        --target "$@"; } </dev/null 2>&1 | show_progress "$log"; then
         grep -E 'error:|CMake Error|undefined reference' -A 4 "$log" | cut -c 1-300 | head -n 40 >&2 || true
         printf 'boot.sh: building %s failed; the full output is in %s\n' "$preset" "$log" >&2
         return 1
@@ -724,8 +736,10 @@ END
 
 verb_test() {
     TESTMESH_PROGRAM='' set_up deps/debian-test-base.txt # what is tested is built in any case
-    install_optional deps/debian-test.txt
-    install_from_conda deps/conda-test.txt
+    if [[ " $* " =~ \ --(ci|only|full)[\ =] ]]; then
+        install_optional deps/debian-test.txt
+        install_from_conda deps/conda-test.txt
+    fi
     if [[ " $* " == *' --full '* ]]; then
         install_optional deps/debian-full.txt
         install_from_conda deps/conda-full.txt
@@ -932,19 +946,22 @@ verb_clean() {
     [[ ! -d $pythons ]] || say "The Pythons in $pythons stay, because other clones may use them."
 }
 
-verb_help() {
+print_help() {
     cat <<'END'
 ./boot.sh               set up, build, start four nodes and nginx, run examples/, show the marks
 ./boot.sh assignment    start the nodes with a token, and create an assignment with links for students
 ./boot.sh test          set up, build, run the quick tests; the last line counts them
-./boot.sh test --ci     the other tests that CI runs; --only NAME chooses files of both sizes
+./boot.sh test --ci     the other tests that CI runs, and all C tests with sanitizers
+./boot.sh test --only NAME…
+                        build and run only these suites, files or programs, in both sizes
 ./boot.sh test --full [PART…]
                         all tests with more rounds, which takes hours; --list names the parts
-./boot.sh lint          check the formatting, types and lint rules of all but the oldest files
+./boot.sh lint [--since COMMIT]
+                        check the formatting, types and lint rules of all but the oldest files
 ./boot.sh build         set up and build build/release/testmesh
 ./boot.sh package       build a Debian package and two wheels in build/dist
 ./boot.sh start         set up, build, start the nodes and nginx
-./boot.sh stop          stop them after the running modules have finished
+./boot.sh stop          stop all nodes and nginx after the running modules have finished
 ./boot.sh restart       stop and start
 ./boot.sh status        show the nodes and the last evaluations
 ./boot.sh logs          show the logs of the nodes
@@ -959,7 +976,8 @@ verb_help() {
 ./boot.sh docker-stop [--volumes]
                         remove all containers; with --volumes also their data
 ./boot.sh clean         delete build/ and .testmesh/ (tools and the data of the nodes)
-./boot.sh help          show this text
+./boot.sh help [COMMAND]
+                        show this text, or the lines of one command, as COMMAND --help does
 
 HTTP_PORT               port of nginx, for clients (8080; with docker 80)
 TESTMESH_PORT           port of the first node (5001); the others use the next ones
@@ -980,10 +998,46 @@ Other TESTMESH_… variables are options of the nodes: build/release/testmesh no
 END
 }
 
+# verb_help [COMMAND]
+verb_help() {
+    [[ $# -le 1 ]] || refuse_word "$2"
+    if [[ ${1:-boot} == boot ]]; then
+        print_help
+    else
+        print_help | awk -v verb="$1" '!/^ / { shown = $1 == "./boot.sh" && $2 == verb } shown' | grep . || {
+            print_help >&2
+            exit 4
+        }
+    fi
+}
+
+refuse_word() {
+    printf 'boot.sh: %s does not take "%s"; nothing was changed\n' "$verb" "$1" >&2
+    verb_help "$verb" >&2
+    exit 4
+}
+
+# Runs before a command has any effect. A command that takes words checks them itself.
+check_words() {
+    local word
+    for word in "$@"; do
+        if [[ $word == -h || $word == --help ]]; then
+            verb_help "$verb"
+            exit
+        fi
+    done
+    case $verb in
+    boot | assignment | build | package | start | stop | restart | status | logs | clean)
+        [[ $# -eq 0 ]] || refuse_word "$1"
+        ;;
+    esac
+}
+
 # Read as a whole before it runs: this file may change under a script that takes minutes.
 main() {
     local verb=${1:-boot}
     [[ $# -gt 0 ]] && shift
+    check_words "$@"
     case $verb in
     status) use_own_token && "verb_$verb" "$@" ;;
     boot | assignment | test | lint | build | package | start | stop | restart | logs | join | clean | help) "verb_$verb" "$@" ;;
@@ -992,9 +1046,9 @@ main() {
         source "$root/deploy/docker/stack.sh"
         "verb_${verb//-/_}" "$@"
         ;;
-    -h | --help) verb_help ;;
+    -h | --help) verb_help "$@" ;;
     *)
-        verb_help >&2
+        print_help >&2
         exit 4
         ;;
     esac

@@ -79,7 +79,6 @@ take_options() {
         --open) exposure=open ;;
         --token-file) token_file=${2:?--token-file needs a file} && shift ;;
         --key) key=${2:?--key needs a file} && shift ;;
-        --volumes) volumes=yes ;;
         -*) die "docker: unknown option $1" ;;
         *) words+=("$1") ;;
         esac
@@ -212,7 +211,7 @@ run_examples() {
 }
 
 verb_docker() {
-    local exposure token_file key volumes='' words
+    local exposure token_file key words
     local -a wanted=()
     take_options "$@"
     [[ ${#words[@]} -eq 0 ]] || die "docker [--open | --token-file FILE] [--key FILE]"
@@ -285,9 +284,12 @@ save_settings() {
 stack_node() { docker ps -q --filter "label=com.docker.compose.project=$COMPOSE_PROJECT_NAME" --filter "label=com.docker.compose.service=node-1"; }
 
 verb_docker_stop() {
-    local exposure token_file key volumes='' words
+    local word volumes=''
     local -a more=()
-    take_options "$@"
+    for word in "$@"; do
+        [[ $word == --volumes ]] || refuse_word "$word"
+        volumes=yes
+    done
     mkdir -p "$state"
     find_engine
     find_compose
@@ -313,7 +315,7 @@ container_of() {
 }
 
 verb_docker_node() {
-    local exposure token_file key volumes='' words target container network=bridge join='' port name
+    local exposure token_file key words target container network=bridge join='' port name
     take_options "$@"
     port=${words[0]:-} target=${words[1]:-}
     [[ $port =~ ^[0-9]+$ && (-z $target || $target == *:*) && ${#words[@]} -le 2 ]] ||

@@ -304,8 +304,8 @@ class FreshMachine:
     def build(self, apt=0, cmake=0, verb="build", ci=""):
         self.asked.write_text("")
         self.tool("apt-get", f'[ "$3" != fish ] || exit 100; [ "$1" != install ] || {{ echo "apt-get $*" >>{self.asked}; exit {apt}; }}')
-        self.tool("cmake", f'echo "cmake $*" >>{self.asked}; exit {cmake}')
-        code, said = self.boot.run(verb, TESTMESH_PROGRAM="", PATH=f"{self.folder}:{os.environ['PATH']}", CI=ci,
+        self.tool("cmake", f'echo "cmake $*" >>{self.asked}; [ $1 != --build ] || seq -f "[%g/120] Building" 120; exit {cmake}')
+        code, said = self.boot.run(*verb.split(), TESTMESH_PROGRAM="", PATH=f"{self.folder}:{os.environ['PATH']}", CI=ci,
                                    TESTMESH_POLICY_RC=str(self.folder / "policy-rc.d"))
         return code, said, self.asked.read_text()
 
@@ -314,6 +314,29 @@ def test_build_installs_what_is_missing_first(tmp_path):
     code, said, asked = FreshMachine(tmp_path).build()
     assert code == 0 and said.splitlines()[-1].startswith("built "), said
     assert re.match(r"apt-get install .* libgit2-dev .*\ncmake --preset release\ncmake --build ", asked), asked
+
+
+def test_a_build_shows_its_progress(tmp_path):
+    said = FreshMachine(tmp_path).build()[1]
+    assert re.findall(r"(\d+) of 120 steps", said) == ["50", "100"]
+    assert (tmp_path / "state" / "build-release.log").read_text().count("Building") == 120
+
+
+WITHOUT_WORDS = "assignment build package start stop restart status logs clean docker-stop".split()
+
+
+@pytest.mark.parametrize("verb, word, expected", [
+    *((verb, "--help", 0) for verb in [*WITHOUT_WORDS, "test", "lint", "join", "docker", "docker-node", "docker-scale"]),
+    *((verb, "node-2", 4) for verb in WITHOUT_WORDS), ("docker-stop", "--volumes -h", 0), ("docker-stop", "--open", 4)])
+def test_help_and_unused_words_change_nothing(tmp_path, verb, word, expected):
+    machine = FreshMachine(tmp_path)
+    machine.tool("docker", f"echo docker >>{machine.asked}; exit 1")
+    shutil.copytree(os.path.join(ROOT, "deploy", "docker"), tmp_path / "deploy" / "docker")
+    (tmp_path / "state" / "node-1.pid").write_text("0")
+    code, said, asked = machine.build(verb=f"{verb} {word}")
+    assert (code, asked, sorted(os.listdir(tmp_path / "state"))) == (expected, "", ["node-1.pid", "tools"]), said
+    assert set(re.findall(r"^\./boot\.sh (\S+)", said, re.M)) == {verb}
+    assert (f'does not take "{word}"' in said) == bool(expected)
 
 
 @pytest.mark.parametrize("ci", ["", "true"])
@@ -325,6 +348,8 @@ def test_a_package_for_some_tests_is_optional_except_in_ci(tmp_path, ci):
     (tmp_path / "tests").mkdir()
     (tmp_path / "tests" / "run.py").write_text("print('the tests run')")
     code, said, asked = machine.build(verb="test", ci=ci)
+    assert code == 0 and "the tests run" in said and "cmocka" in asked and "zsh" not in asked
+    code, said, asked = machine.build(verb="test --ci", ci=ci)
     assert " zsh " in asked and "fish" not in asked and re.search(r"(skipped|not be installed): fish\b", said), said
     assert (code, "the tests run" in said) == ((1, False) if ci else (0, True))
 
