@@ -24,6 +24,7 @@
 #include "runner/jail/restrictions.h"
 #include "runner/services/installed.h"
 
+#include <sodium/core.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -83,6 +84,9 @@ static void put_apparmor(struct buf *out)
 
 int main(int argc, char **argv)
 {
+    /* Without this call libsodium uses its portable code, not the processor's vector units. */
+    if (sodium_init() < 0)
+        abort();
     if (argc == 3 && strcmp(argv[2], FORKSERVER_NAME) == 0)
         return forkserver_main(argv[2], run_helper);
     if (argc > 1 && strcmp(argv[1], "--helper") == 0)

@@ -21,7 +21,7 @@ int helper_password_main(int argc, char **argv)
     char new_hash[crypto_pwhash_STRBYTES];
     (void)argc;
     (void)argv;
-    if (sodium_init() < 0 || !request_receive(&text))
+    if (!request_receive(&text))
         return report_failure("no request");
     owned_json *request = json_in_parse(buf_str(&text), text.len, NULL);
     const char *password = json_in_str(request, "password", NULL);
