@@ -182,7 +182,7 @@ void executor_learn(struct executor *self, const struct delta *delta)
     (void)delta;
 }
 
-void executor_learn_missed(struct executor *self, uint64_t eval)
+void executor_learn_final(struct executor *self, uint64_t eval)
 {
     (void)self;
     (void)eval;
@@ -199,12 +199,12 @@ uint32_t executor_estimate(void *self, const struct doc *doc, uint32_t p, uint32
     return 1;
 }
 
-uint32_t executor_recall_start(void *self, const struct doc *doc, uint32_t p)
+struct lineage_memory executor_recall(void *self, const struct doc *doc, uint32_t p)
 {
     (void)self;
     (void)doc;
     (void)p;
-    return 0;
+    return (struct lineage_memory){0};
 }
 
 const struct capture *executor_printed(const struct executor *self, uint64_t eval, uint32_t p,

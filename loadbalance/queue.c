@@ -92,7 +92,7 @@ static bool may_have_spare(const struct queue_eval *eval)
 
 uint32_t queue_queued(const struct queue_eval *eval)
 {
-    size_t queued = eval->waiting + eval->unready;
+    size_t queued = eval->waiting + eval->unready + eval->wanted_slots;
     if (queued == 0 && may_have_spare(eval))
         queued = eval->spare;
     return queued < UINT32_MAX ? (uint32_t)queued : UINT32_MAX;
@@ -207,6 +207,8 @@ static bool on_tick(struct queue *self, uint64_t now_ms, struct queue_out *out)
     for (size_t i = 0; i < self->eval_count; i++) {
         if (self->evals[i]->held > 0)
             release_held(self->evals[i], now_ms);
+        if (self->evals[i]->help_until_ms <= now_ms)
+            self->evals[i]->wanted_slots = 0;
         judge_chores(self, self->evals[i], now_ms, out);
     }
     return true;

@@ -43,8 +43,9 @@
  * slots would save is more than the preparation is predicted to take (an EWMA of the measured).
  * What is left of a project is judged by how its modules did so far, too: a first guess may be far
  * off. A slot with nothing to do also helps with a project that has stood still on full nodes for
- * as long as a preparation takes, with or without a plan. A full node gets no chore that an idle
- * node could have.
+ * as long as a preparation takes, with or without a plan; a chore that has its slot does not stand
+ * still. A full node gets no chore that an idle node could have. For QUEUE_HELP_MS, nodes with free
+ * slots prepare a project beside its first node, until they have its `wanted_slots`.
  *
  * Whose fault a loss is:
  * - A runner that dies under a module while its node lives is the module's doing. The second time
@@ -91,6 +92,7 @@
 #define QUEUE_SILENCE_MS      15000 /* an attempt of a node that says nothing that long is lost */
 #define QUEUE_ADOPT_MS        500   /* a new leader hears who runs what before it hands out */
 #define QUEUE_HOME_MS         500   /* a project waits that long for its home to prepare it */
+#define QUEUE_HELP_MS         5000
 #define QUEUE_OFFER_MS        400   /* between offers while work waits; longer where much does */
 #define QUEUE_LACK_MS         60000
 #define QUEUE_PASS_MS         300000
@@ -115,7 +117,7 @@ enum queue_event_kind {
     QUEUE_ADD_EVAL, /* eval, ballot, weight, timeout_ms, is_adopted: now ours; again with a higher
                        ballot: what runs is kept */
     QUEUE_ADD_PROJECT,  /* eval, p, has_plan, estimate_ms (of all its modules; 0: unknown), home,
-                           needs */
+                           needs, wanted_slots */
     QUEUE_ADD_MODULES,  /* eval, p, modules, is_undivided, start_ms: the project has its plan, these
                            have no record */
     QUEUE_NEEDS,        /* eval, p, needs */
@@ -124,7 +126,7 @@ enum queue_event_kind {
     QUEUE_RETRY,        /* eval: tasks that were given up without a record start again */
     QUEUE_DROP,         /* eval, is_kept: sealed, cancelled, or no longer ours */
     QUEUE_MESSAGE,      /* peer, msg: a CLAIM, REFUSE or BEAT */
-    QUEUE_BEGUN,        /* peer, work: a module's tests have begun to run */
+    QUEUE_BEGUN,        /* peer, work: a module's tests have begun to run, or a chore has a slot */
     QUEUE_STARTS,       /* peer, work, took_ms: what the start of its session has cost so far */
     QUEUE_EXTENDED,     /* peer, work, extra_ms: in total, by which it may outlast its deadline */
     QUEUE_PREPARES,     /* peer, work, step: a chore has reached this step */
@@ -196,7 +198,8 @@ struct queue_event {
     /* ADD_PROJECT */
     bool has_plan;
     uint32_t estimate_ms;
-    uint64_t home; /* the node that probably has its environment, from the last time; 0: none */
+    uint64_t home; /* the node that should prepare it first (placement.h); 0: none */
+    uint32_t wanted_slots; /* of a lone project without a plan: on so many it is prepared at once */
     struct queue_needs needs; /* also NEEDS */
     /* ADD_MODULES */
     const struct queue_module *modules;

@@ -2,6 +2,7 @@
 #include "loadbalance/queue_inner.h"
 #include "loadbalance/session.h"
 #include "proto/base/mem.h"
+#include "proto/base/u64.h"
 
 uint32_t queue_prepare_ms(const struct queue *self, const struct queue_project *project)
 {
@@ -37,11 +38,14 @@ struct grant {
     size_t given; /* items */
     uint16_t sessions;
     bool is_idle; /* the claimant has a slot with nothing to do */
+    bool is_helper; /* its chore runs beside the one that finds the plan */
 };
 
 static enum work_turn turn_of(const struct grant *grant, const struct queue_project *project,
                               const struct queue_task *task)
 {
+    if (grant->is_helper)
+        return WORK_HELPER;
     if (task->is_second)
         return WORK_SECOND;
     bool is_whole = task != &project->chore && project->is_undivided;
@@ -425,7 +429,14 @@ static const struct queue_project *first_stuck(const struct grant *grant)
     return NULL;
 }
 
-static void give_chores(struct grant *grant, uint32_t chores)
+/* The only project, while it is being prepared on fewer slots than it wants. */
+static const struct queue_project *find_short_of_slots(const struct grant *grant)
+{
+    const struct queue_project *project = grant->eval->projects;
+    return grant->eval->wanted_slots > 0 && may_help(grant, project) ? project : NULL;
+}
+
+static void give_chores(struct grant *grant, uint32_t chores, uint32_t free_slots)
 {
     while (chores > 0 && grant->given < QUEUE_ASSIGN_MAX && will_run_dry(grant)) {
         const struct queue_project *project = first_passed_on(grant);
@@ -437,8 +448,12 @@ static void give_chores(struct grant *grant, uint32_t chores)
             project = most_behind(grant);
         if (!project && grant->is_idle)
             project = first_stuck(grant);
+        grant->is_helper = !project && grant->is_idle;
+        if (grant->is_helper)
+            project = find_short_of_slots(grant);
         if (!project)
             return;
+        grant->eval->wanted_slots -= (uint32_t)u64_min(free_slots, grant->eval->wanted_slots);
         grant->is_idle = grant->is_idle && grant->peer->running + 1 < grant->peer->load.slots;
         uint32_t p = project->p;
         give(grant, p, WORK_CHORE, 0, true);
@@ -528,7 +543,7 @@ void queue_claim(struct queue *self, const struct queue_event *event, struct que
         used++;
     grant.is_idle = used < claim->slots;
     grant.link->is_hungry = grant.is_idle;
-    give_chores(&grant, claim->chores);
+    give_chores(&grant, claim->chores, claim->slots - used);
     if (out->said.count == 0)
         refuse(self, event, eval, out);
 }

@@ -135,6 +135,8 @@ void queue_starts(struct queue *self, const struct queue_event *event)
 void queue_begun(struct queue *self, const struct queue_event *event)
 {
     struct queue_run *run = find_run(self, event->peer, &event->work, false);
+    if (run && run->work.m == WORK_CHORE)
+        run->has_slot = true;
     if (!run || !(run->is_waiting || run->is_starting))
         return;
     queue_charge(run);
@@ -177,6 +179,7 @@ void queue_ended(struct queue *self, const struct queue_event *event, struct que
     switch (event->ending.end) {
     case WORK_DONE:
         if (is_chore) {
+            run->eval->projects[run->work.p].moved_ms = event->now_ms;
             chore_done(self, run, event->ending.took_ms);
         } else {
             queue_charge(run);

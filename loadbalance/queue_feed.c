@@ -18,6 +18,8 @@ void queue_add_project(struct queue *self, const struct queue_event *event)
     project->home = event->home;
     project->home_until_ms = event->now_ms + QUEUE_HOME_MS;
     project->chore.estimate_ms = queue_prepare_ms(self, project);
+    eval->wanted_slots = event->wanted_slots > 1 ? event->wanted_slots : 0;
+    eval->help_until_ms = event->now_ms + QUEUE_HELP_MS;
     queue_project_refresh(eval, project);
 }
 
@@ -61,6 +63,7 @@ void queue_add_modules(struct queue *self, const struct queue_event *event, stru
     project->is_undivided = event->is_undivided;
     project->start_ms = project->start_ms ? project->start_ms : event->start_ms;
     project->has_plan = true;
+    eval->wanted_slots = 0;
     project->held_until_ms = 0; /* and its evaluation counts anew with the next tick */
     /* A plan that was on its way when the chore was given up replaces that end. */
     if (project->chore.state == TASK_GIVEN_UP && !BALANCE_BREAKS(self, BALANCE_STAY_GIVEN_UP))
@@ -159,6 +162,7 @@ void queue_project_over(struct queue *self, const struct queue_event *event, str
         return;
     }
     project->is_over = true;
+    eval->wanted_slots = 0;
     for (uint32_t m = 0; m < project->module_capacity; m++)
         if (project->modules[m].state != TASK_NONE)
             module_over(eval, project, m, out);

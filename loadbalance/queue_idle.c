@@ -7,9 +7,11 @@
 #include "loadbalance/queue_inner.h"
 
 /* Counts from the sessions that this leader has assigned to the peer. Sessions of other leaders
- * show only in the load that the peer announces. */
-static uint32_t count_free_slots(const struct queue_peer *peer)
+ * show only in the load that the peer announces. A slot in which the project is being prepared
+ * counts as free, because its modules will get it. */
+static uint32_t count_free_slots(const struct queue_peer *peer, uint64_t eval, uint32_t p)
 {
+    const struct queue_run *preparation = queue_run_find_chore(peer, eval, p);
     uint32_t busy = 0;
     uint32_t session = 0;
     for (const struct queue_run *run = peer->first; run; run = run->next) {
@@ -19,7 +21,7 @@ static uint32_t count_free_slots(const struct queue_peer *peer)
         session = run->session;
     }
     bool is_full = busy >= peer->load.slots || peer->load.free == 0 || peer->load.is_draining;
-    return is_full ? 0 : peer->load.slots - busy;
+    return is_full ? preparation && preparation->has_slot : peer->load.slots - busy;
 }
 
 uint32_t queue_free_for(const struct queue_eval *eval, const struct queue_project *project)
@@ -27,7 +29,7 @@ uint32_t queue_free_for(const struct queue_eval *eval, const struct queue_projec
     uint32_t slots = 0;
     for (size_t i = 0; i < eval->link_count; i++)
         if (queue_link_bits(eval->links[i], project->p) & (LINK_READY | LINK_PREPARING))
-            slots += count_free_slots(eval->links[i]->peer);
+            slots += count_free_slots(eval->links[i]->peer, eval->id, project->p);
     return slots;
 }
 

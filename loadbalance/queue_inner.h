@@ -63,7 +63,7 @@ struct queue_project {
     struct queue_needs needs;
     uint64_t lacking_ms; /* since when no node has it; 0: one has */
     uint64_t held_until_ms;
-    uint64_t moved_ms;      /* when a chore or a module of it was last handed out */
+    uint64_t moved_ms;      /* when a chore or a module of it was last handed out, or a chore ended */
     uint64_t home;          /* or 0 */
     uint64_t home_until_ms; /* others leave it to its home */
     uint32_t estimate_ms;
@@ -144,6 +144,8 @@ struct queue_eval {
     uint64_t looked_ms;
     size_t unready;
     size_t held;
+    uint32_t wanted_slots;  /* that its only project still lacks for helpers (WORK_HELPER) … */
+    uint64_t help_until_ms; /* … until then */
     bool is_news; /* work has come since the last offers */
     uint64_t offered_ms;
     bool is_rumored;
@@ -158,6 +160,7 @@ struct queue_run {
     uint64_t since_ms;
     uint32_t extra_ms;
     enum work_step step; /* of a chore */
+    bool has_slot;       /* likewise */
     uint64_t beat; /* the beat that named it last */
     uint32_t session; /* those of one follow each other in the peer's list; 0: alone, or adopted */
     bool is_apart;

@@ -1,10 +1,12 @@
 /* Whom to tell that there is work. A wrong choice costs a message: what binds is the claim. */
 #include "loadbalance/queue_inner.h"
 #include "proto/base/mem.h"
+#include "proto/base/u64.h"
 
 #include <stdlib.h>
 
 #define LHM_COST_MS  200
+#define BASE_COST_MS 100
 #define OFFERS_LEAST 4
 #define CROWD        32 /* above this many nodes, the best of a sample is good enough */
 
@@ -26,7 +28,8 @@ static bool is_awaited(const struct queue_eval *eval, const struct queue_link *l
 }
 
 /* When a slot there would start something of it, in ms, give or take a tenth, so that leaders
- * with the same view do not all choose the same nodes. */
+ * with the same view do not all choose the same nodes. Each quarter of its slots that is busy counts
+ * as much again, so that the least-loaded nodes come first. */
 static uint64_t cost_of(struct queue *self, const struct queue_eval *eval,
                         const struct queue_peer *peer)
 {
@@ -37,6 +40,8 @@ static uint64_t cost_of(struct queue *self, const struct queue_eval *eval,
     cost += peer->load.rtt_us / 1000 + (uint64_t)LHM_COST_MS * peer->load.lhm;
     if (!link || link->heap_count == 0)
         cost += self->prepare_ms;
+    uint64_t busy = peer->load.slots - u64_min(peer->load.free, peer->load.slots);
+    cost += (cost + BASE_COST_MS) * 4 * busy / peer->load.slots;
     cost = cost * 1000 + 1000;
     return cost - cost / 10 + rand_below(&self->rand, cost / 5 + 1);
 }
@@ -95,6 +100,19 @@ static void offer_to(struct queue_eval *eval, struct queue_peer *peer, uint64_t 
     self->stats.offers++;
 }
 
+/* A project waits for its home, which need not be among the cheapest nodes. */
+static void offer_to_homes(struct queue *self, struct queue_eval *eval, uint64_t now_ms,
+                           struct queue_out *out)
+{
+    for (size_t p = 0; eval->unready > 0 && p < eval->project_count; p++) {
+        const struct queue_project *project = &eval->projects[p];
+        bool waits = project->is_unready && now_ms < project->home_until_ms;
+        struct queue_peer *home = waits ? queue_peer_find(self, project->home) : NULL;
+        if (home && !is_informed(queue_link_find(eval, home), now_ms))
+            offer_to(eval, home, now_ms, self, out);
+    }
+}
+
 /* The cheapest of all; of many nodes the cheapest of a random sample of twice as many
  * (Mitzenmacher, "The power of two choices in randomized load balancing", 2001). */
 void queue_offer(struct queue *self, struct queue_eval *eval, uint64_t now_ms,
@@ -119,6 +137,7 @@ void queue_offer(struct queue *self, struct queue_eval *eval, uint64_t now_ms,
     qsort(list, count, sizeof *list, compare);
     for (size_t i = 0; i < count && i < wanted; i++)
         offer_to(eval, list[i].peer, now_ms, self, out);
+    offer_to_homes(self, eval, now_ms, out);
 }
 
 void queue_offer_all_to(struct queue *self, struct queue_peer *peer, uint64_t now_ms,

@@ -276,6 +276,8 @@ static void put_peer(struct json_out *out, const struct backend *self, const str
     if (load) {
         json_out_key_uint(out, "free", load->free_slots);
         json_out_key_uint(out, "waiting", load->queued);
+        if (view->version >= WIRE_VERSION_RUNNING)
+            json_out_key_uint(out, "running", load->running);
     }
     json_out_close_object(out);
 }

@@ -1,7 +1,7 @@
 testmesh_room(eval
     SOURCES attempt.c batch.c slot_run.c clones.c clones_source.c executor.c project.c secret.c statuses.c
             early_failures.c divide.c
-    USES prepare git suite_core pauses_core)
+    USES prepare git loadbalance suite_core pauses_core)
 
 # Pure: how long git hosts want no requests.
 testmesh_room(pauses_core

@@ -1,10 +1,12 @@
 #include "node/eval/divide.h"
 #include "node/eval/internal.h"
 
+#include "loadbalance/placement.h"
 #include "node/doc/doc_copy.h"
 #include "node/score/lineage.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
+#include "proto/base/u64.h"
 
 #include <event2/event.h>
 #include <inttypes.h>
@@ -274,9 +276,20 @@ uint32_t executor_known_ms(const struct executor *self, const struct doc *doc, u
     return store_duration_get(self->config.store, name, path);
 }
 
-uint32_t executor_recall_start(void *self, const struct doc *doc, uint32_t p)
+/* These keys are remembered like the paths of modules, none of which begins with a slash. */
+#define KNOWN_KEY "/known"
+
+static char *make_slots_key(const struct doc *doc)
 {
-    return executor_known_ms(self, doc, p, EXECUTOR_START);
+    return mem_printf("/slots/%016" PRIx64, lineage_selection(&doc->req->options));
+}
+
+struct lineage_memory executor_recall(void *self, const struct doc *doc, uint32_t p)
+{
+    owned_mem char *slots_key = make_slots_key(doc);
+    return (struct lineage_memory){.is_known = executor_known_ms(self, doc, p, KNOWN_KEY) > 0,
+                                   .start_ms = executor_known_ms(self, doc, p, EXECUTOR_START),
+                                   .slots = executor_known_ms(self, doc, p, slots_key)};
 }
 
 void executor_remember(struct executor *self, const struct doc *doc, uint32_t p, const char *path,
@@ -334,11 +347,35 @@ void executor_learn(struct executor *self, const struct delta *delta)
     }
 }
 
-void executor_learn_missed(struct executor *self, uint64_t eval)
+/* Remembers how many slots a lone project is worth, if all its modules have run. */
+static void learn_length(struct executor *self, const struct doc *doc)
+{
+    const struct doc_plan *plan = doc_plan(doc, 0);
+    uint64_t total_ms = 0, longest_ms = 0;
+    if (doc->req->project_count != 1 || doc->req->grading || !plan || plan->module_count == 0)
+        return;
+    for (uint32_t m = 0; m < plan->module_count; m++) {
+        const struct doc_rec *rec = doc_counted(doc, 0, m);
+        if (!rec || !rec->real)
+            return;
+        total_ms += rec->ms;
+        longest_ms = plan->is_undivided ? total_ms : u64_max(longest_ms, rec->ms);
+    }
+    owned_mem char *key = make_slots_key(doc);
+    uint32_t slots = placement_count_slots(total_ms, longest_ms);
+    if (slots != u64_max(executor_known_ms(self, doc, 0, key), 1))
+        executor_remember(self, doc, 0, key, slots);
+}
+
+void executor_learn_final(struct executor *self, uint64_t eval)
 {
     const struct doc *doc = executor_doc(self, eval);
     if (!doc || !doc->req || doc->req->search || !doc->seal)
         return;
+    learn_length(self, doc);
+    for (uint32_t p = 0; p < doc->req->project_count; p++)
+        if (doc_plan(doc, p) && executor_known_ms(self, doc, p, KNOWN_KEY) == 0)
+            executor_remember(self, doc, p, KNOWN_KEY, 1);
     for (size_t i = 0; i < doc->seal->vec_count; i++) {
         const struct doc_rec *rec = &doc->seal->vec[i];
         const struct doc_plan *plan = find_plan(doc, rec);

@@ -16,6 +16,7 @@
 #define NODE_EVAL_EXECUTOR_H
 
 #include "node/prepare/prepare.h"
+#include "node/score/lineage.h"
 #include "node/store/store.h"
 #include "proto/wire/work.h"
 
@@ -125,9 +126,8 @@ void executor_drop(struct executor *self, uint64_t eval);
 uint32_t executor_estimate(void *self, const struct doc *doc, uint32_t p, uint32_t m,
                            bool *is_measured);
 
-/* The start-up time of the project's sessions on this node, in ms; 0: not known. `self` is
- * the executor. */
-uint32_t executor_recall_start(void *self, const struct doc *doc, uint32_t p);
+/* Returns this node's memory of a project. `self` is the executor. */
+struct lineage_memory executor_recall(void *self, const struct doc *doc, uint32_t p);
 
 /* Takes the leader's estimate as the last duration of a module that has none here. A worker hears
  * of no other node's results, and would end a long module in a session as if it hung. */
@@ -136,8 +136,8 @@ void executor_expect(struct executor *self, const struct work *work, uint32_t es
 /* Remembers how long modules took, wherever they ran: records as they come. */
 void executor_learn(struct executor *self, const struct delta *delta);
 
-/* Takes the durations that are still unknown from the seal of an evaluation. Gossip can miss a
- * record, or bring it before its plan. */
-void executor_learn_missed(struct executor *self, uint64_t eval);
+/* Learns from the final result of an evaluation: its projects, the length of a lone one, and the
+ * durations that are still unknown. Gossip can miss a record, or bring it before its plan. */
+void executor_learn_final(struct executor *self, uint64_t eval);
 
 #endif

@@ -22,7 +22,7 @@ static void on_appended(void *arg, const struct err *err, unsigned changed)
         executor_learn(pending->host->executor, pending->delta);
     }
     if ((changed & DOC_CHANGED_SEAL) && !pending->host->is_gone)
-        executor_learn_missed(pending->host->executor, pending->delta->id);
+        executor_learn_final(pending->host->executor, pending->delta->id);
     host_feed(pending->host, (struct mesh_event){.kind = MESH_APPENDED,
                                                  .token = pending->token,
                                                  .is_ok = code == ERR_NONE,

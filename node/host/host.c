@@ -395,7 +395,7 @@ static struct mesh *make_mesh(struct host *self, const struct wire_addr *addr, u
                               .timing = SWIM_TIMING,
                               .docs = &self->docs,
                               .estimate = executor_estimate,
-                              .recall_start = executor_recall_start,
+                              .recall = executor_recall,
                               .estimate_arg = self->executor,
                               .slots = self->config.slots,
                               .chores = self->config.chores,

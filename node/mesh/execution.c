@@ -148,6 +148,8 @@ static void apply_agent_effect(struct mesh *self, const struct agent_effect *eff
         to->work = effect->work;
         to->slot = effect->slot;
         to->estimate_ms = effect->estimate_ms;
+        if (effect->work.m == WORK_CHORE)
+            progress_report_slot(self, &effect->work);
         break;
     case AGENT_STOP:
         pending_stop(self, &effect->work);
@@ -231,6 +233,11 @@ void execution_ended(struct mesh *self, const struct work_ending *ending, const 
         tree_is_old(self, work, delta && delta->plan_count == 1 ? &delta->plans[0] : NULL)) {
         self->counters.other_trees++;
         end_preparation(self, work, WORK_CANCELLED);
+        return;
+    }
+    /* Plans can differ in their logs and parts, and a second one would void the results so far. */
+    if (work->turn == WORK_HELPER) {
+        end_preparation(self, work, ending->end == WORK_DONE ? WORK_DONE : WORK_CANCELLED);
         return;
     }
     if (is_preparation)

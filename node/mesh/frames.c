@@ -169,8 +169,8 @@ static void take_worker_talk(struct mesh *self, uint64_t peer, const struct wire
         self->counters.unknown_messages++;
 }
 
-/* A worker may have prepared a project for a leader that died before it passed the plan on.
- * Replication does not bring that plan here, so the project must be assigned again. */
+/* A node may have prepared a project and never bring its plan here: a helper (WORK_HELPER), or a
+ * worker whose leader has died. Until there is a plan, it can be assigned the project again. */
 static const struct wire_msg *without_unplanned(struct mesh *self, const struct wire_msg *claim)
 {
     uint64_t eval = claim->claim.eid;
@@ -194,7 +194,7 @@ static void take_work(struct mesh *self, uint64_t peer, const struct wire_msg *m
         break;
     case WIRE_CLAIM:
     case WIRE_BEAT:
-        if (msg->kind == WIRE_CLAIM && mesh_is_worker(self, peer))
+        if (msg->kind == WIRE_CLAIM)
             msg = without_unplanned(self, msg);
         step_queue(self, (struct queue_event){.kind = QUEUE_MESSAGE, .peer = peer, .msg = msg});
         break;

@@ -108,6 +108,11 @@ void leader_on_progress(struct mesh *self, uint64_t peer, const struct wire_prog
                               .failed = progress->failed,
                               .errors = progress->errors,
                               .skipped = progress->skipped};
+    if (progress->has_slot) {
+        step_queue(self,
+                   (struct queue_event){.kind = QUEUE_BEGUN, .peer = peer, .work = progress->work});
+        return;
+    }
     if (progress->work.m == WORK_CHORE && led_find(self, progress->work.eval)) {
         step_queue(self, (struct queue_event){.kind = QUEUE_PREPARES,
                                               .peer = peer,

@@ -4,6 +4,7 @@
  * document, and a new leader can rebuild it. */
 #include "node/mesh/led.h"
 
+#include "loadbalance/placement.h"
 #include "node/doc/start_first.h"
 #include "node/mesh/needs.h"
 #include "node/mesh/progress.h"
@@ -22,6 +23,12 @@ struct led *led_find(const struct mesh *self, uint64_t eval)
     return byid_find(self->leds, self->led_count, eval);
 }
 
+static struct lineage_memory recall(const struct mesh *self, const struct doc *doc, uint32_t p)
+{
+    return self->config.recall ? self->config.recall(self->config.estimate_arg, doc, p)
+                               : (struct lineage_memory){0};
+}
+
 static void feed_modules(struct mesh *self, const struct doc *doc, const struct doc_plan *plan)
 {
     struct queue_module *modules = step_scratch(self, (plan->module_count + 1) * sizeof *modules);
@@ -37,9 +44,6 @@ static void feed_modules(struct mesh *self, const struct doc *doc, const struct 
         module->estimate_ms =
             self->config.estimate(self->config.estimate_arg, doc, plan->p, m, &module->is_measured);
     }
-    uint32_t start_ms = self->config.recall_start
-                            ? self->config.recall_start(self->config.estimate_arg, doc, plan->p)
-                            : 0;
     /* If the instructor's tests run as a whole, the project is not divided: each slot that got one
      * module would run them all. */
     bool has_runs = doc->req->grading && doc->req->grading->runs;
@@ -49,23 +53,54 @@ static void feed_modules(struct mesh *self, const struct doc *doc, const struct 
                                           .modules = modules,
                                           .module_count = count,
                                           .is_undivided = plan->is_undivided || has_runs,
-                                          .start_ms = start_ms});
+                                          .start_ms = recall(self, doc, plan->p).start_ms});
 }
 
-/* Chooses the node that should prepare a project first. Rendezvous hashing of the name sends a
- * later version of the project to the node that already has its environment. */
-static uint64_t choose_preferred_node(const struct mesh *self, const struct doc_project *project)
+static uint64_t choose_preferred_node(const struct mesh *self, const struct doc *doc, uint32_t p,
+                                      bool is_known)
 {
-    size_t count;
-    const uint64_t *nodes = swim_alive(self->swim, &count);
-    const uint64_t name = hash_u64(project->name, strlen(project->name));
-    uint64_t home = 0;
-    struct swim_view view;
-    for (size_t i = 0; i < count; i++)
-        if ((!home || hash_weight(name, nodes[i]) > hash_weight(name, home)) &&
-            swim_member(self->swim, nodes[i], &view) && view.member.caps.slots > 0)
-            home = nodes[i];
-    return home;
+    size_t alive_count, count = 0;
+    const uint64_t *alive = swim_alive(self->swim, &alive_count);
+    owned_mem struct placement_node *nodes = mem_new_array(alive_count + 1, sizeof *nodes);
+    for (size_t i = 0; i < alive_count; i++) {
+        struct swim_view view;
+        if (!swim_member(self->swim, alive[i], &view) || view.member.caps.slots == 0 ||
+            (view.member.flags & WIRE_FLAG_DRAINING))
+            continue;
+        uint32_t slots = view.member.caps.slots;
+        nodes[count++] = (struct placement_node){
+            .id = alive[i], .slots = slots, .busy = slots - mesh_free_slots(self, &view)};
+    }
+    owned_mem char *lineage = lineage_of(doc, p);
+    struct placement_project project = {.lineage = hash_u64(lineage, strlen(lineage)),
+                                        .is_known = is_known,
+                                        .upload_count = doc->req->project_count};
+    return placement_choose(&project, nodes, count);
+}
+
+static bool may_have_helpers(const struct doc *doc)
+{
+    const struct doc_req *req = doc->req;
+    return rules_apply(req, RULE_EARLY_HELP) && req->project_count == 1 && !doc_plan(doc, 0) &&
+           !req->options.is_undivided && req->options.coverage != DOC_COVERAGE_REPORT;
+}
+
+static void add_project(struct mesh *self, const struct doc *doc, uint32_t p)
+{
+    struct lineage_memory memory = recall(self, doc, p);
+    /* The queue prepares projects with larger estimates first. Control runs (the empty project and
+     * the model solution) follow the students' projects and get 1, because all marks wait for
+     * them. */
+    uint32_t estimate_ms = p >= doc_student_count(doc->req);
+    step_queue(self,
+               (struct queue_event){.kind = QUEUE_ADD_PROJECT,
+                                    .eval = doc->id,
+                                    .p = p,
+                                    .has_plan = doc_plan(doc, p) != NULL,
+                                    .estimate_ms = estimate_ms,
+                                    .needs = needs_find(self, doc, p),
+                                    .home = choose_preferred_node(self, doc, p, memory.is_known),
+                                    .wanted_slots = may_have_helpers(doc) ? memory.slots : 0});
 }
 
 /* Returns whether project `p` may enter the queue. Uploads and complete projects may. A repository
@@ -96,19 +131,8 @@ void led_feed_project(struct mesh *self, const struct doc *doc, struct led *led,
         step_queue(self, (struct queue_event){.kind = QUEUE_PROJECT_OVER, .eval = doc->id, .p = p});
         return;
     }
-    /* The queue prepares projects with larger estimates first. Control runs (the empty project and
-     * the model solution) follow the students' projects and get 1, because all marks wait for
-     * them. */
-    uint32_t estimate_ms = p >= doc_student_count(doc->req);
     if (!is_fed)
-        step_queue(self, (struct queue_event){
-                             .kind = QUEUE_ADD_PROJECT,
-                             .eval = doc->id,
-                             .p = p,
-                             .has_plan = plan != NULL,
-                             .estimate_ms = estimate_ms,
-                             .needs = needs_find(self, doc, p),
-                             .home = choose_preferred_node(self, &doc->req->projects[p])});
+        add_project(self, doc, p);
     if (plan)
         feed_modules(self, doc, plan);
 }
@@ -152,7 +176,6 @@ void led_begin(struct mesh *self, uint64_t eval, struct ballot ballot)
     led->ballot = ballot;
     led->is_adopting = false;
     memset(led->fed, 0, led->fed_count * sizeof *led->fed);
-    self->is_load_due = true; /* The queue needs the current members and their loads. */
     step_queue(self, (struct queue_event){
                          .kind = QUEUE_ADD_EVAL,
                          .eval = eval,

@@ -21,7 +21,7 @@ static void tell_load(struct mesh *self, uint64_t peer, const struct swim_view *
     if (wire_member_is_worker(&self->config.self)) /* it leads nothing */
         return;
     struct queue_load known = {.slots = view->member.caps.slots,
-                               .free = load ? load->free_slots : view->member.caps.slots,
+                               .free = mesh_free_slots(self, view),
                                .eta_ms = load ? load->eta_ms : 0,
                                .rtt_us = view->is_self ? 0 : view->rtt_ms * 1000,
                                .pythons = view->member.caps.pythons,
@@ -35,7 +35,6 @@ static void tell_load(struct mesh *self, uint64_t peer, const struct swim_view *
 void members_update_loads(struct mesh *self)
 {
     self->loads_updated_ms = self->now_ms;
-    self->is_load_due = false;
     for (size_t i = 0; i < swim_count(self->swim); i++) {
         struct swim_view view;
         swim_at(self->swim, i, &view);
@@ -288,9 +287,11 @@ void members_announce_load(struct mesh *self)
     struct wire_load load = {
         .free_slots = (uint8_t)(agent.free < UINT8_MAX ? agent.free : UINT8_MAX),
         .queued = (uint16_t)(waiting < UINT16_MAX ? waiting : UINT16_MAX),
+        .running = (uint16_t)agent.busy,
         /* It falls with the clock by itself: told when it changes otherwise. */
         .eta_ms = agent.free > 0 ? 0 : agent.eta_ms};
-    if (load.free_slots == self->load.free_slots && load.queued == self->load.queued)
+    if (load.free_slots == self->load.free_slots && load.queued == self->load.queued &&
+        load.running == self->load.running)
         return;
     self->load = load;
     step_swim(self, (struct swim_event){.kind = SWIM_LOAD, .load = load});

@@ -166,8 +166,7 @@ static void tick(struct mesh *self)
         step_agent(self, (struct agent_event){.kind = AGENT_TICK});
     if (sync_deadline(self->sync) <= self->now_ms)
         step_sync(self, (struct sync_event){.kind = SYNC_TICK});
-    if (self->is_load_due ||
-        (self->led_count > 0 && self->loads_updated_ms + MEMBERS_LOAD_MS <= self->now_ms))
+    if (self->led_count > 0 && self->loads_updated_ms + MEMBERS_LOAD_MS <= self->now_ms)
         members_update_loads(self);
     submit_tick(self);
     edit_tick(self);

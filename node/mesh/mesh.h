@@ -33,6 +33,7 @@
 #include "loadbalance/faults.h"
 #include "node/own/own.h"
 #include "node/doc/docs.h"
+#include "node/score/lineage.h"
 #include "node/swim/swim.h"
 #include "node/sync/catch_up.h"
 #include "proto/wire/wire.h"
@@ -53,8 +54,7 @@ struct mesh_config {
     struct swim_timing timing; /* SWIM_TIMING */
     const struct docs *docs;   /* borrowed */
     mesh_estimate_fn *estimate;
-    /* The last start-up time of a project's session, in ms, or 0. May be NULL. */
-    uint32_t (*recall_start)(void *arg, const struct doc *doc, uint32_t p);
+    struct lineage_memory (*recall)(void *arg, const struct doc *doc, uint32_t p); /* may be NULL */
     void *estimate_arg;
     unsigned slots;             /* modules at a time */
     unsigned chores;            /* projects that are prepared beside each other */

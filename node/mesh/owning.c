@@ -7,6 +7,7 @@
 #include "node/mesh/home.h"
 #include "node/mesh/joining.h"
 #include "node/mesh/led.h"
+#include "node/mesh/members.h"
 #include "node/mesh/pending.h"
 #include "node/mesh/step.h"
 #include "node/mesh/view.h"
@@ -101,6 +102,7 @@ static void apply_own_effect(struct mesh *self, const struct own_effect *effect)
             report_refusal(self, effect);
         break;
     case OWN_ACTIVE:
+        members_update_loads(self); /* The first offers depend on them. */
         led_begin(self, effect->id, effect->fence);
         break;
     case OWN_STEPPED_DOWN:

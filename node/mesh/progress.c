@@ -113,3 +113,10 @@ void progress_report_step(struct mesh *self, const struct work *work, enum work_
                            .progress = {.work = *work, .step = (uint8_t)step}};
     step_send(self, work->ballot.owner, &msg);
 }
+
+void progress_report_slot(struct mesh *self, const struct work *work)
+{
+    struct wire_msg msg = {.kind = WIRE_PROGRESS, .progress = {.work = *work, .has_slot = true}};
+    if (mesh_speaks(self, work->ballot.owner, WIRE_VERSION_RUNNING))
+        step_send(self, work->ballot.owner, &msg);
+}

@@ -29,6 +29,9 @@ void progress_report_startup(struct mesh *self, const struct work *work, uint32_
 /* Informs the leader that a local preparation has reached `step`. */
 void progress_report_step(struct mesh *self, const struct work *work, enum work_step step);
 
+/* Informs the leader that a local preparation has got a slot, and so waits for no other work. */
+void progress_report_slot(struct mesh *self, const struct work *work);
+
 void progress_free(struct mesh *self);
 
 #endif

@@ -101,9 +101,8 @@ struct mesh {
     bool is_poll_wanted;
     struct wire_load load;
     uint32_t shash[DOC_VERSION]; /* The store's digest for each version, as last given to swim. */
-    bool is_load_due;
-    bool is_begun; /* The first step has checked the unfinished documents. */
-    bool is_short; /* The disk is short of space. */
+    bool is_begun;               /* The first step has checked the unfinished documents. */
+    bool is_short;               /* The disk is short of space. */
     bool is_sick;
     unsigned slots; /* The number of slots, even while `is_short` or `is_sick` disables them. */
     bool is_draining;
@@ -140,6 +139,18 @@ static inline bool mesh_is_worker(const struct mesh *self, uint64_t node)
 {
     struct swim_view view;
     return swim_member(self->swim, node, &view) && wire_member_is_worker(&view.member);
+}
+
+/* Returns the free slots of a member by its last load; all slots if there is none. */
+static inline uint32_t mesh_free_slots(const struct mesh *self, const struct swim_view *view)
+{
+    const struct wire_load *load = swim_load(self->swim, id_node_short(&view->member.node));
+    uint32_t slots = view->member.caps.slots;
+    if (!load)
+        return slots;
+    uint32_t unused = load->running < slots ? slots - load->running : 0;
+    bool is_exact = load->free_slots < UINT8_MAX;
+    return is_exact && load->free_slots < unused ? load->free_slots : unused;
 }
 
 /* Returns whether a node is live, compatible and not a worker. */

@@ -108,6 +108,29 @@ uint64_t lineage_kin(const struct doc *doc, uint32_t p, const char *path)
     return (hash_u64(&req->overlay, sizeof req->overlay) ^ hash_u64(path, strlen(path))) | 1;
 }
 
+/* An argument that is no option is a path, or the value of the option before it. */
+static bool may_select(const char *arg)
+{
+    static const char *const options[] = {"-k", "-m", "--deselect", "--ignore"};
+    for (size_t i = 0; i < countof(options); i++)
+        if (strncmp(arg, options[i], strlen(options[i])) == 0)
+            return true;
+    return *arg != '-';
+}
+
+static uint64_t hash_text(const char *text) { return text ? hash_u64(text, strlen(text)) : 0; }
+
+uint64_t lineage_selection(const struct doc_options *options)
+{
+    uint64_t sum = hash_text(options->directory);
+    for (size_t i = 0; i < options->path_count; i++)
+        sum += hash_text(options->paths[i]);
+    for (size_t i = 0; i < options->pytest_arg_count; i++)
+        if (may_select(options->pytest_args[i]))
+            sum += hash_text(options->pytest_args[i]);
+    return sum;
+}
+
 bool lineage_is_typical(const struct doc_rec *rec)
 {
     return rec->real && !rec->cached &&

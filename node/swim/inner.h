@@ -189,7 +189,6 @@ struct swim {
     size_t news_count;
     size_t news_capacity;
     bool has_load;
-    uint64_t load_ms; /* of the last change of our own */
     uint64_t busy_ms; /* when somebody was last heard to have work that waits */
 
     uint64_t mismatch_ms;       /* since when digests differ and our table stood still; 0: they do
@@ -403,7 +402,6 @@ void news_free(struct swim *self);
 void news_load_self(struct swim *self, const struct wire_load *load);
 void news_load(struct swim *self, const struct wire_load *load);
 void news_pack_loads(struct swim *self, struct wire_packet *packet, const struct member *to);
-bool news_busy(const struct swim *self);
 
 /* ---- packet.c -------------------------------------------------------------------------------- */
 

@@ -106,7 +106,7 @@ static bool means_busy(const struct wire_load *load)
     return load->queued > 0 || load->eta_ms > 0;
 }
 
-bool news_busy(const struct swim *self)
+static bool news_busy(const struct swim *self)
 {
     return self->busy_ms != 0 && self->now_ms - self->busy_ms < self->timing.load_ms;
 }
@@ -124,7 +124,8 @@ static void keep(struct swim *self, struct member *member, const struct wire_loa
 
 static bool same_load(const struct wire_load *a, const struct wire_load *b)
 {
-    return a->eta_ms == b->eta_ms && a->queued == b->queued && a->free_slots == b->free_slots;
+    return a->eta_ms == b->eta_ms && a->queued == b->queued && a->free_slots == b->free_slots &&
+           a->running == b->running;
 }
 
 void news_load_self(struct swim *self, const struct wire_load *load)
@@ -140,7 +141,6 @@ void news_load_self(struct swim *self, const struct wire_load *load)
     own.lseq = self->has_load && me->load ? me->load->lseq + 1 : 1;
     keep(self, me, &own);
     self->has_load = true;
-    self->load_ms = self->now_ms;
 }
 
 void news_load(struct swim *self, const struct wire_load *load)

@@ -171,8 +171,7 @@ static struct wire_packet_head head_of(const struct swim *self, const struct mem
                                     .ver = me->record.ver,
                                     .mhash = self->mhash,
                                     .shash = store_digest_for(self, to)};
-    bool is_news = self->now_ms - self->load_ms < self->timing.load_ms || news_busy(self);
-    if (self->has_load && me->load && is_news) {
+    if (self->has_load && me->load) {
         head.has_load = true;
         head.load = *me->load;
     }

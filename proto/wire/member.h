@@ -25,12 +25,13 @@ struct wire_versions {
 
 /* What a version changed is in docs/reference/messages.md. */
 #define WIRE_VERSION_MIN 1
-#define WIRE_VERSION_MAX 7
+#define WIRE_VERSION_MAX 8
 #define WIRE_VERSIONS    ((struct wire_versions){WIRE_VERSION_MIN, WIRE_VERSION_MAX})
 
 #define WIRE_VERSION_KEEPS    2 /* the first that knows `keep` of a RESULT */
 #define WIRE_VERSION_SESSIONS 2 /* the first that runs several modules in one slot */
 #define WIRE_VERSION_WORKERS  4 /* the first that knows workers, and the least that they speak */
+#define WIRE_VERSION_RUNNING  8 /* the first with `wire_load.running` and `wire_progress.has_slot` */
 #define WIRE_WORKER_VERSIONS  ((struct wire_versions){WIRE_VERSION_WORKERS, WIRE_VERSION_MAX})
 
 /* Returns the version that two sides speak with each other: the smaller of the two largest, or 0

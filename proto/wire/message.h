@@ -215,6 +215,7 @@ struct wire_load {
     uint32_t lseq;   /* the larger is the newer, within a generation */
     uint32_t eta_ms; /* until a slot is free; 0 if one is */
     uint16_t queued;
+    uint16_t running; /* modules and preparations that have a slot */
     uint8_t free_slots;
 };
 
@@ -337,6 +338,7 @@ struct wire_progress {
     uint32_t extra_ms; /* by which it may outlast its deadline; if not 0, the counts are not said */
     uint32_t start_ms; /* that the start of its session has cost so far; likewise */
     uint8_t step;      /* of a chore, which has no counts: enum work_step or a later one */
+    bool has_slot;     /* a chore has got its slot; then `step` is not said */
     uint32_t passed;
     uint32_t failed;
     uint32_t errors;

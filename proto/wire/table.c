@@ -141,7 +141,8 @@ FIELDS(dead, ID(wire_rumor, node), U64(wire_rumor, gen), U32(wire_rumor, ver), I
        U8(wire_rumor, why));
 FIELDS(left, ID(wire_rumor, node), U64(wire_rumor, gen), U32(wire_rumor, ver));
 FIELDS(load, ID(wire_load, node), U32(wire_load, gen32), U32(wire_load, lseq),
-       U8(wire_load, free_slots), U32(wire_load, eta_ms), GONE, U16(wire_load, queued));
+       U8(wire_load, free_slots), U32(wire_load, eta_ms), GONE, U16(wire_load, queued),
+       U16(wire_load, running));
 FIELDS(work, EVAL(wire_work), FENCE(wire_work), U32(wire_work, queued), U32(wire_work, seq),
        U8(wire_work, version));
 FIELDS(fence_news, EVAL(wire_fence_news), FENCE(wire_fence_news), U64(wire_fence_news, gen),
@@ -176,7 +177,7 @@ FIELDS(cancel, EVAL(wire_cancel), FENCE(wire_cancel), BOOL(wire_cancel, all),
        LIST(wire_cancel, work, work_count, WIRE_WORK_MAX, ref));
 FIELDS(progress, WORK(wire_progress, work), U32(wire_progress, passed), U32(wire_progress, failed),
        U32(wire_progress, errors), U32(wire_progress, skipped), U32(wire_progress, extra_ms),
-       U32(wire_progress, start_ms), U8(wire_progress, step));
+       U32(wire_progress, start_ms), U8(wire_progress, step), BOOL(wire_progress, has_slot));
 
 FIELDS(read, U32(wire_read, rid), EVAL(wire_read), BYTES(wire_read, sketch, WIRE_SKETCH_MAX),
        U8(wire_read, version));

@@ -29,6 +29,8 @@ enum work_turn {
     WORK_ONLY,   /* no other node could take it: this result counts */
     WORK_FIRST,  /* it may be passed on */
     WORK_SECOND, /* it was passed on: this result counts */
+    WORK_HELPER, /* a chore beside the one that finds the plan: its own plan or failure is dropped
+                  */
 };
 
 /* A module that fails when only a part of its project runs may depend on the modules before it. The

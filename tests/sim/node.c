@@ -54,6 +54,8 @@ void node_init(struct sim *self, unsigned index)
     rand_init(&node->clone_rand, sim_hash3(self->options.seed, 6, index, 0));
     node->slots = (unsigned)sim_draw(&node->rand, 1, 4);
     node->chores = (unsigned)sim_draw(&node->rand, 1, 2);
+    if (!self->options.is_scripted && sim_hash3(self->options.seed, 41, index, 0) % 2 == 0)
+        node->memory = (struct lineage_memory){.is_known = true, .slots = 6};
     node->clock.drift_ppm = (int64_t)sim_draw(&node->rand, 0, 400) - 200;
     node->clock.wall_ms = (int64_t)sim_draw(&node->rand, 0, 1200000) - 600000;
     node->is_old = self->options.mode == SIM_UPGRADE && !workers_is_one(self, node) &&
@@ -124,6 +126,13 @@ static uint32_t estimate(void *arg, const struct doc *doc, uint32_t p, uint32_t 
     return (uint32_t)(100 + chance % 2000);
 }
 
+static struct lineage_memory recall(void *arg, const struct doc *doc, uint32_t p)
+{
+    const struct sim_node *node = arg;
+    (void)doc, (void)p;
+    return node->memory;
+}
+
 /* Some come back with the next release; in the calm all do. */
 static struct wire_versions draw_versions(const struct sim *self, struct sim_node *node)
 {
@@ -179,6 +188,7 @@ static void start(struct sim *self, struct sim_node *node)
                                  .timing = SWIM_TIMING,
                                  .docs = &node->docs,
                                  .estimate = estimate,
+                                 .recall = recall,
                                  .estimate_arg = node,
                                  .slots = node->slots,
                                  .chores = node->chores,

@@ -169,7 +169,8 @@ void runner_give_slot(struct sim *self, struct sim_node *node, const struct mesh
     job->slot = effect->slot;
     job->has_slot = true;
     check_started(self, node, job);
-    job_schedule(self, node, job, SIM_WORKED, 20 * SIM_MS + rand_below(&node->rand, 300 * SIM_MS));
+    job_schedule(self, node, job, SIM_WORKED,
+                 self->setup_us + 20 * SIM_MS + rand_below(&node->rand, 300 * SIM_MS));
 }
 
 void runner_stop(struct sim *self, struct sim_node *node, const struct mesh_effect *effect)

@@ -54,6 +54,10 @@ const struct scenario scenarios[] = {
     {"no-index", 3, play_no_index},
     {"no-index-for-long", 3, play_no_index_for_long},
     {"failed-plan", 3, play_failed_plan},
+    {"least-loaded", 3, play_least_loaded},
+    {"long-suite", 4, play_long_suite},
+    {"only-helpers", 3, play_only_helpers},
+    {"slow-preparation", 4, play_slow_preparation},
 };
 const size_t scenario_count = sizeof scenarios / sizeof scenarios[0];
 

@@ -111,5 +111,9 @@ void play_cut_home(struct sim *sim);
 void play_no_index(struct sim *sim);
 void play_no_index_for_long(struct sim *sim);
 void play_failed_plan(struct sim *sim);
+void play_least_loaded(struct sim *sim);
+void play_long_suite(struct sim *sim);
+void play_only_helpers(struct sim *sim);
+void play_slow_preparation(struct sim *sim);
 
 #endif

@@ -200,6 +200,7 @@ struct sim_node {
     char label[8];
     char address[24];
     struct wire_addr addr;
+    struct lineage_memory memory; /* of every project */
     bool is_up;
     bool is_booting;
     bool is_host_down; /* silent, where a dead process alone is refused */
@@ -336,6 +337,7 @@ struct sim {
     const struct sim_filter *filter;
     unsigned commit; /* of all repositories, in a scenario */
     unsigned unready; /* bits of the nodes on which every preparation fails, likewise */
+    uint64_t setup_us; /* that a preparation spends longer in its slot, likewise */
 };
 
 /* world.c */

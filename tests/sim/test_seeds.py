@@ -25,6 +25,12 @@ def test_what_must_hold_holds(mode):
     assert seeds("--mode", mode, "--seed", 1, "--count", COUNT)[0] == COUNT
 
 
+@pytest.mark.parametrize("scenario", ("least-loaded", "long-suite", "only-helpers", "slow-preparation"))
+def test_projects_are_prepared_on_the_right_nodes(scenario):
+    count = 100 if FULL else 10
+    assert seeds("--scenario", scenario, "--seed", 2, "--count", count)[0] == count
+
+
 @pytest.mark.parametrize("scenario", ("frozen-home", "cut-home", "no-index", "no-index-for-long", "failed-plan"))
 def test_a_troubled_node_costs_no_receipt_and_no_mark(scenario):
     count = 100 if FULL else 3

@@ -280,7 +280,7 @@ static void the_newest_load_is_kept(void **unused)
     assert_null(swim_load(swim, 12345));
 }
 
-static void our_load_travels_in_every_packet_while_it_is_news(void **unused)
+static void our_load_travels_in_every_packet(void **unused)
 {
     (void)unused;
     given_members(4);
@@ -306,9 +306,8 @@ static void our_load_travels_in_every_packet_while_it_is_news(void **unused)
                 assert_int_equal(wire_packet_open(&reader, out.effects[i].bytes.data,
                                                   out.effects[i].bytes.len, &head, NULL),
                                  0);
-                assert_int_equal(head.has_load, round == 0);
-                if (round == 0)
-                    assert_int_equal(head.load.free_slots, 1);
+                assert_true(head.has_load);
+                assert_int_equal(head.load.free_slots, 1);
                 assert_int_equal(head.mhash, swim_mhash(swim));
                 assert_int_equal(head.gen, 100);
             }
@@ -331,7 +330,7 @@ int main(void)
         row(own_news_are_not_told_to_ourselves),
         row(the_memory_for_news_has_an_end),
         row(the_newest_load_is_kept),
-        row(our_load_travels_in_every_packet_while_it_is_news),
+        row(our_load_travels_in_every_packet),
     };
     return cmocka_run_group_tests_name("swim rumor", tests, NULL, NULL);
 }
