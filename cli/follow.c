@@ -30,6 +30,8 @@
 #define FAULTS_SHOWN       20    /* of a class, at the end */
 #define REAL_DIGITS        12    /* a node writes 5 behind the point */
 #define STEP_QUIET_MS      10000 /* without news, before a log names the step of a preparation */
+#define EARLY_SHOWN        20    /* failures, before their modules have results */
+#define TEXT_SHOWN         200
 #define FLAKY_SHOWN        5
 #define RETRY_AFTER_MAX_S  600   /* of one pause, and of all in a row */
 
@@ -60,6 +62,7 @@ struct follow {
     size_t failures_more; /* that were not kept */
     size_t failures_line; /* of the terminal, where the first one stands */
     size_t group;         /* failures told of the module at hand */
+    size_t early_count;   /* failures told before their modules had results */
     bool has_repeats;     /* errors were not shown because an earlier one had their message */
 };
 
@@ -206,6 +209,53 @@ static void show_fetches(struct follow *self)
     }
 }
 
+static const json_t *find_module(const struct result *result, const char *path)
+{
+    const json_t *all = json_object_get(result->json, "module_results");
+    return result->project_count == 1 ? json_object_get(json_object_get(all, result->projects[0].name), path) : NULL;
+}
+
+/* Only of a lone project: in a class, the lines would bury the results. */
+static void show_repeats(struct follow *self, const struct result_module *module)
+{
+    const char *code;
+    json_t *why;
+    json_object_foreach(json_object_get(find_module(&self->result, module->path), "repeats"), code, why)
+    {
+        owned_mem char *key = mem_printf("/repeat/%s", code);
+        if (!json_is_string(why) || !seen_add(&self->seen, key, module->path))
+            continue;
+        owned_buf line = BUF_INIT;
+        text_safe(module->path, TEXT_SHOWN, &line);
+        buf_putc(&line, ' ');
+        text_safe(json_string_value(why), TEXT_SHOWN, &line);
+        terminal_printf(&self->terminal, "%-12s %s\n", "again", buf_str(&line));
+    }
+}
+
+/* One line for a failure that no run alone will take back. The details come with its module. */
+static void show_early_failure(struct follow *self, const struct buf *data)
+{
+    owned_json *event = json_in_parse(buf_str(data), data->len, NULL);
+    const json_t *test = json_object_get(event, "result");
+    const char *name = json_in_str(test, "test", ""), *outcome = json_in_str(test, "outcome", "");
+    const json_t *module = find_module(&self->result, json_in_str(event, "module", ""));
+    bool is_failure = strcmp(outcome, "failed") == 0 || strcmp(outcome, "error") == 0;
+    if (!is_failure || !json_in_bool(event, "strict", false) || json_in_str(module, "outcome", NULL) ||
+        (self->options->json && !self->terminal.live) || self->early_count == EARLY_SHOWN ||
+        !seen_add(&self->seen, "/early", name))
+        return;
+    const char *message = json_in_str(test, "message", "");
+    owned_mem char *first_line = mem_strndup(message, strcspn(message, "\n"));
+    owned_buf line = BUF_INIT;
+    text_safe(name, TEXT_SHOWN, &line);
+    buf_puts(&line, *first_line ? "  " : "");
+    text_safe(first_line, TEXT_SHOWN, &line);
+    terminal_printf(&self->terminal, "%-12s %s\n", "failing", buf_str(&line));
+    if (++self->early_count == EARLY_SHOWN)
+        terminal_printf(&self->terminal, "further failures come with their modules\n");
+}
+
 static void show_news(struct follow *self)
 {
     bool quiet = self->options->json && !self->terminal.live;
@@ -214,11 +264,14 @@ static void show_news(struct follow *self)
     for (size_t i = 0; i < self->result.module_count; i++) {
         const struct result_module *module = &self->result.modules[i];
         const char *project = self->result.projects[module->project].name;
+        if (!quiet)
+            show_repeats(self, module);
         if (module->state != RESULT_DONE || !seen_add(&self->seen, project, module->path))
             continue;
         bool bad = module->counts.failed + module->counts.errors > 0;
         bool is_empty = strcmp(module->outcome, "no_tests") == 0;
-        if (!quiet && (bad || (!self->terminal.live && !is_empty))) {
+        bool was_repeated = json_object_get(find_module(&self->result, module->path), "repeats") != NULL;
+        if (!quiet && (bad || was_repeated || (!self->terminal.live && !is_empty))) {
             owned_buf line = BUF_INIT;
             report_module(&self->result, module, self->terminal.colour, &line);
             terminal_print(&self->terminal, &line);
@@ -328,6 +381,10 @@ static bool take_event(void *arg, const char *name, const char *id, const struct
     struct err err = ERR_INIT;
     self->heard_ms = self->answered_ms = clock_mono_ms();
     self->is_streamed = true;
+    if (strcmp(name, "test") == 0) {
+        show_early_failure(self, data);
+        return true;
+    }
     snprintf(self->event_id, sizeof(self->event_id), "%s", id);
     self->document =
         merge_event(self->document, name, json_in_parse(buf_str(data), data->len, &err));
@@ -353,9 +410,9 @@ static int listen(struct follow *self, struct err *err)
 {
     owned_answer answer = {0};
     owned_buf path = BUF_INIT;
-    buf_printf(&path, "/evaluation/%s/events", self->options->id);
+    buf_printf(&path, "/evaluation/%s/events?early=1", self->options->id);
     if (self->event_id[0] != '\0') {
-        buf_puts(&path, "?after=");
+        buf_puts(&path, "&after=");
         http_escape(self->event_id, "", &path);
     }
     self->is_streamed = false;

@@ -37,6 +37,7 @@ struct run_options {
     int own_tests;
     bool strict_requirements;
     bool strict;
+    bool independent;
     int dist;
     bool cov;
     char *python;
@@ -118,6 +119,11 @@ static const struct opt_row rows[] = {
      .help = "Judge as pytest does: a failed test gets no second run alone, and a package that "
              "cannot be installed or a failed build is an error",
      .offset = offsetof(struct run_options, strict)},
+    {.flag = "independent",
+     .type = OPT_BOOL,
+     .help = "Each module can run by itself and harms no other, so a failed one runs neither alone "
+             "nor after the modules before it",
+     .offset = offsetof(struct run_options, independent)},
     {.flag = "dist",
      .type = OPT_CHOICE,
      .choices = "auto loadfile load no",
@@ -486,6 +492,8 @@ static void put_options(const struct run_options *self, struct buf *out)
     put_selection(self, &json);
     if (self->strict)
         json_out_key_bool(&json, "strict", true);
+    if (self->independent)
+        json_out_key_bool(&json, "independent", true);
     if (self->dist > 0)
         json_out_key_str(&json, "dist", (const char *[]){"loadfile", "load", "no"}[self->dist - 1]);
     if (self->cov)

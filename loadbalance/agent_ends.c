@@ -158,8 +158,10 @@ static struct agent_entry *find_in_slot(struct agent *self, const struct work *w
 void agent_on_begun(struct agent *self, const struct agent_event *event)
 {
     struct agent_entry *entry = find_in_slot(self, &event->work);
-    if (entry)
-        agent_slot_begin(self, entry, event->now_ms);
+    if (!entry)
+        return;
+    entry->work.repeats = event->work.repeats;
+    agent_slot_begin(self, entry, event->now_ms);
 }
 
 void agent_on_waits(struct agent *self, const struct agent_event *event)

@@ -210,6 +210,7 @@ static bool on_tick(struct queue *self, uint64_t now_ms, struct queue_out *out)
         if (self->evals[i]->help_until_ms <= now_ms)
             self->evals[i]->wanted_slots = 0;
         judge_chores(self, self->evals[i], now_ms, out);
+        queue_order_tick(self->evals[i], now_ms, out);
     }
     return true;
 }
@@ -364,6 +365,9 @@ void queue_step(struct queue *self, const struct queue_event *event, struct queu
     case QUEUE_BEGUN:
         queue_begun(self, event);
         break;
+    case QUEUE_RAN:
+        queue_ran(self, event, out);
+        break;
     case QUEUE_STARTS:
         queue_starts(self, event);
         break;
@@ -430,8 +434,10 @@ size_t queue_attempts(const struct queue *self, uint64_t eval, struct queue_atte
         for (const struct queue_run *run = self->peers[i]->first; run; run = run->next) {
             if (run->work.eval != eval)
                 continue;
+            struct work work = run->work;
+            work.repeats = queue_task_find(run->eval, &work)->repeats;
             if (count < room)
-                list[count] = (struct queue_attempt){.work = run->work,
+                list[count] = (struct queue_attempt){.work = work,
                                                      .peer = run->peer->id,
                                                      .since_ms = run->since_ms,
                                                      .is_waiting = run->is_waiting};

@@ -23,7 +23,7 @@
  * - a module that is wanted first goes before all but lost ones. If its project is divided, its
  *   session has no other modules before it than such ones.
  * - of an undivided project: all that waits, in one session that nobody takes anything from.
- * - of a project of which only deferred modules are left (enum work_order): all of them, likewise.
+ * - of a short project of which only deferred modules are left (enum work_order): all of them, likewise.
  * - of the last project, once each of its modules was measured: all that LPT gives to the slot
  *   until the end (longest_first.h), so that it starts once.
  * - where nothing waits: the last modules of the session that has the most left of what it has not
@@ -118,8 +118,8 @@ enum queue_event_kind {
                        ballot: what runs is kept */
     QUEUE_ADD_PROJECT,  /* eval, p, has_plan, estimate_ms (of all its modules; 0: unknown), home,
                            needs, wanted_slots */
-    QUEUE_ADD_MODULES,  /* eval, p, modules, is_undivided, start_ms: the project has its plan, these
-                           have no record */
+    QUEUE_ADD_MODULES,  /* eval, p, modules, is_undivided, start_ms, is_timed, took_ms: the project
+                           has its plan, these have no record, and the others took so long */
     QUEUE_NEEDS,        /* eval, p, needs */
     QUEUE_MODULE_OVER,  /* eval, p, m, took_ms, is_typical: has a durable record */
     QUEUE_PROJECT_OVER, /* eval, p: nothing of it runs, unless it is added again */
@@ -127,6 +127,7 @@ enum queue_event_kind {
     QUEUE_DROP,         /* eval, is_kept: sealed, cancelled, or no longer ours */
     QUEUE_MESSAGE,      /* peer, msg: a CLAIM, REFUSE or BEAT */
     QUEUE_BEGUN,        /* peer, work: a module's tests have begun to run, or a chore has a slot */
+    QUEUE_RAN,          /* peer, work, took_ms: a run of a module has ended, so far without a record */
     QUEUE_STARTS,       /* peer, work, took_ms: what the start of its session has cost so far */
     QUEUE_EXTENDED,     /* peer, work, extra_ms: in total, by which it may outlast its deadline */
     QUEUE_PREPARES,     /* peer, work, step: a chore has reached this step */
@@ -184,7 +185,7 @@ struct queue_event {
     uint64_t eval;
     struct ballot ballot;
     uint32_t p, m;
-    uint32_t took_ms; /* MODULE_OVER, STARTS; 0: not measured */
+    uint32_t took_ms; /* 0: not measured */
     bool is_typical;  /* MODULE_OVER: `took_ms` is an estimate for its kin */
     /* ADD_EVAL */
     uint32_t weight;     /* its share, ≥ 1 */
@@ -205,11 +206,12 @@ struct queue_event {
     const struct queue_module *modules;
     size_t module_count;
     bool is_undivided;
+    bool is_timed;     /* its measured length decides on a run in order (queue_order.c) */
     uint32_t start_ms; /* of a session, the last time; 0: not known */
     /* PEER, PEER_LOST */
     struct queue_load load;
     enum queue_loss loss;
-    struct work work;           /* BEGUN, STARTS, EXTENDED, PREPARES */
+    struct work work;           /* BEGUN, RAN, STARTS, EXTENDED, PREPARES */
     uint32_t extra_ms;          /* EXTENDED */
     enum work_step step;        /* PREPARES */
     struct work_ending ending;  /* ENDED */
@@ -226,7 +228,7 @@ struct queue_gave_up {
 /* What a step fills; reused from step to step, valid until the next.
  *
  * Said are: OFFER, when there is work for somebody; ASSIGN and NOWORK, the answers to a CLAIM
- * (`plan` of the ASSIGN's work is for the caller to fill in); CANCEL; and WORK to everybody, when
+ * (`plan` of the ASSIGN's work is for the caller to fill in); CANCEL; STANDS; and WORK to everybody, when
  * an evaluation has come to have something to give out, or nothing more. */
 struct queue_out {
     struct outbox said;

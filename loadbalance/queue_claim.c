@@ -52,15 +52,6 @@ static enum work_turn turn_of(const struct grant *grant, const struct queue_proj
     return !is_whole && queue_has_other(grant->eval, project, grant->peer->id) ? WORK_FIRST : WORK_ONLY;
 }
 
-/* A module that was lost or passed on keeps away from the others, also in a run from the start. */
-static enum work_order order_of(const struct queue_project *project, const struct queue_task *task)
-{
-    if (task->was_deferred)
-        return WORK_FROM_START;
-    bool is_apart = task == &project->chore || task->losses > 0 || task->passed_by;
-    return is_apart ? WORK_UNORDERED : WORK_MAY_DEFER;
-}
-
 /* The claimant passed it on, and another node may still come for it. */
 static bool is_for_others(const struct grant *grant, const struct queue_project *project,
                           const struct queue_task *task)
@@ -76,6 +67,9 @@ static void give(struct grant *grant, uint32_t p, uint32_t m, uint16_t session, 
     struct queue_task *task =
         m == WORK_CHORE ? &eval->projects[p].chore : &eval->projects[p].modules[m];
     struct work work = {.eval = eval->id, .p = p, .m = m, .n = ++task->n, .ballot = eval->ballot};
+    enum work_order order = queue_order_of(&eval->projects[p], task);
+    task->repeats.kinds |= (order == WORK_FROM_START ? REPEAT_IN_ORDER : 0u) | (task->lost_on ? REPEAT_LOST : 0u) |
+                           (task->is_second ? REPEAT_LOAD : 0u);
     struct wire_job_ref job = {.p = p,
                                .m = m,
                                .n = work.n,
@@ -84,7 +78,9 @@ static void give(struct grant *grant, uint32_t p, uint32_t m, uint16_t session, 
                                .follows_loss = task->lost_on != 0,
                                .lost_on = task->lost_on,
                                .turn = (uint8_t)turn_of(grant, &eval->projects[p], task),
-                               .order = (uint8_t)order_of(&eval->projects[p], task)};
+                               .order = (uint8_t)order,
+                               .repeats = (uint8_t)task->repeats.kinds,
+                               .failures = task->repeats.failures};
     if (grant->given++ == 0)
         outbox_add(&grant->out->said, grant->peer->id, WIRE_ASSIGN)->assign =
             (struct wire_assign){.eid = eval->id, .fence = eval->ballot};
@@ -246,7 +242,9 @@ static bool give_slot(struct grant *grant)
     struct queue_project *project = &grant->eval->projects[p];
     (void)queue_project_head(project, &m);
     const struct queue_task *task = &project->modules[m];
-    bool is_from_start = task->was_deferred && task->losses == 0 && grant->peer->load.has_sessions;
+    /* A module that was lost keeps away from the others, also in a run from the start. */
+    bool is_from_start = queue_order_of(project, task) == WORK_FROM_START && task->losses == 0 &&
+                         grant->peer->load.has_sessions;
     if (project->is_undivided || is_from_start) {
         if (grant->given > 0 && grant->given + project->waiting >= QUEUE_ASSIGN_MAX)
             return false; /* the next claim gets all of it */

@@ -113,7 +113,7 @@ void queue_refused(struct queue *self, const struct queue_event *event, struct q
         if (refuse->why == WORK_UNREADY && ref->m != WORK_CHORE)
             queue_link_set(run->eval, queue_link_get(run->eval, run->peer), ref->p, 0, LINK_READY);
         if (refuse->why == WORK_LACKS && ref->m != WORK_CHORE)
-            queue_task_defer(run);
+            queue_order_defer(run, event->now_ms, out);
         else
             queue_lose(self, run, LOSS_NONE, event->now_ms, out);
     }
@@ -137,12 +137,26 @@ void queue_begun(struct queue *self, const struct queue_event *event)
     struct queue_run *run = find_run(self, event->peer, &event->work, false);
     if (run && run->work.m == WORK_CHORE)
         run->has_slot = true;
+    else if (run)
+        repeats_add(&queue_task_find(run->eval, &run->work)->repeats, event->work.repeats);
     if (!run || !(run->is_waiting || run->is_starting))
         return;
     queue_charge(run);
     queue_run_wait(run, false);
     run->is_starting = false;
     run->since_ms = event->now_ms;
+}
+
+void queue_ran(struct queue *self, const struct queue_event *event, struct queue_out *out)
+{
+    struct queue_run *run = find_run(self, event->peer, &event->work, false);
+    if (!run || run->work.m == WORK_CHORE)
+        return;
+    struct queue_project *project = &run->eval->projects[run->work.p];
+    struct queue_task *task = &project->modules[run->work.m];
+    repeats_add(&task->repeats, event->work.repeats);
+    queue_order_count(project, task, event->took_ms);
+    queue_order_decide(run->eval, project, event->now_ms, out);
 }
 
 void queue_extended(struct queue *self, const struct queue_event *event)

@@ -61,6 +61,8 @@ void queue_add_modules(struct queue *self, const struct queue_event *event, stru
     }
     project->is_over = false;
     project->is_undivided = event->is_undivided;
+    project->length = event->is_timed ? LENGTH_OPEN : LENGTH_GUESSED;
+    project->ran_ms = event->took_ms;
     project->start_ms = project->start_ms ? project->start_ms : event->start_ms;
     project->has_plan = true;
     eval->wanted_slots = 0;
@@ -72,9 +74,11 @@ void queue_add_modules(struct queue *self, const struct queue_event *event, stru
     for (size_t i = 0; i < event->module_count; i++)
         if (event->modules[i].m < project->module_capacity)
             is_left[event->modules[i].m] = true;
-    for (uint32_t m = 0; m < project->module_capacity; m++)
+    for (uint32_t m = 0; m < project->module_capacity; m++) {
+        project->modules[m].has_run = false;
         if (project->modules[m].state != TASK_NONE && !is_left[m])
             module_over(eval, project, m, out);
+    }
     for (size_t i = 0; i < event->module_count; i++) {
         const struct queue_module *module = &event->modules[i];
         struct queue_task *task = queue_task_add(project, module->m);
@@ -88,7 +92,8 @@ void queue_add_modules(struct queue *self, const struct queue_event *event, stru
         task->is_measured = module->is_measured;
         task->is_wanted = module->is_wanted;
         task->kin = module->kin;
-        task->was_deferred = false;
+        task->deferred_by = 0;
+        task->repeats = (struct repeats){0};
         queue_task_wait(eval, project, module->m);
     }
     queue_project_refresh(eval, project);
@@ -97,9 +102,10 @@ void queue_add_modules(struct queue *self, const struct queue_event *event, stru
 /* How long it took against how long was thought: what is left is judged by it. */
 static void learn(struct queue_project *project, uint32_t m, uint32_t took_ms)
 {
-    const struct queue_task *task = &project->modules[m];
+    struct queue_task *task = &project->modules[m];
     if (took_ms == 0 || task->state == TASK_NONE || task->state == TASK_OVER)
         return;
+    queue_order_count(project, task, took_ms);
     project->spent_ms += took_ms;
     project->thought_ms += task->estimate_ms;
 }
@@ -133,7 +139,7 @@ void queue_module_over(struct queue *self, const struct queue_event *event, stru
         if (event->is_typical)
             teach_kin(eval, &project->modules[event->m], event->took_ms);
         if (!BALANCE_BREAKS(self, BALANCE_STAY_DEFERRED))
-            queue_project_resume(eval, project);
+            queue_order_decide(eval, project, event->now_ms, out);
     } else {
         self->stats.ignored++;
     }

@@ -2,7 +2,8 @@
  * queue_feed.c: what there is to do; queue_claim.c: who gets what; queue_task.c: modules and
  * projects in their order; queue_peer.c: nodes, what is ready on them, attempts; queue_rest.c: what
  * running sessions have not begun; queue_part.c: the last project; queue_offer.c: whom to tell;
- * queue_loss.c: whose fault; queue_idle.c: work on full nodes while others are idle.
+ * queue_loss.c: whose fault; queue_idle.c: work on full nodes while others are idle;
+ * queue_order.c: runs in order.
  */
 #ifndef LOADBALANCE_QUEUE_INNER_H
 #define LOADBALANCE_QUEUE_INNER_H
@@ -24,9 +25,16 @@ enum task_state {
     TASK_NONE,
     TASK_WAITING,
     TASK_RUNNING,
-    TASK_DEFERRED, /* until no other module of its project waits or runs */
+    TASK_DEFERRED, /* until the length of its suite is known */
     TASK_OVER,
     TASK_GIVEN_UP,
+};
+
+enum suite_length {
+    LENGTH_GUESSED, /* by each slot, which defers a module only if the suite seems short */
+    LENGTH_OPEN,
+    LENGTH_SHORT,
+    LENGTH_LONG,
 };
 
 /* A module, or a project's chore. */
@@ -38,7 +46,10 @@ struct queue_task {
     uint8_t state;
     bool is_measured;
     bool is_wanted;
-    bool was_deferred;
+    bool has_run; /* its first run counts in its project's `ran_ms` */
+    uint16_t deferred_n;  /* the attempt that was deferred … */
+    uint64_t deferred_by; /* … and its node; 0: none was */
+    struct repeats repeats;
     bool is_second; /* it was passed on because its result was doubted */
     uint8_t losses; /* of any kind */
     uint8_t runner_losses;
@@ -58,6 +69,8 @@ struct queue_project {
     bool is_over;
     bool is_undivided;
     bool has_deferred;
+    enum suite_length length;
+    uint64_t ran_ms; /* the sum of the first runs that have ended */
     bool is_unready; /* needs a chore, and nobody does it: counted in its evaluation */
     uint8_t failures;
     struct queue_needs needs;
@@ -243,6 +256,7 @@ void queue_project_over(struct queue *self, const struct queue_event *event, str
 void queue_ended(struct queue *self, const struct queue_event *event, struct queue_out *out);
 void queue_refused(struct queue *self, const struct queue_event *event, struct queue_out *out);
 void queue_begun(struct queue *self, const struct queue_event *event);
+void queue_ran(struct queue *self, const struct queue_event *event, struct queue_out *out);
 void queue_starts(struct queue *self, const struct queue_event *event);
 void queue_extended(struct queue *self, const struct queue_event *event);
 void queue_prepares(struct queue *self, const struct queue_event *event);
@@ -280,17 +294,27 @@ void queue_task_wait(struct queue_eval *eval, struct queue_project *project, uin
 void queue_task_leave(struct queue_eval *eval, struct queue_project *project, uint32_t m,
                       enum task_state state);
 
-/* Ends an attempt (freed) whose module is to run behind all modules before it. */
-void queue_task_defer(struct queue_run *run);
-
-/* Lets the deferred modules wait again, if nothing else is left of the project. */
-void queue_project_resume(struct queue_eval *eval, struct queue_project *project);
-
 /* The most urgent module that waits (no suspect); false: none. */
 bool queue_project_head(const struct queue_project *project, uint32_t *m);
 
 /* The first module that waits (no suspect) in the plan's order, from `m` on; false: none. */
 bool queue_project_next(struct queue_project *project, uint32_t *m);
+
+/* ---- queue_order.c --------------------------------------------------------------------------- */
+
+/* Ends an attempt (freed) whose module failed without the modules before it. */
+void queue_order_defer(struct queue_run *run, uint64_t now_ms, struct queue_out *out);
+
+/* Adds a module's run to the length of its suite, if it is the first one. */
+void queue_order_count(struct queue_project *project, struct queue_task *task, uint32_t took_ms);
+
+/* Lets the deferred modules go on, if the length of the suite is known. The tick also counts the
+ * running modules. */
+void queue_order_decide(struct queue_eval *eval, struct queue_project *project, uint64_t now_ms,
+                        struct queue_out *out);
+void queue_order_tick(struct queue_eval *eval, uint64_t now_ms, struct queue_out *out);
+
+enum work_order queue_order_of(const struct queue_project *project, const struct queue_task *task);
 
 /* ---- queue_peer.c ------------------------------------------------------------------------------
  */

@@ -230,26 +230,3 @@ void queue_task_leave(struct queue_eval *eval, struct queue_project *project, ui
         heap_remove(project, task->place);
     queue_project_refresh(eval, project);
 }
-
-/* ---- deferred modules ------------------------------------------------------------------------ */
-
-void queue_task_defer(struct queue_run *run)
-{
-    struct queue_eval *eval = run->eval;
-    struct queue_project *project = &eval->projects[run->work.p];
-    struct queue_task *task = &project->modules[run->work.m];
-    queue_run_free(run);
-    task->state = TASK_DEFERRED;
-    task->was_deferred = project->has_deferred = true;
-    queue_project_resume(eval, project);
-}
-
-void queue_project_resume(struct queue_eval *eval, struct queue_project *project)
-{
-    if (!project->has_deferred || project->waiting > 0 || project->running > 0)
-        return;
-    project->has_deferred = false;
-    for (uint32_t m = 0; m < project->module_capacity; m++)
-        if (project->modules[m].state == TASK_DEFERRED)
-            queue_task_wait(eval, project, m);
-}

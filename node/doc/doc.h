@@ -124,6 +124,7 @@ struct doc_options {
     struct doc_words variables;      /* NAME=VALUE; no secrets */
     uint32_t services;               /* to start; a set as in runner/services/services.h */
     struct doc_words with; /* further requirements. Needs DOC_VERSION_WITH */
+    bool is_independent;   /* each module can run by itself. Needs DOC_VERSION_INDEPENDENT */
     /* The rest needs RULE_RECIPES. Each text replaces that key of testmesh.ini, or is NULL. */
     bool has_own_command; /* tox adds nothing to `pytest_args` and `directory` */
     bool is_mirror;       /* the upload describes the caller's environment: describe_mirror.py */
@@ -379,6 +380,8 @@ struct doc_rec {
     const char *const *late; /* names of those of which a test was over its time; a few at most */
     size_t late_count;
     const char *repeated;  /* why an earlier run did not count; or NULL. Needs RULE_REPEAT_REASONS */
+    uint32_t repeats;      /* a set of enum repeat. Needs RULE_LISTED_REPEATS, as does the next */
+    bool repeat_changed;   /* other tests failed in its first run */
     bool follows_loss;     /* an earlier attempt began and was lost. Needs RULE_REDONE_RUNS */
     const char *lost_on;   /* the name of that attempt's node; or NULL. Needs RULE_LOST_NODES */
     bool is_over_limit;    /* as in struct doc_plan; `message` names the limit */
@@ -640,13 +643,25 @@ void delta_each_blob(const struct delta *self, doc_blob_fn *fn, void *arg);
 #define DOC_VERSION_LISTED  6 /* the first that knows `doc_grading.listed` */
 #define DOC_VERSION_KEYS    7 /* the first that knows `doc_req.key_hash` */
 #define DOC_VERSION_WITH    7 /* and `doc_options.with` */
+#define DOC_VERSION_INDEPENDENT 8 /* the first that knows `doc_options.is_independent` */
+
+static inline bool doc_has_given_tests(const struct doc_req *req)
+{
+    return req->grading && req->grading->module_count > 0;
+}
+
+/* For the rules that change nothing in an evaluation with an instructor's tests. */
+static inline bool doc_own_tests_have(const struct doc_req *req, enum rule rule)
+{
+    return rules_apply(req, rule) && !doc_has_given_tests(req);
+}
 
 /* Says whether projects are always built, and get all their groups for tests. That holds neither
  * for an instructor's tests nor for `pytest --mesh`. */
 static inline bool doc_installs_as_author(const struct doc_req *req)
 {
     return rules_apply(req, RULE_AS_AUTHOR) && !req->options.has_own_command &&
-           !req->options.is_mirror && !(req->grading && req->grading->module_count > 0);
+           !req->options.is_mirror && !doc_has_given_tests(req);
 }
 
 /* The first version of the protocol that knows all keys of a document with this request. */

@@ -82,6 +82,7 @@ const struct doc_option doc_options_rows[] = {
     {{"with", FIELD_TEXTS(with.items, with.count, DOC_WITH_MAX), .flags = FIELD_ASSERTED},
      .version = DOC_VERSION_WITH, .fits = is_requirement,
      .why = "must be a list of requirements, such as \"pytest-mock>=3\""},
+    {{"independent", FIELD_BOOL(is_independent)}, .version = DOC_VERSION_INDEPENDENT},
 };
 /* clang-format on */
 #undef FIELD_STRUCT

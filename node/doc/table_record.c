@@ -267,6 +267,8 @@ static const struct field doc_rec_rows[] = {
     {"coverage", FIELD_UINT(coverage, UINT32_MAX)},
     {"python", FIELD_TEXT(python, DOC_NAME_MAX)},
     {"repeated", FIELD_TEXT(repeated, DOC_TEXT_MAX)},
+    {"repeats", FIELD_UINT(repeats, UINT32_MAX)},
+    {"repeat_changed", FIELD_BOOL(repeat_changed)},
     {"follows_loss", FIELD_BOOL(follows_loss)},
     {"lost_on", FIELD_TEXT(lost_on, DOC_NAME_MAX)},
     {"over_limit", FIELD_BOOL(is_over_limit)},

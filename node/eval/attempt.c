@@ -238,12 +238,18 @@ static char *add_disturbance(const struct attempt *attempt, const struct doc_req
     return why;
 }
 
+static void add_repeats(struct repeats repeats, const struct verdict_result *verdict, struct doc_rec *rec)
+{
+    rec->repeats = repeats.kinds;
+    rec->repeat_changed = repeats.failures != 0 && repeats.failures != verdict->failures;
+}
+
 /* After a build that lacked its tools, a test may fail only because of that. A skipped test costs
  * points too if it is the instructor's, or if no test has passed. */
 static void excuse_missing_tools(const struct doc_req *req, const struct doc_plan *plan,
                                  struct doc_rec *rec)
 {
-    bool is_given = req->grading && req->grading->module_count > 0;
+    bool is_given = doc_has_given_tests(req);
     bool costs_points = summary_is_bad(rec->outcome) || rec->outcome == OUTCOME_SKIPPED ||
                         (is_given && rec->tally.skipped > 0);
     if (plan->lacks_tools && costs_points) {
@@ -330,8 +336,9 @@ static void tell_end(struct attempt *attempt_owned, const struct work_ending *en
 void attempt_end(struct attempt *attempt_owned, enum work_end end, enum blame blame,
                  const struct delta *delta)
 {
-    tell_end(attempt_owned,
-             &(struct work_ending){.work = attempt_owned->work, .end = end, .blame = blame}, delta);
+    struct work_ending ending = {
+        .work = attempt_owned->work, .end = end, .blame = blame, .took_ms = attempt_owned->first_ms};
+    tell_end(attempt_owned, &ending, delta);
 }
 
 void attempt_extend(struct attempt *attempt, uint64_t extra_ms)
@@ -437,7 +444,9 @@ void attempt_over(struct attempt *attempt, struct job_result *result)
             add_evidence(&functions, result, &attempt->project->secrets,
                          rec.p == doc_student_count(doc->req) + DOC_CONTROL_SOLUTION);
         check_limits(doc->req, result, &rec);
-        attempt_end(attempt, WORK_DONE, BLAME_NONE,
+        if (doc_own_tests_have(doc->req, RULE_LISTED_REPEATS))
+            add_repeats(work->repeats, &result->verdict, &rec);
+        attempt_end(attempt, result->is_deferred ? WORK_DEFERRED : WORK_DONE, BLAME_NONE,
                     &(struct delta){.id = work->eval, .res = &rec, .res_count = 1});
     }
 }

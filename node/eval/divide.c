@@ -145,7 +145,7 @@ void divide_learn(struct executor *executor, const struct doc *doc, const struct
 
 static const char *find_obstacle(const struct doc_req *req, const struct doc_plan *plan)
 {
-    if (req->grading && req->grading->module_count > 0)
+    if (doc_has_given_tests(req))
         return "dist = load has no effect: files are not divided when an instructor's tests run";
     if (!rules_apply(req, RULE_DIVIDED_FILES))
         return "dist = load has no effect while a node of an earlier release is in the mesh";

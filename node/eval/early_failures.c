@@ -12,7 +12,7 @@
 
 /* Appends one line. `modules_before` counts the preceding modules that the same process has run.
  * "in_order" says that the failure cannot be due to missing predecessors, or that the test gets no
- * other run. */
+ * other run. "strict" says that it gets no run alone. */
 static void record_failure(void *arg, const char *module, size_t modules_before, struct buf *cases)
 {
     struct project *project = arg;
@@ -26,31 +26,34 @@ static void record_failure(void *arg, const char *module, size_t modules_before,
     variables_mask_cases(&project->secrets, cases);
     if (cases->len == 0)
         return;
+    bool is_independent = project_is_independent(project, doc->req);
     json_out_init(&out, &project->early);
     json_out_open_object(&out);
     json_out_key_str(&out, "module", module);
     json_out_key_bool(&out, "in_order",
-                      is_next || plan->is_undivided || modules_before == JOB_EARLY_FINAL);
+                      is_next || plan->is_undivided || modules_before == JOB_EARLY_FINAL ||
+                          is_independent);
+    json_out_key_bool(&out, "strict", doc->req->options.has_strict_verdicts || is_independent);
     json_out_key(&out, "result");
     json_out_raw(&out, cases->data, cases->len - 1);
     json_out_close_object(&out);
     buf_putc(&project->early, '\n');
 }
 
-/* A client that will stop the run needs the tests before the failure for its totals. */
-static bool has_maxfail(const struct doc_options *options)
+bool early_failures_may_stop(const struct doc_options *options)
 {
     for (size_t i = 0; i < options->pytest_arg_count; i++)
-        if (str_starts_with(options->pytest_args[i], "--maxfail="))
+        if (str_starts_with(options->pytest_args[i], "--maxfail"))
             return true;
     return false;
 }
 
 struct job_early early_failures_hook(struct project *project, const struct doc *doc)
 {
-    if (doc->req->grading || doc->req->project_count != 1)
+    if (!early_failures_apply(doc->req))
         return (struct job_early){0};
-    return (struct job_early){record_failure, project, has_maxfail(&doc->req->options)};
+    /* A client that will stop the run needs the tests before the failure for its totals. */
+    return (struct job_early){record_failure, project, early_failures_may_stop(&doc->req->options)};
 }
 
 const struct buf *early_failures_lines(const struct executor *executor, uint64_t eval)

@@ -19,4 +19,13 @@ struct job_early early_failures_hook(struct project *project, const struct doc *
  * NULL if the project is not on this node. */
 const struct buf *early_failures_lines(const struct executor *executor, uint64_t eval);
 
+/* Whether the failures of an evaluation are collected. */
+static inline bool early_failures_apply(const struct doc_req *req)
+{
+    return !req->grading && req->project_count == 1;
+}
+
+/* Whether the client may stop the run for its failures: pytest has got --maxfail. */
+bool early_failures_may_stop(const struct doc_options *options);
+
 #endif

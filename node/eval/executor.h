@@ -31,8 +31,9 @@ struct executor_events {
     /* The module's own tests begin to run. May be NULL. */
     void (*begun)(void *arg, const struct work *work);
 
-    /* They ran among others, and are to run again: until then it holds nothing up. May be NULL. */
-    void (*waits)(void *arg, const struct work *work);
+    /* They have run, the first time for `ran_ms` (0: not to their end), and wait for another run or
+     * for the end of their process. Until then the module holds nothing up. May be NULL. */
+    void (*waits)(void *arg, const struct work *work, uint32_t ran_ms);
     void (*progress)(void *arg, const struct work *work, const struct doc_tally *tally);
 
     /* The module may outlast its deadline by so much in total. May be NULL. */

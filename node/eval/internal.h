@@ -55,6 +55,7 @@ struct attempt {
     uint64_t start_ms; /* 0: not yet */
     uint64_t extra_ms; /* by which it may outlast its ordinary deadline */
     bool is_repeat;    /* of a disturbed run, here or elsewhere: it gets a core, and runs once */
+    uint32_t first_ms; /* the duration of its first run here; 0 before the end of that */
     uint64_t earned_ms; /* `extra_ms`, and what is too little to report yet */
     char repeated[160]; /* why this node repeats it, as in struct job_result */
     uint32_t plain_failures; /* of the first run, if it had only DISTURBANCE_PLAIN; else 0 */
@@ -125,6 +126,9 @@ void project_prepare(struct project *project, const struct doc *doc);
 
 /* What a module of the project runs in. */
 struct prepared *project_prepared(const struct project *project, bool is_given);
+
+/* Whether its request or its testmesh.ini says that the modules of a ready project are independent. */
+bool project_is_independent(const struct project *project, const struct doc_req *req);
 
 /* Instead of project_prepare(): gives the chore back to its leader after a short pause. */
 void project_postpone(struct project *project);

@@ -203,7 +203,7 @@ static void add_rules(const struct project *project, const struct prepared *prep
                    "whose paths have 96 KiB in total"};
 }
 
-/* `plan` may borrow from `division` then. `notes` are the plan's, with room for one more. */
+/* `plan` may borrow from `division` then. `notes` are the plan's, with room for two more. */
 static void add_parts(const struct project *project, const struct prepared *prepared,
                       const char **notes, struct division *division, struct doc_plan *plan)
 {
@@ -213,6 +213,8 @@ static void add_parts(const struct project *project, const struct prepared *prep
     const char *note = divide_plan(project->owner, doc, prepared->describe.divides, division, plan);
     if (note && plan->note_count < DOC_NOTES_MAX)
         notes[plan->note_count++] = note;
+    if (prepared->describe.is_independent && doc_has_given_tests(doc->req) && plan->note_count < DOC_NOTES_MAX)
+        notes[plan->note_count++] = "independent = yes has no effect when an instructor's tests run";
 }
 
 /* Stores the recipe, if the preparation has got that far. `plan` borrows from `line` then. */
@@ -437,6 +439,12 @@ void executor_give_slot(struct executor *self, const struct work *work, unsigned
 struct prepared *project_prepared(const struct project *project, bool is_given)
 {
     return project->own && !is_given ? project->own : project->prepared;
+}
+
+bool project_is_independent(const struct project *project, const struct doc_req *req)
+{
+    return (req->options.is_independent || project->prepared->describe.is_independent) &&
+           !doc_has_given_tests(req);
 }
 
 static void on_postponed(evutil_socket_t fd, short what, void *arg)

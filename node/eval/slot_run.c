@@ -29,6 +29,10 @@
 
 #define EXTEND_MS 1000
 
+/* The limit among others for a module that was never timed. In a class, where a module that takes
+ * long usually hangs, it is shorter. */
+#define LONE_UNKNOWN_MS 60000
+
 struct slot_run {
     struct slot_run *next_run; /* in the executor's list */
     struct project *project;
@@ -193,13 +197,22 @@ static void on_turn(void *arg, size_t module)
     report_begun(self->modules[self->current]);
 }
 
+static void on_ran(void *arg, size_t module, uint64_t took_ms, struct repeats repeats)
+{
+    const struct slot_run *self = arg;
+    struct attempt *attempt = self->modules[self->first + module];
+    repeats_add(&attempt->work.repeats, repeats);
+    if (attempt->first_ms == 0)
+        attempt->first_ms = (uint32_t)u64_min(took_ms, UINT32_MAX);
+}
+
 static void on_waits(void *arg, size_t module)
 {
     const struct slot_run *self = arg;
-    const struct executor *executor = self->project->owner;
-    if (executor->config.events->waits)
-        executor->config.events->waits(executor->config.arg,
-                                       &self->modules[self->first + module]->work);
+    const struct executor_config *config = &self->project->owner->config;
+    const struct attempt *attempt = self->modules[self->first + module];
+    if (config->events->waits)
+        config->events->waits(config->arg, &attempt->work, attempt->first_ms);
 }
 
 static void on_progress(void *arg, size_t module, const struct job_counts *counts)
@@ -246,6 +259,8 @@ static void on_over(void *arg, size_t module, struct job_result *result)
     if (result->disturbed[0] && !attempt->is_repeat) {
         if (result->verdict.disturbance.kind == DISTURBANCE_PLAIN)
             attempt->plain_failures = failures;
+        repeats_add(&attempt->work.repeats,
+                    (struct repeats){REPEAT_LOAD, result->verdict.failures});
         queue_repeat(self, module, result->disturbed);
         return;
     }
@@ -338,10 +353,38 @@ static enum suite gather_suite(struct slot_run *self, const struct doc *doc)
     return suite_id;
 }
 
+static enum session_order choose_order(const struct slot_run *self, const struct doc_req *req)
+{
+    switch (self->modules[self->first]->work.order) {
+    case WORK_MAY_DEFER:
+        return doc_own_tests_have(req, RULE_ORDER_BY_LENGTH) ? SESSION_ASKS : SESSION_DEFERS;
+    case WORK_FROM_START:
+        return SESSION_FROM_START;
+    case WORK_LONG:
+    case WORK_ALONE:
+        return SESSION_UNORDERED;
+    default:
+        return SESSION_ORDERS;
+    }
+}
+
+/* Sets the members of `spec` that decide on repeats. */
+static void set_repeat_rules(const struct slot_run *self, const struct doc_req *req,
+                             struct session_spec *spec)
+{
+    bool lasts = doc_own_tests_have(req, RULE_LASTING_PROCESSES);
+    spec->order = choose_order(self, req);
+    spec->is_independent = project_is_independent(self->project, req);
+    spec->outlasts_failures = lasts && !early_failures_may_stop(&req->options);
+    spec->counts_wall_start = lasts;
+    spec->unknown_ms = lasts && req->project_count == 1 ? LONE_UNKNOWN_MS : 0;
+}
+
 static void run_suite(struct slot_run *self, const struct doc *doc)
 {
-    static const struct session_callbacks callbacks = {
-        on_turn, on_waits, on_progress, on_over, on_left, on_session_done, on_timed_out, has_slot};
+    static const struct session_callbacks callbacks = {on_turn,         on_ran,       on_waits,
+                                                       on_progress,     on_over,      on_left,
+                                                       on_session_done, on_timed_out, has_slot};
     struct executor *executor = self->project->owner;
     enum suite suite_id = gather_suite(self, doc);
     uint32_t p = self->project->p;
@@ -357,14 +400,16 @@ static void run_suite(struct slot_run *self, const struct doc *doc)
     job.given = suite_rules_init(&rules, doc->req->grading, suite_id);
     self->is_whole = rules.given.is_whole;
     job.asked.is_undivided |= self->is_whole;
-    uint8_t order = self->modules[self->first]->work.order;
+    owned_mem bool *has_failed = mem_new_array(self->next - self->first, sizeof *has_failed);
+    for (size_t i = self->first; i < self->next; i++)
+        has_failed[i - self->first] = self->modules[i]->work.order == WORK_ALONE;
     struct session_spec spec = {.job = &job,
                                 .suite = suite,
                                 .known_ms = known_ms,
                                 .slices = slices,
                                 .modules = modules,
-                                .may_defer = order == WORK_MAY_DEFER && !self->is_quiet,
-                                .is_from_start = order == WORK_FROM_START};
+                                .has_failed = has_failed};
+    set_repeat_rules(self, doc->req, &spec);
     for (uint32_t m = 0; m < plan->module_count; m++) {
         const char *path = plan->modules[m].path;
         size_t at = self->first + spec.module_count;

@@ -158,9 +158,9 @@ static void on_begun(void *arg, const struct work *work)
     host_feed_later(arg, (struct mesh_event){.kind = MESH_BEGUN, .work = *work});
 }
 
-static void on_waits(void *arg, const struct work *work)
+static void on_waits(void *arg, const struct work *work, uint32_t ran_ms)
 {
-    host_feed_later(arg, (struct mesh_event){.kind = MESH_WAITS, .work = *work});
+    host_feed_later(arg, (struct mesh_event){.kind = MESH_WAITS, .work = *work, .ran_ms = ran_ms});
 }
 
 static void on_progress(void *arg, const struct work *work, const struct doc_tally *tally)
@@ -622,6 +622,7 @@ void host_live(const struct host *self, uint64_t id, struct host_live *out)
             (struct summary_running){.p = running[i].work.p,
                                      .m = running[i].work.m,
                                      .n = running[i].work.n,
+                                     .repeats = running[i].work.repeats.kinds,
                                      .node = running[i].peer,
                                      .addr = address_of(self, running[i].peer),
                                      .start_ms = out->live.now_ms - (now_ms - running[i].since_ms),

@@ -14,6 +14,7 @@
 #include "node/score/parts.h"
 #include "proto/base/byid.h"
 #include "proto/base/mem.h"
+#include "proto/base/u64.h"
 
 #define WEIGHT_OF_PRIORITY_0 101
 #define TIMEOUT_MS           300000
@@ -33,9 +34,13 @@ static void feed_modules(struct mesh *self, const struct doc *doc, const struct 
 {
     struct queue_module *modules = step_scratch(self, (plan->module_count + 1) * sizeof *modules);
     size_t count = 0;
+    uint64_t took_ms = 0;
     for (uint32_t m = 0; m < plan->module_count; m++) {
-        if (doc_result(doc, plan->p, m))
+        const struct doc_rec *rec = doc_result(doc, plan->p, m);
+        if (rec) {
+            took_ms += rec->ms;
             continue;
+        }
         struct queue_module *module = &modules[count++];
         module->m = m;
         module->is_wanted = start_first_has_module(doc->req, plan->modules[m].path);
@@ -47,13 +52,16 @@ static void feed_modules(struct mesh *self, const struct doc *doc, const struct 
     /* If the instructor's tests run as a whole, the project is not divided: each slot that got one
      * module would run them all. */
     bool has_runs = doc->req->grading && doc->req->grading->runs;
-    step_queue(self, (struct queue_event){.kind = QUEUE_ADD_MODULES,
-                                          .eval = doc->id,
-                                          .p = plan->p,
-                                          .modules = modules,
-                                          .module_count = count,
-                                          .is_undivided = plan->is_undivided || has_runs,
-                                          .start_ms = recall(self, doc, plan->p).start_ms});
+    step_queue(self,
+               (struct queue_event){.kind = QUEUE_ADD_MODULES,
+                                    .eval = doc->id,
+                                    .p = plan->p,
+                                    .modules = modules,
+                                    .module_count = count,
+                                    .is_undivided = plan->is_undivided || has_runs,
+                                    .is_timed = doc_own_tests_have(doc->req, RULE_ORDER_BY_LENGTH),
+                                    .took_ms = (uint32_t)u64_min(took_ms, UINT32_MAX),
+                                    .start_ms = recall(self, doc, plan->p).start_ms});
 }
 
 static uint64_t choose_preferred_node(const struct mesh *self, const struct doc *doc, uint32_t p,

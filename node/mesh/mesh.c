@@ -21,6 +21,7 @@
 #include "node/mesh/submission.h"
 #include "node/mesh/submit.h"
 #include "node/mesh/tree.h"
+#include "node/mesh/undecided.h"
 #include "node/mesh/view.h"
 #include "node/mesh/execution.h"
 #include "proto/base/mem.h"
@@ -135,6 +136,7 @@ void mesh_free(struct mesh *self)
     frames_free(self);
     progress_free(self);
     failure_forget(self, 0);
+    undecided_forget(self, 0);
     view_forget(self, 0);
     tree_forget(self, 0);
     clone_free(self);
@@ -297,6 +299,7 @@ static void take(struct mesh *self, const struct mesh_event *event)
         break;
     case MESH_WAITS:
         step_agent(self, (struct agent_event){.kind = AGENT_WAITS, .work = event->work});
+        progress_report_run(self, &event->work, event->ran_ms);
         break;
     case MESH_FREED:
         step_agent(self, (struct agent_event){.kind = AGENT_FREED, .work = event->work});

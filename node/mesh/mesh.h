@@ -116,11 +116,13 @@ enum mesh_event_kind {
     MESH_WANTS_SLOT, /* work: a chore that can go on when it gets a slot; or a module whose
                         session yields its slot */
     MESH_BEGUN,      /* work: the tests of a module have begun to run */
-    MESH_WAITS,      /* work: they are to run again, behind others: until MESH_BEGUN comes again */
+    MESH_WAITS,      /* work, ran_ms: they have run, and wait for another run (MESH_BEGUN) or for
+                        the end of their process */
     MESH_FREED,      /* work: its slot is free, its end will come */
     MESH_ENDED,      /* ending, delta: the record of a module or the plan of a chore, to be
                         appended; NULL if there is none to keep. With WORK_UNPREPARED and blame
-                        cluster: the plan that tells why, if no node does better */
+                        cluster: the plan that tells why, if no node does better. With
+                        WORK_DEFERRED: the record that counts if the suite is long */
     MESH_PROGRESS,   /* work, tally */
     MESH_EXTENDED,   /* work, extra_ms: in total, by which a module may outlast its deadline */
     MESH_STARTS,     /* work, start_ms: what the start of a module's session has cost so far */
@@ -187,6 +189,7 @@ struct mesh_event {
     struct doc_tally tally;
     uint32_t extra_ms;
     uint32_t start_ms;
+    uint32_t ran_ms;
     enum work_step step;
     struct mesh_clone clone;
     unsigned slots;

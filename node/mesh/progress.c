@@ -106,6 +106,15 @@ void progress_report_startup(struct mesh *self, const struct work *work, uint32_
         step_send(self, work->ballot.owner, &msg);
 }
 
+void progress_report_run(struct mesh *self, const struct work *work, uint32_t ran_ms)
+{
+    const struct doc *doc = mesh_doc(self, work->eval);
+    struct wire_msg msg = {.kind = WIRE_PROGRESS, .progress = {.work = *work, .ran_ms = ran_ms}};
+    struct ballot ballot = agent_ballot(self->agent, work->eval); /* the leader may have changed */
+    if (ran_ms > 0 && ballot.epoch > 0 && doc && doc_own_tests_have(doc->req, RULE_ORDER_BY_LENGTH))
+        step_send(self, ballot.owner, &msg);
+}
+
 /* A leader of an earlier release ignores the PROGRESS of a preparation. */
 void progress_report_step(struct mesh *self, const struct work *work, enum work_step step)
 {

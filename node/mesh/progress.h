@@ -26,6 +26,10 @@ void progress_extend(struct mesh *self, const struct work *work, uint32_t extra_
 /* Informs the leader that the pytest session of a local module took `start_ms` to start. */
 void progress_report_startup(struct mesh *self, const struct work *work, uint32_t start_ms);
 
+/* Informs the leader that a run of a local module has ended after `ran_ms`, although its result is
+ * not sent yet. Does nothing without RULE_ORDER_BY_LENGTH, or if `ran_ms` is 0. */
+void progress_report_run(struct mesh *self, const struct work *work, uint32_t ran_ms);
+
 /* Informs the leader that a local preparation has reached `step`. */
 void progress_report_step(struct mesh *self, const struct work *work, enum work_step step);
 

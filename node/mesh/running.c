@@ -123,6 +123,7 @@ void running_send(struct mesh *self, uint64_t peer, uint64_t eval)
             (struct wire_attempt){.p = running[i].work.p,
                                   .m = running[i].work.m,
                                   .n = (uint16_t)running[i].work.n,
+                                  .repeats = (uint8_t)running[i].work.repeats.kinds,
                                   .node = running[i].peer,
                                   .elapsed_ms = (uint32_t)(self->now_ms - running[i].since_ms),
                                   .passed = running[i].tally.passed,

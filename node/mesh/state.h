@@ -17,6 +17,7 @@
  *   minority                      holds back faults of the mesh in a partition
  *   execution, assigned           drive the agent
  *   excerpt                       sends a worker its part of a document
+ *   undecided                     keeps a failure that a run in order may replace
  *   results, share, ending        bring each result to two nodes
  *   joining                       decides whether this node has caught up
  *   search                        ends a stress test at its first failure
@@ -81,6 +82,7 @@ struct mesh {
     size_t deferred_count;
     struct progress *progress;
     struct failure *failures;
+    struct undecided *undecided;
     /* Results that wait for a second copy, hashed by project and module. */
     struct share *shares[MESH_SHARE_BUCKETS];
     struct clone *clones;

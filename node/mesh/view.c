@@ -65,6 +65,7 @@ static struct mesh_running decode_attempt(const struct mesh *self, const struct 
                                           .p = attempt->p,
                                           .m = attempt->m,
                                           .n = attempt->n,
+                                          .repeats = {.kinds = attempt->repeats},
                                           .ballot = live->fence},
                                  .peer = attempt->node,
                                  .since_ms = self->now_ms - age_ms,
@@ -96,6 +97,7 @@ static bool is_same_view(const struct view *a, const struct view *b)
     for (size_t i = 0; i < a->count; i++)
         if (!work_is_same(&a->running[i].work, &b->running[i].work) ||
             a->running[i].peer != b->running[i].peer ||
+            a->running[i].work.repeats.kinds != b->running[i].work.repeats.kinds ||
             memcmp(&a->running[i].tally, &b->running[i].tally, sizeof a->running[i].tally) != 0)
             return false;
     return true;

@@ -89,7 +89,7 @@ static void put_other_options(struct doc_options options, struct buf *out)
     options.python = options.prefer_python = options.tox = options.setup = options.as_of = NULL;
     options.variables.count = options.services = 0;
     options.priority = 0;
-    options.is_mirror = false;
+    options.is_mirror = options.is_independent = false;
     options.collected = 0;
     options.dist = DOC_DIST_AS_SET;
     if (!doc_options_find_newer(&options, 0))
@@ -129,6 +129,10 @@ static void put_keys(const struct recipe_text *self, const json_t *project_ini, 
     put_key("services", names_services ? services : json_in_str(project_ini, "services", NULL),
             out);
     put_key("dist", dists[self->req->options.dist], out);
+    put_key("independent",
+            self->req->options.is_independent ? "yes"
+                                              : json_in_str(project_ini, "independent", NULL),
+            out);
     for (size_t i = 0; i < countof(copied); i++)
         put_key(copied[i], json_in_str(project_ini, copied[i], NULL), out);
     put_key("as_of", choices->as_of ? choices->as_of : "none", out);

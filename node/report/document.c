@@ -121,6 +121,28 @@ static void put_files_and_nodes(struct json_out *out, const struct summary_modul
     opt_list_fini(&nodes);
 }
 
+static void put_repeats(struct json_out *out, uint32_t kinds)
+{
+    static const struct {
+        enum repeat kind;
+        const char *code, *text;
+    } rows[] = {
+        {REPEAT_LOST, "lost", "runs again, because its run was lost"},
+        {REPEAT_IN_ORDER, "in-order",
+         "runs again after the modules before it, because it failed without them"},
+        {REPEAT_SLOW, "slow", "begins again alone, because it held other modules up"},
+        {REPEAT_ALONE, "alone", "runs again alone, because it failed among other modules"},
+        {REPEAT_LOAD, "load", "runs again, because the machine was busy or paused"},
+    };
+    if (kinds == 0)
+        return;
+    json_out_key_object(out, "repeats");
+    for (size_t i = 0; i < countof(rows); i++)
+        if (kinds & rows[i].kind)
+            json_out_key_str(out, rows[i].code, rows[i].text);
+    json_out_close_object(out);
+}
+
 static void put_module(struct json_out *out, const struct summary_module *module)
 {
     json_out_open_object(out);
@@ -143,6 +165,7 @@ static void put_module(struct json_out *out, const struct summary_module *module
         json_out_key_bool(out, "given", true);
     put_flag(out, "hidden", module->is_masked);
     put_count(out, "parts", module->parts);
+    put_repeats(out, module->rec ? module->rec->repeats : module->repeats);
     if (module->rec && !module->is_masked) {
         char tier[2] = {module->rec->tier, '\0'};
         json_out_key_str(out, "message", module->rec->message);

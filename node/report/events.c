@@ -14,6 +14,7 @@
 #include "node/report/events.h"
 
 #include "node/doc/doc_view.h"
+#include "node/eval/early_failures.h"
 #include "node/report/cache.h"
 #include "node/report/document.h"
 #include "node/report/early.h"
@@ -492,7 +493,9 @@ void events_show(const struct request *request, const struct doc *doc)
     struct stream *self = pending_new(request, &kind, sizeof *self);
     self->watched = find_or_add_watched(request->backend, doc->id, request_audience(request));
     /* Early failures are not filtered for hidden tests, so students must not get them. */
-    self->early = is_early && !request->viewer.is_student ? early_start(request, doc->id) : NULL;
+    is_early =
+        is_early && !request->viewer.is_student && (!doc->req || early_failures_apply(doc->req));
+    self->early = is_early ? early_start(request, doc->id) : NULL;
     LIST_INSERT_HEAD(&self->watched->streams, self, links);
     publish_update(self->watched, doc, request->stale_ms);
 }

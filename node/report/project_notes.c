@@ -1,6 +1,7 @@
 #include "node/report/project_notes.h"
 
 #include "node/score/as_of.h"
+#include "node/score/repeat_cost.h"
 #include "proto/base/mem.h"
 #include "proto/base/message.h"
 
@@ -88,6 +89,13 @@ void project_notes_put(const struct summary *summary, const struct summary_proje
     put_module_notes(&self, summary, project);
     if (project->repeated)
         put_owned(&self, MESSAGE_NONE, mem_printf("tests ran again because %s", project->repeated));
+    uint64_t repeats_ms = repeat_cost_ms(summary, project);
+    if (repeats_ms > 0)
+        put_owned(&self, MESSAGE_COSTLY_REPEATS,
+                  mem_printf("repeats took about %" PRIu64
+                             " s and changed no outcome; if each module can run by itself and "
+                             "harms no other, independent = yes in testmesh.ini avoids them",
+                             repeats_ms / 1000));
     if (elsewhere > 0)
         put_owned(&self, MESSAGE_LEFT_TO_CALLER,
                   mem_printf("tests left to the caller's machine: %" PRIu64, elsewhere));

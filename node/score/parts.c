@@ -135,6 +135,8 @@ static void add_run(struct doc_rec *whole, const struct doc_rec *rec)
         whole->tally.deselected = rec->tally.deselected;
     whole->fault = whole->fault.text ? whole->fault : rec->fault;
     whole->repeated = whole->repeated ? whole->repeated : rec->repeated;
+    whole->repeats |= rec->repeats;
+    whole->repeat_changed |= rec->repeat_changed;
     whole->disturbed = whole->disturbed ? whole->disturbed : rec->disturbed;
     whole->python = whole->python ? whole->python : rec->python;
     whole->cached = whole->cached && rec->cached;

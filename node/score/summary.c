@@ -263,10 +263,13 @@ static void fill_running(struct summary *self, const struct doc *doc,
         if (run->p >= self->project_count)
             continue;
         struct summary_module *module = find_module(self, &self->projects[run->p], run->m);
-        if (module && module->phase != SUMMARY_FINISHED && !doc_counted(doc, run->p, run->m))
-            add_progress(module, &run->tally,
-                         live->now_ms > run->start_ms ? live->now_ms - run->start_ms : 0, run->addr,
-                         run->n);
+        if (!module || module->phase == SUMMARY_FINISHED || doc_counted(doc, run->p, run->m))
+            continue;
+        add_progress(module, &run->tally,
+                     live->now_ms > run->start_ms ? live->now_ms - run->start_ms : 0, run->addr,
+                     run->n);
+        if (doc_own_tests_have(doc->req, RULE_LISTED_REPEATS))
+            module->repeats |= run->repeats;
     }
 }
 

@@ -85,6 +85,7 @@ uint32_t summary_share(summary_wide part, summary_wide whole, uint32_t unit);
 struct summary_running {
     uint32_t p, m;
     uint32_t n;             /* the attempt */
+    uint32_t repeats;       /* a set of enum repeat */
     const char *addr;       /* where; or NULL */
     uint64_t node;          /* id_node_short() of that node */
     uint64_t start_ms;      /* wall clock */
@@ -111,6 +112,7 @@ struct summary_module {
     uint64_t node;    /* id_node_short() of who executed it; 0 for nobody */
     const char *addr; /* NULL until somebody runs it */
     uint32_t attempts;
+    uint32_t repeats; /* while it runs: a set of enum repeat */
     bool cached;
     const struct doc_rec *rec; /* the record that counts, or NULL */
     bool is_given;             /* sent along with the projects: the instructor's */

@@ -16,6 +16,7 @@ static const struct ini_key keys[] = {
     {"testmesh", "constraints", .kind = INI_DESCRIBED, .has_markers = true},
     {"testmesh", "install", .kind = INI_DESCRIBED},
     {"testmesh", "dist", .kind = INI_DESCRIBED},
+    {"testmesh", "independent", .kind = INI_DESCRIBED},
     {"testmesh", "preload", .kind = INI_DESCRIBED},
     {"testmesh", "python", .kind = INI_PYTHON},
     {"testmesh", "services", .kind = INI_SERVICES},

@@ -102,6 +102,7 @@ enum wire_kind {
     WIRE_KEEP = 96,
     WIRE_KEPT = 97,
     WIRE_SCARCE = 98,
+    WIRE_STANDS = 99,
 };
 
 /* "PING", …; "UNKNOWN" for a number that is none; static. */
@@ -138,7 +139,9 @@ struct wire_job_ref { /* one attempt to be started */
     uint8_t turn;     /* enum work_turn */
     uint8_t order;    /* enum work_order */
     bool follows_loss; /* as in struct work */
-    uint64_t lost_on;  /* likewise */
+    uint8_t repeats;   /* `work.repeats.kinds` */
+    uint32_t failures; /* `work.repeats.failures` */
+    uint64_t lost_on;  /* as in struct work */
 };
 
 struct wire_running { /* one attempt that a node has */
@@ -157,6 +160,7 @@ struct wire_attempt { /* one module that runs somewhere, as its owner knows it *
     uint32_t errors;
     uint32_t skipped;
     uint16_t n;
+    uint8_t repeats; /* a set of enum repeat */
 };
 
 struct wire_clone { /* one repository that its owner fetches; so far */
@@ -333,10 +337,18 @@ struct wire_cancel {
     size_t work_count;
 };
 
+/* The result of a deferred attempt counts, because the suite is too long to run in order. */
+struct wire_stands {
+    uint64_t eid;
+    struct ballot fence;
+    struct wire_ref work;
+};
+
 struct wire_progress {
     struct work work;
     uint32_t extra_ms; /* by which it may outlast its deadline; if not 0, the counts are not said */
     uint32_t start_ms; /* that the start of its session has cost so far; likewise */
+    uint32_t ran_ms;   /* of a run that has ended and whose result is not sent yet; likewise */
     uint8_t step;      /* of a chore, which has no counts: enum work_step or a later one */
     bool has_slot;     /* a chore has got its slot; then `step` is not said */
     uint32_t passed;
@@ -655,6 +667,7 @@ struct wire_msg {
         struct wire_result_ok result_ok;
         struct wire_beat beat;
         struct wire_cancel cancel;
+        struct wire_stands stands;
         struct wire_progress progress;
         struct wire_read read;
         struct wire_live live;

@@ -119,15 +119,16 @@ PART_SHAPE(member, wire_member, NODE(wire_member, node), U64(wire_member, gen),
 PART_SHAPE(ref, wire_ref, WORK_IDS(wire_ref));
 PART_SHAPE(done, wire_done, U32(wire_done, p), U32(wire_done, m), FENCE(wire_done),
            U16(wire_done, n));
-GROWN_SHAPE(job, wire_job_ref, 5, WORK_IDS(wire_job_ref), ID(wire_job_ref, plan),
+GROWN_SHAPE(job, wire_job_ref, 7, WORK_IDS(wire_job_ref), ID(wire_job_ref, plan),
             U32(wire_job_ref, est_ms), U16(wire_job_ref, session), U8(wire_job_ref, turn),
-            U8(wire_job_ref, order), BOOL(wire_job_ref, follows_loss), ID(wire_job_ref, lost_on));
+            U8(wire_job_ref, order), BOOL(wire_job_ref, follows_loss), ID(wire_job_ref, lost_on),
+            U8(wire_job_ref, repeats), U32(wire_job_ref, failures));
 PART_SHAPE(running, wire_running, WORK_EVAL(wire_running, work), U32(wire_running, work.p),
            U32(wire_running, work.m), PART(wire_running, work.ballot, fence),
            U16(wire_running, work.n), U32(wire_running, elapsed_ms), U8(wire_running, phase));
-PART_SHAPE(attempt, wire_attempt, WORK_IDS(wire_attempt), ID(wire_attempt, node),
+GROWN_SHAPE(attempt, wire_attempt, 1, WORK_IDS(wire_attempt), ID(wire_attempt, node),
            U32(wire_attempt, elapsed_ms), U32(wire_attempt, passed), U32(wire_attempt, failed),
-           U32(wire_attempt, errors), U32(wire_attempt, skipped));
+           U32(wire_attempt, errors), U32(wire_attempt, skipped), U8(wire_attempt, repeats));
 PART_SHAPE(clone, wire_clone, U32(wire_clone, p), U8(wire_clone, phase), U64(wire_clone, bytes),
            U32(wire_clone, objects), U16(wire_clone, tries));
 
@@ -177,7 +178,10 @@ FIELDS(cancel, EVAL(wire_cancel), FENCE(wire_cancel), BOOL(wire_cancel, all),
        LIST(wire_cancel, work, work_count, WIRE_WORK_MAX, ref));
 FIELDS(progress, WORK(wire_progress, work), U32(wire_progress, passed), U32(wire_progress, failed),
        U32(wire_progress, errors), U32(wire_progress, skipped), U32(wire_progress, extra_ms),
-       U32(wire_progress, start_ms), U8(wire_progress, step), BOOL(wire_progress, has_slot));
+       U32(wire_progress, start_ms), U8(wire_progress, step), BOOL(wire_progress, has_slot),
+       U32(wire_progress, ran_ms), U32(wire_progress, work.repeats.kinds),
+       U32(wire_progress, work.repeats.failures));
+FIELDS(stands, EVAL(wire_stands), FENCE(wire_stands), PART(wire_stands, work, ref));
 
 FIELDS(read, U32(wire_read, rid), EVAL(wire_read), BYTES(wire_read, sketch, WIRE_SKETCH_MAX),
        U8(wire_read, version));
@@ -298,6 +302,7 @@ static const struct shape shapes[] = {
     MESSAGE(KEEP, wire_keep, keep, 3),
     MESSAGE(KEPT, wire_kept, kept, 2),
     MESSAGE(SCARCE, wire_scarce, scarce, 1),
+    MESSAGE(STANDS, wire_stands, stands, 3),
 };
 
 const struct shape shape_load = {.name = "load",

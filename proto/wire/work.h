@@ -11,6 +11,7 @@
 
 #include "proto/base/ballot.h"
 #include "proto/base/outcome.h"
+#include "proto/base/repeats.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -40,6 +41,8 @@ enum work_order {
     WORK_UNORDERED,  /* the session starts the ordered run itself */
     WORK_MAY_DEFER,  /* the session gives the module back (WORK_DEFERRED) */
     WORK_FROM_START, /* this attempt is part of the ordered run */
+    WORK_LONG,       /* the suite is too long for an ordered run */
+    WORK_ALONE,      /* likewise, and the module has failed among others before that was known */
 };
 
 /* The step of a preparation, as users see it. */
@@ -62,6 +65,7 @@ struct work {
     uint8_t order;     /* enum work_order; set only on that node, too */
     bool follows_loss; /* an earlier attempt began and was lost; set only on that node, too */
     uint64_t lost_on;  /* with `follows_loss`: that attempt's node, or 0 from an older leader */
+    struct repeats repeats; /* of the module, in all its attempts */
     struct ballot ballot;
 };
 
@@ -102,7 +106,8 @@ struct work_ending {
     struct work work;
     enum work_end end;
     enum blame blame;
-    uint32_t took_ms;  /* the duration of a chore; 0 if it was not measured */
+    uint32_t
+        took_ms; /* the duration of a chore, or of a deferred module; 0 if it was not measured */
     bool is_passed_on; /* with WORK_CANCELLED and WORK_FIRST: another node should repeat it */
 };
 

@@ -65,6 +65,7 @@ def describe_mirror(top: str, request: Request, ini_files: List[Dict[str, Any]])
         "services": services.wanted or None,
         "python": requested_python(request, None) or None,
         "divides": testmesh.divides,
+        "independent": testmesh.is_independent,
         "setup": find_setup(project, testmesh, False),
         "settings": quote_settings(project, testmesh, False),
         "refusal": unsuitable,

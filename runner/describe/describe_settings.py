@@ -8,6 +8,7 @@
     install = editable
     services = postgresql, redis
     dist = load                               long files run in parts
+    independent = yes                         each module can run by itself, and harms no other
     preload = no                              heavy packages are imported in each process
     tox = py311-django                        the environment of tox, or none
     setup = make generated                    runs before the tests
@@ -55,6 +56,7 @@ class Settings(NamedTuple):
     python: Optional[str]
     is_editable: bool
     divides: bool
+    is_independent: bool
     run: Dict[str, str]  # passed on to the harness: {"preload": "yes" or "no"}, or empty
     services: Optional[str]  # as written; None without the key
     texts: Dict[str, str]  # the valid values of [testmesh], as written
@@ -124,6 +126,7 @@ def read_settings(project: Project) -> Settings:
         python=read_python(unquote(found.get("python", ""))) or None,
         is_editable=bool(unquote(found.get("install", ""))),
         divides=unquote(found.get("dist", "")).lower() == "load",
+        is_independent=BOOLEANS.get(unquote(found.get("independent", "")).lower()) == "yes",
         run={"preload": preload} if preload else {},
         services=found.get("services"),
         texts=found,
@@ -146,7 +149,7 @@ def read_values(project: Project, file: Dict[str, Any]) -> Tuple[Dict[str, str],
     for section, valid in texts.items():
         for key, row in read_section(file["rows"], section).items():
             why = check_value(row)
-            if section == "testmesh" and key in RECIPE_KEYS and "RECIPES" not in project.rules:
+            if section == "testmesh" and is_too_new(project, key):
                 why = "%s has no effect, because this evaluation follows the rules of an earlier release" % key
             if why:
                 notes.append("line %d: %s" % (row.line, why))
@@ -155,6 +158,12 @@ def read_values(project: Project, file: Dict[str, Any]) -> Tuple[Dict[str, str],
     for note in notes:
         project.note("%s%s %s" % ("the instructor's " if file["is_given"] else "", file["path"], note))
     return texts["testmesh"], texts["env"]
+
+
+def is_too_new(project: Project, key: str) -> bool:
+    if key == "independent":
+        return "INDEPENDENT" not in project.rules
+    return key in RECIPE_KEYS and "RECIPES" not in project.rules
 
 
 def check_value(row: Row) -> Optional[str]:
@@ -169,8 +178,8 @@ def check_value(row: Row) -> Optional[str]:
         return "install = %.100s is not valid; the only value is editable" % value
     if key == "dist" and value.lower() not in ("load", "loadfile", ""):
         return "dist = %.100s is not valid; the values are load and loadfile" % value
-    if key == "preload" and value and value.lower() not in BOOLEANS:
-        return "preload = %.100s is not valid; the values are yes and no" % value
+    if key in ("independent", "preload") and value and value.lower() not in BOOLEANS:
+        return "%s = %.100s is not valid; the values are yes and no" % (key, value)
     if key == "tox" and not re.fullmatch(r"[\w.-]*", value, re.A):
         return "tox = %.100s is not valid; name one environment, or none" % value
     if key == "as_of" and value and not read_date(value):

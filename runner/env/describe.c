@@ -181,6 +181,7 @@ int describe_decode(struct describe *self, const char *json, size_t len, struct 
     self->editable = json_in_bool(root, "editable", false);
     read_date(self, root);
     self->divides = json_in_bool(root, "divides", false);
+    self->is_independent = json_in_bool(root, "independent", false);
     const json_t *build = json_object_get(root, "build");
     self->build = take_list(json_object_get(build, "requires"));
     self->build_backend = mem_strndup(json_in_str(build, "backend", BACKEND), NOTE_MAX);

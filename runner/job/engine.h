@@ -163,6 +163,7 @@ struct job_together {
     uint64_t most_ms; /* of any module; 0: no limit but those of the engine */
     bool is_patient;  /* a module has all of `most_ms`, since it gets no run of its own */
     bool holds;       /* no module is told before the process has ended */
+    bool tells_failures; /* without `holds`, a failed module is told like one that has passed */
 };
 
 enum job_coverage {
@@ -305,6 +306,7 @@ struct job_result {
     /* With `disturbed`: a test, an import or the module ran out of time without having used its
      * limit in CPU time. */
     bool is_late_by_disturbance;
+    bool is_deferred; /* of a session's module: it counts only if the suite proves to be long */
 };
 
 /* Frees the buffers of a result that somebody has taken over. */
@@ -327,7 +329,7 @@ struct job_callbacks {
      * record is read. May be NULL. */
     void (*turn)(void *arg, struct job *job, size_t module);
     /* Together, with `holds`: the tests of a module have run. May be NULL. */
-    void (*held)(void *arg, struct job *job, size_t module);
+    void (*held)(void *arg, struct job *job, size_t module, uint64_t took_ms);
     /* Together, without `holds`: a module has passed, or has nothing to run, and another one has
      * begun. So the last one is left for `done`, with the process's fault. `result` is lent as that
      * of `done` is. */

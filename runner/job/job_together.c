@@ -14,11 +14,6 @@
 #include <endian.h>
 #include <sys/socket.h>
 
-/* A module may hold up the others this long. Exceeding it is no failure: the module runs again
- * alone. */
-#define MODULE_MS     10000
-#define MODULE_FACTOR 3 /* or this multiple of its last duration, if that is longer */
-
 /* The limit for pytest's start and end, where a conftest.py may start a database. */
 #define PYTEST_MS 60000
 
@@ -48,7 +43,7 @@ static void report_finished(struct job *self, bool is_running)
         if (!has_read)
             job_read_output(self);
         has_read = true;
-        if (verdict_is_good(&together->modules[at].verdict))
+        if (self->spec.together->tells_failures || verdict_is_good(&together->modules[at].verdict))
             report_passed(self, at);
         outputs_drop(&self->outputs, at); /* a failed module shows the output of its rerun */
     }
@@ -57,9 +52,11 @@ static void report_finished(struct job *self, bool is_running)
 static void report_held(struct job *self)
 {
     struct together *together = &self->together;
-    for (; together->reported_count < together->over_count; together->reported_count++)
+    for (; together->reported_count < together->over_count; together->reported_count++) {
+        size_t at = together->over[together->reported_count];
         if (self->callbacks.held)
-            self->callbacks.held(self->arg, self, together->over[together->reported_count]);
+            self->callbacks.held(self->arg, self, at, together->modules[at].us / 1000);
+    }
 }
 
 static uint64_t age_ms(const struct job *self)
@@ -71,8 +68,11 @@ static uint64_t age_ms(const struct job *self)
 static void measure_startup(struct job *self)
 {
     struct together *together = &self->together;
-    if (together->first_ms == 0 && self->verdict.turns > 0)
+    if (together->first_ms == 0 && self->verdict.turns > 0) {
         together->first_ms = age_ms(self) + 1;
+        uint64_t wall_ms = job_since(self, &self->import_mark).wall_us / 1000;
+        together->lost_ms = wall_ms > together->first_ms ? wall_ms - together->first_ms : 0;
+    }
     if (!together->is_sharing)
         together->sharing_ms = 0;
     else if (together->sharing_ms == 0)
@@ -89,6 +89,7 @@ struct job_shared_status job_shared_status(const struct job *self)
     uint64_t max_output = self->limits.output_bytes;
     return (struct job_shared_status){
         .start_ms = ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX,
+        .start_wall_ms = ms + together->lost_ms,
         .is_starting = together->first_ms == 0 || together->is_sharing,
         .has_failure = together->has_failure,
         .is_half_exhausted = (max_bytes > 0 && self->walked_bytes > max_bytes / 2) ||
@@ -154,8 +155,8 @@ static uint64_t turn_limit_ms(const struct job *self)
         return now > 0 || max_ms > PYTEST_MS ? max_ms : PYTEST_MS;
     if (now == 0)
         return PYTEST_MS;
-    uint64_t known_ms = (uint64_t)MODULE_FACTOR * self->spec.together->known_ms[now - 1];
-    uint64_t wanted_ms = known_ms > MODULE_MS ? known_ms : MODULE_MS;
+    uint64_t known_ms = (uint64_t)JOB_MODULE_FACTOR * self->spec.together->known_ms[now - 1];
+    uint64_t wanted_ms = known_ms > JOB_MODULE_MS ? known_ms : JOB_MODULE_MS;
     wanted_ms += self->together.shared_now_us / 1000;
     if (self->together.is_sharing)
         return max_ms > 0 ? max_ms : wanted_ms + PYTEST_MS;

@@ -5,10 +5,16 @@
 
 #include "runner/job/engine.h"
 
+/* A module may hold up the others this long. Exceeding it is no failure: the module runs again
+ * alone. */
+#define JOB_MODULE_MS     10000
+#define JOB_MODULE_FACTOR 3 /* or this multiple of its last duration, if that is longer */
+
 struct job_shared_status {
     /* The start-up cost so far, which another process would pay again: the time until the first
      * test, plus that of fixtures that outlive a module. */
     uint32_t start_ms;
+    uint64_t start_wall_ms; /* the same, including the waits for a CPU before the first test */
     bool is_starting;       /* `start_ms` is growing */
     bool has_failure;       /* a module that did not pass waits for the end of the process */
     bool is_half_exhausted; /* half of a limit that all modules share has been used */

@@ -12,6 +12,7 @@
 
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
+#include "proto/base/u64.h"
 #include "runner/job/job_together.h"
 #include "runner/job/session_plan.h"
 #include "runner/job/spec.h"
@@ -33,6 +34,7 @@ struct ending {
 struct member {
     size_t suite_index;
     bool is_unwanted;
+    bool has_failed;             /* among others, in an earlier session */
     bool lacks_predecessors;     /* some earlier module of the suite did not run in its process */
     bool saw_end;                /* its shared process reached the end of pytest */
     struct verdict before;       /* the results of its earlier runs, if `before.begun` */
@@ -50,21 +52,25 @@ struct session {
     uint32_t *known_ms; /* their durations, including those measured here; 0 if unknown */
     struct slices *slices;
     size_t suite_count;
-    bool may_defer;
-    bool is_from_start;
+    enum session_order order; /* as in struct session_spec, like the next four */
+    bool is_independent;
+    bool outlasts_failures;
+    bool counts_wall_start;
+    uint32_t unknown_ms;
     struct member *members;
     size_t count;
     struct session_plan plan; /* has a sentinel in SESSION_OVER at index `count` */
     struct ending *endings;
-    uint64_t started_ms;  /* shifted forward by the time spent without a slot */
-    uint64_t yielded_ms;  /* when the session lost its slot; 0 while it has one */
-    uint32_t start_ms;    /* the highest start-up cost of a shared process */
-    bool is_wanted;       /* other work waited for the slot at the last session_poll() */
-    bool is_hurried;      /* the node is about to stop */
-    bool is_late;         /* the session has used up its time, and starts no new module */
-    bool has_reported;    /* at least one result has been reported */
-    bool is_sharing;      /* `job` is the process of modules in SESSION_SHARES */
-    uint64_t forgiven_ms; /* the time that the limits of finished jobs did not count */
+    uint64_t started_ms;    /* shifted forward by the time spent without a slot */
+    uint64_t yielded_ms;    /* when the session lost its slot; 0 while it has one */
+    uint32_t start_ms;      /* the highest start-up cost of a shared process */
+    uint64_t start_wall_ms; /* the same in wall time */
+    bool is_wanted;         /* other work waited for the slot at the last session_poll() */
+    bool is_hurried;        /* the node is about to stop */
+    bool is_late;           /* the session has used up its time, and starts no new module */
+    bool has_reported;      /* at least one result has been reported */
+    bool is_sharing;        /* `job` is the process of modules in SESSION_SHARES */
+    uint64_t forgiven_ms;   /* the time that the limits of finished jobs did not count */
     struct event *step_event;
     struct job *job; /* the running job; or NULL */
     size_t current;  /* the member that is running; `count` if none is */
@@ -92,11 +98,16 @@ static bool is_complete_run(const struct session *self)
     return self->spec.given && self->spec.given->is_whole;
 }
 
+static bool is_never_alone(const struct session *self)
+{
+    return self->spec.asked.is_strict || self->is_independent;
+}
+
 /* Whether the member's first run is final, so that a run alone only continues with its remaining
  * tests. */
 static bool runs_once(const struct session *self, size_t at)
 {
-    return self->spec.asked.is_strict || is_complete_run(self) || is_divided(self, at);
+    return is_never_alone(self) || is_complete_run(self) || is_divided(self, at);
 }
 
 static void record_duration(struct session *self, size_t at, uint64_t took_ms)
@@ -123,14 +134,29 @@ static uint32_t mean_ms(const struct session *self)
 static bool is_short_suite(const struct session *self)
 {
     uint64_t each_ms = mean_ms(self);
-    return each_ms > 0 && each_ms * self->suite_count < SESSION_SUITE_MS;
+    return each_ms > 0 && each_ms * self->suite_count < REPEATS_SHORT_SUITE_MS;
 }
 
-/* Whether a failed member should run again after the earlier modules that its process lacked. */
+/* Whether a member may have failed for lack of the earlier modules, and could run after them. */
 static bool needs_predecessors(const struct session *self, size_t at)
 {
-    return self->members[at].lacks_predecessors && !self->is_from_start && !is_divided(self, at) &&
-           !is_complete_run(self) && is_short_suite(self);
+    return self->members[at].lacks_predecessors && self->order < SESSION_FROM_START &&
+           !is_divided(self, at) && !is_complete_run(self);
+}
+
+/* Whether the run in order will probably come, so that no other repeat should precede it. The
+ * result of a quiet run is never dropped, because load would repeat it again. */
+static bool defers_at_once(const struct session *self, size_t at)
+{
+    return self->order != SESSION_ORDERS && !self->spec.is_quiet && needs_predecessors(self, at) &&
+           is_short_suite(self);
+}
+
+static void report_run(const struct session *self, size_t at, uint64_t took_ms,
+                       struct repeats repeats)
+{
+    if (self->callbacks->ran)
+        self->callbacks->ran(self->arg, at, took_ms, repeats);
 }
 
 static void return_module(struct session *self, size_t at, bool is_deferred)
@@ -147,6 +173,8 @@ static struct job_shared_status read_status(struct session *self, const struct j
         self->is_sharing ? job_shared_status(job) : (struct job_shared_status){0};
     if (status.start_ms > self->start_ms)
         self->start_ms = status.start_ms;
+    if (status.start_wall_ms > self->start_wall_ms)
+        self->start_wall_ms = status.start_wall_ms;
     return status;
 }
 
@@ -222,7 +250,7 @@ static void add_disturbance(const struct session *self, size_t at, struct job_re
     if (self->members[at].is_unwanted || verdict->tampered || verdict->outcome == OUTCOME_LOST ||
         verdict->outcome == OUTCOME_CANCELLED)
         return;
-    disturbance_describe(verdict->disturbance, self->spec.asked.is_strict, result->disturbed,
+    disturbance_describe(verdict->disturbance, is_never_alone(self), result->disturbed,
                          sizeof result->disturbed);
     result->is_late_by_disturbance = verdict->disturbance.kind == DISTURBANCE_LATE_PROVEN;
 }
@@ -263,10 +291,19 @@ static void report_or_retry(struct session *self, size_t at, struct job_result *
         report_result(self, at, result);
         return;
     }
-    if (self->may_defer) {
+    report_run(self, at, result->wall_ms + 1,
+               (struct repeats){.failures = result->verdict.failures});
+    bool is_repeated = result->verdict.disturbance.kind != DISTURBANCE_NONE && !runs_once(self, at);
+    if (defers_at_once(self, at) && (self->order == SESSION_DEFERS || is_repeated)) {
         return_module(self, at, true);
         return;
     }
+    result->is_deferred = self->order == SESSION_ASKS;
+    if (result->is_deferred || !is_short_suite(self)) {
+        report_result(self, at, result);
+        return;
+    }
+    report_run(self, at, 0, (struct repeats){.kinds = REPEAT_IN_ORDER});
     self->plan.modules[at] = SESSION_AGAIN;
     member->held = mem_dup(result, sizeof *result);
     verdict_move(&member->before, result->records);
@@ -358,6 +395,8 @@ static void run_alone(struct session *self, size_t at)
         schedule_step(self);
         return;
     }
+    if (self->members[at].has_failed)
+        report_run(self, at, 0, (struct repeats){.kinds = REPEAT_ALONE});
     self->callbacks->turn(self->arg, at);
 }
 
@@ -384,7 +423,7 @@ static void on_shared_progress(void *arg, struct job *job, const struct job_coun
 
 /* A module has finished, but its result is held back. Announcing its turn keeps the evaluation's
  * leader from giving it to another node. */
-static void on_held(void *arg, struct job *job, size_t module)
+static void on_held(void *arg, struct job *job, size_t module, uint64_t took_ms)
 {
     (void)job;
     struct session *self = arg;
@@ -392,6 +431,7 @@ static void on_held(void *arg, struct job *job, size_t module)
     if (self->plan.modules[at] != SESSION_SHARES)
         return;
     self->callbacks->turn(self->arg, at);
+    report_run(self, at, took_ms + 1, (struct repeats){0});
     self->callbacks->waits(self->arg, at);
 }
 
@@ -401,6 +441,24 @@ static void on_passed(void *arg, struct job *job, size_t module, struct job_resu
     struct session *self = arg;
     if (self->member_indexes[module] < self->count)
         report_or_retry(self, self->member_indexes[module], result);
+}
+
+/* Keeps the verdict of a module that did not pass in a shared process, for its run alone. That is
+ * no repeat if the module only continues there, or if its turn never came. */
+static void await_run_alone(struct session *self, size_t module, const struct job_result *process)
+{
+    size_t at = self->member_indexes[module];
+    struct together_module *shared = &process->together->modules[module];
+    bool is_over = shared->state == TOGETHER_OVER;
+    bool had_turn = shared->state >= TOGETHER_BEGUN || process->together->now == module + 1;
+    shared->verdict.was_stopped =
+        process->end.struck == JOB_LIMIT_WALL && !self->together.is_patient;
+    enum repeat kind = shared->verdict.was_stopped && !is_over ? REPEAT_SLOW : REPEAT_ALONE;
+    if (had_turn && !runs_once(self, at))
+        report_run(self, at, 0, (struct repeats){.kinds = kind});
+    self->members[at].saw_end = process->records->ended && is_over;
+    verdict_move(&self->members[at].before, &shared->verdict);
+    self->callbacks->waits(self->arg, at);
 }
 
 /* After a shared process has ended, reports one of its modules, returns it to the caller, or keeps
@@ -417,16 +475,16 @@ static void judge_shared_module(struct session *self, size_t module, const struc
         end = together_end(process->together, module, process->records, &process->end);
         is_final = shared->state == TOGETHER_OVER || !verdict_next(verdict, &end);
     }
-    if (!is_final && shared->state == TOGETHER_OVER && !verdict->tampered && self->may_defer &&
-        needs_predecessors(self, at)) {
-        return_module(self, at, true);
-        return;
+    if (!is_final && shared->state == TOGETHER_OVER) {
+        report_run(self, at, shared->us / 1000 + 1,
+                   (struct repeats){.failures = verdict_digest_failures(verdict)});
+        if (!verdict->tampered && defers_at_once(self, at)) {
+            return_module(self, at, true);
+            return;
+        }
     }
     if (!is_final) {
-        verdict->was_stopped = process->end.struck == JOB_LIMIT_WALL && !self->together.is_patient;
-        self->members[at].saw_end = process->records->ended && shared->state == TOGETHER_OVER;
-        verdict_move(&self->members[at].before, verdict);
-        self->callbacks->waits(self->arg, at);
+        await_run_alone(self, module, process);
         return;
     }
     struct job_result result = {.wall_ms =
@@ -498,17 +556,18 @@ static bool start_shared(struct session *self, bool holds,
                                             .done = done};
     const struct job_asked *asked = &self->spec.asked;
     bool has_divided = has_listed_part(self);
-    uint32_t usual_ms = mean_ms(self);
+    uint32_t usual_ms = (uint32_t)u64_max(mean_ms(self), self->unknown_ms / JOB_MODULE_FACTOR);
     for (size_t i = 0; i < self->shared; i++)
         self->times[i] = self->times[i] ? self->times[i] : usual_ms;
-    self->together =
-        (struct job_together){.modules = self->paths,
-                              .known_ms = self->times,
-                              .slices = self->ranges,
-                              .module_count = self->shared,
-                              .most_ms = self->spec.limits.wall_ms,
-                              .is_patient = asked->is_strict || asked->is_undivided || has_divided,
-                              .holds = holds || has_divided};
+    self->together = (struct job_together){.modules = self->paths,
+                                           .known_ms = self->times,
+                                           .slices = self->ranges,
+                                           .module_count = self->shared,
+                                           .most_ms = self->spec.limits.wall_ms,
+                                           .tells_failures = self->is_independent,
+                                           .is_patient = is_never_alone(self) ||
+                                                         asked->is_undivided || has_divided,
+                                           .holds = holds || has_divided};
     struct job_spec spec = self->spec;
     spec.kind = JOB_TOGETHER;
     spec.together = &self->together;
@@ -710,6 +769,14 @@ static bool fits_one_process(const struct session_spec *spec)
     return bytes <= SESSION_PATHS_BYTES;
 }
 
+static enum session_order choose_order(const struct session_spec *spec)
+{
+    if (spec->is_independent)
+        return SESSION_UNORDERED;
+    bool can_defer = !spec->job->asked.is_undivided && fits_one_process(spec);
+    return can_defer || spec->order >= SESSION_FROM_START ? spec->order : SESSION_ORDERS;
+}
+
 struct session *session_start(struct event_base *base, struct engine *engine,
                               const struct session_spec *spec,
                               const struct session_callbacks *callbacks, void *arg)
@@ -725,13 +792,17 @@ struct session *session_start(struct event_base *base, struct engine *engine,
         .known_ms = mem_dup(spec->known_ms, suite * sizeof *spec->known_ms),
         .slices = mem_new_array(suite, sizeof *self->slices),
         .suite_count = suite,
-        .may_defer = spec->may_defer && !spec->job->asked.is_undivided && fits_one_process(spec),
-        .is_from_start = spec->is_from_start,
+        .order = choose_order(spec),
+        .is_independent = spec->is_independent,
+        .outlasts_failures = spec->outlasts_failures,
+        .counts_wall_start = spec->counts_wall_start,
+        .unknown_ms = spec->unknown_ms,
         .members = mem_new_array(count, sizeof *self->members),
         .count = count,
         .plan = {.modules = mem_new_array(count + 1, sizeof *self->plan.modules),
                  .count = count,
-                 .is_undivided = spec->job->asked.is_undivided || spec->is_from_start},
+                 .is_undivided =
+                     spec->job->asked.is_undivided || spec->order == SESSION_FROM_START},
         .started_ms = clock_mono_ms(),
         .member_indexes = mem_new_array(suite, sizeof *self->member_indexes),
         .paths = mem_new_array(suite, sizeof(char *)),
@@ -750,6 +821,9 @@ struct session *session_start(struct event_base *base, struct engine *engine,
                                   .lacks_predecessors = spec->modules[i] > 0};
         verdict_init(&member->before, JOB_RUN, module_path(self, i));
         member->before.given = self->spec.given;
+        member->has_failed = spec->has_failed && spec->has_failed[i] && !runs_once(self, i);
+        if (member->has_failed)
+            self->plan.modules[i] = SESSION_ALONE;
     }
     self->step_event = event_new(base, -1, 0, on_step, self);
     schedule_step(self);
@@ -776,9 +850,12 @@ uint32_t session_poll(struct session *self, bool is_wanted)
     self->is_wanted = is_wanted;
     for (size_t i = 0; i < self->count && self->plan.deaths < SESSION_DEATHS_MAX; i++)
         status.has_failure = status.has_failure || self->plan.modules[i] == SESSION_ALONE;
+    if (self->outlasts_failures && is_never_alone(self))
+        status.has_failure = false;
+    uint64_t start_ms = self->counts_wall_start ? self->start_wall_ms : self->start_ms;
     uint64_t until_ms = self->yielded_ms ? self->yielded_ms : clock_mono_ms();
     struct session_age age = {.lasted_ms = until_ms - self->started_ms,
-                              .start_ms = self->is_hurried ? 0 : self->start_ms,
+                              .start_ms = self->is_hurried ? 0 : start_ms,
                               .is_pressed =
                                   is_wanted || status.has_failure || status.is_half_exhausted,
                               .holds = self->together.holds};

@@ -6,7 +6,7 @@
  * pytest`, and a pass there is final. Second, unless the session is strict, each other module runs
  * alone in a fresh copy of the project with full limits; verdict_join() combines the two runs.
  * Third, if it still fails and some of its predecessors in the suite did not run before it, the
- * suite runs from its start, provided that it seems to take less than SESSION_SUITE_MS. A session
+ * suite runs from its start, provided that it is short (enum session_order). A session
  * with a single module skips the shared process.
  *
  * An *undivided* session runs the whole suite, whichever modules it was asked for. Only the first
@@ -14,9 +14,8 @@
  * The latter must be undivided; if a test ends its process, the modules continue together in a new
  * one.
  *
- * With `may_defer`, the session returns a module that needs the third run to the caller, if
- * possible before the second. One session with `is_from_start` then serves such modules of all
- * sessions.
+ * The session may defer a module that needs the third run to the caller, if possible before the
+ * second. One session with SESSION_FROM_START then serves such modules of all sessions.
  *
  * The end of a process may yield an error outside of the tests, files and coverage. These are
  * attached to the results not yet reported: at least the last module's, and all of them if the
@@ -24,14 +23,23 @@
 #ifndef RUNNER_JOB_SESSION_H
 #define RUNNER_JOB_SESSION_H
 
+#include "proto/base/repeats.h"
 #include "runner/job/engine.h"
-
-#define SESSION_SUITE_MS 60000
 
 /* The paths of the modules of one process travel in one packet, with five more bytes each. */
 #define SESSION_PATHS_BYTES 98304
 
 struct session;
+
+/* The fate of a module that has failed without its predecessors. The session guesses the length of
+ * the suite from the durations that it knows. */
+enum session_order {
+    SESSION_ORDERS, /* if the suite seems short, this session runs it from its start */
+    SESSION_DEFERS, /* if it seems short, the module is returned without a result */
+    SESSION_ASKS,   /* the caller decides. The module is returned, or its result `is_deferred` */
+    SESSION_FROM_START, /* the first process runs all predecessors */
+    SESSION_UNORDERED,  /* the failure stands */
+};
 
 struct session_spec {
     const struct job_spec *job;  /* the template for all jobs; its kind and modules are ignored */
@@ -41,14 +49,23 @@ struct session_spec {
     size_t suite_count;
     const size_t *modules; /* the modules to run, as ascending indexes into `suite` */
     size_t module_count;
-    bool may_defer;
-    bool is_from_start; /* the first process also runs all predecessors of these modules */
+    const bool
+        *has_failed; /* for each of `modules`: among others, in an earlier session; or NULL */
+    enum session_order order;
+    bool is_independent;    /* each module has its full time and one run */
+    bool outlasts_failures; /* a failure that gets no run alone is no reason to end its process */
+    bool counts_wall_start; /* the wall time of its start extends the session, not the job's own */
+    uint32_t unknown_ms;    /* the least limit among others for a module without `known_ms` */
 };
 
 /* In the callbacks and functions below, `module` is an index into `session_spec.modules`. */
 struct session_callbacks {
     /* The module's tests have started. A quick module may finish without this call. */
     void (*turn)(void *arg, size_t module);
+    /* A run has ended after `took_ms`, or was cut short (0). `repeats` has its failures, and the
+     * reason if this session runs the module again. It may be called twice for one run, and may be
+     * NULL. */
+    void (*ran)(void *arg, size_t module, uint64_t took_ms, struct repeats repeats);
     /* The module has run, and waits for another run or for the end of its process. */
     void (*waits)(void *arg, size_t module);
     void (*progress)(void *arg, size_t module, const struct job_counts *counts);

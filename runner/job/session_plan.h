@@ -60,7 +60,7 @@ struct session_plan {
 
 struct session_age {
     uint64_t lasted_ms;
-    uint32_t start_ms; /* the start-up cost of its process */
+    uint64_t start_ms; /* the start-up time of its process, on the same clock */
     /* Other work waits for the slot, a failure waits to be reported, or the process has used half
      * of a limit. */
     bool is_pressed;

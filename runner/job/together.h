@@ -40,9 +40,10 @@ struct together {
     bool is_sharing;        /* a fixture that outlives its module is being set up or torn down */
     uint64_t shared_us;     /* the time of such fixtures, as the process reports it */
     uint64_t shared_now_us; /* the part of `shared_us` in the current turn */
-    /* job_together.c, which has a clock, maintains these two: */
+    /* job_together.c, which has a clock, maintains these three: */
     uint64_t sharing_ms; /* when `is_sharing` was first seen; else 0 */
     uint64_t first_ms;   /* the time until the first test began; 0 before that */
+    uint64_t lost_ms;    /* the wall time until then that `first_ms` does not count */
 };
 
 /* Borrows `paths` and `given` until together_fini(). `given` has the settings of an instructor's

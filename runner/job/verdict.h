@@ -237,6 +237,9 @@ void verdict_write_known(const struct verdict *self, struct buf *out);
 /* Did all of its tests pass, or were skipped, if it has any? False while something is not known. */
 bool verdict_is_good(const struct verdict *self);
 
+/* Returns a digest of the ids of its failed tests and collectors, in any order; never 0. */
+uint32_t verdict_digest_failures(const struct verdict *self);
+
 /* Called when a process has ended, after verdict_next(). If something went wrong after its last
  * test, or outside the turn of any module, moves that from `self` and `end` to `out`; otherwise
  * leaves all three alone. `output` is the end of what the process printed; may be NULL. */
@@ -264,6 +267,7 @@ struct verdict_result {
     char codes[VERDICT_MESSAGE];   /* of `message` and `notes`, for message_find() */
     struct job_counts counts;
     uint32_t deselected;
+    uint32_t failures;      /* verdict_digest_failures() */
     uint32_t only_alone;    /* tests that failed among other modules and passed alone */
     uint32_t only_together; /* the reverse */
     uint32_t coverage;      /* hundredths of a percent, plus 1; 0: not measured */

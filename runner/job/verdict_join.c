@@ -5,6 +5,7 @@
  * list. Tests are matched by id, and each gets the better of its two outcomes; in strict mode the
  * failures of the shared run stand. Failures that only the other run has are added, so that a test
  * cannot escape by disappearing. A *problem* is a failure or skip during collection. */
+#include "proto/base/hash.h"
 #include "proto/base/mem.h"
 #include "runner/job/verdict_case.h"
 #include "runner/job/verdict_problem.h"
@@ -47,6 +48,20 @@ static bool has_only_good_tests(const struct verdict *self)
 bool verdict_is_good(const struct verdict *self)
 {
     return self->ended && !self->tampered && self->internal.len == 0 && has_only_good_tests(self);
+}
+
+uint32_t verdict_digest_failures(const struct verdict *self)
+{
+    uint64_t sum = 0;
+    for (size_t i = 0; i < self->case_count; i++) {
+        const struct verdict_case *test = &self->cases[i];
+        if (!test->removed && rank_test(self, test) == RANK_FAILED)
+            sum += hash_u64(test->id, strlen(test->id));
+    }
+    for (size_t i = 0; i < self->problem_count; i++)
+        if (self->problems[i].failed)
+            sum += hash_u64(self->problems[i].id, strlen(self->problems[i].id));
+    return (uint32_t)sum | 1;
 }
 
 /* ---- the tests of a run ---------------------------------------------------------------------- */

@@ -450,6 +450,7 @@ void verdict_conclude(struct verdict *self, const struct job_end *end, const cha
 {
     struct case_writer writer = {.out = cases, .left = VERDICT_CASES_BYTES};
     *out = (struct verdict_result){.deselected = self->deselected,
+                                   .failures = verdict_digest_failures(self),
                                    .coverage = self->coverage,
                                    .slices = self->slices,
                                    .exit_code = self->ended ? (int)self->exit_status : -1};

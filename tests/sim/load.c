@@ -156,6 +156,8 @@ struct sim_eval *load_make(struct sim *self, unsigned projects)
         .project_count = projects};
     pythons_request(self, &eval->req);
     divided_request(self, &eval->req);
+    if (is_new(self, eval) && !self->options.is_scripted && eval->id % 7 < 4)
+        rules_store(rules_with(rules_of_request(&eval->req), RULE_ORDER_BY_LENGTH), &eval->req);
     return eval;
 }
 

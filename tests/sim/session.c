@@ -184,6 +184,8 @@ void runner_start(struct sim *self, struct sim_node *node, const struct mesh_eff
     if (!job_is_same_tree(&ready->tree, &plan->tree))
         check_violation(self, "I19", "%s runs p%u of %" PRIu64 " from another commit's files",
                         node->label, job->work.p, job->work.eval);
+    if (job->work.order == WORK_ALONE)
+        SOMETIMES(DEFERRED_IN_VAIN);
     job->plan = plan->hash;
     divided_start(job, plan);
     job->python = ready->python;
@@ -197,7 +199,15 @@ void runner_start(struct sim *self, struct sim_node *node, const struct mesh_eff
 
 /* ---- ends ------------------------------------------------------------------------------------ */
 
-static void end_with_record(struct sim *self, struct sim_node *node, const struct sim_job *job)
+/* Simulated modules are quick, so a deferred one claims a time with which some suites are long. */
+static uint32_t draw_length_ms(const struct sim *self, const struct sim_job *job)
+{
+    return (uint32_t)(job_module_hash(self, &job->work) / 64 %
+                      (2 * (uint64_t)REPEATS_SHORT_SUITE_MS));
+}
+
+static void end_with_record(struct sim *self, struct sim_node *node, const struct sim_job *job,
+                            enum work_end end)
 {
     uint64_t sum = job_hash(self, node, &job->work);
     enum outcome outcome = draw_outcome(self, node, &job->work);
@@ -235,10 +245,11 @@ static void end_with_record(struct sim *self, struct sim_node *node, const struc
     disk_add_blob(&node->disk, &rec.cases);
     check_evidence_made(self, node, &rec.cases);
     check_ran(self, job->work.eval, &rec);
-    job_end(self, node, job,
-            &(struct mesh_event){
-                .ending = {.end = WORK_DONE},
-                .delta = &(struct delta){.id = job->work.eval, .res = &rec, .res_count = 1}});
+    job_end(
+        self, node, job,
+        &(struct mesh_event){
+            .ending = {.end = end, .took_ms = end == WORK_DEFERRED ? draw_length_ms(self, job) : 0},
+            .delta = &(struct delta){.id = job->work.eval, .res = &rec, .res_count = 1}});
 }
 
 static void kill_node(struct sim *self, struct sim_node *node)
@@ -275,7 +286,7 @@ static void finish_module(struct sim *self, struct sim_node *node, struct sim_jo
         job_end(self, node, &taken,
                 &(struct mesh_event){.ending = {.end = WORK_LOST, .blame = BLAME_TESTS}});
     } else if (!job_pass_on(self, node, &taken)) {
-        end_with_record(self, node, &taken);
+        end_with_record(self, node, &taken, WORK_DONE);
     }
     continue_session(self, node, &taken);
 }
@@ -311,7 +322,12 @@ static void defer_module(struct sim *self, struct sim_node *node, struct sim_job
 {
     SOMETIMES(MODULE_DEFERRED);
     struct sim_job taken = job_take(node, job);
-    job_end(self, node, &taken, &(struct mesh_event){.ending = {.end = WORK_DEFERRED}});
+    if (job_hash(self, node, &taken.work) % 3 > 0)
+        end_with_record(self, node, &taken, WORK_DEFERRED);
+    else
+        job_end(self, node, &taken,
+                &(struct mesh_event){
+                    .ending = {.end = WORK_DEFERRED, .took_ms = draw_length_ms(self, &taken)}});
     continue_session(self, node, &taken);
 }
 

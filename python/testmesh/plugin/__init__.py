@@ -33,6 +33,8 @@ def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginMa
                     help="a test that the mesh cannot run is an error, unless it has the marker mesh_local")
     group.addoption("--mesh-lenient", action="store_true",
                     help="judge as for marks: a test that fails with others and passes alone has passed")
+    group.addoption("--mesh-independent", action="store_true",
+                    help="each module can run by itself and harms no other, so a failed one does not run again")
     group.addoption("--mesh-dist", choices=("loadfile", "load", "no"),
                     help="loadfile: divide the suite by modules (the default, unless testmesh.ini or xdist's options "
                          "say otherwise); "

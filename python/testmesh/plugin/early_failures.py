@@ -34,7 +34,7 @@ def is_failure(record: Record) -> bool:
 
 class EarlyFailures:
     def __init__(self, config: pytest.Config, layout: Layout, ordering: Ordering, translator: Translator,
-                 write: Callable[[str], None]) -> None:
+                 write: Callable[[str, bool], None]) -> None:
         self.layout, self.ordering, self.translator, self.write = layout, ordering, translator, write
         self.cache = getattr(config, "cache", None)
         self.is_lenient = config.option.mesh_lenient
@@ -44,6 +44,7 @@ class EarlyFailures:
         self.in_order: set[str] = set()  # tests that failed although all earlier files had run before them
         self.ever_failed: set[str] = set()  # local ids of the tests that failed in any evaluation
         self.shown: list[str] = []  # local ids of the printed failures
+        self.repeats: set[tuple[str, str]] = set()  # the module and the code of each printed repeat
         self.first_event_at = 0.0  # monotonic time; 0 before the first event
 
     def reset(self) -> None:
@@ -65,9 +66,18 @@ class EarlyFailures:
         if name not in self.shown and len(self.shown) < SHOWN_MAX and not self.ordering.is_left_out(name):
             self.shown.append(name)
             message = self.translator.localise(record.get("message", "")).partition("\n")[0][:MESSAGE_MAX]
-            self.write(f"{record['outcome'].upper()} {name}" + (f" - {message}" if message else ""))
+            self.write(f"{record['outcome'].upper()} {name}" + (f" - {message}" if message else ""), True)
             if len(self.shown) == SHOWN_MAX:
-                self.write("further failures are in the report")
+                self.write("further failures are in the report", True)
+
+    def show_repeats(self, document: Record) -> None:
+        """Prints why modules run again. `document` may list only the changed modules."""
+        for modules in document.get("module_results", {}).values():
+            for path, module in modules.items():
+                for code, why in module.get("repeats", {}).items():
+                    if (path, code) not in self.repeats:
+                        self.repeats.add((path, code))
+                        self.write(f"{self.layout.local_id(path)} {why}", False)
 
     def count(self) -> int:
         """The failures that may end the run: those that the mesh is not expected to take back."""

@@ -263,6 +263,7 @@ class Evaluation:
                         early.add_event(data)
                     elif name:
                         projects.update(data.get("projects", {}))  # an event lists only the changed projects
+                        early.show_repeats(data)
                         self.progress.show(describe_progress({**data, "projects": projects}))
                     if maxfail and count_failures(projects) >= maxfail:
                         self.cancel()

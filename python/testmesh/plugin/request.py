@@ -110,6 +110,7 @@ def make_options(config: pytest.Config, command: Command, layout: Layout, stops_
     option = config.option
     options = {
         "layout": "whole", "strict": not option.mesh_lenient, "dist": option.mesh_dist,
+        "independent": option.mesh_independent,
         "pytest_args": layout.arguments(command.forwarded(stops_itself)),
         "directory": layout.start != layout.top and layout.name(layout.start),
         "python": option.mesh_python, "prefer_python": not option.mesh_python and "%d.%d" % sys.version_info[:2],

@@ -87,6 +87,9 @@ def notes(document: Record, tests: list[Record], is_python_named: bool) -> list[
     found += [project["message"] for project in document["projects"].values()
               if project.get("message") and not tests and not project.get("faults")]
     found += [f"warning: {each['why']}" for each in document.get("warnings", ()) if each["kind"] in SHOWN_WARNINGS]
+    found += [note for project in document["projects"].values()
+              for note, code in zip(project.get("notes", ()), project.get("note_codes", ()))
+              if code == "costly-repeats"]
     own = "%d.%d" % sys.version_info[:2]
     others = sorted({module["python"] for module in modules(document).values()
                      if module.get("python") and not (module["python"] + ".").startswith(own + ".")})

@@ -52,8 +52,7 @@ static struct {
     unsigned progress;
     bool together;
     bool is_wanted;
-    bool may_defer;
-    bool is_from_start;
+    enum session_order order;
     bool serves;
     size_t before; /* modules that others have had */
     uint32_t known_ms;
@@ -344,7 +343,7 @@ static void on_look(evutil_socket_t fd, short what, void *arg)
 static void start_session(void)
 {
     static const struct session_callbacks session_callbacks = {
-        on_turn, on_waits, on_session_progress, on_over, on_left, on_session_done, NULL, NULL};
+        on_turn, NULL, on_waits, on_session_progress, on_over, on_left, on_session_done, NULL, NULL};
     uint32_t *known_ms = mem_new_array(run.module_count, sizeof *known_ms);
     size_t *places = mem_new_array(run.module_count, sizeof *places);
     for (size_t i = 0; i < run.module_count; i++) {
@@ -357,8 +356,7 @@ static void start_session(void)
                                 .suite_count = run.module_count,
                                 .modules = places,
                                 .module_count = run.module_count - run.before,
-                                .may_defer = run.may_defer,
-                                .is_from_start = run.is_from_start};
+                                .order = run.order};
     run.session = session_start(run.base, run.engine, &spec, &session_callbacks, NULL);
     run.look = event_new(run.base, -1, EV_PERSIST, on_look, run.session);
     event_add(run.look, &(struct timeval){.tv_usec = 100000});
@@ -519,11 +517,11 @@ static void take_options(int argc, char **argv, struct engine_config *config)
             continue;
         }
         if (strcmp(name, "--may-defer") == 0) {
-            run.may_defer = true;
+            run.order = SESSION_DEFERS;
             continue;
         }
         if (strcmp(name, "--from-start") == 0) {
-            run.is_from_start = true;
+            run.order = SESSION_FROM_START;
             continue;
         }
         if (strcmp(name, "--strict") == 0) {

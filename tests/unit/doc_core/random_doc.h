@@ -71,6 +71,7 @@ static const struct doc_req random_req = {
                 .is_strict = true,
                 .has_strict_verdicts = true,
                 .is_undivided = true,
+                .is_independent = true,
                 .dist = DOC_DIST_LOAD,
                 .coverage = DOC_COVERAGE_DATA,
                 .directory = "lib",

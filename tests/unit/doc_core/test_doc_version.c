@@ -154,6 +154,9 @@ static const struct {
     {"res", "over_limit", 7},
     {"ignored", "code", 7},
     {"remarks", "code", 7},
+    {"options", "independent", 8},
+    {"res", "repeats", 8},
+    {"res", "repeat_changed", 8},
 };
 
 static unsigned version_of(const char *under, const char *key)
@@ -213,7 +216,7 @@ static void every_key_has_a_version(void **unused)
         most = version > most ? version : most;
         assert_true(version <= DOC_VERSION);
     }
-    assert_int_equal(most, later[countof(later) - 1].version);
+    assert_int_equal(most, DOC_VERSION);
 }
 
 static void expect_version(const struct doc_req *req, unsigned version)

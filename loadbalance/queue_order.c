@@ -1,0 +1,125 @@
+/* Decides whether a suite runs in order, for the modules that failed without those before them.
+ *
+ * Such a module is deferred, and its node keeps the result. The suite is long as soon as its
+ * finished and running modules total REPEATS_SHORT_SUITE_MS: then the nodes are told that their
+ * results stand. It is short if all other modules end before that: then the deferred modules wait
+ * again, for one run from the suite's start. */
+#include "loadbalance/queue_inner.h"
+
+void queue_order_count(struct queue_project *project, struct queue_task *task, uint32_t took_ms)
+{
+    if (task->has_run || took_ms == 0)
+        return;
+    task->has_run = true;
+    project->ran_ms += took_ms;
+}
+
+/* The time that a module has run by its node's last beat. A silent node may be dead. */
+static uint64_t measure_run(const struct queue_project *project, const struct queue_run *run)
+{
+    uint64_t from_ms = run->since_ms + run->extra_ms, beat_ms = run->peer->beat_ms;
+    bool is_running = !run->is_starting && !run->is_ended && !project->modules[run->work.m].has_run;
+    return is_running && beat_ms > from_ms ? beat_ms - from_ms : 0;
+}
+
+/* Of a session, only the module that began last still runs. The sessions of an earlier leader are
+ * not known, so their modules count when they have ended. */
+static uint64_t measure_running(const struct queue_eval *eval, const struct queue_project *project,
+                                const struct queue_peer *peer)
+{
+    uint64_t sum_ms = 0;
+    const struct queue_run *last = NULL;
+    for (const struct queue_run *run = peer->first; run; run = run->next) {
+        if (run->eval == eval && run->work.p == project->p && run->work.m != WORK_CHORE &&
+            ballot_compare(run->work.ballot, eval->ballot) == 0 && !run->is_waiting &&
+            (!last || run->since_ms >= last->since_ms))
+            last = run;
+        if (last && (!run->session || !run->next || run->next->session != run->session)) {
+            sum_ms += measure_run(project, last);
+            last = NULL;
+        }
+    }
+    return sum_ms;
+}
+
+/* Asks for the kept result. Its attempt counts as ended, so the module runs again if the node
+ * refuses, dies or does not respond. */
+static void ask_for_result(struct queue_eval *eval, struct queue_project *project, uint32_t m,
+                           uint64_t now_ms, struct queue_out *out)
+{
+    struct queue_task *task = &project->modules[m];
+    struct queue_peer *peer = queue_peer_find(eval->queue, task->deferred_by);
+    if (!peer) {
+        task->lost_on = task->deferred_by;
+        queue_task_wait(eval, project, m);
+        return;
+    }
+    struct wire_ref ref = {.p = project->p, .m = m, .n = task->deferred_n};
+    struct work work = {.eval = eval->id, .p = ref.p, .m = m, .n = ref.n, .ballot = eval->ballot};
+    task->state = TASK_RUNNING;
+    queue_run_add(eval->queue, eval, peer, &work, now_ms)->is_ended = true;
+    outbox_add(&out->said, peer->id, WIRE_STANDS)->stands =
+        (struct wire_stands){.eid = eval->id, .fence = eval->ballot, .work = ref};
+}
+
+void queue_order_decide(struct queue_eval *eval, struct queue_project *project, uint64_t now_ms,
+                        struct queue_out *out)
+{
+    if (project->length == LENGTH_OPEN && project->ran_ms >= REPEATS_SHORT_SUITE_MS)
+        project->length = LENGTH_LONG;
+    bool is_long = project->length == LENGTH_LONG;
+    if (!project->has_deferred || (!is_long && project->waiting + project->running > 0))
+        return;
+    project->has_deferred = false;
+    if (project->length == LENGTH_OPEN)
+        project->length = LENGTH_SHORT;
+    for (uint32_t m = 0; m < project->module_capacity; m++) {
+        if (project->modules[m].state != TASK_DEFERRED)
+            continue;
+        if (is_long)
+            ask_for_result(eval, project, m, now_ms, out);
+        else
+            queue_task_wait(eval, project, m);
+    }
+}
+
+void queue_order_tick(struct queue_eval *eval, uint64_t now_ms, struct queue_out *out)
+{
+    for (size_t p = 0; p < eval->project_count; p++) {
+        struct queue_project *project = &eval->projects[p];
+        if (!project->has_deferred || project->length != LENGTH_OPEN)
+            continue;
+        uint64_t total_ms = project->ran_ms;
+        for (size_t i = 0; i < eval->link_count; i++)
+            total_ms += measure_running(eval, project, eval->links[i]->peer);
+        if (total_ms < REPEATS_SHORT_SUITE_MS)
+            continue;
+        project->length = LENGTH_LONG;
+        queue_order_decide(eval, project, now_ms, out);
+    }
+}
+
+void queue_order_defer(struct queue_run *run, uint64_t now_ms, struct queue_out *out)
+{
+    struct queue_eval *eval = run->eval;
+    struct queue_project *project = &eval->projects[run->work.p];
+    struct queue_task *task = &project->modules[run->work.m];
+    task->deferred_by = run->peer->id;
+    task->deferred_n = run->work.n;
+    queue_run_free(run);
+    task->state = TASK_DEFERRED;
+    project->has_deferred = true;
+    queue_order_decide(eval, project, now_ms, out);
+}
+
+enum work_order queue_order_of(const struct queue_project *project, const struct queue_task *task)
+{
+    if (task == &project->chore)
+        return WORK_UNORDERED;
+    if (project->length == LENGTH_LONG)
+        return task->deferred_by ? WORK_ALONE : WORK_LONG;
+    if (task->deferred_by)
+        return WORK_FROM_START;
+    bool is_apart = task->losses > 0 || task->passed_by;
+    return is_apart && project->length == LENGTH_GUESSED ? WORK_UNORDERED : WORK_MAY_DEFER;
+}
