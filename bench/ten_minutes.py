@@ -1,18 +1,13 @@
 """A sleeping suite of 10 minutes on 16 nodes of two slots, divided, against the least that any schedule can take.
 
-The suite has the files, classes and tests of a real project. Each test sleeps for the share of the time that it has
-under plain pytest, so that two cores can stand for 32. The first run is `pytest --mesh`, from its start to its end,
-on nodes that have its packages but no durations. The second run is timed from the upload to the result.
+The suite has 15 uneven files of 2,400 tests, a part of them in classes. Each test sleeps for a fixed time, so that two
+cores can stand for 32, and no class is longer than a slot's share. The first run is `pytest --mesh`, from its start to
+its end, on nodes that have its packages but no durations. The second run is timed from the upload to the result.
 No schedule is shorter than the total over the slots, nor than the longest class or single test.
 """
 from __future__ import annotations
 
 import argparse
-import collections
-import json
-import pathlib
-import subprocess
-import sys
 import time
 
 import made
@@ -22,49 +17,21 @@ import rivals
 import zips
 from mesh import Mesh
 from node import Node
-from rivals import corpus
 
 ABOUT = "a sleeping suite of 10 minutes, 16 nodes of two slots, divided / max(total / 32, longest class)"
 GOAL = 1.25
 GOAL_OF_FIRST = 2
 SLOTS = 2
 
-TIMER = """\
-import json
-
-rows = []
-
-
-def pytest_runtest_logreport(report):
-    rows.append([report.nodeid, report.duration])
-
-
-def pytest_sessionfinish():
-    with open("times.json", "w") as file:
-        json.dump(rows, file)
-"""
-
 Suite = dict[str, dict[str, list[float]]]  # file -> class, or a test outside of classes -> the seconds of its tests
 
 
-def measure(name: str, folder: str, seconds: float) -> Suite:
-    """The tests of a project of the corpus, stretched to `seconds` in total."""
-    (project,) = rivals.corpus_projects([name])
-    tree = pathlib.Path(folder, project.folder)
-    corpus.copy_tree(project.tree, tree)
-    (tree / "timer.py").write_text(TIMER)
-    python = corpus.environment(project, corpus.python_identity(sys.executable)[0]) + "/bin/python"
-    subprocess.run([python, "-m", "pytest", "-q", "-p", "timer"], cwd=tree, stdout=subprocess.DEVNULL, check=False,
-                   env={**plain_venv.environment(), "PYTHONPATH": f"{tree}/src"})
-    times: dict[str, float] = collections.defaultdict(float)
-    for test, duration in json.loads((tree / "times.json").read_text()):
-        times[test] += duration
-    suite: Suite = {}
-    scale = seconds / sum(times.values())
-    for test, duration in times.items():
-        path, *names = test.partition("[")[0].split("::")
-        suite.setdefault(path, {}).setdefault(names[0] if len(names) > 1 else test, []).append(duration * scale)
-    return suite
+def make_suite(seconds: float) -> Suite:
+    """The nth file has n classes of ten tests, and as many tests outside of classes. A test has one of ten lengths."""
+    times = [length * seconds / (240 * 55) for length in range(1, 11)]
+    return {f"file {size}": {**{f"class {number}": times for number in range(size)},
+                             **{f"test {number}": [times[number // size]] for number in range(10 * size)}}
+            for size in range(1, 16)}
 
 
 def write_file(units: dict[str, list[float]]) -> str:
@@ -101,12 +68,11 @@ def run_pytest(node: Node, python: str, folder: str, files: dict[str, str], coun
 
 def run(arguments: list[str]) -> dict[str, tuple[float, float]]:
     parser = argparse.ArgumentParser(prog="bench/run ten-minutes", description=__doc__)
-    parser.add_argument("--project", default="humanize", help="of the corpus; in most, one class sets the bound")
     parser.add_argument("--seconds", type=float, default=600)
     parser.add_argument("--nodes", type=int, default=16)
     options = parser.parse_args(arguments)
     with rivals.Scratch() as folder, plain_venv.made([]) as (_, python):
-        suite = measure(options.project, folder, options.seconds)
+        suite = make_suite(options.seconds)
         files = {f"test_{number:03}.py": units for number, units in enumerate(suite.values())}
         expected = {path: sum(map(len, units.values())) for path, units in files.items()}
         longest = max(sum(times) for units in suite.values() for times in units.values())
@@ -115,12 +81,12 @@ def run(arguments: list[str]) -> dict[str, tuple[float, float]]:
               f"{max(sum(map(sum, units.values())) for units in suite.values()):.1f} s, longest class {longest:.1f} s, "
               f"bound {bound:.2f} s", flush=True)
         texts = {path: write_file(units) for path, units in files.items()}
-        # Durations are remembered by the name of the project, which is "project" for pytest --mesh.
+        # Durations are remembered by the name of the project, which pytest --mesh takes from its folder.
         data = zips.of_files({"project/testmesh.ini": "dist = load\n",
                               **{f"project/{path}": text for path, text in texts.items()}})
         slots = options.nodes * SLOTS
         with Mesh(f"{folder}/mesh", options.nodes, ["--slots", str(SLOTS)]) as mesh:
             run_pytest(mesh[0], python, f"{folder}/warm-up", {"test_warm.py": zips.sleeping(10, slots)}, slots)
-            first = run_pytest(mesh[0], python, f"{folder}/first", texts, sum(expected.values()))
+            first = run_pytest(mesh[0], python, f"{folder}/project", texts, sum(expected.values()))
             return {"first run": (first / bound, GOAL_OF_FIRST),
                     "second run": (evaluate(mesh[0], data, expected) / bound, GOAL)}
