@@ -25,15 +25,15 @@ struct marking {
     uint64_t id; /* the evaluation's id */
     uint64_t created_ms;
     struct doc_hand_in hand_in;
-    bool has_hidden; /* there are hidden tests, whose results a mark would reveal */
+    bool has_hidden;    /* there are hidden tests, whose results a mark would reveal */
+    struct rules rules; /* of a student's run: those of SWITCH_VERSION, which the index stores */
     enum marking_state
-        state;          /* this and the following fields are set only if `hand_in.student` is */
-    uint32_t nota_e5;   /* the mark times 100,000, before any deduction; 0 unless marked */
-    uint32_t scale;     /* the maximum mark, such as 20 */
-    struct rules rules; /* only those of SWITCH_VERSION, which the index stores */
-    unsigned caveats;   /* warnings on the result (CAVEAT_BIT), without CAVEAT_NO_SANDBOX */
-    uint64_t request;   /* marking_request(), if the evaluation has `doc_req.key_hash`; else 0 */
-    struct hash tree;   /* the hash of the student's files; zero until they are cloned */
+        state;        /* this and the following fields are set only if `hand_in.student` is */
+    uint32_t nota_e5; /* the mark times 100,000, before any deduction; 0 unless marked */
+    uint32_t scale;   /* the maximum mark, such as 20 */
+    unsigned caveats; /* warnings on the result (CAVEAT_BIT), without CAVEAT_NO_SANDBOX */
+    uint64_t request; /* marking_request(), if the evaluation has `doc_req.key_hash`; else 0 */
+    struct hash tree; /* the hash of the student's files; zero until they are cloned */
     /* Signs of faulty tests. Set only if the run is marked, and not with --trust-tests. */
     struct symptoms symptoms;
 };
