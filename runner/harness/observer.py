@@ -169,8 +169,8 @@ class Observer:
                 lambda pattern, _, folder=None, fd=None: self._find_matched(self._locate(folder, fd), pattern),
             "pathlib.Path.glob": self._find_matched,
             "pathlib.Path.rglob": lambda folder, pattern: self._find_matched(folder, join("**", pattern)),
-            "subprocess.Popen": lambda _, argv, folder, env: self._find_run(argv, folder, env),
-            "os.posix_spawn": lambda _, argv, env: self._find_run(argv, None, env),
+            "subprocess.Popen": lambda program, argv, folder, env: self._find_run([program, *argv[1:]], folder, env),
+            "os.posix_spawn": lambda program, argv, env: self._find_run([program, *argv[1:]], None, env),
             "os.system": lambda text: self._find_run(["sh", "-c", text], None, None),
         }
 

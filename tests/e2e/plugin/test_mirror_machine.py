@@ -105,6 +105,12 @@ def test_nothing_else_runs_here(node: Node, caller: Caller, tmp_path: Path) -> N
     assert "3 collected, 3 ran on 1 node, 0 here" in done.stdout and "not tried" not in done.stdout, done.stdout
 
 
+def test_a_program_under_another_name_is_not_missing(node: Node, caller: Caller, tmp_path: Path) -> None:
+    test = "import subprocess\ndef test_red(): assert subprocess.run(['title'], executable='true').returncode\n"
+    done = Checkout(caller, node, tmp_path, {"test_it.py": test}).compare()
+    assert "2 ran on 1 node, 0 here" in done.stdout, done.stdout
+
+
 @pytest.mark.parametrize("folder, up, here", [("backend", "..", ", 0 here"), ("apps/shop", "../..", ", 1 here")])
 def test_files_beside_the_project_can_be_included(node: Node, caller: Caller, tmp_path: Path, folder: str, up: str,
                                                   here: str) -> None:
