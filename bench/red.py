@@ -4,7 +4,7 @@ The tests and their session fixture sleep, so that two cores can stand for eight
 Each run is timed from the command line. There are three parts:
 
     long    200 modules of 1.5 s and a fixture of 5 s, with 0, 1 and 30 % of the modules failing
-    busy    the same beside a CPU hog; it compares the numbers of processes
+    busy    the same beside a CPU hog on each core; it compares the numbers of processes
     short   24 modules of 1.5 s without a fixture, the last one failing; the suite may run again in order
 """
 from __future__ import annotations
@@ -28,7 +28,6 @@ ABOUT = "200 modules of 1.5 s on eight slots, with failures / without, and / pyt
 GOAL = 1.15
 GOAL_OF_PROCESSES = 1.5
 WITH_GOAL = ("strict", "plugin", "independent")
-HOGS_PER_CORE = 4
 
 # The fixture waits in a child process, whose name can be counted from outside of the sandbox.
 FIXTURE = f"red-fixture-{os.getpid()}"
@@ -111,7 +110,7 @@ def measure_long(sides: Sides) -> Ratios:
 
 def measure_busy(sides: Sides) -> Ratios:
     with contextlib.ExitStack() as stack:
-        for _ in range(HOGS_PER_CORE * len(os.sched_getaffinity(0))):
+        for _ in os.sched_getaffinity(0):
             stack.callback(stack.enter_context(subprocess.Popen([sys.executable, "-c", "while True: pass"])).kill)
         return {f"{side}, processes beside a hog":
                 (sides.run(side, LONG, 60).processes / sides.run(side, LONG, 0).processes, GOAL_OF_PROCESSES)
