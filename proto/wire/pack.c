@@ -184,6 +184,9 @@ static void put_field(msgpack_packer *packer, const struct shape_field *field, c
     case SHAPE_STRUCT:
         put_part(packer, field->item, at);
         break;
+    case SHAPE_GONE_LIST:
+        msgpack_pack_array(packer, 0);
+        break;
     case SHAPE_GONE:
         msgpack_pack_uint32(packer, 0);
         break;

@@ -24,6 +24,7 @@ enum shape_type {
     SHAPE_BYTES,     /* bin, at most `max` bytes; nil for none */
     SHAPE_STRUCT,    /* array: `item`, in place */
     SHAPE_GONE,      /* a number that nobody uses any more: 0, and skipped */
+    SHAPE_GONE_LIST, /* likewise a list: empty, and skipped */
     SHAPE_NUMBERS,   /* array of u32, at most `max`; the next ones are lists too */
     SHAPE_LIST,      /* array of arrays: `item` */
     SHAPE_IDS,       /* bin of 8 bytes each */

@@ -218,6 +218,7 @@ static bool take_field(struct unpack *self, const struct shape_field *field, cha
     case SHAPE_STRUCT:
         return take_part(self, field->item, at);
     case SHAPE_GONE:
+    case SHAPE_GONE_LIST:
         return cursor_skip(&self->in);
     case SHAPE_NUMBERS:
     case SHAPE_LIST:

@@ -154,6 +154,7 @@ static inline void any_field(struct pool *self, const struct shape_field *field,
         any_struct(self, field->item, at);
         break;
     case SHAPE_GONE:
+    case SHAPE_GONE_LIST:
         break;
     case SHAPE_NUMBERS:
     case SHAPE_LIST:
@@ -237,6 +238,7 @@ static inline bool same_field(const struct shape_field *field, const char *a, co
     case SHAPE_STRUCT:
         return same_struct(field->item, at_a, at_b);
     case SHAPE_GONE:
+    case SHAPE_GONE_LIST:
         return true;
     case SHAPE_NUMBERS:
     case SHAPE_LIST:

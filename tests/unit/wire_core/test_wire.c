@@ -155,11 +155,11 @@ static void the_bytes_are_those_of_the_protocol(void **unused)
         "\x94\x34\xcf\0\0\0\0\0\0\0\x01\x92\x01\xcf\0\0\0\0\0\0\0\x01"
         "\x91\x9c\x01\xce\xff\xff\xff\xff\x03\xcf\0\0\0\0\0\0\0\x04\x05\x06\x01\x02\xc2"
         "\xcf\0\0\0\0\0\0\0\x07\x04\x09");
-    /* In the place of a number that version 1 reads there is a 0. */
+    /* In the place of a number that version 1 reads there is a 0, and for a list an empty one. */
     const struct wire_load load = {2,           .gen32 = 3, .lseq = 4, .free_slots = 5,
                                    .eta_ms = 6, .queued = 7, .running = 1};
     expect_bytes((&(struct wire_msg){.kind = WIRE_LOAD, .load = load}),
-                 "\x99\x09\xcf\0\0\0\0\0\0\0\x02\3\4\5\6\0\7\1");
+                 "\x9a\x09\xcf\0\0\0\0\0\0\0\x02\3\4\5\6\0\7\x90\1");
     const struct wire_tag tag = {0x0102030405060708, 0x0a0b0c0d};
     expect_bytes((&(struct wire_msg){.kind = WIRE_MSYNC, .msync = {&tag, 1}}),
                  "\x92\x2c\xc4\x0c\1\2\3\4\5\6\7\x08\x0a\x0b\x0c\x0d");
@@ -224,6 +224,10 @@ static void what_an_earlier_version_lacks_is_zero(void **unused)
     wire_msg_fini(&out);
     assert_int_equal(decode("\x91\x29", 2, &out), 0); /* BYE without a reason */
     assert_int_equal(out.bye.reason, 0);
+    wire_msg_fini(&out);
+    /* LOAD of version 1, which ends with a list */
+    assert_int_equal(decode("\x99\x09\2\3\4\5\6\x32\7\x91\x08", 11, &out), 0);
+    assert_true(out.load.queued == 7 && out.load.running == 0);
     wire_msg_fini(&out);
     /* ASSIGN of version 1, whose work has no session */
     assert_int_equal(decode("\x94\x34\x05\x92\x01\x02\x91\x95\x01\x02\x03\x04\x09", 13, &out), 0);
