@@ -22,7 +22,7 @@ static void set_error(struct package_date *self, const char *text)
 
 void package_date_init(struct package_date *self, const struct doc_req *req, uint32_t committed_s)
 {
-    bool has_given_tests = req->grading && req->grading->module_count > 0;
+    bool has_given_tests = doc_has_given_tests(req);
     *self = (struct package_date){.committed_s = committed_s,
                                   .chooses_python = as_of_chooses_python(req)};
     if (!rules_apply(req, RULE_PACKAGE_DATES) || req->options.has_strict_verdicts ||

@@ -385,7 +385,7 @@ static void keep_request(struct prepare_work *work, const struct prepare_spec *s
             arena_text(work->arena, spec->plan->recipe.choices.unanswered, DOC_TEXT_MAX);
     }
     work->was_planned_with_tools = spec->plan && !spec->plan->lacks_tools;
-    work->has_given_tests = spec->req && spec->req->grading && spec->req->grading->module_count > 0;
+    work->has_given_tests = spec->req && doc_has_given_tests(spec->req);
     work->rules = rules_of_request(spec->req);
     work->is_as_author = spec->req && doc_installs_as_author(spec->req);
     work->tags = arena_text(work->arena, spec->tags, DOC_NAME_MAX);

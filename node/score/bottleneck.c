@@ -98,7 +98,7 @@ static void put_share(const struct timeline *timeline, const char *before, uint6
 static bool may_divide(const struct doc *doc, const struct doc_rec *rec)
 {
     const struct doc_req *req = doc->req;
-    bool is_graded = req->grading && req->grading->module_count > 0;
+    bool is_graded = doc_has_given_tests(req);
     return rules_apply(req, RULE_DIVIDED_FILES) && !is_graded && !is_serial(doc, rec->p) &&
            !doc_plan(doc, rec->p)->slices && (uint64_t)rec->tally.passed + rec->tally.failed > 1;
 }

@@ -203,7 +203,7 @@ int submit_run_check(const struct doc_req *req, struct err *err)
     if (options->is_mirror && options->with.count > 0)
         return refuse_option(err, "with",
                              "is not allowed with mirror, which copies an environment");
-    if (!req->grading || req->grading->module_count == 0)
+    if (!doc_has_given_tests(req))
         return 0;
     for (size_t i = 0; i < options->pytest_arg_count; i++)
         if (!job_arg_allowed(options->pytest_args[i]))
