@@ -227,15 +227,50 @@ static char *temporary_dir(void)
     return mem_strdup(dir != NULL && dir[0] != '\0' ? dir : "/tmp");
 }
 
-/* Helpers and sandboxes start in folders of their own, where a path from here means nothing. */
+/* Replaces a folder with its parent, which for a symbolic link is the parent of its target. */
+static void go_up(struct buf *path)
+{
+    owned_mem char *real = realpath(buf_str(path), NULL);
+    if (real == NULL)
+        real = mem_strdup(buf_str(path));
+    const char *slash = strrchr(real, '/');
+    buf_clear(path);
+    buf_printf(path, "%.*s", slash ? (int)(slash - real) : 0, real);
+}
+
+/* Makes a path absolute, without "." and "..": helpers and sandboxes start in folders of their own,
+ * and see only the folders that they need. Accepts NULL. */
 static void make_whole(char **path)
 {
-    owned_mem char *here = **path != '/' ? getcwd(NULL, 0) : NULL;
+    if (*path == NULL)
+        return;
+    owned_mem char *here = **path != '/' ? getcwd(NULL, 0) : mem_strdup("");
     if (here == NULL)
         return;
-    char *whole = mem_printf("%s/%s", here, *path);
+    owned_mem char *given = mem_printf("%s/%s", here, *path);
+    owned_buf whole = BUF_INIT;
+    char *rest = NULL;
+    for (char *name = strtok_r(given, "/", &rest); name; name = strtok_r(NULL, "/", &rest)) {
+        if (strcmp(name, "..") == 0)
+            go_up(&whole);
+        else if (strcmp(name, ".") != 0)
+            buf_printf(&whole, "/%s", name);
+    }
     free(*path);
-    *path = whole;
+    *path = mem_strdup(whole.len > 0 ? buf_str(&whole) : "/");
+}
+
+/* A program without a slash is searched in PATH. */
+static void make_paths_whole(struct node_options *self)
+{
+    char **paths[] = {&self->data, &self->key_file, &self->token_file, &self->shared_envs};
+    for (size_t i = 0; i < countof(paths); i++)
+        make_whole(paths[i]);
+    for (size_t i = 0; i < self->python.count; i++)
+        if (strchr(self->python.items[i], '/'))
+            make_whole(&self->python.items[i]);
+    if (self->uv != NULL && strchr(self->uv, '/'))
+        make_whole(&self->uv);
 }
 
 static int check_origins(const char *flag, const struct opt_list *origins, struct err *err)
@@ -294,8 +329,7 @@ int node_options_load(struct node_options *self, int argc, char *const *argv, bo
     if (rc == 0 && !*help) {
         if (self->data == NULL)
             self->data = self->worker ? temporary_dir() : node_options_data_dir();
-        if (self->data != NULL)
-            make_whole(&self->data);
+        make_paths_whole(self);
         rc = check(self, err);
     }
     if (rc != 0)
