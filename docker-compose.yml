@@ -149,7 +149,8 @@ services:
     cap_drop: [ALL]
     security_opt: [no-new-privileges:true]
     read_only: true
-    tmpfs: [/tmp]
+    # nginx keeps an upload with an Idempotency-Key in a file, which in a tmpfs would count as memory.
+    volumes: ["front:/tmp"]
     # A node's name that is in no container now is nobody's: never one of the local network's.
     dns_search: "."
     pids_limit: 64
@@ -195,6 +196,7 @@ services:
     logging: *logging
 
 volumes:
+  front:
   prometheus:
   data-1:
   data-2:

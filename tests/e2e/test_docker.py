@@ -161,6 +161,13 @@ def test_marks_are_right_through_nginx(stack):
     assert document["_run_info"]["mean_nota"] == pytest.approx(expected["mean_nota"], abs=0.01)
 
 
+def test_nginx_survives_the_largest_upload_with_a_key(stack):
+    answer = stack.post_zip(bytes(511 << 20), headers={"Idempotency-Key": "large"})
+    assert 400 <= answer.status < 500 and answer.json()["code"] != "body-too-large", answer  # a node has read it
+    front = stack.inspect("front")
+    assert front["RestartCount"] == 0 and not front["State"]["OOMKilled"]
+
+
 def test_the_image_compiles_extensions_and_stress_tests(stack):
     options = ("options", None, None, b'{"layout": "class"}')
     projects = stack.wait_done(stack.submit(zips.of_files(extensions.BOTH), fields=[options]))["projects"]
