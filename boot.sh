@@ -10,7 +10,8 @@ cd "$root"
 
 state=${TESTMESH_STATE:-$root/.testmesh} # what boot.sh keeps: tools, the nodes' data, logs
 [[ $state == /* ]] || state=$caller_dir/$state
-node_count=${TESTMESH_NODES:-4}
+count_file=$state/node-count # written by `./boot.sh add`
+node_count=${TESTMESH_NODES:-$(cat "$count_file" 2>/dev/null || echo 4)}
 first_port=${TESTMESH_PORT:-5001}
 address=${TESTMESH_ADDRESS:-127.0.0.1} # of the nodes
 front_port=${HTTP_PORT:-8080}
@@ -454,22 +455,28 @@ check_ports() {
     fi
 }
 
+# launch_node NUMBER
+launch_node() {
+    local i=$1 other
+    local -a options=(--listen "$(address_of "$i")" --name "node-$i" --key-file "$key_file"
+        --uid-base "$((uid_base + (i - 1) * 1024))" --upload-max "$upload_max"
+        --machine-nodes "$node_count" --shared-envs "$state/envs" --trusted-proxy 127.0.0.1 "${demo_options[@]}")
+    [[ ! -s $own_tokens ]] || options+=(--token-file "$own_tokens")
+    for ((other = 1; other <= node_count; other++)); do
+        ((other == i)) || options+=(--join "$(address_of "$other")")
+    done
+    launch "node-$i" "${options[@]}"
+}
+
 start_nodes() {
-    local i other alive
+    local i alive
     alive=$(all_running | grep -c .) || alive=''
     step "starting $node_count nodes${alive:+ ($alive already running)}"
     for ((i = 1; i <= node_count; i++)); do
         say "    node-$i at http://$(address_of "$i")"
     done | paste -d '' - -
     for ((i = 1; i <= node_count; i++)); do
-        local -a options=(--listen "$(address_of "$i")" --name "node-$i" --key-file "$key_file"
-            --uid-base "$((uid_base + (i - 1) * 1024))" --upload-max "$upload_max"
-            --machine-nodes "$node_count" --shared-envs "$state/envs" --trusted-proxy 127.0.0.1 "${demo_options[@]}")
-        [[ ! -s $own_tokens ]] || options+=(--token-file "$own_tokens")
-        for ((other = 1; other <= node_count; other++)); do
-            ((other == i)) || options+=(--join "$(address_of "$other")")
-        done
-        launch "node-$i" "${options[@]}"
+        launch_node "$i"
     done
     for ((i = 1; i <= node_count; i++)); do
         wait_ready "node-$i" "http://$(address_of "$i")" "$node_count"
@@ -480,15 +487,20 @@ start_nodes() {
 
 find_nginx() { command -v nginx || command -v /usr/sbin/nginx; }
 
-start_front() {
-    local i nginx
+print_front_config() {
+    local i
     local -a upstreams=()
-    nginx=$(find_nginx) || die "nginx is not installed: apt-get install nginx"
     for ((i = 1; i <= node_count; i++)); do
         upstreams+=("$(address_of "$i")")
     done
+    nginx/render.sh "$front" "$front_port" "$upload_max" "${upstreams[@]}"
+}
+
+start_front() {
+    local i nginx
+    nginx=$(find_nginx) || die "nginx is not installed: apt-get install nginx"
     mkdir -p "$front"
-    nginx/render.sh "$front" "$front_port" "$upload_max" "${upstreams[@]}" >"$front/nginx.conf.new"
+    print_front_config >"$front/nginx.conf.new"
     if running front >/dev/null; then
         if cmp -s "$front/nginx.conf.new" "$front/nginx.conf"; then
             rm "$front/nginx.conf.new"
@@ -532,7 +544,7 @@ is_local_demonstration() {
     for name in TESTMESH_{ADVERTISE,CONFIG,JOIN,MESH,OPEN,REGISTER,REQUIRE_ISOLATION,TOKEN_FILE}; do
         [[ -z ${!name:-} ]] || return 1
     done
-    [[ $verb =~ ^(boot|start|restart)$ && ! -s $own_tokens && $address =~ ^127[.][0-9.]+$ && $front_port != *:* ]]
+    [[ $verb =~ ^(boot|start|restart|add)$ && ! -s $own_tokens && $address =~ ^127[.][0-9.]+$ && $front_port != *:* ]]
 }
 
 # Replaces $nodes_home in the demonstration if the users of tests cannot reach $state.
@@ -806,6 +818,29 @@ verb_start() {
     tell_no_sandbox
 }
 
+# The other nodes and nginx keep running, so no request fails.
+verb_add() {
+    local pid live
+    pid=$(running front) || die "nothing is running from this folder; ./boot.sh starts the nodes"
+    node_count=$(grep -c '^ *server .* backup ' "$front/nginx.conf")
+    print_front_config | cmp -s - "$front/nginx.conf" ||
+        die "the mesh runs with other ports or limits; set the same variables as at its start"
+    ((node_count++ < 16)) || die "a mesh has at most 16 full nodes; add workers instead (docs/operators/operations.md)"
+    build_with_pythons
+    prepare_start
+    check_ports
+    step "starting node-$node_count at http://$(address_of "$node_count")"
+    trap end_launched EXIT
+    launch_node "$node_count"
+    wait_ready "node-$node_count" "http://$(address_of "$node_count")" 2
+    trap - EXIT
+    say "$node_count" >"$count_file"
+    print_front_config >"$front/nginx.conf"
+    kill -HUP "$pid"
+    live=$(members "node-$node_count" "http://$(address_of "$node_count")")
+    say "    it sees $live nodes, and nginx uses it too"
+}
+
 # The key of the mesh to join: from a file, the environment, an earlier time, or whoever sits there.
 take_key() {
     local from=$1 to=$state/member.key text
@@ -961,6 +996,7 @@ print_help() {
 ./boot.sh build         set up and build build/release/testmesh
 ./boot.sh package       build a Debian package and two wheels in build/dist
 ./boot.sh start         set up, build, start the nodes and nginx
+./boot.sh add           add a node to the running mesh; later starts include it
 ./boot.sh stop          stop all nodes and nginx after the running modules have finished
 ./boot.sh restart       stop and start
 ./boot.sh status        show the nodes and the last evaluations
@@ -981,7 +1017,7 @@ print_help() {
 
 HTTP_PORT               port of nginx, for clients (8080; with docker 80)
 TESTMESH_PORT           port of the first node (5001); the others use the next ones
-TESTMESH_NODES          number of nodes (4)
+TESTMESH_NODES          number of nodes (4, or the number after the last add)
 TESTMESH_ADDRESS        address of the nodes (127.0.0.1). For one that other machines reach, also set
                         TESTMESH_OPEN=1 or TESTMESH_TOKEN_FILE
 TESTMESH_CLUSTER_KEY    key for join and docker, instead of --key
@@ -1027,7 +1063,7 @@ check_words() {
         fi
     done
     case $verb in
-    boot | assignment | build | package | start | stop | restart | status | logs | clean)
+    boot | assignment | build | package | start | add | stop | restart | status | logs | clean)
         [[ $# -eq 0 ]] || refuse_word "$1"
         ;;
     esac
@@ -1040,7 +1076,7 @@ main() {
     check_words "$@"
     case $verb in
     status) use_own_token && "verb_$verb" "$@" ;;
-    boot | assignment | test | lint | build | package | start | stop | restart | logs | join | clean | help) "verb_$verb" "$@" ;;
+    boot | assignment | test | lint | build | package | start | add | stop | restart | logs | join | clean | help) "verb_$verb" "$@" ;;
     docker | docker-node | docker-scale | docker-stop)
         # shellcheck source=deploy/docker/stack.sh
         source "$root/deploy/docker/stack.sh"

@@ -130,6 +130,23 @@ def test_other_options_take_effect(boot):
 
 
 @needs_nginx
+def test_a_node_is_added_and_the_rest_left_alone(tmp_path):
+    boot = Boot(tmp_path)
+    try:
+        assert "nothing is running" in boot.run("add")[1]
+        boot.must("start", TESTMESH_NODES="2")
+        before = boot.pids()
+        assert "other ports or limits" in boot.run("add", TESTMESH_UPLOAD_MAX="2M")[1]
+        assert "it sees 3 nodes" in boot.must("add")
+        after = boot.pids()
+        assert after.pop("node-3") and after == before
+        wait_for(lambda: boot.get("/ping")["address"].endswith(f":{boot.first + 2}"), "nginx uses it", 60, str)
+        assert "starting 3 nodes" in boot.must("restart", TESTMESH_NODES="")
+    finally:
+        boot.run("stop")
+
+
+@needs_nginx
 def test_restart_and_stop_leave_the_data_and_nothing_else(boot):
     evaluations = boot.get("/evaluation")["evaluations"]
     before = boot.pids()
