@@ -105,7 +105,7 @@ static int start_node(struct bench *self, unsigned index, const char *join, stru
         return err->code;
     (void)snprintf(self->address, sizeof self->address, "127.0.0.1:%u", port);
     (void)wire_addr_parse(self->address, &addr);
-    return host_start(self->host, self->address, &addr, port, err);
+    return host_start(self->host, self->address, &addr, port, (struct host_digests){0}, err);
 }
 
 static void on_accepted(void *arg, const struct err *err, uint64_t id, unsigned replicas,

@@ -11,6 +11,7 @@
 
 #define PATH_SHOWN  200
 #define FIELD_SHOWN 300
+#define ADVICE_SHOWN 8000
 #define NEARLY_FULL 0.8 /* of the most documents; as the alert TestmeshHistoryLong */
 #define CLOCK_OFF_S 2 /* well above the error of the measurement */
 
@@ -111,6 +112,26 @@ static void warn_of_node(json_t *warnings, const json_t *node)
         warn(warnings, name_of(node),
              " sees different members than this node: if that lasts, some nodes cannot reach each "
              "other");
+}
+
+static void warn_of_setup(json_t *warnings, const json_t *node)
+{
+    const json_t *differs = json_object_get(node, "differs");
+    owned_buf advice = BUF_INIT;
+    for (size_t i = 0; i < json_array_size(differs); i++) {
+        const char *setting = json_string_value(json_array_get(differs, i));
+        if (setting != NULL && strcmp(setting, "hosts") == 0)
+            warn(warnings, name_of(node),
+                 " has other host names than this node, so some requests may get 421: give all full "
+                 "nodes the same --host");
+        if (setting != NULL && strcmp(setting, "tokens") == 0)
+            warn(warnings, name_of(node),
+                 " has other tokens than this node, so some requests may get 401: copy the token "
+                 "file to all full nodes, and restart them");
+    }
+    text_safe(json_in_str(node, "advice", ""), ADVICE_SHOWN, &advice);
+    if (advice.len > 0)
+        warn(warnings, "", buf_str(&advice));
 }
 
 static void warn_of_clock(json_t *warnings, const json_t *node)
@@ -243,6 +264,7 @@ static json_t *find_warnings(const json_t *nodes)
     json_array_foreach(nodes, i, node)
     {
         warn_of_node(warnings, node);
+        warn_of_setup(warnings, node);
         warn_of_clock(warnings, node);
         warn_of_copies(warnings, node);
         warn_of_history(warnings, node);
@@ -359,6 +381,15 @@ static void add_modules(json_t *nodes, const json_t *stats)
     }
 }
 
+/* Only the node that was asked can be in this state, in which it refuses /stats. */
+static bool is_catching_up(const json_t *nodes)
+{
+    for (size_t i = 0; i < json_array_size(nodes); i++)
+        if (strcmp(json_in_str(json_array_get(nodes, i), "state", ""), "catching-up") == 0)
+            return true;
+    return false;
+}
+
 static int run(const void *options, const struct opt_list *operands, const struct cli_parts *parts)
 {
     (void)operands;
@@ -369,10 +400,12 @@ static int run(const void *options, const struct opt_list *operands, const struc
     if (http == NULL)
         return verb_fail(&err);
     owned_json *told = client_get_json(http, "/nodes", &err);
-    owned_json *stats = told != NULL ? client_get_json(http, "/stats", &err) : NULL;
-    if (stats == NULL)
+    if (told == NULL)
         return verb_fail(&err);
     json_t *nodes = json_object_get(told, "nodes");
+    owned_json *stats = is_catching_up(nodes) ? json_object() : client_get_json(http, "/stats", &err);
+    if (stats == NULL)
+        return verb_fail(&err);
     owned_json *warnings = find_warnings(nodes);
     add_modules(nodes, stats);
     if (self->shared.json) {

@@ -58,8 +58,8 @@ static const struct opt_table drain_table = {
     .program = "testmesh drain",
     .usage = "[options]",
     .examples = "--data my-node\n",
-    .about = "Makes the node accept no more work. Running modules finish, and waiting ones go to "
-             "other nodes. The node stays in the mesh and answers requests.",
+    .about = "Makes the node run no more tests. Running modules finish, and other work goes to "
+             "other nodes. The node stays in the mesh and serves requests.",
     .rows = rows,
     .row_count = countof(rows),
 };
@@ -71,6 +71,17 @@ static const struct opt_table leave_table = {
     .about = "Drains the node, makes it leave the mesh and stops it. Waits until the other nodes "
              "have hashed their copies of all its files, and shows the progress. Use it before you "
              "delete a data folder: after a signal, they hash for only five seconds.",
+    .rows = rows,
+    .row_count = countof(rows),
+};
+
+static const struct opt_table retire_table = {
+    .program = "testmesh retire",
+    .usage = "[options] NODE...",
+    .examples = "node-3 --data my-node\n",
+    .about = "Tells the mesh that dead or stopped nodes will not return, which ends the warnings "
+             "and refusals that they cause. Run it on any other full node. NODE is a name, an "
+             "address or an id. A retired node that does return is a member again.",
     .rows = rows,
     .row_count = countof(rows),
 };
@@ -186,6 +197,20 @@ static int run_leave(const void *options, const struct opt_list *operands,
     return token != NULL ? leave_follow(http, token) : verb_fail(&err);
 }
 
+static int run_retire(const void *options, const struct opt_list *operands,
+                      const struct cli_parts *parts)
+{
+    for (size_t i = 0; i < operands->count; i++) {
+        owned_buf shown = BUF_INIT;
+        int code = post_field(options, parts, "/retire", "node", operands->items[i]);
+        if (code != CLI_PASSED)
+            return code;
+        text_safe(operands->items[i], 200, &shown);
+        printf("retired %s\n", buf_str(&shown));
+    }
+    return CLI_PASSED;
+}
+
 static int run_acknowledge(const void *options, const struct opt_list *operands,
                            const struct cli_parts *parts)
 {
@@ -202,6 +227,13 @@ const struct cli_verb acknowledge_verb = {.name = "acknowledge",
                                           .operands_min = 1,
                                           .operands_max = 1,
                                           .run = run_acknowledge};
+const struct cli_verb retire_verb = {.name = "retire",
+                                     .summary = "Tell the mesh that a node will not return",
+                                     .table = &retire_table,
+                                     .target_size = sizeof(struct operator_options),
+                                     .operands_min = 1,
+                                     .operands_max = SIZE_MAX,
+                                     .run = run_retire};
 const struct cli_verb join_verb = {.name = "join",
                                    .summary = "Make a node join a mesh",
                                    .table = &join_table,

@@ -14,7 +14,7 @@
 #define ADMISSION_SMALL_BYTES (4 << 20) /* an upload up to there is a small one */
 
 struct admission_state {
-    bool is_draining;
+    bool is_draining;         /* and cannot hand the upload on to other nodes */
     bool is_writable;         /* the store can append */
     bool is_repairing;        /* the store lost something and fetches it from others */
     uint32_t replicas;        /* nodes that could keep a copy now, this one too */

@@ -3,6 +3,8 @@
 #include "proto/base/mem.h"
 
 #include <arpa/inet.h>
+#include <errno.h>
+#include <event2/util.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <stdio.h>
@@ -18,6 +20,18 @@ static size_t host_len(const char *address)
 {
     const char *colon = strrchr(address, ':');
     return colon ? (size_t)(colon - address) : strlen(address);
+}
+
+bool address_is_missing(const char *address)
+{
+    struct sockaddr_storage where;
+    int len = sizeof where;
+    owned_mem char *text = address_with_port(address, UINT16_MAX); /* libevent refuses port 0 */
+    if (evutil_parse_sockaddr_port(text, (struct sockaddr *)&where, &len) != 0)
+        return false;
+    owned_fd int fd = socket(where.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    return fd >= 0 && bind(fd, (struct sockaddr *)&where, (socklen_t)len) != 0 &&
+           errno == EADDRNOTAVAIL;
 }
 
 char *address_with_port(const char *address, uint16_t port)

@@ -14,6 +14,9 @@ bool address_is_loopback(const char *address);
 /* Says whether "HOST:PORT" means every address of the machine: 0.0.0.0, [::], or no host. */
 bool address_is_wildcard(const char *address);
 
+/* Says whether "HOST:PORT" is a numeric address that this machine does not have now. */
+bool address_is_missing(const char *address);
+
 /* Returns "HOST:PORT" with another port; owned. An address without one gets it. */
 char *address_with_port(const char *address, uint16_t port);
 

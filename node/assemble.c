@@ -2,6 +2,7 @@
 #include "node/node_inner.h"
 
 #include "node/address.h"
+#include "node/api/setup.h"
 #include "node/apps/apps.h"
 #include "node/machine.h"
 #include "node/space/sweep.h"
@@ -429,13 +430,15 @@ static void open_api(struct node *self)
                              .cores = self->slots.gauge.cores,
                              .proxies = {self->proxies, self->options.trusted_proxy.count},
                              .registers = self->options.registers,
-                             .allow_single = self->options.allow_single,
                              .is_worker = self->options.worker,
                              .is_exposed = find_exposed(&self->options) != NULL,
                              .web_dir = self->options.web_dir,
                              .facts = {.version = TESTMESH_VERSION,
                                        .tier_text = self->is_sandboxed ? self->jail.text : "none",
                                        .python = self->pythons,
+                                       .key_file = self->options.key_file,
+                                       .token_file = self->options.token_file,
+                                       .hosts = &self->options.host,
                                        .installer = env_store_installer(self->envs)},
                              .metrics = {.envs = self->envs,
                                          .loop_late = &self->lag.late,
@@ -485,7 +488,7 @@ static int open_mesh(struct node *self, struct err *err)
         http.port = self->port;
         (void)wire_addr_format(&http, self->address);
     }
-    return host_start(self->host, self->address, &addr, self->port, err);
+    return host_start(self->host, self->address, &addr, self->port, setup_digests(self->api), err);
 }
 
 /* Returns the items and a NULL. The array is owned, the strings are borrowed. */
@@ -518,8 +521,11 @@ static int open_server(struct node *self, struct err *err)
     config.limits.connections = (size_t)options->connections_max;
     config.routes = self->api->routes;
     config.route_count = self->api->route_count;
-    early_end(&self->early);
-    self->server = http_server_new(self->base, &config);
+    self->server = steal_ptr(&self->early.server);
+    if (self->server)
+        http_server_configure(self->server, &config);
+    else
+        self->server = http_server_new(self->base, &config);
     for (size_t i = 0; i < options->listen.count; i++)
         if (listen_on(self, options->listen.items[i], err))
             return err->code;
@@ -567,7 +573,7 @@ int node_assemble(struct node *self, struct err *err)
 
 void node_dismantle(struct node *self)
 {
-    early_end(&self->early);
+    http_server_free(self->early.server);
     if (self->pool)
         pool_flush(self->pool); /* it may have exchanges of the server */
     http_server_free(self->server);
@@ -593,7 +599,7 @@ void node_dismantle(struct node *self)
     auth_free(self->auth);
     lag_stop(&self->lag);
     struct event *events[] = {self->signals[0], self->signals[1], self->drain_timer,
-                              self->store_check};
+                              self->close_timer, self->store_check};
     for (size_t i = 0; i < countof(events); i++)
         if (events[i])
             event_free(events[i]);

@@ -7,6 +7,8 @@
 #include <event2/event.h>
 #include <string.h>
 
+#define HOLD_MS 50000 /* nginx gives up sending a body after 60 s */
+
 static void respond_healthy(struct http_exchange *x, void *arg)
 {
     (void)arg;
@@ -24,11 +26,20 @@ static int refuse_request(const struct http_exchange *x, void *arg, struct err *
                       "this node is still loading its store, which is taking longer than usual");
 }
 
+static int hold_request(struct http_exchange *x, void *arg, struct err *err)
+{
+    bool has_body = strcmp(http_method(x), "POST") == 0 || strcmp(http_method(x), "PUT") == 0;
+    return has_body && !http_header(x, "Idempotency-Key") ? refuse_request(x, arg, err) : 0;
+}
+
+#define ANY_PATH .pattern = "/*rest", .scope = HTTP_GUARDED, .handler = respond_healthy
+
 static const struct http_route routes[] = {
     {.method = "GET", .pattern = "/healthz", .scope = HTTP_PUBLIC, .handler = respond_healthy},
-    {.method = "GET", .pattern = "/*rest", .scope = HTTP_GUARDED, .handler = respond_healthy},
-    {.method = "POST", .pattern = "/*rest", .scope = HTTP_GUARDED, .handler = respond_healthy},
-    {.method = "DELETE", .pattern = "/*rest", .scope = HTTP_GUARDED, .handler = respond_healthy},
+    {.method = "GET", ANY_PATH},
+    {.method = "DELETE", ANY_PATH},
+    {.method = "POST", ANY_PATH, .gate_ms = HOLD_MS},
+    {.method = "PUT", ANY_PATH, .gate_ms = HOLD_MS},
 };
 
 static bool has_fixed_port(const char *address)
@@ -43,6 +54,7 @@ static void start_server(struct early *self)
     self->server =
         http_server_new(self->base, &(struct http_config){.routes = routes,
                                                           .route_count = countof(routes),
+                                                          .gate = hold_request,
                                                           .authorize = refuse_request,
                                                           .hosts = any,
                                                           .limits = http_limits_default()});
@@ -60,10 +72,4 @@ void early_answer(struct early *self)
     if (!self->server)
         start_server(self);
     event_base_loop(self->base, EVLOOP_NONBLOCK);
-}
-
-void early_end(struct early *self)
-{
-    http_server_free(self->server);
-    self->server = NULL;
 }

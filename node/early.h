@@ -1,6 +1,7 @@
-/* early: a temporary HTTP server for a node that is still loading its store, which can take long if
- * the index is lost. /healthz succeeds, so that a supervisor does not restart the node. All other
- * requests get 503. */
+/* early: the HTTP server of a node that is still loading its store, which can take long if
+ * the index is lost. /healthz succeeds, so that a supervisor does not restart the node. A request
+ * that a reverse proxy can send to another node gets 503, and the others wait for the real routes.
+ */
 #ifndef NODE_EARLY_H
 #define NODE_EARLY_H
 
@@ -15,14 +16,11 @@ struct early {
     struct event_base *base;
     const char *const *listen; /* the node's addresses; only fixed ports are used */
     size_t listen_count;
-    struct http_server *server; /* NULL until the first early_answer() */
+    struct http_server *server; /* NULL until the first early_answer(); the caller's then */
 };
 
 /* Serves the requests that have arrived since the last call, without blocking. The first call
  * starts listening. */
 void early_answer(struct early *self);
-
-/* Closes the server, if it was started, so that the node's real server can take the ports. */
-void early_end(struct early *self);
 
 #endif

@@ -20,14 +20,59 @@
 #define EXIT_TRY_AGAIN 75
 #define EXIT_CONFIG    78
 #define HELP_WIDTH     80
+#define CLOSE_SHARE    6    /* the last sixth of --drain-timeout is for the open requests */
+#define LEAVE_MS       2000 /* for telling the peers, after --drain-timeout */
+#define ADDRESS_WAIT_S 60
 
 /* ---- running --------------------------------------------------------------------------------- */
 
 static void stop_loop(struct node *self) { event_base_loopbreak(self->base); }
 
-static void on_server_drained(void *arg) { stop_loop(arg); }
+static void on_left(void *arg) { stop_loop(arg); }
 
-static void on_left(void *arg)
+static void start_timer(struct event *timer, uint64_t ms)
+{
+    struct timeval timeout = {.tv_sec = (time_t)(ms / 1000),
+                              .tv_usec = (suseconds_t)(ms % 1000) * 1000};
+    event_add(timer, &timeout);
+}
+
+static void leave_mesh(struct node *self)
+{
+    if (self->is_leaving)
+        return;
+    self->is_leaving = true;
+    start_timer(self->drain_timer, LEAVE_MS);
+    if (self->has_abandoned)
+        stop_loop(self);
+    else
+        host_leave(self->host, on_left, self);
+}
+
+static void on_served_out(void *arg)
+{
+    struct node *self = arg;
+    self->is_served_out = true;
+    if (self->is_handed_over || self->has_abandoned)
+        leave_mesh(self);
+}
+
+static void close_server(struct node *self)
+{
+    if (self->api->is_closing)
+        return;
+    http_server_drain(self->server, on_served_out, self);
+    api_close(self->api);
+}
+
+static void on_close_timeout(evutil_socket_t fd, short what, void *arg)
+{
+    (void)fd;
+    (void)what;
+    close_server(arg);
+}
+
+static void on_handed_over(void *arg)
 {
     struct node *self = arg;
     uint32_t scarce = host_scarce(self->host, host_self(self->host)).count;
@@ -40,27 +85,33 @@ static void on_left(void *arg)
                  "evaluations=%zu use `testmesh leave` before you delete the data folder",
                  hand_over.remaining);
     log_info("node_drained", "all modules have finished");
-    http_server_drain(self->server, on_server_drained, self);
+    self->is_handed_over = true;
+    close_server(self);
+    if (self->is_served_out)
+        leave_mesh(self);
 }
 
 static void on_drain_timeout(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
-    const struct node *self = arg;
+    struct node *self = arg;
+    if (self->is_leaving) {
+        stop_loop(self);
+        return;
+    }
     size_t unverified = host_unverified(self->host);
     log_warn("drain_timeout",
              "not_handed_over=%zu not_verified=%zu unfinished modules run again after a restart",
              host_unconfirmed(self->host) - unverified, unverified);
-    stop_loop(arg);
+    leave_mesh(self);
 }
 
 static void start_drain_timer(struct node *self)
 {
     uint64_t ms = self->options.drain_timeout_ms;
-    struct timeval timeout = {.tv_sec = (time_t)(ms / 1000),
-                              .tv_usec = (suseconds_t)(ms % 1000) * 1000};
-    event_add(self->drain_timer, &timeout);
+    start_timer(self->close_timer, ms - ms / CLOSE_SHARE);
+    start_timer(self->drain_timer, ms);
 }
 
 /* Hashing a large store takes any time, so --drain-timeout counts from the last progress. */
@@ -84,9 +135,9 @@ static void drain(struct node *self, const char *why)
     api_drain(self->api);
     start_drain_timer(self);
     if (self->has_abandoned)
-        http_server_drain(self->server, on_server_drained, self);
+        close_server(self);
     else
-        host_leave(self->host, self->must_verify, on_left, self);
+        host_prepare_leave(self->host, self->must_verify, on_handed_over, self);
 }
 
 void node_on_leave_wanted(void *arg, bool must_verify)
@@ -158,7 +209,7 @@ static void on_store_check(evutil_socket_t fd, short what, void *arg)
     (void)what;
     struct node *self = arg;
     const char *why = NULL;
-    if (self->must_verify)
+    if (self->must_verify && !self->is_leaving)
         extend_drain(self);
     if (self->options.worker) {
         refuse_older_node(self);
@@ -171,7 +222,7 @@ static void on_store_check(evutil_socket_t fd, short what, void *arg)
     event_del(self->store_check);
     log_error("store_failed", "%s", why ? why : "the store is not writable");
     self->has_abandoned = true;
-    host_abandon(self->host);
+    host_leave(self->host, NULL, self);
 }
 
 static void add_events(struct node *self)
@@ -186,6 +237,7 @@ static void add_events(struct node *self)
         slots_start(&self->slots, self->base, self->host, self->engine);
     self->busy_ms = clock_mono_ms();
     self->drain_timer = evtimer_new(self->base, on_drain_timeout, self);
+    self->close_timer = evtimer_new(self->base, on_close_timeout, self);
     self->store_check = event_new(self->base, -1, EV_PERSIST, on_store_check, self);
     event_add(self->store_check, &(struct timeval){.tv_sec = 1});
 }
@@ -244,6 +296,31 @@ static void print_sandbox_advice(const struct node *self)
               stderr);
 }
 
+static const char *find_missing_address(const struct node_options *options)
+{
+    for (size_t i = 0; i < options->listen.count; i++)
+        if (address_is_missing(options->listen.items[i]))
+            return options->listen.items[i];
+    return options->mesh && address_is_missing(options->mesh) ? options->mesh : NULL;
+}
+
+/* After a boot, DHCP or a VPN may add an address late. Returns whether all of them exist. */
+static bool await_addresses(const struct node_options *options)
+{
+    const char *missing = find_missing_address(options);
+    if (missing)
+        log_warn("address_missing", "address=%s this machine does not have it: waiting up to %d s",
+                 missing, ADDRESS_WAIT_S);
+    for (int waited_s = 0; missing && waited_s < ADDRESS_WAIT_S; waited_s++) {
+        sleep(1);
+        missing = find_missing_address(options);
+    }
+    if (missing)
+        fprintf(stderr, "testmesh node: cannot listen on %s: this machine has no such address\n",
+                missing);
+    return !missing;
+}
+
 static int run(struct node *self, bool *has_started)
 {
     struct err err = ERR_INIT;
@@ -286,6 +363,11 @@ int node_main(int argc, char **argv)
     log_setup((enum log_level)self->options.log_level,
               self->options.log_format == OPTIONS_LOG_JSON ||
                   (self->options.log_format == OPTIONS_LOG_AUTO && !isatty(2)));
+    if (!await_addresses(&self->options)) {
+        node_options_fini(&self->options);
+        free(self);
+        return EXIT_TRY_AGAIN;
+    }
     struct new_folder data;
     bool has_started = false;
     new_folder_make(&data, self->options.data, self->options.worker ? 0755 : 0700);

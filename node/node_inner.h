@@ -58,6 +58,7 @@ struct node {
     struct http_server *server;
     struct event *signals[2];
     struct event *drain_timer;
+    struct event *close_timer; /* ends the listening before `drain_timer` ends the requests */
     struct event *store_check;
     struct lag lag;
     struct pool *pool;
@@ -65,7 +66,9 @@ struct node {
     uint64_t started; /* modules, until then */
     bool has_joined;  /* it has seen a full node */
     bool is_short; /* of room on the disk */
-    bool is_draining;
+    /* A stopping node drains. It stops listening when its work is handed over, or shortly before its
+     * time is up. It leaves the mesh when the requests have ended too, since they need its peers. */
+    bool is_draining, is_handed_over, is_served_out, is_leaving;
     bool must_verify;                /* it leaves when all copies are hashed */
     struct mesh_hand_over hand_over; /* the furthest point that it has reached with that */
     bool has_abandoned; /* the mesh, for a store that failed */

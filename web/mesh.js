@@ -11,6 +11,7 @@ import {
   make,
   plural,
   quiet,
+  quoted,
   size,
   state,
   table,
@@ -19,6 +20,7 @@ import { ask, repeat } from './data.js';
 import { runName } from './overview.js';
 
 const RUNS_MAX = 5; // whose work is shown
+const NODE_UIDS = 1024; // nodes on one machine need separate user ids for their tests
 const isUp = node => !['dead', 'left'].includes(node.state);
 const trouble = node =>
   node.state === 'alive'
@@ -108,38 +110,37 @@ const lossList = ({ name, losses }) =>
 
 // The command for one more node of this mesh: beside the others if they listen on the loopback interface, else on
 // another machine.
-function joining(nodes, self, isOpen) {
+function joining(nodes, self) {
+  const { program, cluster, key_file, token_file, hosts } = self.setup;
   const host = self.mesh.replace(/:\d+$/, '');
   const isLocal = /^(127\.|\[::1\])/.test(host);
   const port =
     Math.max(...nodes.flatMap(node => [node.mesh, node.address]).map(text => +/\d*$/.exec(text ?? '')[0])) + 1;
-  const hasKey = self.has_key ?? !isLocal;
-  const copies = [hasKey && 'key file', !isOpen && 'token file'].filter(Boolean).join(' and ');
+  const files = [key_file, token_file].filter(Boolean).join(' and ');
+  const words = [
+    isLocal
+      ? [program, 'node', '--listen', `${host}:${port}`, '--name', `node-${port}`, '--data', `node-${port}`]
+      : ['testmesh', 'node', '--listen', '0.0.0.0:5001'],
+    isLocal && ['--uid-base', String(port * NODE_UIDS)],
+    isLocal && self.sandbox === 'none' && '--allow-unsandboxed',
+    key_file && ['--key-file', key_file],
+    token_file ? ['--token-file', token_file] : !isLocal && '--open',
+    cluster !== 'testmesh' && ['--cluster', cluster],
+    ...hosts.map(name => ['--host', name]),
+    ['--join', self.mesh],
+  ];
   return [
     make('h2', {}, 'Add a node'),
     quiet(
       isLocal
-        ? 'This mesh listens on the loopback interface. Run this on the same machine'
-        : `Run this on another machine that reaches ${host}`,
-      copies && `, with the ${copies} of this mesh`,
-      ':',
+        ? 'This mesh listens on the loopback interface. Run this on its machine, as the user of its nodes:'
+        : `Copy ${files} to another machine that reaches ${host}, and run this there:`,
     ),
-    copied(
-      [
-        'testmesh node',
-        isLocal ? `--listen ${host}:${port} --data node-${port}` : '--listen 0.0.0.0:5001',
-        hasKey && '--key-file mesh.key',
-        isOpen ? !isLocal && '--open' : '--token-file tokens',
-        '--join ' + self.mesh,
-      ]
-        .filter(Boolean)
-        .join(' '),
-    ),
+    copied(words.filter(Boolean).flat().map(quoted).join(' ')),
   ];
 }
 
 export async function mesh(main) {
-  const stranger = await (await fetch('/session', { credentials: 'omit' })).json(); // has scopes only on an open node
   document.title = 'Mesh · testmesh';
   const headline = make('p', { className: 'big' });
   const load = quiet();
@@ -178,7 +179,7 @@ export async function mesh(main) {
         .toSorted((a, b) => !trouble(a) - !trouble(b) || byName(a.name ?? '', b.name ?? '') || byName(a.mesh, b.mesh))
         .map(node => row(node, runs)),
     );
-    fill(lost, lossList(self));
-    if (!join.childNodes.length) fill(join, joining(nodes, self, stranger.scopes.length > 0));
+    fill(lost, self.advice && quiet(self.advice), lossList(self));
+    if (!join.childNodes.length && self.setup) fill(join, joining(nodes, self));
   });
 }

@@ -11,7 +11,10 @@ struct backend *api_new(const struct backend_config *config);
 /* The server and the pool must have stopped. NULL is fine. */
 void api_free(struct backend *self_owned);
 
-/* From now on no work is accepted: POST is 503, and /readyz says so. Held responses are sent. */
+/* From now on /readyz is 503, and other nodes lead the submissions that arrive here. */
 void api_drain(struct backend *self);
+
+/* Call when the server stops listening. Waits get the current state, and event streams end. */
+void api_close(struct backend *self);
 
 #endif

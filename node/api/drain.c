@@ -1,4 +1,4 @@
-/* drain: stops the API from accepting work, after a signal or POST /drain. It is apart from api.c,
+/* drain: winds the API down, after a signal or POST /drain. It is apart from api.c,
  * which depends on the route table and through it on the handler of that route. */
 #include "node/api/api.h"
 #include "node/report/report.h"
@@ -8,5 +8,10 @@ void api_drain(struct backend *self)
 {
     self->is_draining = true;
     apps_drain(self);
+}
+
+void api_close(struct backend *self)
+{
+    self->is_closing = true;
     reports_drain(self);
 }

@@ -11,7 +11,7 @@ http_handler_fn cancel_handle;
 request_doc_fn cancel_or_purge;
 
 /* operator.c: the routes that need the operator's token. */
-http_handler_fn operator_join, operator_drain, operator_kill, operator_acknowledge;
+http_handler_fn operator_join, operator_drain, operator_kill, operator_retire, operator_acknowledge;
 http_handler_fn leave_and_report;
 
 /* network.c: the state of the node and the mesh, health checks, and the API's own description. */

@@ -1,6 +1,7 @@
 /* network: what the network is and has done, and whether this node is well. /stats and /network
  * have exactly the keys that their users know. */
 #include "node/api/handlers.h"
+#include "node/api/setup.h"
 #include "node/report/document.h"
 #include "node/store/losses.h"
 #include "node/submit/submitter.h"
@@ -229,6 +230,14 @@ static void put_conflicts(struct json_out *out, const struct store *store)
     json_out_close_array(out);
 }
 
+static void put_advice(struct json_out *out, const struct host *host)
+{
+    owned_buf advice = BUF_INIT;
+    host_advise(host, &advice);
+    if (advice.len > 0)
+        json_out_key_str(out, "advice", buf_str(&advice));
+}
+
 static void put_self(struct json_out *out, const struct backend *self)
 {
     const struct backend_facts *facts = &self->config.facts;
@@ -240,6 +249,8 @@ static void put_self(struct json_out *out, const struct backend *self)
     json_out_key_bool(out, "has_key", host_has_key(self->config.host));
     json_out_key_bool(out, "one_copy", host_why_one_copy(self->config.host) != NULL);
     json_out_key_bool(out, "may_be_stale", host_may_be_stale(self->config.host));
+    put_advice(out, self->config.host);
+    setup_put_own(self, out);
     json_out_key(out, "load");
     json_out_open_object(out);
     put_load(out, self);
@@ -270,6 +281,7 @@ static void put_peer(struct json_out *out, const struct backend *self, const str
                       view->member.st <= WIRE_STATE_SUSPECT &&
                           !host_is_cut(self->config.host, id_node_short(&view->member.node)));
     json_out_key_bool(out, "compatible", view->is_compatible);
+    setup_put_differences(self, &view->member, out);
     json_out_key(out, "load");
     json_out_open_object(out);
     json_out_key_uint(out, "slots", view->member.caps.slots);
@@ -445,6 +457,10 @@ void network_nodes(struct http_exchange *x, void *arg)
     for (size_t i = 0; i < swim_count(swim); i++) {
         struct swim_view view;
         swim_at(swim, i, &view);
+        const struct listed_member *listed =
+            member_list_find(host_member_list(self->config.host), id_node_short(&view.member.node));
+        if (listed && !listed->is_live && listed->status != WIRE_ACTIVE)
+            view.member.st = WIRE_STATE_LEFT;
         put_node(&out, self, &view);
     }
     json_out_close_array(&out);

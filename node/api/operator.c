@@ -7,6 +7,7 @@
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 static void answer(struct http_exchange *x, int code, const char *status)
@@ -55,6 +56,57 @@ void operator_acknowledge(struct http_exchange *x, void *arg)
         http_reply_problem(x, &err);
     else
         answer(x, 200, "acknowledged");
+}
+
+/* An id may have all its digits, as in /nodes, or the first 16, as in the log. */
+static bool is_named(const struct listed_member *member, const char *text)
+{
+    owned_mem char *id = mem_printf("%016" PRIx64, member->id);
+    return strncasecmp(text, id, strlen(id)) == 0 || strcmp(text, member->name) == 0 ||
+           strcmp(text, member->address) == 0;
+}
+
+/* Names and addresses get reused, so a member that is absent is preferred, and then a live one. */
+static int retire_member(struct host *host, const char *text, struct err *err)
+{
+    const struct member_list *list = host_member_list(host);
+    size_t named = 0, live = 0, absent = 0;
+    uint64_t id = 0;
+    for (size_t i = 0; i < list->count; i++) {
+        const struct listed_member *member = list->members[i];
+        if (!is_named(member, text))
+            continue;
+        named++;
+        live += member->is_live;
+        absent += member_list_is_absent(member);
+        id = member_list_is_absent(member) ? member->id : id;
+    }
+    if (named == 0)
+        return err_refuse(err, ERR_NOT_FOUND, "member-not-found",
+                          "no other full node has the name, address or id \"%.80s\"", text);
+    if (absent > 1)
+        return err_refuse(err, ERR_INVALID, "bad-member",
+                          "\"%.80s\" stands for %zu missing nodes: use their ids", text, absent);
+    if (absent == 0 && live > 0)
+        return err_refuse(err, ERR_CONFLICT, "member-is-live", "\"%.80s\" is running", text);
+    if (absent == 1)
+        host_retire(host, id);
+    return 0;
+}
+
+void operator_retire(struct http_exchange *x, void *arg)
+{
+    const struct backend *self = arg;
+    const struct buf *body = http_body(x);
+    struct err err = ERR_INIT;
+    owned_json *json = json_in_saved(buf_str(body), body->len, &err);
+    const char *node = json ? json_in_str(json, "node", "") : "";
+    if (!*node)
+        err_refuse(&err, ERR_INVALID, "bad-member", "node: expected a name, an address or an id");
+    if (!*node || retire_member(self->config.host, node, &err))
+        http_reply_problem(x, &err);
+    else
+        answer(x, 200, "retired");
 }
 
 void operator_drain(struct http_exchange *x, void *arg)

@@ -11,8 +11,10 @@
 #define ROUTE(verb, path, access, ...) \
     {.action = (access), .http.method = (verb), .http.pattern = (path), __VA_ARGS__}
 
-/* The handler. EVALUATION first gets the document that ":id" names, and checks the access to it. */
+/* The handler. EVALUATION first gets the document that ":id" names, and checks the access to it.
+ * FRESH first gets the changes that other nodes have shown, as lists and totals need. */
 #define CALL(fn)       .http.handler = (fn)
+#define FRESH(fn)      CALL(lookup_fresh), .when_fresh = (fn)
 #define EVALUATION(fn) CALL(lookup_evaluation), .with_doc = (fn)
 
 /* The body, of at most `max` bytes: buffered, or streamed as a form. By default it is dropped. */
@@ -20,6 +22,9 @@
 #define FORM(fields, max) .http.body = HTTP_BODY_FORM, .http.form = &(fields), .http.body_max = (max)
 #define FILES(fn, fields) CALL(fn), FORM(fields, 0) /* the limit is --upload-max */
 #define SMALL             (16 << 10)                /* a `max` for a few fields */
+
+/* A preview has its own path, because an older node would ignore a query and apply the edit. */
+#define DRY_RUN .is_dry_run = true
 
 /* By default, a request waits until a node that has just started has caught up with its peers. */
 #define EARLY  .gate = GATE_ACCOUNTS /* only requests from accounts wait */

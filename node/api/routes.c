@@ -18,11 +18,11 @@
 // clang-format off
 const struct route api_routes[] = {
     ROUTE("POST",   "/evaluation",                            ACCESS_SUBMIT,  EARLY, UPLOAD(upload_form)),
-    ROUTE("POST",   "/preview",                               ACCESS_SUBMIT,  EARLY, UPLOAD(preview_form)),
+    ROUTE("POST",   "/preview",                               ACCESS_SUBMIT,  EARLY, DRY_RUN, UPLOAD(preview_form)),
     ROUTE("POST",   "/check",                                 ACCESS_SUBMIT,  EARLY, UPLOAD(check_form)),
     ROUTE("POST",   "/evaluation/:id/rerun",                  ACCESS_CHANGE,  UPLOAD(rerun_form)),
     ROUTE("DELETE", "/evaluation/:id",                        ACCESS_CHANGE,  CANCEL),
-    ROUTE("GET",    "/evaluation",                            ACCESS_READ,    CALL(listing_show)),
+    ROUTE("GET",    "/evaluation",                            ACCESS_READ,    FRESH(listing_show)),
     ROUTE("GET",    "/evaluation/:id",                        ACCESS_READ,    EVALUATION(evaluation_show)),
     ROUTE("GET",    "/evaluation/:id/events",                 ACCESS_READ,    EVALUATION(events_show)),
     ROUTE("GET",    "/evaluation/:id/tests",                  ACCESS_READ,    EVALUATION(details_show)),
@@ -43,7 +43,7 @@ const struct route api_routes[] = {
     ROUTE("GET",    "/stress/:search/events", ACCESS_READ_SEARCH, SEARCH(events_show)),
     ROUTE("DELETE", "/stress/:search",        ACCESS_RUN,         CANCEL),
 
-    ROUTE("GET",    "/stats",          ACCESS_MESH,    CALL(network_stats)),
+    ROUTE("GET",    "/stats",          ACCESS_MESH,    FRESH(network_stats)),
     ROUTE("GET",    "/network",        ACCESS_MESH,    EARLY, CALL(network_network)),
     ROUTE("GET",    "/peers",          ACCESS_MESH,    EARLY, CALL(network_peers)),
     ROUTE("GET",    "/nodes",          ACCESS_MESH,    EARLY, CALL(network_nodes)),
@@ -52,6 +52,7 @@ const struct route api_routes[] = {
     ROUTE("POST",   "/join",           ACCESS_OPERATE, EARLY, CALL(operator_join), BODY(4096)),
     ROUTE("POST",   "/drain",          ACCESS_OPERATE, EARLY, CALL(operator_drain)),
     ROUTE("POST",   "/kill",           ACCESS_OPERATE, EARLY, CALL(operator_kill)),
+    ROUTE("POST",   "/retire",         ACCESS_OPERATE, EARLY, CALL(operator_retire), BODY(4096)),
     ROUTE("POST",   "/acknowledge",    ACCESS_OPERATE, EARLY, CALL(operator_acknowledge), BODY(4096)),
     ROUTE("GET",    "/ping",           ACCESS_PUBLIC,  ALWAYS, CALL(network_ping)),
     ROUTE("GET",    "/healthz",        ACCESS_PUBLIC,  ALWAYS, CALL(network_healthz)),

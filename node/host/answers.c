@@ -50,6 +50,13 @@ void host_ask(struct host *self, uint64_t id, host_ask_fn *done, void *arg)
     ask_mesh(self, (struct mesh_event){.kind = MESH_ASK, .eval = id, .token = waiter->token});
 }
 
+void host_refresh(struct host *self, host_done_fn *done, void *arg)
+{
+    struct waiter *waiter = add_waiter(self, WAITER_REFRESH, 0, arg);
+    waiter->refresh = done;
+    ask_mesh(self, (struct mesh_event){.kind = MESH_REFRESH, .token = waiter->token});
+}
+
 void host_note(struct host *self, const struct delta *delta, host_note_fn *done, void *arg)
 {
     struct waiter *waiter = add_waiter(self, WAITER_NOTE, delta->id, arg);
@@ -153,6 +160,20 @@ void host_note_answer(struct host *self, const struct mesh_effect *effect)
         explain(&answer->err, effect->reason);
 }
 
+void host_tell_refreshed(struct host *self)
+{
+    for (struct waiter **at = &self->waiters; *at;) {
+        struct waiter *waiter = *at;
+        if (waiter->kind == WAITER_REFRESH && waiter->token <= self->refreshed) {
+            *at = waiter->next;
+            add_answer(self)->waiter = waiter;
+        } else {
+            at = &waiter->next;
+        }
+    }
+    host_tell_answers(self);
+}
+
 void host_answer_alone(struct host *self)
 {
     while (self->waiters) {
@@ -220,6 +241,9 @@ static void tell(struct host *self, const struct answer *answer)
         break;
     case WAITER_EDIT:
         tell_edit(self, answer);
+        break;
+    case WAITER_REFRESH:
+        waiter->refresh(waiter->arg);
         break;
     case WAITER_NOTE:
         waiter->note(waiter->arg, answer->is_ok);

@@ -46,6 +46,8 @@ struct wire_caps host_own_caps(const struct host *self)
                              .architecture = get_architecture(),
                              .tier = (uint8_t)self->config.executor.tier,
                              .release = get_release_number(),
+                             .hosts = self->digests.hosts,
+                             .tokens = self->digests.tokens,
                              .free_mib = host_measure_disk(self)};
     if (!self->config.executor.prepare) /* an executor that runs nothing */
         return caps;

@@ -5,6 +5,7 @@
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
 
+#include <event2/event.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -131,8 +132,7 @@ static void on_member(struct host *self, const struct mesh_effect *effect)
         net_drop_link(self->net, effect->peer);
     if (effect->what == SWIM_DEAD || effect->what == SWIM_RESTART || effect->what == SWIM_LEFT)
         host_lose_talk(self, effect->peer);
-    if (effect->what != SWIM_SUSPECT && effect->what != SWIM_ALIVE)
-        host_write_peers(self);
+    self->has_met_peer |= !wire_member_is_worker(&view.member);
 }
 
 static void on_stranger(const struct mesh_effect *effect)
@@ -150,7 +150,7 @@ static void on_left(void *arg)
     self->left_ms = clock_mono_ms();
     host_answer_alone(self);
     if (self->on_left)
-        self->on_left(self->on_left_arg);
+        self->on_left(self->leave_arg);
 }
 
 static void exit_at_once(struct host *self, const char *reason)
@@ -206,6 +206,10 @@ void host_do(struct host *self, const struct mesh_effect *effect)
     case MESH_ANSWER:
         host_note_answer(self, effect);
         break;
+    case MESH_REFRESHED: /* The watchers of the store hear of the last append only after this step. */
+        self->refreshed = effect->token;
+        event_active(self->take_laters, 0, 0);
+        break;
     case MESH_CLONE:
         clones_start(self->clones, &effect->work);
         host_touch(self, effect->work.eval);
@@ -255,13 +259,16 @@ void host_do(struct host *self, const struct mesh_effect *effect)
     case MESH_MEMBER:
         on_member(self, effect);
         break;
+    case MESH_MEMBER_LIST:
+        host_write_peers(self);
+        break;
     case MESH_STRANGER:
         on_stranger(effect);
         break;
     case MESH_DRAINED:
         self->is_drained = true;
-        if (self->on_left)
-            host_leave_after_statuses(self);
+        if (self->on_handed_over)
+            host_await_statuses(self);
         break;
     case MESH_GONE:
         net_leave(self->net, on_left, self);

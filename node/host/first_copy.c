@@ -27,7 +27,8 @@ int host_plan_catch_up(const struct host *self, bool remembers_peers, struct cat
     if (config->is_worker || config->allow_single)
         return 0;
     owned_mem char *path = make_marker_path(self);
-    bool is_new = config->join_count > 0 && docs_root(&self->docs, DOC_VERSION) == 0;
+    bool is_new =
+        config->join_count > 0 && !remembers_peers && docs_root(&self->docs, DOC_VERSION) == 0;
     out->is_empty = is_new || file_exists(path);
     return is_new ? file_replace(path, "", 0, 0600, err) : 0;
 }
@@ -49,9 +50,13 @@ void host_tell_staleness(struct host *self)
 {
     bool was_stale = self->is_stale;
     self->is_stale = host_may_be_stale(self);
-    if (self->is_stale && !was_stale)
-        log_warn("may_be_stale", "this node serves although it could not compare its data with "
-                                 "all other nodes: results may be missing or out of date");
+    if (!self->is_stale || was_stale)
+        return;
+    owned_buf text = BUF_INIT;
+    buf_puts(&text, "this node serves although it could not compare its data with all other nodes: "
+                    "results may be missing or out of date.");
+    host_advise(self, &text);
+    log_warn("may_be_stale", "%s", buf_str(&text));
 }
 
 enum catch_up_state host_catch_up(const struct host *self)

@@ -76,6 +76,7 @@ static void on_take_laters(evutil_socket_t fd, short what, void *arg)
         owned_mem struct later *later = take_later(self);
         host_feed(self, later->event);
     }
+    host_tell_refreshed(self);
 }
 
 static void on_timer(evutil_socket_t fd, short what, void *arg)
@@ -285,7 +286,9 @@ static void on_watch(evutil_socket_t fd, short what, void *arg)
     host_tell_staleness(self);
     if (host_catch_up(self) == CATCH_UP_WAITING) /* the name of a new container appears late */
         host_resolve_joins(self);
-    if (++self->watched < SWEEP_EVERY_S)
+    self->watched++;
+    host_warn_of_joins(self);
+    if (self->watched < SWEEP_EVERY_S)
         return;
     self->watched = 0;
     host_sweep_secrets(self, false);
@@ -371,7 +374,7 @@ static void on_document(void *arg, const struct doc *doc, unsigned changed)
 }
 
 static struct mesh *make_mesh(struct host *self, const struct wire_addr *addr, uint16_t http_port,
-                              bool had_peers, const struct catch_up_config *catch_up)
+                              const struct buf *peers, const struct catch_up_config *catch_up)
 {
     const struct store_identity *me = store_identity(self->config.store);
     bool is_worker = self->config.is_worker; /* takes no scripts: they would die with it */
@@ -392,6 +395,7 @@ static struct mesh *make_mesh(struct host *self, const struct wire_addr *addr, u
                               .boot = self->boot,
                               .seed = seed,
                               .now_ms = clock_mono_ms(),
+                              .wall_ms = clock_wall_ms(),
                               .timing = SWIM_TIMING,
                               .docs = &self->docs,
                               .estimate = executor_estimate,
@@ -404,24 +408,25 @@ static struct mesh *make_mesh(struct host *self, const struct wire_addr *addr, u
                               .allow_single = self->config.allow_single,
                               .join_count = is_worker ? 0 : self->config.join_count,
                               .catch_up = *catch_up,
-                              .had_peers = had_peers});
+                              .member_list = buf_str(peers),
+                              .has_joins = peers->len > 0 || self->config.join_count > 0});
 }
 
 int host_start(struct host *self, const char *address, const struct wire_addr *mesh,
-               uint16_t http_port, struct err *err)
+               uint16_t http_port, struct host_digests digests, struct err *err)
 {
     owned_buf peers = BUF_INIT;
     struct catch_up_config catch_up;
     self->address = mem_strdup(address);
+    self->digests = digests;
     for (size_t i = 0; i < self->config.join_count; i++)
         if (host_join(self, self->config.join[i], err))
             return err_wrap(err, "--join %s", self->config.join[i]);
     host_read_peers(self, &peers);
     if (host_plan_catch_up(self, peers.len > 0, &catch_up, err))
         return err->code;
-    self->mesh =
-        make_mesh(self, mesh, http_port, peers.len > 0 || self->config.join_count > 0, &catch_up);
-    host_join_peers(self, &peers);
+    self->mesh = make_mesh(self, mesh, http_port, &peers, &catch_up);
+    host_join_nameless_peers(self, &peers);
     store_watch(self->config.store, on_document, self);
     blob_check_watch(self->config.store, host_blob_damaged, self);
     host_sweep_secrets(self, true);
@@ -461,7 +466,6 @@ void host_free(struct host *self)
     event_free(self->watch);
     event_free(self->measure);
     free(self->peers_path);
-    free(self->peers);
     free(self->address);
     free(self);
 }
@@ -585,18 +589,23 @@ void host_set_room(struct host *self, bool has_room)
 
 void host_drain(struct host *self) { host_feed(self, (struct mesh_event){.kind = MESH_DRAIN}); }
 
-void host_leave(struct host *self, bool must_verify, void (*done)(void *arg), void *arg)
+void host_prepare_leave(struct host *self, bool must_verify, host_done_fn *done, void *arg)
 {
-    self->on_left = done;
-    self->on_left_arg = arg;
+    self->on_handed_over = done;
+    self->leave_arg = arg;
     executor_hurry(self->executor);
-    if (must_verify)
-        host_feed(self, (struct mesh_event){.kind = MESH_VERIFY});
+    if (self->is_drained && !must_verify)
+        host_await_statuses(self);
     else
-        host_feed(self, (struct mesh_event){.kind = self->is_drained ? MESH_LEAVE : MESH_DRAIN});
+        host_feed(self, (struct mesh_event){.kind = must_verify ? MESH_VERIFY : MESH_DRAIN});
 }
 
-void host_abandon(struct host *self) { host_feed(self, (struct mesh_event){.kind = MESH_LEAVE}); }
+void host_leave(struct host *self, host_done_fn *done, void *arg)
+{
+    self->on_left = done;
+    self->leave_arg = arg;
+    host_feed(self, (struct mesh_event){.kind = MESH_LEAVE});
+}
 
 /* Returns owned. */
 static char *address_of(const struct host *self, uint64_t peer)

@@ -44,11 +44,16 @@ struct host *host_new(const struct host_config *config, struct err *err);
 int host_listen(struct host *self, const char *address, bool links, uint16_t *port,
                 struct err *err) ERR_CHECKED;
 
+/* As in wire_caps. */
+struct host_digests {
+    uint32_t hosts, tokens;
+};
+
 /* Goes on with what the store holds unfinished, and looks for the others. `address` is this node's
  * host:port as people know it (borrowed); `mesh` where other nodes reach it.
  * Errors: ERR_INVALID for an address to join through. */
 int host_start(struct host *self, const char *address, const struct wire_addr *mesh,
-               uint16_t http_port, struct err *err) ERR_CHECKED;
+               uint16_t http_port, struct host_digests digests, struct err *err) ERR_CHECKED;
 
 /* Nothing happens from now on, for the node's end: what the store and the runner still have to say
  * is only noted. */
@@ -103,6 +108,11 @@ void host_cancel(struct host *self, uint64_t id, host_cancel_fn *done, void *arg
  * within the call when there is nothing to ask. */
 typedef void host_ask_fn(void *arg, uint64_t id, bool is_known, uint64_t stale_ms);
 void host_ask(struct host *self, uint64_t id, host_ask_fn *done, void *arg);
+
+/* Brings the changes that other nodes have shown or acknowledged into the store, as far as they
+ * respond in time (node/sync/flush.c). `done` may come from within the call. */
+typedef void host_done_fn(void *arg);
+void host_refresh(struct host *self, host_done_fn *done, void *arg);
 
 /* Keeps facts (node/doc/doc_facts.h), bases or a deletion, and tells them to all nodes.
  * Copies. `done` comes when they are durable here, or cannot be. A user's request needs
@@ -235,6 +245,13 @@ bool host_has_key(const struct host *self);
 bool host_has_caught_up(const struct host *self);
 enum catch_up_state host_catch_up(const struct host *self);
 bool host_may_be_stale(const struct host *self); /* mesh_may_be_stale() */
+bool host_needs_copy(const struct host *self);   /* mesh_needs_copy() */
+const struct member_list *host_member_list(const struct host *self); /* mesh_member_list() */
+void host_retire(struct host *self, uint64_t node);                  /* MESH_RETIRE */
+
+/* Appends sentences for the operator, or nothing: on the dead members, and the stopped ones of
+ * a lone node; or on the addresses of --join, if this node has never met a member. */
+void host_advise(const struct host *self, struct buf *out);
 
 uint64_t host_self(const struct host *self); /* id_node_short() */
 
@@ -261,13 +278,13 @@ bool host_is_sick(const struct host *self);
 /* Takes nothing new and gives away what it owns; stays a member. */
 void host_drain(struct host *self);
 
-/* The same, and then leaves; calls `done` when nothing runs here any more and
- * all others know that this node is gone. `must_verify`: see MESH_VERIFY. */
-void host_leave(struct host *self, bool must_verify, void (*done)(void *arg), void *arg);
+/* The same, and calls `done` from the loop when nothing runs here any more, and other nodes have its
+ * roles and files. `must_verify`: see MESH_VERIFY. */
+void host_prepare_leave(struct host *self, bool must_verify, host_done_fn *done, void *arg);
 
-/* Leaves at once, with all that it owns, so that the others claim it: for a node that cannot write
- * any more, and so can neither hand over nor end what it leads. Reads go on. */
-void host_abandon(struct host *self);
+/* Leaves at once; the others claim what it still leads. Reads go on. `done` may be NULL, and is
+ * called when they know. `arg` must be that of host_prepare_leave(). */
+void host_leave(struct host *self, host_done_fn *done, void *arg);
 
 /* Calls `fn` when the node must end at once, with a reason for people. */
 typedef void host_exit_fn(void *arg, const char *why);

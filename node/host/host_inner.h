@@ -9,7 +9,7 @@
 struct blob_wish;
 struct event;
 
-enum waiter_kind { WAITER_SUBMIT, WAITER_CANCEL, WAITER_ASK, WAITER_NOTE, WAITER_EDIT };
+enum waiter_kind { WAITER_SUBMIT, WAITER_CANCEL, WAITER_ASK, WAITER_NOTE, WAITER_EDIT, WAITER_REFRESH };
 
 /* Somebody of the API who waits for the mesh's word. */
 struct waiter {
@@ -22,6 +22,7 @@ struct waiter {
         host_ask_fn *ask;
         host_note_fn *note;
         host_edit_fn *edit;
+        host_done_fn *refresh;
     };
     void *arg; /* NULL with a NULL function: forgotten */
     struct waiter *next;
@@ -98,7 +99,7 @@ struct telling;
 struct host {
     struct host_config config;
     char *peers_path;
-    char *peers; /* what was last written there; NULL: nothing yet */
+    struct host_digests digests;
     uint64_t self;
     uint64_t boot;
     char *address; /* as people know it */
@@ -138,10 +139,13 @@ struct host {
     struct later *laters; /* in order */
     struct later **laters_end;
     uint64_t last_token;
+    uint64_t refreshed; /* the token of the last MESH_REFRESHED */
     uint64_t revision;
     bool is_stepping;
     bool is_answering;
     bool is_drained;
+    bool has_met_peer; /* a full one, in this process */
+    bool has_warned_of_joins;
     bool is_stale; /* as last logged */
     bool is_hung;  /* store_is_hung(), as last seen */
     bool is_gone;     /* from the mesh, since left_ms */
@@ -156,8 +160,8 @@ struct host {
     void *on_exit_arg;
     const struct host_talk *talk[HOST_TOPICS];
     void *talk_arg[HOST_TOPICS];
-    void (*on_left)(void *arg);
-    void *on_left_arg;
+    host_done_fn *on_handed_over, *on_left;
+    void *leave_arg;
 };
 
 /* ---- host.c ---------------------------------------------------------------------------------- */
@@ -175,6 +179,7 @@ void host_do(struct host *self, const struct mesh_effect *effect);
 /* ---- answers.c ------------------------------------------------------------------------------- */
 
 void host_note_answer(struct host *self, const struct mesh_effect *effect);
+void host_tell_refreshed(struct host *self);
 void host_note_final(struct host *self, uint64_t eval);
 void host_tell_answers(struct host *self);
 
@@ -249,7 +254,7 @@ void host_note_statuses(struct host *self, const struct doc *doc);
 void host_last_statuses(struct host *self, uint64_t eval);
 
 /* Leaves the mesh when what waits has been told, or after a few seconds. */
-void host_leave_after_statuses(struct host *self);
+void host_await_statuses(struct host *self);
 void host_free_statuses(struct host *self);
 
 /* ---- first_copy.c ---------------------------------------------------------------------------- */
@@ -262,10 +267,11 @@ void host_tell_staleness(struct host *self);      /* logs when host_may_be_stale
 
 /* ---- peers.c --------------------------------------------------------------------------------- */
 
-/* The addresses of members that had not left, a line each, as the last life wrote them down. */
+/* The stored member list (node/mesh/member_list.h). */
 void host_read_peers(const struct host *self, struct buf *out);
-void host_join_peers(struct host *self, const struct buf *peers);
-void host_write_peers(struct host *self);
+void host_join_nameless_peers(struct host *self, const struct buf *peers);
+void host_write_peers(const struct host *self);
+void host_warn_of_joins(struct host *self); /* call every second */
 void host_resolve_joins(struct host *self);
 void host_free_joins(struct host *self);
 

@@ -1,6 +1,7 @@
 /* peers: where others may be: what the operator named, and who was there in an earlier life. */
 #include "node/host/host_inner.h"
 
+#include "proto/base/clock.h"
 #include "proto/base/file.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
@@ -10,8 +11,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PEERS_FILE_MAX 65536
+#define PEERS_FILE_MAX (1 << 20)
 #define DEFAULT_PORT   5001
+#define JOIN_WARN_S    10
 
 void host_read_peers(const struct host *self, struct buf *out)
 {
@@ -20,40 +22,93 @@ void host_read_peers(const struct host *self, struct buf *out)
         buf_clear(out);
 }
 
-/* A line is "ADDRESS NODE". Earlier releases wrote only the address, which accepts any node. */
-void host_join_peers(struct host *self, const struct buf *peers)
+/* The first releases stored only an address on each line, which accepts any node. */
+void host_join_nameless_peers(struct host *self, const struct buf *peers)
 {
     owned_mem char *text = mem_strdup(buf_str(peers));
     char *rest = NULL;
     for (char *line = strtok_r(text, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest)) {
         struct wire_addr addr;
-        const char *address = strsep(&line, " ");
-        uint64_t node = line ? strtoull(line, NULL, 16) : 0;
-        if (wire_addr_parse(address, &addr))
-            host_feed(self, (struct mesh_event){.kind = MESH_JOIN, .addr = addr, .peer = node});
+        if (!strchr(line, ' ') && wire_addr_parse(line, &addr))
+            host_feed(self, (struct mesh_event){.kind = MESH_JOIN, .addr = addr});
     }
 }
 
-void host_write_peers(struct host *self)
+void host_write_peers(const struct host *self)
 {
-    const struct swim *swim = mesh_members(self->mesh);
     owned_buf text = BUF_INIT;
     struct err err = ERR_INIT;
-    for (size_t i = 0; i < swim_count(swim); i++) {
-        struct swim_view view;
-        char addr[WIRE_ADDR_TEXT];
-        swim_at(swim, i, &view);
-        if (!view.is_self && view.member.st != WIRE_STATE_LEFT &&
-            !wire_member_is_worker(&view.member))
-            buf_printf(&text, "%s %016" PRIx64 "\n", wire_addr_format(&view.member.addr, addr),
-                       id_node_short(&view.member.node));
-    }
-    if (self->peers && strcmp(self->peers, buf_str(&text)) == 0)
-        return;
-    free(self->peers);
-    self->peers = mem_strdup(buf_str(&text));
+    member_list_write(host_member_list(self), clock_mono_ms(), clock_wall_ms(), &text);
     if (file_replace(self->peers_path, buf_str(&text), text.len, 0600, &err))
         log_warn("peers_not_written", "%s", err.text);
+}
+
+const struct member_list *host_member_list(const struct host *self)
+{
+    return mesh_member_list(self->mesh);
+}
+
+bool host_needs_copy(const struct host *self) { return mesh_needs_copy(self->mesh); }
+
+void host_retire(struct host *self, uint64_t node)
+{
+    log_info("member_retired", "node=%016" PRIx64, node);
+    host_feed(self, (struct mesh_event){.kind = MESH_RETIRE, .peer = node});
+}
+
+static void advise_on_absent(const struct host *self, struct buf *out)
+{
+    const struct member_list *list = host_member_list(self);
+    bool is_alone = host_count_full(self) <= 1;
+    owned_buf names = BUF_INIT;
+    owned_buf ids = BUF_INIT;
+    for (size_t i = 0; i < list->count; i++) {
+        const struct listed_member *member = list->members[i];
+        if (!member_list_is_absent(member) || (member->status == WIRE_STOPPED && !is_alone))
+            continue;
+        buf_printf(&names, "%s%s%s%s (%s)", names.len ? ", " : "", member->name,
+                   *member->name ? " at " : "", member->address,
+                   member->status == WIRE_STOPPED ? "stopped" : "dead");
+        buf_printf(&ids, " %016" PRIx64, member->id);
+    }
+    if (ids.len > 0)
+        buf_printf(out, "%sMissing: %s. Start each node again, or if none will return, run "
+                        "`testmesh retire%s`.",
+                   out->len ? " " : "", buf_str(&names), buf_str(&ids));
+}
+
+static void advise_on_joins(const struct host *self, struct buf *out)
+{
+    owned_buf silent = BUF_INIT;
+    for (size_t i = 0; i < self->config.join_count && !self->has_met_peer; i++)
+        if (self->config.is_worker || mesh_is_join_silent(self->mesh, i))
+            buf_printf(&silent, "%s%s", silent.len ? ", " : "", self->config.join[i]);
+    if (silent.len > 0)
+        buf_printf(out,
+                   "%sNo node responds at --join %s. Check that a node listens there, not a reverse "
+                   "proxy; that both have the same --key-file%s and --cluster; and that firewalls "
+                   "let UDP and TCP through.",
+                   out->len ? " " : "", buf_str(&silent),
+                   host_has_key(self) ? "" : " (this one has none)");
+}
+
+void host_advise(const struct host *self, struct buf *out)
+{
+    if (host_member_list(self)->count > 0)
+        advise_on_absent(self, out);
+    else
+        advise_on_joins(self, out);
+}
+
+void host_warn_of_joins(struct host *self)
+{
+    owned_buf advice = BUF_INIT;
+    if (self->has_warned_of_joins || self->watched < JOIN_WARN_S)
+        return;
+    self->has_warned_of_joins = true;
+    advise_on_joins(self, &advice);
+    if (advice.len > 0)
+        log_warn("join_failed", "%s", buf_str(&advice));
 }
 
 /* ---- names ----------------------------------------------------------------------------------- */

@@ -183,12 +183,12 @@ static void on_leave(evutil_socket_t fd, short what, void *arg)
     (void)what;
     struct host *self = arg;
     if (statuses_waiting(self->statuses) == 0 || clock_mono_ms() >= self->leaves_at_ms)
-        host_feed(self, (struct mesh_event){.kind = MESH_LEAVE});
+        self->on_handed_over(self->leave_arg);
     else
         event_add(self->leave_timer, &(struct timeval){.tv_usec = PAUSE_MS * 1000});
 }
 
-void host_leave_after_statuses(struct host *self)
+void host_await_statuses(struct host *self)
 {
     self->leaves_at_ms = clock_mono_ms() + LEAVE_MS;
     event_active(self->leave_timer, 0, 0);

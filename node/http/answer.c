@@ -36,7 +36,7 @@ void http_set_headerf(struct http_exchange *x, const char *name, const char *fmt
     http_set_header(x, name, value);
 }
 
-static bool has_header(const struct http_exchange *x, const char *name)
+bool http_has_set_header(const struct http_exchange *x, const char *name)
 {
     size_t len = strlen(name);
     const char *line = buf_str(&x->headers);
@@ -259,9 +259,9 @@ void http_reply_problem_fields(struct http_exchange *x, const struct err *err,
     if (route && route->refuse)
         route->refuse(x, err, &refusal);
     int status = refusal.status;
-    if (status == 401 && !has_header(x, "WWW-Authenticate"))
+    if (status == 401 && !http_has_set_header(x, "WWW-Authenticate"))
         http_set_header(x, "WWW-Authenticate", "Bearer");
-    if ((status == 429 || status == 503) && !has_header(x, "Retry-After"))
+    if ((status == 429 || status == 503) && !http_has_set_header(x, "Retry-After"))
         http_set_header(x, "Retry-After", "5");
     if (status == 500)
         log_error("http_fault", "path=%s code=%s detail=%s", x->has_head ? http_path(x) : "-",

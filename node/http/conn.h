@@ -51,6 +51,7 @@ struct http_exchange {
     uint64_t started_us;
     uint64_t head_ms; /* monotonic: when the head was complete */
     uint64_t gated_ms;
+    uint64_t routed_ms; /* monotonic: from then its route's `gate_ms` counts */
     uint64_t bytes_in;
     uint64_t bytes_out;
 
@@ -119,6 +120,7 @@ struct http_server {
     size_t live_count; /* connections that are not dead */
     struct http_server_stats stats;
     bool is_draining;
+    struct event *stop_listening;
     struct event *drained;
     void (*drain_done)(void *arg);
     void *drain_arg;
@@ -137,6 +139,7 @@ void conn_hand_over(struct conn *self);
 
 /* intake.c: what happens to a request on its way in. Each may answer or end it. */
 void intake_head(struct conn *conn);
+void intake_reroute(struct conn *conn); /* a request at the gate, after the routes have changed */
 void intake_retry(struct conn *conn); /* the timer of a gated request has expired */
 void intake_data(struct conn *conn, const char *data, size_t len);
 void intake_end(struct conn *conn);

@@ -186,7 +186,7 @@ static void try_gate(struct conn *conn)
     if (!config->gate || x->match.route == &options_route ||
         config->gate(x, config->arg, &err) == 0) {
         admit(conn);
-    } else if (x->gated_ms >= x->match.route->gate_ms) {
+    } else if (clock_mono_ms() - x->routed_ms >= x->match.route->gate_ms) {
         intake_refuse(conn, &err);
     } else {
         conn->phase = CONN_GATED;
@@ -200,13 +200,25 @@ void intake_head(struct conn *conn)
     struct http_exchange *x = conn->x;
     struct err err = ERR_INIT;
     x->has_head = true;
-    x->head_ms = clock_mono_ms();
+    x->head_ms = x->routed_ms = clock_mono_ms();
     x->is_bodyless = strcmp(http_method(x), "HEAD") == 0;
     x->ends_connection = !conn->parser.head.keep_alive;
     if (query_parse(&x->query, http_query_string(x), &err) || check_door(x, &err))
         intake_refuse(conn, &err);
     else
         try_gate(conn);
+}
+
+void intake_reroute(struct conn *conn)
+{
+    struct err err = ERR_INIT;
+    router_match_fini(&conn->x->match);
+    conn->x->match = (struct router_match){0};
+    conn->x->routed_ms = clock_mono_ms();
+    if (check_door(conn->x, &err) == 0)
+        return;
+    bufferevent_enable(conn->bev, EV_READ);
+    intake_refuse(conn, &err);
 }
 
 void intake_retry(struct conn *conn)

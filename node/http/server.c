@@ -6,7 +6,9 @@
 #include <assert.h>
 #include <errno.h>
 #include <event2/listener.h>
+#include <linux/filter.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -19,6 +21,8 @@
 #define FD_RESERVE                                                                                 \
     128 /* descriptors that are not for connections: files, pipes of children, peers */
 #define CONNECTIONS_MIN 16
+#define HANDSHAKE_MS    20   /* before a listener closes, for connections that are being opened */
+#define FIRST_BYTE_MS   1000 /* after that, for the request of a new connection */
 
 struct http_limits http_limits_default(void)
 {
@@ -54,7 +58,7 @@ const char *server_date(struct http_server *self)
 
 void server_conn_gone(struct http_server *self)
 {
-    if (self->is_draining && TAILQ_EMPTY(&self->conns))
+    if (self->is_draining && self->listener_count == 0 && TAILQ_EMPTY(&self->conns))
         event_active(self->drained, 0, 0);
 }
 
@@ -150,7 +154,7 @@ static char **copy_list(const char *const *list)
 
 static void free_list(char **list)
 {
-    for (char **at = list; *at; at++)
+    for (char **at = list; at && *at; at++)
         free(*at);
     free(list);
 }
@@ -167,12 +171,17 @@ static size_t fit_connections(size_t wanted)
     return wanted < most ? wanted : most;
 }
 
-struct http_server *http_server_new(struct event_base *base, const struct http_config *config)
+static void free_lists(struct http_server *self)
 {
-    struct http_server *self = mem_new(sizeof *self);
+    free_list(self->hosts);
+    free_list(self->origins);
+    free_list(self->write_origins);
+}
+
+void http_server_configure(struct http_server *self, const struct http_config *config)
+{
     assert(config->limits.head_fields <= HTTP_FIELDS_MAX && config->limits.connections > 0);
-    signal(SIGPIPE, SIG_IGN);
-    self->base = base;
+    free_lists(self);
     self->config = *config;
     self->config.limits.connections = fit_connections(config->limits.connections);
     self->hosts = copy_list(config->hosts);
@@ -181,9 +190,24 @@ struct http_server *http_server_new(struct event_base *base, const struct http_c
     self->config.hosts = (const char *const *)self->hosts;
     self->config.origins = (const char *const *)self->origins;
     self->config.write_origins = (const char *const *)self->write_origins;
+    struct conn *conn;
+    TAILQ_FOREACH(conn, &self->conns, links)
+    if (conn->phase == CONN_GATED)
+        intake_reroute(conn);
+}
+
+static void on_stop_listening(evutil_socket_t fd, short what, void *arg);
+
+struct http_server *http_server_new(struct event_base *base, const struct http_config *config)
+{
+    struct http_server *self = mem_new(sizeof *self);
+    signal(SIGPIPE, SIG_IGN);
+    self->base = base;
+    self->stop_listening = evtimer_new(base, on_stop_listening, self);
     self->retry_accept = evtimer_new(base, on_retry_accept, self);
     self->drained = event_new(base, -1, 0, on_drained, self);
     TAILQ_INIT(&self->conns);
+    http_server_configure(self, config);
     return self;
 }
 
@@ -206,12 +230,42 @@ void http_server_free(struct http_server *self)
         conn_free(conn);
     }
     event_free(self->retry_accept);
+    event_free(self->stop_listening);
     event_free(self->drained);
-    free_list(self->hosts);
-    free_list(self->origins);
-    free_list(self->write_origins);
+    free_lists(self);
     free(self->listeners);
     free(self);
+}
+
+/* Closing a listener resets the connections in its queue, and their clients cannot know that no
+ * request was read. So it first drops SYN, until the queue is empty. Such a client is refused when
+ * it sends SYN again. */
+static void drop_new_connections(struct evconnlistener *listener)
+{
+    struct sock_filter code[] = {
+        BPF_STMT(BPF_LD | BPF_B | BPF_ABS, offsetof(struct tcphdr, th_flags)),
+        BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, TH_SYN, 0, 1),
+        BPF_STMT(BPF_RET | BPF_K, 0),
+        BPF_STMT(BPF_RET | BPF_K, UINT32_MAX)};
+    const struct sock_fprog filter = {.len = countof(code), .filter = code};
+    (void)setsockopt(evconnlistener_get_fd(listener), SOL_SOCKET, SO_ATTACH_FILTER, &filter,
+                     sizeof filter);
+}
+
+static void on_stop_listening(evutil_socket_t fd, short what, void *arg)
+{
+    (void)fd;
+    (void)what;
+    struct http_server *self = arg;
+    free_listeners(self);
+    struct conn *conn;
+    TAILQ_FOREACH(conn, &self->conns, links) {
+        if (conn->phase == CONN_IDLE && conn->is_fresh)
+            conn_set_deadline(conn, FIRST_BYTE_MS);
+        else if (conn->phase == CONN_IDLE)
+            conn_close(conn);
+    }
+    server_conn_gone(self);
 }
 
 void http_server_drain(struct http_server *self, void (*done)(void *arg), void *arg)
@@ -219,13 +273,9 @@ void http_server_drain(struct http_server *self, void (*done)(void *arg), void *
     self->is_draining = true;
     self->drain_done = done;
     self->drain_arg = arg;
-    free_listeners(self);
-    struct conn *conn;
-    TAILQ_FOREACH(conn, &self->conns, links)
-    if (conn->phase == CONN_IDLE)
-        conn_close(conn);
-    if (TAILQ_EMPTY(&self->conns))
-        event_active(self->drained, 0, 0);
+    for (size_t i = 0; i < self->listener_count; i++)
+        drop_new_connections(self->listeners[i]);
+    event_add(self->stop_listening, &(struct timeval){.tv_usec = HANDSHAKE_MS * 1000});
 }
 
 struct http_server_stats http_server_stats(const struct http_server *self)
@@ -286,6 +336,14 @@ static int read_address(const char *text, struct sockaddr_storage *out, int *len
     return 0;
 }
 
+static bool is_bound_to(int fd, const struct sockaddr_storage *address, int len)
+{
+    struct sockaddr_storage bound;
+    socklen_t bound_len = sizeof bound;
+    return getsockname(fd, (struct sockaddr *)&bound, &bound_len) == 0 &&
+           bound_len == (socklen_t)len && memcmp(&bound, address, bound_len) == 0;
+}
+
 int http_server_listen(struct http_server *self, const char *address, uint16_t *port,
                        struct err *err)
 {
@@ -294,6 +352,9 @@ int http_server_listen(struct http_server *self, const char *address, uint16_t *
     int rc = read_address(address, &where, &len, err);
     if (rc)
         return rc;
+    for (size_t i = 0; i < self->listener_count; i++)
+        if (is_bound_to(evconnlistener_get_fd(self->listeners[i]), &where, len))
+            return port_of(evconnlistener_get_fd(self->listeners[i]), port, err);
     unsigned flags = LEV_OPT_CLOSE_ON_FREE | LEV_OPT_CLOSE_ON_EXEC | LEV_OPT_REUSEABLE;
     if (where.ss_family == AF_INET6)
         flags |=

@@ -185,6 +185,9 @@ void http_on_gone(struct http_exchange *x, http_gone_fn *fn, void *arg);
 
 /* ---- the answer ------------------------------------------------------------------------------ */
 
+/* Says whether the coming response has this header already. */
+bool http_has_set_header(const struct http_exchange *x, const char *name);
+
 /* Adds a header to the coming answer; copies. Content-Length, Transfer-Encoding, Connection and
  * Date are the server's. */
 void http_set_header(struct http_exchange *x, const char *name, const char *value);
@@ -323,14 +326,17 @@ struct http_config {
  * starts children sets it back for them. */
 struct http_server *http_server_new(struct event_base *base, const struct http_config *config);
 
+/* Replaces the configuration. Requests at the gate are routed again; no other may be open. */
+void http_server_configure(struct http_server *self, const struct http_config *config);
+
 /* Listens on "127.0.0.1:8080", "[::]:0", ":8080" (every IPv4 address) or "localhost:8080" (numeric
- * or localhost only). Returns 0 and the actual port. May be called again for more addresses.
+ * or localhost only). Returns 0 and the actual port. May be called again for any address.
  * Errors: ERR_INVALID for the text, ERR_CONFLICT for a port in use, ERR_IO. */
 int http_server_listen(struct http_server *self, const char *address, uint16_t *port,
                        struct err *err) ERR_CHECKED;
 
 /* Stops accepting, closes idle connections, lets running exchanges end, and then calls `done` (from
- * the loop, never from inside this call). */
+ * the loop, never from inside this call). A client is either refused, or its request is served. */
 void http_server_drain(struct http_server *self, void (*done)(void *arg), void *arg);
 
 /* Cuts what is left (sinks get abort, holders get gone) and frees. NULL is fine. Not from inside a

@@ -100,7 +100,6 @@ struct copies {
     bool has_failed;  /* An offer of this sweep has remained unconfirmed. */
     bool is_finishing;
     enum mesh_hand_over_stage stage; /* From MESH_HASHING on, the keepers hash their copies. */
-    bool must_hash_all;
     uint64_t hash_until_ms;
     size_t unhashed_count; /* The holdings that were due at `hash_until_ms`. */
     uint32_t retry_ms;
@@ -756,7 +755,6 @@ void copies_verify(struct mesh *self)
 {
     if (!self->copies)
         return;
-    self->copies->must_hash_all = true;
     self->copies->stage = MESH_HANDING_OVER;
     self->copies->hash_until_ms = NEVER;
 }
@@ -787,7 +785,7 @@ bool copies_finish(struct mesh *self)
     copies->is_finishing = true;
     if (copies->due_count == 0 && copies->stage == MESH_HANDING_OVER) {
         copies->stage = MESH_HASHING;
-        copies->hash_until_ms = copies->must_hash_all ? NEVER : self->now_ms + COPIES_HASH_MS;
+        copies->hash_until_ms = self->must_verify ? NEVER : self->now_ms + COPIES_HASH_MS;
         expire_confirmations(self);
     }
     if (copies->due_count == 0 && copies->stage == MESH_HASHING) {

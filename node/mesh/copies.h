@@ -51,7 +51,7 @@ void copies_on_scarce(struct mesh *self, uint64_t peer, const struct wire_scarce
 /* Call when this node has begun to drain, and so has stopped being a keeper. */
 void copies_drain(struct mesh *self);
 
-/* Lifts the limit of COPIES_HASH_MS. Hashing that has begun or ended begins again. */
+/* Call when `must_verify` has lifted the limit of COPIES_HASH_MS. Hashing begins again. */
 void copies_verify(struct mesh *self);
 
 /* For a draining node that will store no more results. The first call offers the unfinished

@@ -50,6 +50,7 @@ static void tell_own(const struct own_stats *from, mesh_counter_fn *fn, void *ar
 static void tell_sync(const struct sync_stats *from, mesh_counter_fn *fn, void *arg)
 {
     TELL("sync", from, rounds);
+    TELL("sync", from, flushes);
     TELL("sync", from, reads);
     TELL("sync", from, pieces);
     TELL("sync", from, pushed);

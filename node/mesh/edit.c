@@ -28,6 +28,7 @@ struct transfer {
     uint64_t peer;
     uint32_t first_rid;
     uint32_t sent, confirmed;
+    bool is_copy; /* A draining peer serves clients, but its folder may soon be deleted. */
 };
 
 struct edit {
@@ -36,7 +37,7 @@ struct edit {
     bool is_removal;
     size_t appends; /* The number of local appends that are still running. */
     bool has_failed;
-    bool is_confirmed;          /* by at least one peer */
+    bool is_confirmed;          /* by at least one peer that is not draining */
     struct transfer *transfers; /* owned; those of all rounds */
     size_t transfer_count;
     size_t round;
@@ -48,15 +49,19 @@ struct edit {
 
 static bool needs_peer(const struct mesh *self, const struct edit *edit)
 {
-    return !edit->is_removal && !self->config.allow_single && own_has_peers(self->own);
+    return !edit->is_removal && mesh_needs_copy(self);
+}
+
+static bool has_flag(const struct mesh *self, uint64_t node, uint32_t flags)
+{
+    struct swim_view view;
+    return swim_member(self->swim, node, &view) && (view.member.flags & flags);
 }
 
 static bool can_store(const struct mesh *self, uint64_t node)
 {
-    struct swim_view view;
     return node != self->self && mesh_speaks(self, node, DOC_VERSION_FACTS) &&
-           swim_member(self->swim, node, &view) &&
-           !(view.member.flags & (WIRE_FLAG_DRAINING | WIRE_FLAG_WORKER));
+           !has_flag(self, node, WIRE_FLAG_FULL | WIRE_FLAG_WORKER);
 }
 
 static bool lacks_copy(const struct mesh *self, const struct edit *edit, uint64_t node)
@@ -69,13 +74,14 @@ static bool lacks_copy(const struct mesh *self, const struct edit *edit, uint64_
     return can_store(self, node);
 }
 
-/* Says whether a live peer could store the edit, and has not confirmed it. */
-static bool has_peer_to_ask(const struct mesh *self, const struct edit *edit)
+/* Says whether a live peer with none of the `excluded` flags could store the edit, and has not
+ * confirmed it. */
+static bool has_peer_to_ask(const struct mesh *self, const struct edit *edit, uint32_t excluded)
 {
     size_t count;
     const uint64_t *alive = swim_alive(self->swim, &count);
     for (size_t i = 0; i < count; i++)
-        if (lacks_copy(self, edit, alive[i]))
+        if (lacks_copy(self, edit, alive[i]) && !has_flag(self, alive[i], excluded))
             return true;
     return false;
 }
@@ -117,7 +123,8 @@ static void begin_transfer(struct mesh *self, struct edit *edit, uint64_t peer)
     edit->transfers =
         mem_resize(edit->transfers, edit->transfer_count + 1, sizeof *edit->transfers);
     struct transfer *transfer = &edit->transfers[edit->transfer_count++];
-    *transfer = (struct transfer){.peer = peer};
+    *transfer =
+        (struct transfer){.peer = peer, .is_copy = !has_flag(self, peer, WIRE_FLAG_DRAINING)};
     for (size_t i = 0; i < MESH_EDIT_DOCS && edit->ids[i]; i++) {
         const struct doc *doc = mesh_doc(self, edit->ids[i]);
         if (doc)
@@ -145,7 +152,7 @@ void edit_put_ok(struct mesh *self, uint64_t peer, const struct wire_put_ok *ok)
             struct transfer *transfer = &edit->transfers[i];
             uint32_t piece = (ok->rid - transfer->first_rid) & ~OWN_RID_SYNC;
             if (transfer->peer == peer && piece < transfer->sent)
-                edit->is_confirmed |= ++transfer->confirmed == transfer->sent;
+                edit->is_confirmed |= ++transfer->confirmed == transfer->sent && transfer->is_copy;
         }
     }
 }
@@ -161,7 +168,7 @@ static void report_outcome(struct mesh *self, const struct edit *edit, const cha
     effect->reason = reason;
     effect->is_ok = !reason;
     effect->lacks_copy =
-        !reason && edit->is_removal && !edit->is_confirmed && own_has_peers(self->own);
+        !reason && edit->is_removal && !edit->is_confirmed && mesh_expects_peer(self);
 }
 
 static void append_delta(struct mesh *self, struct edit *edit, const struct delta *delta)
@@ -190,7 +197,7 @@ void edit_begin(struct mesh *self, uint64_t token, const struct mesh_edit *chang
     struct edit edit = {.token = token, .is_removal = change->is_removal, .next = self->edits};
     for (size_t i = 0; i < MESH_EDIT_DOCS; i++)
         edit.ids[i] = change->deltas[i].id;
-    if (needs_peer(self, &edit) && !has_peer_to_ask(self, &edit)) {
+    if (needs_peer(self, &edit) && !has_peer_to_ask(self, &edit, WIRE_FLAG_DRAINING)) {
         report_outcome(self, &edit, "too-few-replicas");
         return;
     }
@@ -217,15 +224,18 @@ static bool advance_edit(struct mesh *self, struct edit *edit)
 {
     if (edit->appends > 0)
         return false;
-    bool is_due = self->now_ms >= edit->next_ms, has_peer = has_peer_to_ask(self, edit);
+    bool is_due = self->now_ms >= edit->next_ms;
     size_t ended_rounds = is_due ? edit->round : edit->round - 1;
-    if (edit->has_failed || (edit->is_confirmed && (!has_peer || ended_rounds >= LAG_ROUNDS))) {
+    bool awaits_copy = !edit->is_confirmed &&
+                       (needs_peer(self, edit) || has_peer_to_ask(self, edit, WIRE_FLAG_DRAINING));
+    bool awaits_others = ended_rounds < LAG_ROUNDS && has_peer_to_ask(self, edit, 0);
+    if (edit->has_failed || (!awaits_copy && !awaits_others)) {
         report_outcome(self, edit, edit->has_failed ? "store-not-writable" : NULL);
         return true;
     }
     if (!is_due)
         return false;
-    if (edit->round < ROUNDS && (has_peer || needs_peer(self, edit))) {
+    if (edit->round < ROUNDS) {
         begin_round(self, edit);
         return false;
     }

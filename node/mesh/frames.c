@@ -1,5 +1,6 @@
 #include "node/mesh/frames.h"
 
+#include "node/mesh/absent.h"
 #include "node/mesh/assigned.h"
 #include "node/mesh/copies.h"
 #include "node/mesh/edit.h"
@@ -21,7 +22,7 @@
 #define DEFERRED_MAX   256
 #define DEFERRED_BYTES (256u << 10) /* of one; the longest list of work has half of that */
 
-/* A frame that waits until this node has read the document it is about. */
+/* A frame that waits until this node has read the document it is about, or has stored a result. */
 struct deferred {
     uint64_t token;
     uint64_t peer;
@@ -32,22 +33,41 @@ struct deferred {
 
 /* ---- what waits for its document ------------------------------------------------------------- */
 
-static void defer(struct mesh *self, uint64_t peer, uint64_t eval, const void *bytes, size_t len)
+/* Keeps a frame for frames_resume(). Returns false if it is dropped instead. */
+static bool hold(struct mesh *self, uint64_t token, uint64_t peer, const void *bytes, size_t len)
 {
     if (self->deferred_count >= DEFERRED_MAX || len > DEFERRED_BYTES)
-        return;
+        return false;
     struct deferred *deferred = mem_new(sizeof *deferred);
-    deferred->token = MESH_OWN_TOKEN | ++self->last_token;
+    deferred->token = token;
     deferred->peer = peer;
     deferred->bytes = mem_dup(bytes, len);
     deferred->len = len;
     deferred->next = self->deferreds;
     self->deferreds = deferred;
     self->deferred_count++;
+    return true;
+}
+
+static void defer(struct mesh *self, uint64_t peer, uint64_t eval, const void *bytes, size_t len)
+{
+    uint64_t token = MESH_OWN_TOKEN | ++self->last_token;
+    if (!hold(self, token, peer, bytes, len))
+        return;
     /* A worker's document may name an old leader: only the sender knows what it has assigned. */
     uint64_t from = mesh_is_worker(self, self->self) ? peer : 0;
-    step_own(self, (struct own_event){
-                       .kind = OWN_ASK, .id = eval, .peer = from, .token = deferred->token});
+    step_own(self, (struct own_event){.kind = OWN_ASK, .id = eval, .peer = from, .token = token});
+}
+
+/* A leader's own result is visible on a second node before it is news here (share.h). So FLUSH waits
+ * for the last such append. */
+static bool defer_flush(struct mesh *self, uint64_t peer, const void *bytes, size_t len)
+{
+    uint64_t token = 0;
+    for (const struct pending_append *at = self->appends; at; at = at->next)
+        if (at->purpose == PENDING_SHARE && led_find(self, at->delta.id))
+            token = at->token;
+    return token && hold(self, token, peer, bytes, len);
 }
 
 static void fini_deferred(void *what)
@@ -61,16 +81,17 @@ static void take_frame(struct mesh *self, uint64_t peer, const void *bytes, size
 
 void frames_resume(struct mesh *self, uint64_t token)
 {
-    struct deferred **at = &self->deferreds;
-    while (*at && (*at)->token != token)
-        at = &(*at)->next;
-    struct deferred *deferred = *at;
-    if (!deferred)
-        return;
-    *at = deferred->next;
-    self->deferred_count--;
-    step_hold(self, deferred, fini_deferred);
-    take_frame(self, deferred->peer, deferred->bytes, deferred->len, true);
+    for (struct deferred **at = &self->deferreds; *at;) {
+        struct deferred *deferred = *at;
+        if (deferred->token != token) {
+            at = &deferred->next;
+            continue;
+        }
+        *at = deferred->next;
+        self->deferred_count--;
+        step_hold(self, deferred, fini_deferred);
+        take_frame(self, deferred->peer, deferred->bytes, deferred->len, true);
+    }
 }
 
 /* ---- frames ---------------------------------------------------------------------------------- */
@@ -138,6 +159,11 @@ static void take_talk(struct mesh *self, uint64_t peer, const struct wire_msg *m
         else
             to_own(self, peer, msg);
         break;
+    case WIRE_ABSENT:
+        absent_merge(self, &msg->absent);
+        break;
+    case WIRE_FLUSH:
+    case WIRE_FLUSHED:
     case WIRE_SYNC:
     case WIRE_DIFF:
     case WIRE_DELTA:
@@ -268,6 +294,8 @@ static void take_frame(struct mesh *self, uint64_t peer, const void *bytes, size
         self->counters.bad_frames++;
         return;
     }
+    if (msg->kind == WIRE_FLUSH && !is_deferred && defer_flush(self, peer, bytes, len))
+        return;
     uint64_t eval = take_message(self, peer, msg, !is_deferred);
     if (eval && !is_deferred)
         defer(self, peer, eval, bytes, len);

@@ -3,6 +3,7 @@
  * this node itself, a live member, or silent. */
 #include "node/mesh/joining.h"
 
+#include "node/mesh/absent.h"
 #include "node/mesh/step.h"
 #include "proto/base/mem.h"
 
@@ -86,6 +87,12 @@ static enum catch_up_joins check_all_names(const struct mesh *self)
     return status;
 }
 
+bool mesh_is_join_silent(const struct mesh *self, size_t index)
+{
+    assert(index < self->config.join_count);
+    return check_name(self, &self->join_names[index]) == CATCH_UP_JOINS_SILENT;
+}
+
 bool joining_is_unused(const struct mesh *self)
 {
     return swim_count(self->swim) == 1 && docs_root(self->config.docs, DOC_VERSION) == 0 &&
@@ -123,6 +130,7 @@ void joining_tick(struct mesh *self)
 {
     if (catch_up_state(self->catch_up) == CATCH_UP_DONE)
         return;
-    joining_step(self,
-                 (struct catch_up_event){.kind = CATCH_UP_TICK, .joins = check_all_names(self)});
+    joining_step(self, (struct catch_up_event){.kind = CATCH_UP_TICK,
+                                               .joins = check_all_names(self),
+                                               .is_last = absent_are_all_retired(self)});
 }

@@ -1,5 +1,6 @@
 #include "node/mesh/members.h"
 
+#include "node/mesh/absent.h"
 #include "node/mesh/clone.h"
 #include "node/mesh/copies.h"
 #include "node/mesh/leader.h"
@@ -79,6 +80,8 @@ static void tell_machines(struct mesh *self, const struct swim_view *view, enum 
                                             .peer = node,
                                             .is_ok = is_there,
                                             .version = view->version});
+    if (is_full && !mesh_is_worker(self, self->self))
+        member_list_observe(&self->members, &view->member, self->now_ms);
     copies_member(self, view);
     if (is_there)
         tell_load(self, node, view);
@@ -198,6 +201,7 @@ static void act(struct mesh *self, const struct swim_effect *effect)
         out->addr = effect->addr;
         break;
     case SWIM_LEFT_DONE:
+        absent_left(self);
         step_effect(self, MESH_GONE);
         break;
     case SWIM_EXIT:
@@ -228,6 +232,7 @@ void members_link_down(struct mesh *self, const struct mesh_event *event)
     if (event->link_end != MESH_LINK_BYE)
         step_sync(self, (struct sync_event){.kind = SYNC_DOUBT, .peer = event->peer});
     submit_peer_lost(self, event->peer);
+    absent_link_down(self, event->peer);
     copies_link_down(self, event->peer, event->link_end == MESH_LINK_LOST);
 }
 

@@ -1,3 +1,4 @@
+#include "node/mesh/absent.h"
 #include "node/mesh/changes.h"
 #include "node/mesh/clone.h"
 #include "node/mesh/copies.h"
@@ -62,6 +63,8 @@ static void set_fitness(struct mesh *self, bool is_short, bool is_sick)
     members_announce_self(self);
 }
 
+static bool needs_copy(const void *self) { return mesh_needs_copy(self); }
+
 struct mesh *mesh_new(const struct mesh_config *config)
 {
     struct mesh *self = mem_new(sizeof *self);
@@ -85,9 +88,9 @@ struct mesh *mesh_new(const struct mesh_config *config)
                                              .version = config->self.pv.max,
                                              .seed = config->seed + 1,
                                              .now_ms = config->now_ms,
-                                             .allow_single = config->allow_single,
+                                             .needs_copy = needs_copy,
+                                             .arg = self,
                                              .can_relist = config->self.feat & WIRE_FEATURE_COPIES,
-                                             .had_peers = config->had_peers,
                                              .mutation = config->mutation});
     self->queue =
         queue_new(&(struct queue_config){.self = self->self,
@@ -106,6 +109,7 @@ struct mesh *mesh_new(const struct mesh_config *config)
                                                 .now_ms = config->now_ms});
     copies_init(self);
     joining_init(self);
+    absent_init(self);
     refetch_init(self);
     set_slots(self, config->slots, false);
     config->docs->each_open(config->docs->arg, tell_owner, self);
@@ -142,6 +146,7 @@ void mesh_free(struct mesh *self)
     clone_free(self);
     copies_free(self);
     joining_free(self);
+    member_list_fini(&self->members);
     refetch_free(self);
     share_forget(self, 0);
     submission_free(self);
@@ -250,14 +255,17 @@ static void take(struct mesh *self, const struct mesh_event *event)
                                             .seq = (uint32_t)event->token});
         break;
     case MESH_JOIN:
-        step_swim(self, (struct swim_event){
-                            .kind = SWIM_JOIN_ADDRESS, .addr = event->addr, .node = event->peer});
+        step_swim(self, (struct swim_event){.kind = SWIM_JOIN_ADDRESS, .addr = event->addr});
+        break;
+    case MESH_RETIRE:
+        absent_retire(self, event->peer);
         break;
     case MESH_RESOLVED:
         joining_resolved(self, event);
         break;
     case MESH_APPENDED:
         changes_appended(self, event);
+        frames_resume(self, event->token);
         break;
     case MESH_FETCHED:
         changes_fetched(self, event);
@@ -278,6 +286,9 @@ static void take(struct mesh *self, const struct mesh_event *event)
     case MESH_ASK:
         step_own(self,
                  (struct own_event){.kind = OWN_ASK, .id = event->eval, .token = event->token});
+        break;
+    case MESH_REFRESH:
+        step_sync(self, (struct sync_event){.kind = SYNC_REFRESH, .token = event->token});
         break;
     case MESH_NOTE:
         pending_append(self, PENDING_NOTE, event->delta)->caller_token = event->token;
@@ -339,10 +350,13 @@ static void take(struct mesh *self, const struct mesh_event *event)
         break;
     case MESH_VERIFY:
         self->is_drained = false;
+        self->must_verify = true;
         copies_verify(self);
         drain(self);
         break;
     case MESH_LEAVE:
+        absent_leave(self);
+        step_sync(self, (struct sync_event){.kind = SYNC_LEAVE});
         step_swim(self, (struct swim_event){.kind = SWIM_LEAVE});
         break;
     }
@@ -431,6 +445,7 @@ void mesh_step(struct mesh *self, const struct mesh_event *event, struct mesh_ou
     tell_store_digest(self);
     settle(self);
     joining_tick(self);
+    absent_tick(self);
     members_announce_load(self);
     settle(self);
     tell_drained(self);
@@ -467,22 +482,6 @@ enum catch_up_state mesh_catch_up(const struct mesh *self)
 {
     return catch_up_state(self->catch_up);
 }
-
-bool mesh_may_be_stale(const struct mesh *self)
-{
-    size_t peers = 0, lost = 0;
-    for (size_t i = 0; i < swim_count(self->swim); i++) {
-        struct swim_view view;
-        swim_at(self->swim, i, &view);
-        if (view.is_self || view.member.st == WIRE_STATE_LEFT || wire_member_is_worker(&view.member))
-            continue;
-        peers++;
-        lost += sync_has_lost(self->sync, id_node_short(&view.member.node), self->now_ms);
-    }
-    return mesh_catch_up(self) == CATCH_UP_STALE || lost >= (peers == 1 ? 1 : 2);
-}
-
-bool mesh_is_left_alone(const struct mesh *self) { return own_is_left_alone(self->own); }
 
 bool mesh_is_cut(const struct mesh *self, uint64_t peer) { return own_is_cut(self->own, peer); }
 

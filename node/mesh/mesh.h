@@ -33,6 +33,7 @@
 #include "loadbalance/faults.h"
 #include "node/own/own.h"
 #include "node/doc/docs.h"
+#include "node/mesh/member_list.h"
 #include "node/score/lineage.h"
 #include "node/swim/swim.h"
 #include "node/sync/catch_up.h"
@@ -51,6 +52,7 @@ struct mesh_config {
     uint64_t boot;           /* random, of this process */
     uint64_t seed;
     uint64_t now_ms;
+    uint64_t wall_ms;
     struct swim_timing timing; /* SWIM_TIMING */
     const struct docs *docs;   /* borrowed */
     mesh_estimate_fn *estimate;
@@ -61,7 +63,8 @@ struct mesh_config {
     uint32_t module_timeout_ms; /* a module's, as long as its request does not say less; 0: 300 s */
     uint32_t prepare_timeout_ms; /* a chore's; 0: 30 minutes */
     bool allow_single;           /* acknowledge with one copy although others were known */
-    bool had_peers;              /* an earlier life of this node knew another one */
+    bool has_joins;              /* it has addresses of other nodes that are in no member list */
+    const char *member_list;     /* as last stored, or NULL; read only by mesh_new() */
     size_t join_count;           /* the values of --join that catching up waits for */
     struct catch_up_config catch_up; /* zero for a worker, as is `join_count` */
     enum own_mutation mutation;  /* the simulator's: a rule to break on purpose, as is the next */
@@ -91,7 +94,8 @@ enum mesh_event_kind {
                          another node answers: say nothing. (Who only sees that something listens
                          would keep a member alive whose address a stranger has now) */
     MESH_UNREACHABLE, /* addr: the kernel says that nothing listens there */
-    MESH_JOIN,        /* addr: where others may be; peer: the node to expect, 0 for any */
+    MESH_JOIN,        /* addr: where others may be */
+    MESH_RETIRE,      /* peer: this member will not return; ignored if it is live */
     MESH_RESOLVED,    /* addrs: MESH_JOIN for all addresses of the name number `token`; at least
                          one. The numbers below `join_count` are the values of --join */
 
@@ -106,6 +110,7 @@ enum mesh_event_kind {
                     become its leader */
     MESH_CANCEL, /* eval, token */
     MESH_ASK,    /* eval, token: the newest that can be had of a document */
+    MESH_REFRESH, /* token, larger than all before it: get the changes that other nodes show */
     MESH_NOTE,   /* token, delta: facts alone (doc_facts.h), or that an evaluation is deleted
                     (doc_purge()), to be kept and told to all */
     MESH_EDIT,   /* token, edit: the same for a user, who waits for a second copy (edit.h) */
@@ -214,6 +219,7 @@ enum mesh_effect_kind {
     MESH_NOTED,     /* token, is_ok: the facts are durable here. Of MESH_EDIT: eval, token, and
                        either reason, or is_ok and lacks_copy */
     MESH_ANSWER,    /* token, is_ok: docs.find() has what could be had; stale_ms */
+    MESH_REFRESHED, /* token: every MESH_REFRESH up to this one is done, or its time is up */
 
     MESH_CLONE,         /* work: get the repository of project work.p; doc_project()'s source says
                            which, with its commit where an earlier leader had found it */
@@ -234,7 +240,8 @@ enum mesh_effect_kind {
     MESH_FINAL,   /* eval: its result stands */
     MESH_WHOLE,   /* this store has all that any member has */
     MESH_CATCH_UP, /* mesh_catch_up() has changed */
-    MESH_MEMBER,  /* peer, what: for logs and for remembering addresses */
+    MESH_MEMBER,  /* peer, what: for logs and links */
+    MESH_MEMBER_LIST, /* mesh_member_list() has changed, and must be stored */
     MESH_STRANGER, /* peer, addr: as SWIM_STRANGER; for the log */
     MESH_DRAINED, /* nothing runs here, and other nodes have its roles and files */
     MESH_GONE,    /* the leave has been told: the process may end */
@@ -293,12 +300,26 @@ const struct swim *mesh_members(const struct mesh *self);
 
 enum catch_up_state mesh_catch_up(const struct mesh *self);
 
+/* Says whether no live member is at the value of --join with this index. */
+bool mesh_is_join_silent(const struct mesh *self, size_t index);
+
+/* Borrowed until the next step. */
+const struct member_list *mesh_member_list(const struct mesh *self);
+
 /* Says whether other nodes may have accepted changes that are missing here. A change is stored on
- * two nodes, so that takes two lost peers (sync_has_lost()), or the only one. Also true in the state
- * CATCH_UP_STALE. */
+ * two nodes, so that takes two lost peers, or the only one. A peer is lost by sync_has_lost(), and
+ * for a day after its death. Also true in the state CATCH_UP_STALE, and false in CATCH_UP_WAITING,
+ * when no data is served. */
 bool mesh_may_be_stale(const struct mesh *self);
 
-/* See own_is_left_alone(). */
+/* Says whether another full node should be running: one is live or dead, or this node has an
+ * address to join and has never met a member. */
+bool mesh_expects_peer(const struct mesh *self);
+
+/* Says whether uploads and edits are refused unless a second node stores them. */
+bool mesh_needs_copy(const struct mesh *self);
+
+/* Says whether there are other full members, and all have stopped in order. */
 bool mesh_is_left_alone(const struct mesh *self);
 
 /* See own_is_cut(). */

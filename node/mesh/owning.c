@@ -3,6 +3,7 @@
  * append or fetch, or an event for another machine. */
 #include "node/mesh/owning.h"
 
+#include "node/mesh/absent.h"
 #include "node/mesh/frames.h"
 #include "node/mesh/home.h"
 #include "node/mesh/joining.h"
@@ -165,13 +166,18 @@ static void apply_sync_effect(struct mesh *self, const struct sync_effect *effec
         joining_step(self, (struct catch_up_event){.kind = CATCH_UP_COPIED, .peer = effect->peer});
         break;
     case SYNC_SYNCED:
+        absent_link_up(self, effect->peer);
         step_own(self, (struct own_event){.kind = OWN_SYNCED, .peer = effect->peer});
         joining_step(self, (struct catch_up_event){.kind = CATCH_UP_ROUND,
                                                    .peer = effect->peer,
                                                    .store = effect->store});
         break;
     case SYNC_WHOLE:
+        self->was_whole = true;
         step_effect(self, MESH_WHOLE);
+        break;
+    case SYNC_REFRESHED:
+        step_effect(self, MESH_REFRESHED)->token = effect->token;
         break;
     }
 }

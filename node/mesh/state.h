@@ -20,6 +20,7 @@
  *   undecided                     keeps a failure that a run in order may replace
  *   results, share, ending        bring each result to two nodes
  *   joining                       decides whether this node has caught up
+ *   absent, member_list           remember the full nodes that are not running
  *   search                        ends a stress test at its first failure
  *   tree, failure, progress       keep temporary state beside the documents
  *   pending, step                 track running I/O, and the events of one step
@@ -69,6 +70,7 @@ struct mesh {
     struct agent *agent;
     struct sync *sync;
     struct catch_up *catch_up;
+    struct member_list members;
     struct join_name *join_names; /* One for each value of --join. */
     uint64_t now_ms;
     uint64_t wall_ms;
@@ -107,7 +109,9 @@ struct mesh {
     bool is_short;               /* The disk is short of space. */
     bool is_sick;
     unsigned slots; /* The number of slots, even while `is_short` or `is_sick` disables them. */
+    bool was_whole; /* The store has once had everything that the live peers had. */
     bool is_draining;
+    bool must_verify; /* MESH_VERIFY has come. */
     bool is_agent_drained;
     bool is_handed_over;
     bool is_drained;

@@ -23,7 +23,7 @@ static size_t choose_replicas(const struct own *self, const struct delta *delta,
 
 static bool is_enough(const struct own *self, size_t count)
 {
-    return count >= 2 || self->config.allow_single || !own_has_peers(self);
+    return count >= 2 || !self->config.needs_copy || !self->config.needs_copy(self->config.arg);
 }
 
 /* A repeated request must wait for the repair, or it would use its first ballot again. */

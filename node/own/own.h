@@ -88,6 +88,7 @@ enum own_mutation {
     OWN_COUNT_LOST,          /* not here: the store's digest includes a lost document */
     OWN_NO_REFETCH,          /* not here: does not fetch a quarantined file */
     OWN_SYNCED_EARLY,        /* not here: ends a round of sync before its documents have come */
+    OWN_HOLD_NEWS,           /* not here: responds to FLUSH without sending its news */
     OWN_VOTE_AFTER_LOSS,     /* votes although it may have lost earlier votes */
     OWN_FEED_UNSETTLED,      /* not here: tells the queue the results of a commit that may lose */
     OWN_KEEP_FAILURE_ALONE,  /* not here: does not share the log of a worker's failure */
@@ -115,9 +116,10 @@ struct own_config {
     uint64_t now_ms;
     unsigned replicas; /* R; 0 for 3 */
     unsigned version;  /* of the protocol, the newest that this node speaks; 0 for DOC_VERSION */
-    bool allow_single; /* accept with one copy although others were known */
+    /* Says whether a submission is refused now if no second node can store it. NULL: never. */
+    bool (*needs_copy)(const void *arg);
+    const void *arg;
     bool can_relist;   /* replicas that leave are replaced, if all living members can do that */
-    bool had_peers;    /* another member was known in an earlier life, or is configured */
     uint32_t solo_ms;  /* without a majority so long: act alone, degraded; 0 for 30,000 */
     enum own_mutation mutation;
 };
@@ -259,13 +261,6 @@ bool own_is_cut(const struct own *self, uint64_t peer);
 
 /* Says whether most replicas of an unfinished evaluation are alive, and not cut from this node. */
 bool own_reaches_majority(const struct own *self, uint64_t id);
-
-/* Says whether another full node is known, alive or not, that has not left permanently. */
-bool own_has_peers(const struct own *self);
-
-/* Says whether other full nodes are known, and all have left in order. This node then counts as a
- * single one, and accepts work with one copy. */
-bool own_is_left_alone(const struct own *self);
 
 /* The numbers of questions (rid) that own asks have this bit clear, those of sync have it set. */
 #define OWN_RID_SYNC UINT32_C(0x80000000)

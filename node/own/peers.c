@@ -132,19 +132,6 @@ bool own_reaches_majority(const struct own *self, uint64_t id)
     return reached > doc->fence->rep_count / 2;
 }
 
-bool own_has_peers(const struct own *self)
-{
-    for (size_t i = 0; i < self->peer_count; i++)
-        if (self->peers[i]->state != OWN_LEFT)
-            return true;
-    return self->peer_count == 0 && self->config.had_peers;
-}
-
-bool own_is_left_alone(const struct own *self)
-{
-    return self->peer_count > 0 && !own_has_peers(self);
-}
-
 bool peers_any_alive(const struct own *self)
 {
     for (size_t i = 0; i < self->peer_count; i++)

@@ -153,7 +153,7 @@ void evaluation_wait(const struct request *request, uint64_t id, int64_t seconds
 {
     assert(seconds > 0 && seconds <= WAIT_MAX_S);
     const struct doc *doc = store_find(request->backend->config.store, id, NULL);
-    if ((doc && doc_is_final(doc)) || request->backend->is_draining) {
+    if ((doc && doc_is_final(doc)) || request->backend->is_closing) {
         lookup_id(request, id, respond);
         return;
     }

@@ -482,7 +482,7 @@ void events_show(const struct request *request, const struct doc *doc)
                        "the class of an assignment has no events; ask for the assignment again");
         return;
     }
-    if (request->backend->is_draining) {
+    if (request->backend->is_closing) {
         request_refuse(request, ERR_UNAVAILABLE, "draining", "this node is shutting down");
         return;
     }

@@ -153,7 +153,7 @@ static void on_output(void *arg, bool is_running, const struct capture_piece *pi
     struct live_log *self = arg;
     struct capture_piece nothing = {.from = self->peek.from, .next = self->peek.from};
     bool has_time =
-        clock_mono_ms() < self->until_ms && !self->viewing.pending.request.backend->is_draining;
+        clock_mono_ms() < self->until_ms && !self->viewing.pending.request.backend->is_closing;
     (void)is_running;
     if (piece->len == 0 && has_time)
         pending_sleep(&self->viewing.pending, POLL_MS, refresh_doc);

@@ -28,6 +28,7 @@ struct tokens {
     struct token *list;
     size_t count;
     size_t capacity;
+    uint64_t sum; /* see auth_sum_tokens() */
 };
 
 struct auth {
@@ -78,6 +79,8 @@ static int add_token(void *arg, const char *text, struct err *err)
         return err_set(err, ERR_INVALID, "an earlier line has this token with other fields");
     if (strpbrk(line.token, " \t"))
         log_warn("token_has_whitespace", "token=%zu", self->count + 1);
+    if (!same)
+        self->sum += hash_weight(hash_short(&token.hash) + line.scopes, token.viewer.id);
     array_append(self->list, self->count, self->capacity, token);
     return 0;
 }
@@ -114,6 +117,8 @@ struct auth *auth_new(const char *token_file, const char *operator_file, struct 
 }
 
 bool auth_is_open(const struct auth *self) { return self->users.count == 0; }
+
+uint64_t auth_sum_tokens(const struct auth *self) { return self->users.sum; }
 
 struct accounts *auth_accounts(const struct auth *self) { return self->accounts; }
 

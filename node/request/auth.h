@@ -35,6 +35,9 @@ int auth_log_in(const struct auth *self, const char *token, char out[SESSION_MAX
 /* Whether the node has no token file, so that everybody is staff. */
 bool auth_is_open(const struct auth *self);
 
+/* Returns a secret sum over the set of tokens in the token file, with their scopes and names. */
+uint64_t auth_sum_tokens(const struct auth *self);
+
 /* Returns the index of accounts against which tickets are checked. `self` owns it. */
 struct accounts *auth_accounts(const struct auth *self);
 

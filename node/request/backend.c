@@ -8,8 +8,6 @@
 int backend_check_ready(const struct backend *self, struct err *err)
 {
     const char *why = NULL;
-    if (self->is_draining)
-        return err_refuse(err, ERR_UNAVAILABLE, "draining", "this node is shutting down");
     if (self->config.is_worker && host_count_full(self->config.host) == 0)
         return err_refuse(err, ERR_UNAVAILABLE, "starting", "this worker reaches no full node");
     if (!store_writable(self->config.store, &why))
@@ -29,6 +27,8 @@ int backend_check_ready(const struct backend *self, struct err *err)
 
 int backend_check_all(const struct backend *self, struct err *err)
 {
+    if (self->is_draining)
+        return err_refuse(err, ERR_UNAVAILABLE, "draining", "this node is shutting down");
     if (backend_check_ready(self, err) || backend_check_caught_up(self, err))
         return err->code;
     if (host_is_sick(self->config.host))

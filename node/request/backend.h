@@ -27,9 +27,11 @@ enum backend_queue {
 /* Descriptions of this node, for GET /nodes and GET /metrics. */
 struct backend_facts {
     const char *version;
-    const char *tier_text; /* the sandbox, in words */
-    const char *python;    /* "3.11.7, 3.12.1" */
-    const char *installer; /* "uv 0.13.9" */
+    const char *tier_text;             /* the sandbox, in words */
+    const char *python;                /* "3.11.7, 3.12.1" */
+    const char *installer;             /* "uv 0.13.9" */
+    const char *key_file, *token_file; /* absolute paths, or NULL */
+    const struct opt_list *hosts;
 };
 
 /* The sources of data that only GET /metrics reads. */
@@ -71,7 +73,6 @@ struct backend_config {
     unsigned cores;              /* the number of cores that unpacking may keep busy */
     struct git_networks proxies; /* proxies whose X-Forwarded-For header is trusted */
     bool registers;              /* anybody may sign up, also with a token file */
-    bool allow_single;           /* accept work with one copy although other nodes were known */
     bool is_worker;
     bool is_exposed; /* a worker that other machines reach, without --token-file or --open */
     struct backend_facts facts;
@@ -84,6 +85,7 @@ struct backend {
     struct http_route *routes; /* owned */
     size_t route_count;
     bool is_draining;
+    bool is_closing;     /* it has stopped listening, so no request may wait for an evaluation */
     uint64_t started_ms; /* monotonic */
     uint64_t started_wall_ms;
     LIST_HEAD(, pending) pending; /* all requests that are waiting (pending.h) */
@@ -96,7 +98,8 @@ struct backend {
     void **app_states; /* in the order of `config.apps`; see app_state() */
 };
 
-/* Returns 0 if the node accepts work. Errors: ERR_UNAVAILABLE, with the reason. */
+/* Returns 0 if the node can store uploads and edits, as a draining one still can. Errors:
+ * ERR_UNAVAILABLE, with the reason. */
 int backend_check_ready(const struct backend *self, struct err *err) ERR_CHECKED;
 
 /* Returns 0 unless the node has just started and is still waiting for the documents of its peers. A
@@ -104,9 +107,9 @@ int backend_check_ready(const struct backend *self, struct err *err) ERR_CHECKED
  * catching-up. */
 int backend_check_caught_up(const struct backend *self, struct err *err) ERR_CHECKED;
 
-/* The check of /readyz: both checks above, and that the node is not "sick", that is, unable to run
- * tests until it has rebuilt its files. A sick node still serves requests. Errors:
- * ERR_UNAVAILABLE. */
+/* The check of /readyz: both checks above, and that the node is neither draining nor "sick", that
+ * is, unable to run tests until it has rebuilt its files. A sick node still serves requests.
+ * Errors: ERR_UNAVAILABLE. */
 int backend_check_all(const struct backend *self, struct err *err) ERR_CHECKED;
 
 /* Returns the reasons why this node's documents may be incomplete: it is stale, or it or a peer has

@@ -91,12 +91,34 @@ static void on_refreshed(void *arg, uint64_t id, bool is_known, uint64_t stale_m
     finish_lookup(&request, id, then);
 }
 
+static void on_all_refreshed(void *arg)
+{
+    const struct lookup self = *(struct lookup *)arg;
+    struct request request = pending_end(arg);
+    const struct route *route = http_route_data(request.x);
+    request_mark_stale(request.backend, request.x);
+    if (self.then)
+        finish_lookup(&request, self.id, self.then);
+    else
+        route->when_fresh(request.x, request.backend);
+}
+
+static void refresh_all(const struct request *request, uint64_t id, request_doc_fn *then)
+{
+    host_refresh(request->backend->config.host, on_all_refreshed,
+                 lookup_new(request, &waits_for_mesh, id, then));
+}
+
+/* An application builds its evaluation from many documents. Edits do not wait for them. */
 static void refresh_doc(struct request request, uint64_t id, request_doc_fn *then)
 {
     const struct backend_config *config = &request.backend->config;
     const struct doc *doc = store_find(config->store, id, NULL);
     request.stale_ms = 0;
-    if (doc && (doc_is_final(doc) || apps_doc_owner(request.backend, doc)))
+    bool is_of_app = doc && apps_doc_owner(request.backend, doc);
+    if (is_of_app && (request.action == ACCESS_READ || request.action == ACCESS_INSPECT))
+        refresh_all(&request, id, then);
+    else if (is_of_app || (doc && doc_is_final(doc)))
         finish_lookup(&request, id, then);
     else
         host_ask(config->host, id, on_refreshed, lookup_new(&request, &waits_for_mesh, id, then));
@@ -175,6 +197,12 @@ static void lookup_text(const struct request *request, const char *text)
     err_refuse(&err, ERR_NOT_FOUND, not_found_reason(request), "\"%.40s\" is not the id of %s",
                text, lookup_is_search(request) ? "a stress test" : "an evaluation");
     http_reply_problem(request->x, &err);
+}
+
+void lookup_fresh(struct http_exchange *x, void *arg)
+{
+    struct request request = request_of(arg, x);
+    refresh_all(&request, 0, NULL);
 }
 
 void lookup_evaluation(struct http_exchange *x, void *arg)

@@ -11,6 +11,10 @@
 http_handler_fn lookup_evaluation;
 http_handler_fn lookup_search;
 
+/* The handler of routes that show many documents. It calls `when_fresh` of the route when this node
+ * has the changes that other nodes have shown (host_refresh()). */
+http_handler_fn lookup_fresh;
+
 /* Looks up the document `id` and passes it to `then`, possibly before returning, or responds with
  * an error. */
 void lookup_id(const struct request *request, uint64_t id, request_doc_fn *then);

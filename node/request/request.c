@@ -4,12 +4,18 @@
 
 #include "node/request/app.h"
 #include "node/request/auth.h"
+#include "proto/base/clock.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 
 #include <assert.h>
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
+
+/* So long after its start, a node lets uploads wait for its peers instead of deciding without them.
+ */
+#define MEETING_MS 3000
 
 static const struct route *route_of(const struct http_exchange *x)
 {
@@ -72,13 +78,35 @@ static bool needs_documents(const struct backend *backend, const struct http_exc
     return kind == VIEWER_ACCOUNT || kind == VIEWER_BAD_TICKET;
 }
 
+static bool needs_peers(const struct backend *backend, const struct http_exchange *x)
+{
+    enum access_action action = route_of(x)->action;
+    return (action == ACCESS_SUBMIT || action == ACCESS_RUN) &&
+           clock_mono_ms() - backend->started_ms < MEETING_MS;
+}
+
+void request_mark_stale(const struct backend *backend, struct http_exchange *x)
+{
+    if (host_may_be_stale(backend->config.host) && !http_has_set_header(x, "May-Be-Stale"))
+        http_set_header(x, "May-Be-Stale", "1");
+}
+
 int request_gate(struct http_exchange *x, void *arg, struct err *err)
 {
     const struct backend *backend = arg;
-    if (host_may_be_stale(backend->config.host))
-        http_set_header(x, "May-Be-Stale", "1");
+    request_mark_stale(backend, x);
     int rc = backend_check_caught_up(backend, err);
-    return rc && needs_documents(backend, x) ? rc : 0;
+    return rc && (needs_documents(backend, x) || needs_peers(backend, x)) ? rc : 0;
+}
+
+char *request_add_advice(const struct request *self, const char *text)
+{
+    owned_buf advice = BUF_INIT;
+    if (self->viewer.kind == VIEWER_OPERATOR)
+        host_advise(self->backend->config.host, &advice);
+    if (advice.len == 0)
+        return mem_strdup(text);
+    return mem_printf("%s%s %s", text, str_ends_with(text, ".") ? "" : ".", buf_str(&advice));
 }
 
 int request_authorize(const struct http_exchange *x, void *arg, struct err *err)

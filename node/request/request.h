@@ -40,8 +40,9 @@ struct route {
     struct http_route http;
     enum access_action action;
     enum route_gate gate;
-    request_doc_fn *with_doc; /* receives the document that a handler of lookup.h has found */
-    bool is_dry_run;          /* the handler reports an edit, and stores nothing */
+    request_doc_fn *with_doc;    /* receives the document that a handler of lookup.h has found */
+    http_handler_fn *when_fresh; /* is called by lookup_fresh() */
+    bool is_dry_run;             /* the handler reports an edit or an upload, and stores nothing */
 };
 
 /* Identifies the sender, and returns the request. `x` must have matched a row of the route
@@ -57,6 +58,9 @@ bool request_is_dry_run(const struct request *self);
 /* Says whether this node serves a route at all: a worker serves only a few. */
 bool request_is_served(const struct backend *backend, const struct route *route);
 
+/* Sets the header May-Be-Stale if this node may lack data. */
+void request_mark_stale(const struct backend *backend, struct http_exchange *x);
+
 /* An http_gate_fn whose `arg` is the backend. It marks all responses of a stale node with a header.
  * Errors: those of backend_check_caught_up(). */
 int request_gate(struct http_exchange *x, void *arg, struct err *err) ERR_CHECKED;
@@ -64,6 +68,9 @@ int request_gate(struct http_exchange *x, void *arg, struct err *err) ERR_CHECKE
 /* Checks that the sender may use the route, before the body is read. It is the server's
  * http_authorize_fn, and `arg` is the backend. Errors: ERR_UNAUTHORIZED, ERR_FORBIDDEN. */
 int request_authorize(const struct http_exchange *x, void *arg, struct err *err) ERR_CHECKED;
+
+/* Returns `text`, owned. For the operator it also names the missing nodes, and the remedy. */
+char *request_add_advice(const struct request *self, const char *text);
 
 /* Reads ?wait=SECONDS; 0 if it is absent. Errors: ERR_INVALID. */
 int request_wait_s(const struct request *self, int64_t *seconds, struct err *err) ERR_CHECKED;

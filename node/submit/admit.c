@@ -32,11 +32,10 @@ static struct admission_state gather_state(const struct backend *backend,
     size_t connections = http_server_stats(http_server_of(x)).connections_max;
     int64_t length = http_content_length(x);
     struct admission_state state = {
-        .is_draining = backend->is_draining,
         .is_writable =
             store_writable(backend->config.store, NULL) && !space_is_short(backend->config.space),
         .is_repairing = store_repairing(backend->config.store),
-        .replicas_wanted = 1,
+        .replicas_wanted = host_needs_copy(backend->config.host) ? 2 : 1,
         .uploads = submit_jobs_count(backend),
         .uploads_max = (uint32_t)(connections / UPLOADS_SHARE),
         .waiting = submitter_waiting(backend, submitter->id),
@@ -47,26 +46,31 @@ static struct admission_state gather_state(const struct backend *backend,
         struct swim_view view;
         swim_at(swim, i, &view);
         add_member(&state, &view);
-        if (!view.is_self && view.member.st != WIRE_STATE_LEFT &&
-            !wire_member_is_worker(&view.member) && !backend->config.allow_single)
-            state.replicas_wanted = 2;
     }
+    /* A draining node hands a submission on with a key, which older nodes could count twice. */
+    struct swim_view older;
+    state.is_draining =
+        backend->is_draining && (state.replicas < state.replicas_wanted ||
+                                 host_find_older(backend->config.host, DOC_VERSION_KEYS, &older));
     return state;
 }
 
-static int refuse_upload(enum admission_verdict verdict, const struct admission_state *state,
-                         struct err *err)
+static int refuse_upload(const struct request *request, enum admission_verdict verdict,
+                         const struct admission_state *state, struct err *err)
 {
+    owned_mem char *text = NULL;
     switch (verdict) {
-    case ADMISSION_OK:
     case ADMISSION_DRAINING:
+        return err_refuse(err, ERR_UNAVAILABLE, "draining", "this node is shutting down");
+    case ADMISSION_OK:
     case ADMISSION_UNWRITABLE:
     case ADMISSION_REPAIRING:
         break; /* backend_check_ready() reports these errors */
     case ADMISSION_NO_REPLICAS:
-        return err_refuse(
-            err, ERR_UNAVAILABLE, "too-few-replicas",
+        text = request_add_advice(
+            request,
             "this node reaches no other node, and uploads and edits must be stored on two");
+        return err_refuse(err, ERR_UNAVAILABLE, "too-few-replicas", "%s", text);
     case ADMISSION_UPLOADS:
         return err_refuse(err, ERR_BUSY, "too-many-uploads",
                           "this node is receiving %u uploads; more would leave no connections to "
@@ -81,16 +85,17 @@ static int refuse_upload(enum admission_verdict verdict, const struct admission_
     return 0;
 }
 
-int admit_upload(const struct backend *backend, struct http_exchange *x,
-                 const struct submitter *submitter, struct err *err)
+int admit_upload(const struct request *request, const struct submitter *submitter, struct err *err)
 {
-    struct admission_state state = gather_state(backend, x, submitter);
+    struct admission_state state = gather_state(request->backend, request->x, submitter);
+    if (request_is_dry_run(request))
+        state.replicas_wanted = 0;
     struct admission admission = admission_judge(&state);
     if (admission.verdict == ADMISSION_OK)
         return 0;
-    http_set_headerf(x, "Retry-After", "%u", admission.retry_after_s);
-    int rc = backend_check_ready(backend, err);
-    return rc ? rc : refuse_upload(admission.verdict, &state, err);
+    http_set_headerf(request->x, "Retry-After", "%u", admission.retry_after_s);
+    int rc = backend_check_ready(request->backend, err);
+    return rc ? rc : refuse_upload(request, admission.verdict, &state, err);
 }
 
 /* ---- searches -------------------------------------------------------------------------------- */

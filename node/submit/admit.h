@@ -3,13 +3,14 @@
 #ifndef NODE_SUBMIT_ADMIT_H
 #define NODE_SUBMIT_ADMIT_H
 
+#include "node/request/request.h"
 #include "node/submit/stress_request.h"
 #include "node/submit/submitter.h"
 
 /* Returns 0 if the node can accept another upload from `submitter` now. Otherwise it sets the
  * header Retry-After. Errors: ERR_BUSY, ERR_UNAVAILABLE, with the reason. */
-int admit_upload(const struct backend *backend, struct http_exchange *x,
-                 const struct submitter *submitter, struct err *err) ERR_CHECKED;
+int admit_upload(const struct request *request, const struct submitter *submitter,
+                 struct err *err) ERR_CHECKED;
 
 /* Checks that this node has the compilers, and that an account is within its quota. `submitting`
  * counts the account's searches that have no document yet. Errors: ERR_UNAVAILABLE, ERR_BUSY. */

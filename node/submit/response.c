@@ -101,12 +101,13 @@ static const char *why_one_copy(const struct backend *backend, const struct subm
     return submit->outcome.replicas < 2 ? host_why_one_copy(backend->config.host) : NULL;
 }
 
-void response_put_notes(const struct backend *backend, const struct submit *submit,
+void response_put_notes(const struct request *request, const struct submit *submit,
                         struct json_out *out)
 {
-    const char *note = why_one_copy(backend, submit);
+    const char *why = why_one_copy(request->backend, submit);
+    owned_mem char *note = why ? request_add_advice(request, why) : NULL;
     if (note)
-        put_list(out, "notes", &note, 1);
+        put_list(out, "notes", &(const char *){note}, 1);
 }
 
 static void send_accepted(const struct request *request, const struct submit *submit,
@@ -123,7 +124,7 @@ static void send_accepted(const struct request *request, const struct submit *su
     json_out_key_str(&out, "status", "submitted");
     json_out_key_uint(&out, "replicas", submit->outcome.replicas);
     put_tree(&out, submit);
-    response_put_notes(request->backend, submit, &out);
+    response_put_notes(request, submit, &out);
     json_out_key_object(&out, "links");
     json_out_key_str(&out, "self", location);
     if (submit->input.kind != SUBMIT_SEARCH)

@@ -11,7 +11,7 @@ void response_send(const struct request *request, const struct submit *submit, i
                    bool cancels);
 
 /* Adds "notes" to an open JSON object if an accepted submission has only one copy. */
-void response_put_notes(const struct backend *backend, const struct submit *submit,
+void response_put_notes(const struct request *request, const struct submit *submit,
                         struct json_out *out);
 
 #endif

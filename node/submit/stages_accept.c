@@ -217,8 +217,12 @@ static int announce_evaluation(struct submit *self, const struct submit_facts *f
     self->outcome.id = self->input.key ? hash_key(self) : facts->free_id;
     self->announced_req = *self->delta.req;
     self->announced_req.secret = self->sealed;
+    if (facts->version >= DOC_VERSION_KEYS && facts->is_draining && !self->input.key)
+        /* The mesh hands only a submission with a key on to another node. */
+        self->announced_req.key = id_eval_format(self->outcome.id, self->drawn_key);
+    bool has_key = self->input.key || facts->is_draining;
     self->announced_req.key_hash =
-        self->input.key && facts->version >= DOC_VERSION_KEYS ? self->outcome.id : 0;
+        has_key && facts->version >= DOC_VERSION_KEYS ? self->outcome.id : 0;
     renew_remarks(self, facts);
     self->announced_req.order_ms = place_in_lists(&self->announced_req, facts);
     self->announced = self->delta;

@@ -24,6 +24,7 @@ struct submit_facts {
     const char *oldest;       /* the address of a member that limits `version`; or NULL */
     struct doc_words pythons; /* the Python versions that the mesh offers */
     uint32_t services;        /* the set of services for tests that the mesh offers */
+    bool is_draining;         /* this node leads no new evaluation */
     uint64_t module_timeout_ms;
     struct git_hosts git_hosts;
     /* Returns `order_ms` for a new request (order.h), and changes nothing. May be NULL. */
@@ -147,8 +148,9 @@ struct submit {
     struct submit_bundle *bundles;
     struct secret secret; /* borrows from the input */
     struct hash sealed;
-    struct doc_ignored *remarks; /* of `announced_req`; owns only the list */
-    char *old_order;             /* owned: the remark about an outdated node; or NULL */
+    struct doc_ignored *remarks;  /* of `announced_req`; owns only the list */
+    char *old_order;              /* owned: the remark about an outdated node; or NULL */
+    char drawn_key[ID_EVAL_TEXT]; /* of `announced_req`, if the client has sent none */
     struct doc_req announced_req;
     struct delta announced;
 };

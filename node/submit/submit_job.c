@@ -423,6 +423,7 @@ static struct submit_effect next_effect(struct submit_job *self, const struct su
     struct submit_facts facts = {.now_ms = clock_wall_ms(),
                                  .free_id = backend_draw_id(self->backend),
                                  .version = 1,
+                                 .is_draining = self->backend->is_draining,
                                  .pythons = doc_words_of(&pythons),
                                  .services = host_find_services(config->host),
                                  .module_timeout_ms = host_module_timeout_ms(config->host),

@@ -46,7 +46,7 @@ static struct upload *upload_new(const struct request *request, enum submit_kind
                                  struct err *err)
 {
     struct submitter submitter = submitter_of(request->backend, request->x);
-    if (admit_upload(request->backend, request->x, &submitter, err))
+    if (admit_upload(request, &submitter, err))
         return NULL;
     struct submit_job *job = submit_job_new(request->backend, err);
     if (!job)

@@ -48,7 +48,8 @@ bool table_set_attributes(struct member *member, const struct wire_member *from)
                    to->caps.pythons == from->caps.pythons &&
                    to->caps.services == from->caps.services &&
                    to->caps.release == from->caps.release &&
-                   to->caps.free_mib == from->caps.free_mib && to->caps.losses == from->caps.losses;
+                   to->caps.free_mib == from->caps.free_mib && to->caps.losses == from->caps.losses &&
+                   to->caps.hosts == from->caps.hosts && to->caps.tokens == from->caps.tokens;
     if (is_same)
         return false;
     if (!same_texts) {

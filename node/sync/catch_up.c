@@ -170,6 +170,7 @@ enum catch_up_effect catch_up_step(struct catch_up *self, const struct catch_up_
     switch (event->kind) {
     case CATCH_UP_TICK:
         self->joins = event->joins;
+        self->has_source |= event->is_last;
         return handle_tick(self, event->now_ms);
     case CATCH_UP_PEER:
         get_peer(self, event)->is_live = event->is_live;

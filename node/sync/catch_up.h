@@ -37,8 +37,9 @@ struct catch_up_config {
 };
 
 enum catch_up_event_kind {
-    /* Carries `joins`. Only a tick changes the state, so that news of several peers count together.
-     * The caller sends one after each batch of other events, and at catch_up_deadline(). */
+    /* Carries `joins` and `is_last`. Only a tick changes the state, so that news of several peers
+     * count together. The caller sends one after each batch of other events, and at
+     * catch_up_deadline(). */
     CATCH_UP_TICK,
     CATCH_UP_PEER,   /* the full node `peer` is live (is_live), or no longer */
     CATCH_UP_COPIED, /* a missing record from `peer` is durable */
@@ -52,6 +53,7 @@ struct catch_up_event {
     bool is_live;
     enum wire_store store;
     enum catch_up_joins joins;
+    bool is_last; /* all other nodes are retired, so this one has the data of the mesh */
 };
 
 enum catch_up_effect {

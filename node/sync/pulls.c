@@ -59,8 +59,8 @@ void pulls_add(struct sync *self, const struct pull *pull)
     struct round *round = pull->round ? &self->round : NULL;
     if (is_conflict(self, pull))
         return;
-    /* A round queues a busy document again: the other pull may bring less than its peer has. */
-    if (!round && is_busy(self, pull->id))
+    /* Rounds and news queue a busy document again: the other pull may bring too little. */
+    if (!round && !pull->is_news && is_busy(self, pull->id))
         return;
     if (self->waiting_count - self->waiting_first >= (round ? WAITING_MAX : OFFERED_MAX)) {
         self->stats.dropped++;
@@ -78,6 +78,7 @@ void pulls_add(struct sync *self, const struct pull *pull)
                              sizeof *self->waiting);
     self->waiting[self->waiting_count++] = *pull;
     set_busy(self, pull->id);
+    self->news_pulls += pull->is_news;
     if (round)
         round->pulls++;
 }
@@ -87,6 +88,7 @@ void pulls_add(struct sync *self, const struct pull *pull)
 static void end_pull(struct sync *self, const struct pull *pull, bool is_ok)
 {
     clear_busy(self, pull->id);
+    self->news_pulls -= pull->is_news;
     rounds_pulled(self, pull->round, is_ok);
 }
 

@@ -44,7 +44,8 @@ void push_delta(struct sync *self, uint64_t peer, const struct wire_delta *messa
     if (may_be_of_other_request(doc, message, &delta)) {
         /* The request may still wait for the disk. Its digest stands for the document's. */
         if (!doc || !doc->req)
-            pulls_add(self, &(struct pull){.id = delta.id, .peer = peer, .dig = message->req});
+            pulls_add(self, &(struct pull){
+                                .id = delta.id, .peer = peer, .dig = message->req, .is_news = true});
         rounds_doubt_news(self);
         return;
     }

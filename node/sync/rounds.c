@@ -24,7 +24,8 @@ void rounds_expect_news(struct sync *self)
     if (!rounds_is_explained(self))
         return;
     for (size_t i = 0; i < self->peer_count; i++)
-        if (self->peers[i]->is_synced && !self->peers[i]->is_urgent && !self->peers[i]->lost_ms)
+        if (self->peers[i]->is_synced && !self->peers[i]->is_urgent && !self->peers[i]->lost_ms &&
+            !self->peers[i]->is_silent)
             self->peers[i]->is_wanted = false;
 }
 
@@ -102,6 +103,7 @@ static void end_round(struct sync *self)
         return;
     }
     peer->is_synced = true;
+    peer->is_silent = false;
     peer->lost_ms = 0;
     sync_emit(self, SYNC_SYNCED, peer->id)->store = round.store;
     rounds_check_whole(self);

@@ -203,6 +203,13 @@ void spread_tick(struct sync *self)
     self->news_count = kept;
 }
 
+void spread_flush(struct sync *self)
+{
+    for (size_t i = 0; i < self->news_count; i++)
+        self->news[i]->all_ms = self->push_ms = self->now_ms;
+    spread_tick(self);
+}
+
 void spread_free(struct sync *self)
 {
     for (size_t i = 0; i < self->news_count; i++)

@@ -2,6 +2,7 @@
 
 #include "proto/base/byid.h"
 #include "proto/base/mem.h"
+#include "proto/base/u64.h"
 
 #include <assert.h>
 #include <string.h>
@@ -136,7 +137,7 @@ static void doubt_peer(struct sync *self, struct peer *peer)
 bool sync_has_lost(const struct sync *self, uint64_t id, uint64_t now_ms)
 {
     const struct peer *peer = sync_peer(self, id);
-    return peer && peer->lost_ms && now_ms >= peer->lost_ms;
+    return peer && (peer->is_silent || (peer->lost_ms && now_ms >= peer->lost_ms));
 }
 
 static void on_doubt(struct sync *self, uint64_t id)
@@ -146,6 +147,7 @@ static void on_doubt(struct sync *self, uint64_t id)
         return;
     rounds_doubt_news(self);
     doubt_peer(self, peer);
+    flush_give_up(peer);
 }
 
 static void on_member(struct sync *self, const struct sync_event *event)
@@ -163,6 +165,7 @@ static void on_member(struct sync *self, const struct sync_event *event)
     drop_early(peer);
     bool came = is_alive && (!peer->is_alive || peer->version != version);
     peer->is_alive = is_alive;
+    peer->is_asked = peer->is_silent = false; /* a new process has no news of the old one */
     peer->version = version;
     if (!came) /* it has ended or restarted, perhaps with unsent news */
         rounds_doubt_news(self);
@@ -224,6 +227,10 @@ static void on_message(struct sync *self, uint64_t peer, const struct wire_msg *
         pulls_doc(self, peer, &msg->doc);
     else if (msg->kind == WIRE_DELTA)
         push_delta(self, peer, &msg->delta);
+    else if (msg->kind == WIRE_FLUSH)
+        flush_on_request(self, peer, &msg->flush);
+    else if (msg->kind == WIRE_FLUSHED)
+        flush_on_response(self, peer, &msg->flushed);
     else
         self->stats.ignored++;
 }
@@ -261,6 +268,7 @@ static void on_event(struct sync *self, const struct sync_event *event)
         break;
     case SYNC_LINK_DOWN:
         peer_down(self, event->peer);
+        flush_ask_again(self, event->peer);
         break;
     case SYNC_DOUBT:
         on_doubt(self, event->peer);
@@ -270,6 +278,12 @@ static void on_event(struct sync *self, const struct sync_event *event)
         break;
     case SYNC_LEARNED:
         spread_learned(self, event->delta);
+        break;
+    case SYNC_REFRESH:
+        self->flush.waiting = event->token;
+        break;
+    case SYNC_LEAVE:
+        spread_flush(self);
         break;
     }
 }
@@ -287,6 +301,7 @@ void sync_step(struct sync *self, const struct sync_event *event, struct sync_ou
     }
     pulls_tick(self);
     pulls_go_on(self);
+    flush_tick(self);
     rounds_begin_next(self);
     spread_tick(self);
     self->out = NULL;
@@ -302,7 +317,7 @@ static bool is_round_due(const struct sync *self)
 
 uint64_t sync_deadline(const struct sync *self)
 {
-    uint64_t due = self->push_ms;
+    uint64_t due = u64_min(self->push_ms, flush_deadline(self));
     if (self->round.number && self->round.until_ms < due)
         due = self->round.until_ms;
     if (is_round_due(self) && self->next_round_ms < due)

@@ -13,7 +13,8 @@
  * The fast path is news: the leader of an evaluation sends each change to all members itself. A final
  * result goes at once, and other changes within 100 ms; but members that are no replicas get plans
  * and results once a second. So digests always differ while an evaluation runs, and that starts a
- * round only every 10 s, unless news may have been lost.
+ * round only every 10 s, unless news may have been lost. A reader that must not lag asks all peers
+ * for their unsent news (SYNC_REFRESH).
  *
  * With a peer of an earlier version only those documents are compared and told that it knows whole
  * (doc_version()).
@@ -25,6 +26,9 @@
 #include "node/own/own.h"
 #include "node/doc/docs.h"
 #include "proto/wire/message.h"
+
+#define SYNC_FLUSH_EVERY_MS 50   /* the least time between two requests for news to a peer */
+#define SYNC_FLUSH_WAIT_MS  1000 /* the longest wait for the responses */
 
 struct sync;
 
@@ -46,11 +50,13 @@ enum sync_event_kind {
     SYNC_MEMBER,  /* `peer` is there (is_ok), or is dead or has left */
     SYNC_DIFFERS, /* the root of `peer` is not ours (SWIM_SHASH_DIFFERS) */
     SYNC_HURRY,   /* a round with `peer` is wanted at once, unless one is running */
-    SYNC_MESSAGE, /* `peer` said `msg`: SYNC, DIFF, DELTA; DOC with a rid of ours (OWN_RID_SYNC) */
+    SYNC_MESSAGE, /* `peer` said `msg`: SYNC, DIFF, DELTA, FLUSH, FLUSHED; DOC with a rid of ours (OWN_RID_SYNC) */
     SYNC_LINK_DOWN, /* the stream of `peer` broke */
     SYNC_DOUBT,     /* the stream of `peer` failed without a goodbye, so news may be lost */
     SYNC_APPENDED,  /* SYNC_APPEND `token`, `delta` is durable (is_ok), and made a difference (changed) */
     SYNC_LEARNED,   /* `delta`, which another machine had appended, is durable and made one */
+    SYNC_REFRESH,   /* `token`, larger than all before it: collect the unsent news of all peers */
+    SYNC_LEAVE,     /* this node leaves: send all news now */
 };
 
 /* Everything is borrowed for the step. */
@@ -74,6 +80,7 @@ enum sync_effect_kind {
                     peer since it came, and again after later rounds */
     SYNC_WHOLE,  /* that was the last of all members that are there: store_repaired(). Repeated when
                     it becomes true again */
+    SYNC_REFRESHED, /* all SYNC_REFRESH up to `token` are done, or their time is up */
 };
 
 /* Everything borrowed is valid until the next step. */
@@ -100,12 +107,13 @@ void sync_out_fini(struct sync_out *self);
 void sync_step(struct sync *self, const struct sync_event *event, struct sync_out *out);
 uint64_t sync_deadline(const struct sync *self);
 
-/* Says whether a peer has died, or its stream has failed for some seconds, and no round with it has
- * finished since. */
+/* Says whether a peer has died, has not sent its news in time, or its stream has failed for some
+ * seconds, and no round with it has finished since. */
 bool sync_has_lost(const struct sync *self, uint64_t peer, uint64_t now_ms);
 
 struct sync_stats {
     uint64_t rounds;    /* begun here */
+    uint64_t flushes;   /* begun here */
     uint64_t reads;     /* documents asked for */
     uint64_t pieces;    /* that came for them */
     uint64_t pushed;    /* deltas sent as news */

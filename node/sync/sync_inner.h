@@ -1,5 +1,5 @@
 /* sync_inner: what the files of sync share: rounds.c compares stores, pulls.c reads what is
- * missing, spread.c sends news and push.c stores it. */
+ * missing, spread.c sends news, flush.c asks for it and push.c stores it. */
 #ifndef NODE_SYNC_SYNC_INNER_H
 #define NODE_SYNC_SYNC_INNER_H
 
@@ -19,7 +19,7 @@
 
 #define NEWS_VERSION  6     /* the first in which a leader sends its news to all peers */
 #define NEWS_SOON_MS  100   /* so that one packet has much */
-#define NEWS_BATCH_MS 1000  /* for work, to nodes that are no replicas; /stats may lag by 2 s */
+#define NEWS_BATCH_MS 1000  /* for work, to nodes that are no replicas */
 #define NEWS_FLOW_MS  3000  /* so long after some work, more of it is expected */
 #define NEWS_CHECK_MS 10000 /* between rounds while it is */
 #define NEWS_DOUBT_MS 15000 /* so long after a fault, news is not relied on */
@@ -42,6 +42,8 @@ struct peer {
     bool is_synced;
     bool is_wanted; /* a round is due */
     bool is_urgent; /* at once: it is new, or the last round could not take all */
+    bool is_asked;  /* the running flush waits for it */
+    bool is_silent; /* see flush.c */
     /* From this time it counts as lost, until a round with it has finished; 0: no fault. */
     uint64_t lost_ms;
     unsigned version;
@@ -63,12 +65,22 @@ struct round {
     uint64_t until_ms;
 };
 
+/* The last request for the peers' news. Tokens of SYNC_REFRESH are 0 if there is none. */
+struct flush {
+    uint64_t serving; /* the largest token that this flush serves */
+    uint64_t waiting; /* the largest token that needs the next one */
+    uint32_t rid;
+    uint64_t last_append; /* the token of the last news that came before a response */
+    uint64_t until_ms, next_ms;
+};
+
 struct pull {
     uint64_t id;
     uint64_t peer;
     uint64_t round; /* 0: none of ours */
     uint64_t dig;   /* what the peer has */
     uint64_t expired_at; /* the first peer that sent only a tombstone; 0: none did */
+    bool is_news;        /* it replaces news that came before its request was durable */
 };
 
 struct read {
@@ -101,6 +113,8 @@ struct sync {
     size_t peer_turn; /* whose round is next */
     bool is_whole;
     struct round round;
+    struct flush flush;
+    size_t news_pulls; /* waiting or under way */
     uint64_t last_round;
     uint64_t next_round_ms;
     uint64_t flow_until_ms, doubt_until_ms, next_check_ms; /* see rounds_is_explained() */
@@ -152,6 +166,14 @@ void pulls_appended(struct sync *self, const struct append *append, bool is_ok, 
 void pulls_peer_down(struct sync *self, uint64_t peer);
 void pulls_tick(struct sync *self);
 
+/* flush.c */
+void flush_on_request(struct sync *self, uint64_t peer, const struct wire_flush *request);
+void flush_on_response(struct sync *self, uint64_t id, const struct wire_flush *response);
+void flush_ask_again(struct sync *self, uint64_t id); /* the request may have been lost */
+void flush_give_up(struct peer *peer);                /* its response will not come in time */
+void flush_tick(struct sync *self);
+uint64_t flush_deadline(const struct sync *self);
+
 /* push.c */
 void push_delta(struct sync *self, uint64_t peer, const struct wire_delta *message);
 
@@ -162,6 +184,7 @@ void spread_learned(struct sync *self, const struct delta *delta);
 /* Likewise for a change that sync has stored: a leader passes on work that others had first. */
 void spread_copied(struct sync *self, const struct delta *delta);
 void spread_tick(struct sync *self);
+void spread_flush(struct sync *self); /* sends all queued changes now */
 void spread_free(struct sync *self);
 
 #endif

@@ -32,6 +32,8 @@ struct wire_versions {
 #define WIRE_VERSION_SESSIONS 2 /* the first that runs several modules in one slot */
 #define WIRE_VERSION_WORKERS  4 /* the first that knows workers, and the least that they speak */
 #define WIRE_VERSION_RUNNING  8 /* the first with `wire_load.running` and `wire_progress.has_slot` */
+#define WIRE_VERSION_FLUSH    8 /* the first that responds to FLUSH */
+#define WIRE_VERSION_ABSENT   8 /* the first that reads ABSENT */
 #define WIRE_WORKER_VERSIONS  ((struct wire_versions){WIRE_VERSION_WORKERS, WIRE_VERSION_MAX})
 
 /* Returns the version that two sides speak with each other: the smaller of the two largest, or 0
@@ -78,6 +80,7 @@ struct wire_caps {
     uint32_t release;     /* of testmesh, three digits for each part: 0.2.0 is 2000 */
     uint32_t free_mib;    /* on the disk of the data folder, within about a tenth */
     uint32_t losses;      /* open entries of its list of losses */
+    uint32_t hosts, tokens; /* keyed digests of these settings; no response may show them */
 };
 
 /* Texts are NUL-terminated UTF-8 without control characters, never NULL on what was decoded; NULL

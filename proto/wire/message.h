@@ -27,6 +27,7 @@
 #define WIRE_DIGESTS_MAX 4096         /* documents in DIFF */
 #define WIRE_KEEP_MAX    128          /* files in KEEP */
 #define WIRE_SCARCE_MAX  8            /* evaluations in SCARCE */
+#define WIRE_ABSENT_MAX  256          /* members in ABSENT */
 #define WIRE_BUCKETS     256          /* of a SYNC */
 #define WIRE_SKETCH_MAX  (1u << 20)   /* bytes of what a READ says is known already */
 #define WIRE_TEXT_MAX    300          /* bytes of an ERR's words */
@@ -103,6 +104,9 @@ enum wire_kind {
     WIRE_KEPT = 97,
     WIRE_SCARCE = 98,
     WIRE_STANDS = 99,
+    WIRE_FLUSH = 100,
+    WIRE_FLUSHED = 101,
+    WIRE_ABSENT = 102,
 };
 
 /* "PING", …; "UNKNOWN" for a number that is none; static. */
@@ -494,6 +498,28 @@ struct wire_delta {
     uint64_t req; /* the digest of the request that it belongs to; 0: not known */
 };
 
+struct wire_flush { /* also FLUSHED */
+    uint32_t rid;
+};
+
+/* In the order in which they win; see node/mesh/member_list.h. */
+enum wire_status { WIRE_ACTIVE, WIRE_STOPPED, WIRE_RETIRED };
+
+struct wire_absent_node {
+    uint64_t node;
+    uint64_t gen;
+    uint32_t returns;
+    enum wire_status status;
+    uint32_t down_s; /* for how long it has not been live */
+    struct wire_addr addr;
+    const char *name, *address; /* as in wire_member */
+};
+
+struct wire_absent {
+    const struct wire_absent_node *nodes;
+    size_t node_count;
+};
+
 /* ---- streams: blobs -------------------------------------------------------------------------- */
 
 struct wire_get {
@@ -694,6 +720,8 @@ struct wire_msg {
         struct wire_keep keep;
         struct wire_kept kept;
         struct wire_scarce scarce;
+        struct wire_flush flush, flushed;
+        struct wire_absent absent;
     };
     struct wire_memory memory; /* zero in one to be encoded */
 };

@@ -108,15 +108,21 @@
 
 PART_SHAPE(fence, ballot, U32(ballot, epoch), ID(ballot, owner));
 PART_SHAPE(versions, wire_versions, U8(wire_versions, min), U8(wire_versions, max));
-GROWN_SHAPE(caps, wire_caps, 9, U16(wire_caps, slots), GONE, GONE, U64(wire_caps, pythons),
+GROWN_SHAPE(caps, wire_caps, 11, U16(wire_caps, slots), GONE, GONE, U64(wire_caps, pythons),
             U8(wire_caps, python), U8(wire_caps, architecture), U32(wire_caps, compilers),
             U8(wire_caps, tier), U32(wire_caps, services), U32(wire_caps, release),
-            U32(wire_caps, free_mib), U32(wire_caps, losses));
+            U32(wire_caps, free_mib), U32(wire_caps, losses), U32(wire_caps, hosts),
+            U32(wire_caps, tokens));
 PART_SHAPE(member, wire_member, NODE(wire_member, node), U64(wire_member, gen),
            U32(wire_member, ver), ENUM(wire_member, st, WIRE_STATE_COUNT - 1),
            ADDR(wire_member, addr), U16(wire_member, http), PART(wire_member, pv, versions),
            U32(wire_member, feat), U32(wire_member, flags), PART(wire_member, caps, caps),
            TEXT(wire_member, name, WIRE_NAME_MAX), TEXT(wire_member, address, WIRE_ADDRESS_MAX));
+PART_SHAPE(absent_node, wire_absent_node, ID(wire_absent_node, node), U64(wire_absent_node, gen),
+           U32(wire_absent_node, returns), ENUM(wire_absent_node, status, WIRE_RETIRED),
+           U32(wire_absent_node, down_s), ADDR(wire_absent_node, addr),
+           TEXT(wire_absent_node, name, WIRE_NAME_MAX),
+           TEXT(wire_absent_node, address, WIRE_ADDRESS_MAX));
 PART_SHAPE(ref, wire_ref, WORK_IDS(wire_ref));
 PART_SHAPE(done, wire_done, U32(wire_done, p), U32(wire_done, m), FENCE(wire_done),
            U16(wire_done, n));
@@ -240,6 +246,8 @@ PART_SHAPE(file, wire_file, U8(wire_file, kind), HASH(wire_file, hash));
 FIELDS(keep, U32(wire_keep, rid), EVAL(wire_keep), BOOL(wire_keep, is_final),
        LIST(wire_keep, files, file_count, WIRE_KEEP_MAX, file), BOOL(wire_keep, must_hash));
 FIELDS(kept, U32(wire_kept, rid), BOOL(wire_kept, is_ok));
+FIELDS(flush, U32(wire_flush, rid));
+FIELDS(absent, LIST(wire_absent, nodes, node_count, WIRE_ABSENT_MAX, absent_node));
 FIELDS(scarce, U32(wire_scarce, count),
        MANY(SHAPE_IDS, wire_scarce, evals, eval_count, WIRE_SCARCE_MAX));
 
@@ -304,6 +312,9 @@ static const struct shape shapes[] = {
     MESSAGE(KEPT, wire_kept, kept, 2),
     MESSAGE(SCARCE, wire_scarce, scarce, 1),
     MESSAGE(STANDS, wire_stands, stands, 3),
+    MESSAGE(FLUSH, wire_flush, flush, 1),
+    MESSAGE(FLUSHED, wire_flush, flush, 1),
+    MESSAGE(ABSENT, wire_absent, absent, 1),
 };
 
 const struct shape shape_load = {.name = "load",

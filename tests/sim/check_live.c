@@ -287,13 +287,24 @@ static bool keys_agree(const struct sim *self, struct buf *why)
     return true;
 }
 
-/* L10: the warning about stale data ends, unless nodes are lost for good. */
+static bool misses_member(const struct mesh *mesh)
+{
+    const struct member_list *list = mesh_member_list(mesh);
+    for (size_t i = 0; i < list->count; i++)
+        if (member_list_is_absent(list->members[i]))
+            return true;
+    return false;
+}
+
+/* L10: the warning about stale data ends, and no member is missed, unless nodes are lost without a
+ * successor. */
 static bool none_is_stale(const struct sim *self, struct buf *why)
 {
-    for (unsigned n = 0; self->gone + self->disks_lost == 0 && n < self->all_count; n++) {
-        if (!self->nodes[n].is_up || !mesh_may_be_stale(self->nodes[n].mesh))
+    for (unsigned n = 0; self->gone == 0 && n < self->all_count; n++) {
+        const struct mesh *mesh = self->nodes[n].mesh;
+        if (!self->nodes[n].is_up || (!mesh_may_be_stale(mesh) && !misses_member(mesh)))
             continue;
-        buf_printf(why, "%s still says that it may be stale", self->nodes[n].label);
+        buf_printf(why, "%s still misses a member or its data", self->nodes[n].label);
         return false;
     }
     return true;

@@ -120,21 +120,18 @@ static bool has_blobs(struct sim *self, const struct sim_node *node, const struc
     return !eval || load_has_bundles(node, eval);
 }
 
-/* One that left in order does not count: it took nothing with it. */
-bool check_knows_others(const struct sim_node *node)
+/* One that left in order does not count: it took nothing with it. Nor does one that has a successor.
+ * The world says which those are, not the statuses in the node's list. */
+bool check_knows_others(struct sim *self, const struct sim_node *node)
 {
-    const struct swim *swim = mesh_members(node->mesh);
-    size_t left = 0;
-    for (size_t i = 0; i < swim_count(swim); i++) {
-        struct swim_view view;
-        swim_at(swim, i, &view);
-        if (wire_member_is_worker(&view.member))
-            continue;
-        left += view.member.st == WIRE_STATE_LEFT;
-        if (!view.is_self && view.member.st != WIRE_STATE_LEFT)
+    const struct member_list *list = mesh_member_list(node->mesh);
+    for (size_t i = 0; i < list->count; i++) {
+        const struct listed_member *member = list->members[i];
+        const struct sim_node *peer = node_by_id(self, member->id);
+        if (member->is_live || (peer && peer->drained_gen < member->gen))
             return true;
     }
-    return left == 0 && node->had_peers;
+    return list->count == 0;
 }
 
 /* ---- secrets --------------------------------------------------------------------------------- */
@@ -251,7 +248,7 @@ static void note_alone(struct sim *self, const struct sim_node *node, const stru
 {
     struct sim_eval *eval = delta->fence ? load_find(self, delta->id) : NULL;
     eval = eval ? eval->request : NULL;
-    if (eval && eval->is_pending && eval->at == node->index && !check_knows_others(node))
+    if (eval && eval->is_pending && eval->at == node->index && !check_knows_others(self, node))
         eval->is_alone = true;
 }
 
@@ -290,7 +287,7 @@ static void check_accepted(struct sim *self, struct sim_node *node,
                         node->label, eval->id, effect->replicas, eval->holder_count);
     /* Sent again, it was known: finished, or taken in by a node that was alone. */
     bool is_degraded = is_provisional || (eval->req.key && newest && newest->rep_count == 1);
-    if (effect->replicas < 2 && !eval->request->is_alone && check_knows_others(node) &&
+    if (effect->replicas < 2 && !eval->request->is_alone && check_knows_others(self, node) &&
         !is_degraded)
         check_violation(self, "I1", "%s acknowledges %" PRIu64 " with one copy", node->label,
                         eval->id);

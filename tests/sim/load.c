@@ -269,7 +269,7 @@ void load_submit(struct sim *self, struct sim_eval *eval, unsigned at)
     eval->at = at;
     eval->at_life = node->life;
     eval->is_pending = true;
-    eval->is_alone = !check_knows_others(node);
+    eval->is_alone = !check_knows_others(self, node);
     SIM_CHART(self, "user submits %" PRIu64 " at %s", eval->id, node->label);
     note_question(self, node, eval->id, 0);
     node_step(self, node,
@@ -337,6 +337,7 @@ static void ask(struct sim *self)
     uint64_t token = self->next_token++;
     note_question(self, node, eval->id, token);
     node_step(self, node, &(struct mesh_event){.kind = MESH_ASK, .eval = eval->id, .token = token});
+    node_step(self, node, &(struct mesh_event){.kind = MESH_REFRESH, .token = token});
 }
 
 void load_cancel(struct sim *self, struct sim_eval *eval)

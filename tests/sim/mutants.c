@@ -67,6 +67,7 @@ static const struct mutant {
     {"trust-restarted", .mutation = OWN_TRUST_RESTARTED, .scenario = "vanished-down"},
     {"trust-for-ever", .mutation = OWN_TRUST_FOR_EVER, .scenario = "vanished-up"},
     {"synced-early", .mutation = OWN_SYNCED_EARLY, .mode = SIM_CRASH, .budget = 40},
+    {"hold-news", .mutation = OWN_HOLD_NEWS, .scenario = "refresh"},
     {"adopt-any-copy", .mutation = OWN_ADOPT_ANY_COPY, .scenario = "frozen-home"},
     {"derive-id", .mutation = OWN_DERIVE_ID, .scenario = "cut-home"},
     {"blame-in-minority", .mutation = OWN_BLAME_IN_MINORITY, .scenario = "no-index"},

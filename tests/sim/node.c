@@ -71,6 +71,7 @@ void node_fini(struct sim_node *node)
     mesh_out_fini(&node->out);
     seal_free(node->seal);
     disk_fini(&node->disk);
+    buf_fini(&node->member_list);
     free(node->jobs);
     free(node->ready);
     free(node->clones);
@@ -148,10 +149,10 @@ static struct wire_versions draw_versions(const struct sim *self, struct sim_nod
 /* The --join of a full node names all full nodes, with one name. */
 static void plan_catch_up(struct sim *self, struct sim_node *node, struct mesh_config *config)
 {
-    node->is_joining |= node->disk.doc_count == 0;
+    node->is_joining |= node->disk.doc_count == 0 && node->member_list.len == 0;
     config->join_count = 1;
     config->catch_up =
-        (struct catch_up_config){.is_empty = node->is_joining, .remembers_peers = node->had_peers};
+        (struct catch_up_config){.is_empty = node->is_joining, .remembers_peers = node->member_list.len > 0};
     check_catch_up_begins(self, node);
 }
 
@@ -192,7 +193,9 @@ static void start(struct sim *self, struct sim_node *node)
                                  .estimate_arg = node,
                                  .slots = node->slots,
                                  .chores = node->chores,
-                                 .had_peers = true, /* they are configured */
+                                 .has_joins = true,
+                                 .wall_ms = node_wall_ms(self, node),
+                                 .member_list = buf_str(&node->member_list),
                                  .balance_fault = self->options.balance_fault,
                                  .mutation = self->options.mutation,
                                  .faults = self->options.swim_faults};
@@ -252,8 +255,8 @@ void node_lose_disk(struct sim *self, unsigned index)
     SOMETIMES(NODE_STRANGER);
     disk_fini(&node->disk);
     disk_init(self, node);
-    node->gen = 0;
-    node->had_peers = false;
+    node->gen = node->drained_gen = 0;
+    buf_clear(&node->member_list);
     draw_identity(node);
     self->disks_lost += !workers_is_one(self, node);
     check_forget(self, node);
@@ -261,10 +264,8 @@ void node_lose_disk(struct sim *self, unsigned index)
 
 /* ---- a step ---------------------------------------------------------------------------------- */
 
-static void member_effect(struct sim *self, struct sim_node *node, const struct mesh_effect *effect)
+static void member_effect(const struct mesh_effect *effect)
 {
-    (void)self;
-    node->had_peers = true;
     switch (effect->what) {
     case SWIM_SUSPECT:
         SOMETIMES(SUSPECTED);
@@ -299,16 +300,22 @@ static void push_leave(struct sim *self, struct sim_node *node, bool is_gone, ui
                                        .a = is_gone});
 }
 
-void node_leave(struct sim *self, unsigned index)
+void node_drain(struct sim *self, unsigned index, enum mesh_event_kind how)
 {
     struct sim_node *node = &self->nodes[index];
     if (!node->is_up || node->is_leaving)
         return;
     SIM_CHART(self, "%s drains", node->label);
     node->is_leaving = true;
+    node->drained_gen = node->gen;
     push_leave(self, node, false, LEAVE_MAX_US);
     push_leave(self, node, true, LEAVE_MAX_US + 3 * SIM_S);
-    node_step(self, node, &(struct mesh_event){.kind = (index + node->life) % 2 ? MESH_VERIFY : MESH_DRAIN});
+    node_step(self, node, &(struct mesh_event){.kind = how});
+}
+
+void node_leave(struct sim *self, unsigned index)
+{
+    node_drain(self, index, (index + self->nodes[index].life) % 2 ? MESH_VERIFY : MESH_DRAIN);
 }
 
 static void leave(struct sim *self, struct sim_node *node, bool is_gone)
@@ -371,7 +378,15 @@ static void do_effect(struct sim *self, struct sim_node *node, const struct mesh
         runner_stop(self, node, effect);
         return;
     case MESH_MEMBER:
-        member_effect(self, node, effect);
+        member_effect(effect);
+        return;
+    case MESH_MEMBER_LIST:
+        buf_clear(&node->member_list);
+        member_list_write(mesh_member_list(node->mesh), node_mono_ms(self, node),
+                          node_wall_ms(self, node), &node->member_list);
+        return;
+    case MESH_REFRESHED:
+        node->refreshed = effect->token;
         return;
     case MESH_STRANGER:
         return;

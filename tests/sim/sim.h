@@ -208,7 +208,9 @@ struct sim_node {
     bool is_leaving;   /* in order, to come back */
     bool is_old;       /* speaks the first version alone */
     bool is_joining;   /* durable: its first copy is unfinished */
-    bool had_peers;    /* durable, as the next one is */
+    uint64_t drained_gen;   /* of its last process that has begun to drain */
+    uint64_t refreshed;     /* the token of its last MESH_REFRESHED */
+    struct buf member_list; /* durable, as the next one is */
     uint64_t gen;
     uint32_t life;
     uint64_t up_since_us;
@@ -350,7 +352,8 @@ bool sim_chance(struct rand *rand, uint32_t ppm);
 uint64_t sim_hash3(uint64_t seed, uint64_t a, uint64_t b, uint64_t c);
 
 /* node.c */
-void node_leave(struct sim *self, unsigned index); /* gives away what it has, and goes */
+void node_leave(struct sim *self, unsigned index);
+void node_drain(struct sim *self, unsigned index, enum mesh_event_kind how); /* a chosen way of that */ /* gives away what it has, and goes */
 void node_init(struct sim *self, unsigned index);
 void node_fini(struct sim_node *node);
 void node_boot(struct sim *self, unsigned index); /* a new process; harmless when it is up */
@@ -458,7 +461,7 @@ void check_violation(struct sim *self, const char *id, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 void check_forget(struct sim *self, struct sim_node *node); /* it is another one now */
 /* Is another member known that has not left? */
-bool check_knows_others(const struct sim_node *node);
+bool check_knows_others(struct sim *self, const struct sim_node *node);
 void check_booted(struct sim *self, struct sim_node *node);
 void check_catch_up_begins(struct sim *self, const struct sim_node *node); /* a full node starts */
 void check_caught_up(struct sim *self, const struct sim_node *node);

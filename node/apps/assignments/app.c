@@ -21,9 +21,6 @@
  * would get a later time. Nginx gives up sending a body after 60 s. */
 #define PATIENT .http.gate_ms = 50000
 
-/* A preview has its own path, because an older node would ignore a query and apply the edit. */
-#define DRY_RUN .is_dry_run = true
-
 // clang-format off
 static const struct route routes[] = {
     ROUTE("PUT",    "/evaluation/:id/name",           ACCESS_CHANGE,  EVALUATION(review_put_name), BODY(SMALL)),
@@ -32,14 +29,14 @@ static const struct route routes[] = {
     ROUTE("POST",   "/evaluation/:id/worksheet",      ACCESS_INSPECT,
           EVALUATION(worksheet_post), BODY(SHEET_BYTES_MAX + 4096)),
 
-    ROUTE("GET", "/assignments",             ACCESS_READ_ASSIGNMENTS, CALL(assignments_list)),
-    ROUTE("GET", "/assignments/:assignment", ACCESS_READ_ASSIGNMENTS, CALL(assignments_show)),
+    ROUTE("GET", "/assignments",             ACCESS_READ_ASSIGNMENTS, FRESH(assignments_list)),
+    ROUTE("GET", "/assignments/:assignment", ACCESS_READ_ASSIGNMENTS, FRESH(assignments_show)),
 
     ROUTE("POST",   "/assignments",                               ACCESS_TEACH,
           FILES(assignments_new, assignments_new_form)),
     ROUTE("PUT",    "/assignments/:assignment",                   ACCESS_TEACH, CALL(assignments_change), BODY(SMALL)),
     ROUTE("DELETE", "/assignments/:assignment",                   ACCESS_TEACH, CALL(assignments_delete)),
-    ROUTE("GET",    "/assignments/:assignment/links.csv",         ACCESS_TEACH, CALL(assignments_links)),
+    ROUTE("GET",    "/assignments/:assignment/links.csv",         ACCESS_TEACH, FRESH(assignments_links)),
     ROUTE("POST",   "/assignments/:assignment/tests",             ACCESS_TEACH,
           FILES(assignments_set_tests, assignments_tests_form)),
     ROUTE("POST",   "/assignments/:assignment/roster",            ACCESS_TEACH,
@@ -67,7 +64,7 @@ static const struct route routes[] = {
     ROUTE("DELETE", "/assignments/:assignment/preview/marks/:project",    ACCESS_TEACH,
           DRY_RUN, CALL(review_preview), .with_doc = review_delete_mark),
 
-    ROUTE("GET",  "/attempts", ACCESS_HAND_IN, CALL(student_page_show)),
+    ROUTE("GET",  "/attempts", ACCESS_HAND_IN, FRESH(student_page_show)),
     ROUTE("POST", "/attempts", ACCESS_HAND_IN, PATIENT, FILES(student_page_hand_in, student_page_form)),
 
     ROUTE("GET", "/assignment",       ACCESS_PUBLIC, ALWAYS, CALL(page_show)),

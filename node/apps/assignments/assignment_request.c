@@ -274,7 +274,7 @@ struct assignment_request *assignment_request_open(const struct request *request
     struct backend *backend = request->backend;
     struct submitter submitter = submitter_of(backend, request->x);
     int64_t length = http_content_length(request->x);
-    if (admit_upload(backend, request->x, &submitter, err))
+    if (admit_upload(request, &submitter, err))
         return NULL;
     if (!space_request(backend->config.space, length > 0 ? (uint64_t)length * DISK_COPIES : 0)) {
         err_refuse(err, ERR_UNAVAILABLE, "disk-full",

@@ -74,12 +74,12 @@ static bool find_run(const struct backend *backend, const struct ledger *ledger,
     return out->id != 0 && ledger_takes_run(ledger->assignment, out);
 }
 
-static void put_receipt(const struct backend *backend, const struct ledger *class,
+static void put_receipt(const struct request *request, const struct ledger *class,
                         const struct submit *submit, const struct marking *run, struct buf *text)
 {
     const struct assignment *assignment = class->assignment;
     size_t count, kept = 0;
-    owned_mem struct marking *runs = classes_runs(backend, assignment->id, &count);
+    owned_mem struct marking *runs = classes_runs(request->backend, assignment->id, &count);
     owned_ledger ledger;
     struct json_out out;
     for (size_t i = 0; i < count; i++)
@@ -95,7 +95,7 @@ static void put_receipt(const struct backend *backend, const struct ledger *clas
     json_out_open_object(&out);
     if (attempt)
         assignment_json_receipt(&ledger, row, attempt, &out);
-    response_put_notes(backend, submit, &out);
+    response_put_notes(request, submit, &out);
     json_out_close_object(&out);
 }
 
@@ -117,7 +117,7 @@ static void on_accepted(void *arg, const struct submit *submit)
     }
     log_info("handed_in", "assignment=%" PRIu64 " student=%" PRIu64 " id=%" PRIu64, self->id,
              self->student, run.id);
-    put_receipt(request->backend, ledger, submit, &run, &text);
+    put_receipt(request, ledger, submit, &run, &text);
     if (request->x)
         http_set_headerf(request->x, "Location", "/evaluation/%" PRIu64, run.id);
     assignment_request_respond(self, 202, &text);

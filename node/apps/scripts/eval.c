@@ -52,8 +52,6 @@ static int start_snippet(const struct backend *backend, struct snippet *self, st
 {
     const struct buf *body = http_body(self->x);
     struct call_spec spec = {.limit_ms = REQUEST_MS};
-    if (backend->is_draining)
-        return err_refuse(err, ERR_UNAVAILABLE, "draining", "this node is shutting down");
     if (request_read_code(buf_str(body), body->len, &spec.source, err))
         return (int)err->code;
     self->auth = backend->config.auth;

@@ -51,10 +51,7 @@ static void forget_form(struct execution *self)
 static void *open_form(struct http_exchange *x, void *arg, struct err *err)
 {
     struct backend *backend = arg;
-    if (backend->is_draining) {
-        err_refuse(err, ERR_UNAVAILABLE, "draining", "this node is shutting down");
-        return NULL;
-    }
+    (void)err;
     struct execution *self = mem_new(sizeof *self);
     self->backend = backend;
     self->x = x;

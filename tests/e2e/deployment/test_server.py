@@ -1,4 +1,4 @@
-"""docs/operators/server.md, followed on two machines in an enclosure, and then the product through its TLS.
+"""docs/operators/server.md, followed on three machines in an enclosure, and then the product through its TLS.
 
 The commands are those of the page. These things stand in for the real ones:
 
@@ -60,6 +60,7 @@ exec sleep infinity
 
 STAND_INS = """
 apt() {
+    test ! -e /var/lib/testmesh || return 0 # an upgrade to the same build
     cp -rT "$FOLDER/package/usr/local/etc" /etc
     cp -r "$FOLDER"/package/usr/local/{bin,lib,share} /usr
     sed -i 's,/usr/local/etc,/etc,g; s,/usr/local,/usr,g' /usr/lib/systemd/system/testmesh.service
@@ -72,7 +73,7 @@ systemctl() {
     'enable testmesh') ;;
     'reload nginx') nginx -s reload ;;
     'stop testmesh') start-stop-daemon --stop --oknodo --retry TERM/300 --pidfile /run/testmesh.pid ;;
-    'restart testmesh')
+    'restart testmesh' | 'start testmesh')
         systemctl stop testmesh
         install -d -m "$(unit StateDirectoryMode)" -o "$(unit User)" "/var/lib/$(unit StateDirectory)"
         start-stop-daemon --start --background --no-close --make-pidfile --pidfile /run/testmesh.pid \\
@@ -82,15 +83,15 @@ systemctl() {
     esac
 }
 scp() {
-    test "${*: -1}" = 10.0.0.2:/etc/testmesh/
-    cp --preserve=mode "${@:2:$#-2}" "/proc/$(<"$FOLDER/machine2.pid")/root/etc/testmesh/"
+    [[ ${*: -1} =~ ^10.0.0.([23]):/etc/testmesh/$ ]]
+    cp --preserve=mode "${@:2:$#-2}" "/proc/$(<"$FOLDER/machine${BASH_REMATCH[1]}.pid")/root/etc/testmesh/"
 }
 """
 
 
-def read_commands(heading: str) -> list[str]:
-    """The blocks of code in one section of the page."""
-    section = Path(ROOT, "docs", "operators", "server.md").read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
+def read_commands(heading: str, page: str = "server") -> list[str]:
+    """The blocks of code in one section of an operators' page."""
+    section = Path(ROOT, "docs", "operators", f"{page}.md").read_text().split(f"# {heading}\n")[1].split("\n##")[0]
     return re.findall(r"(?ms)^```\n(.*?)^```$", section)
 
 
@@ -194,19 +195,31 @@ def test_a_browser_is_told_of_a_missing_host_name(chromium: browser.Browser) -> 
     browser.check_accessible(page)
 
 
-def test_a_second_node(server: Machine) -> None:
-    def count_living() -> int:
-        return sum(row["state"] == "alive" for row in json.loads(server.get("/nodes"))["nodes"])
+def test_three_machines_follow_the_operators_pages(server: Machine) -> None:
+    def wait_for_all(count: int = 3) -> None:
+        server.inside.wait(lambda: server.run("testmesh mesh || true").count("alive") == count, "the nodes have met")
 
-    second = Machine(server.inside, 2)
-    second.run(*read_commands("Install"))
-    for machine, block in zip((server, second), read_commands("A second node"), strict=True):
-        machine.run(block)
-    server.inside.wait(lambda: count_living() == 2, "the nodes have met")
-    assert server.run("testmesh mesh").count("alive") == 2
+    second, third = (Machine(server.inside, number) for number in (2, 3))
+    share, start = read_commands("More nodes")
+    for machine in second, third:
+        machine.run(*read_commands("Install"))
+    server.run(share)
+    for machine in second, third, server:
+        machine.run(start.replace("ADDRESS", "10.0.0.$MACHINE"))
+    wait_for_all()
+    server.run(*read_commands("Reverse proxy", "operations"))
+    server.inside.wait(lambda: len({server.get("/ping") for _ in range(6)}) == 3, "nginx uses all nodes")
+    assert all("passed" in server.get("/stats") for _ in range(12)) and " has other " not in server.run("testmesh mesh")
 
-    server.run("echo 'no-tests = yes' >>/etc/testmesh/testmesh.conf; systemctl restart testmesh")
-    server.inside.wait(lambda: count_living() == 2, "the first node is back")
+    second.run(*read_commands("Upgrading", "upgrading"))
+    second.run("testmesh drain --data /var/lib/testmesh")
+    upload = f'curl -fsS -H "Authorization: Bearer $TESTMESH_TOKEN" -F file=@tests/test_calc.py {URL}/evaluation\n'
+    server.run(upload * 6)
+    server.run("echo 'no-tests = yes' >>/etc/testmesh/testmesh.conf\n"
+               "testmesh token new --scope read --token-file /etc/testmesh/tokens; systemctl restart testmesh")
+    server.inside.wait(lambda: "has other tokens" in server.run("testmesh mesh"), "the warning")
+    wait_for_all(2)
     document = json.loads(server.run("testmesh run calc --json 2>/dev/null"))
     module, = document["module_results"]["calc"].values()
-    assert module["passed"] == 1 and module["node"].startswith("10.0.0.2:"), module
+    assert module["passed"] == 1 and module["node"].startswith("10.0.0.3:"), module
+    assert "verified their copies" in second.run(*read_commands("Replace a node", "storage"))

@@ -70,7 +70,7 @@ def test_work_waits_for_a_worker_and_outlives_it(tmp_path: Path) -> None:
         assert b"from a" in full.get(f"/evaluation/{id}/logs/calc/tests/test_a.py").body
         # A dead full node would make it demand a second copy.
         assert full.post_zip(zips.of_files(PROJECT)).json()["replicas"] == 1
-        assert Path(full.data, "peers.txt").read_text() == ""
+        assert not Path(full.data, "peers.txt").exists()
 
 
 def test_a_worker_that_reaches_nobody_says_so_and_leaves_no_files(tmp_path: Path) -> None:

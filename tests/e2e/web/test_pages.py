@@ -5,6 +5,7 @@ import gzip
 import json
 import pathlib
 import re
+import subprocess
 from typing import Any
 
 import calculators
@@ -12,7 +13,8 @@ import pytest
 import zips
 from browser import Browser, check_accessible, choose, download, log_in, press
 from mesh import Mesh
-from node import ROOT, Node
+from node import ROOT, Node, environment
+from ports import free_ports
 
 pytestmark = pytest.mark.ci
 
@@ -319,5 +321,12 @@ def test_the_mesh_and_a_run_whose_leader_dies(chromium: Browser, tmp_path: pathl
         assert ["dead" in row for row in texts(other, "tbody tr")] == [True, False, False]
         assert [" free" in row for row in texts(other, "tbody tr")] == [False, True, True]
         assert texts(other, "td:nth-child(4)") == [nodes[1].get_json("/ping")["version"]] * 3
-        assert other.locator(".copied code").inner_text().endswith(f"mesh.key --join {nodes[1].address}")
+        command = other.locator(".copied code").inner_text()
+        assert command.endswith(f"--join {nodes[1].address}")
+        command = re.sub(r"(--listen [\d.]+):\d+", rf"\1:{free_ports(1)[0]}", command)  # other tests run beside this
+        with subprocess.Popen("exec " + command, shell=True, cwd=tmp_path, env=environment()) as added:
+            try:
+                other.get_by_text("1 of 4 nodes is dead").wait_for()
+            finally:
+                added.terminate()
         chromium.check_quiet()

@@ -185,16 +185,23 @@ static void two_silent_ones_are_too_many(void **unused)
     assert_true(the_doc(one)->seal->cancelled);
 }
 
+static bool is_set(const void *flag) { return *(const bool *)flag; }
+
 static void alone_among_others_is_too_few(void **unused)
 {
     (void)unused;
-    start(A, OWN_SOUND);
+    bool needs_copy = true;
+    one = one_new();
+    struct own_config config = one_config(one, A);
+    config.needs_copy = is_set;
+    config.arg = &needs_copy;
+    one_start(one, &config);
     member(one, B, 1, OWN_DEAD);
     submit(one);
     assert_int_equal(last(one, OWN_REFUSED)->why, OWN_TOO_FEW);
     assert_int_equal(last(one, OWN_REFUSED)->retry_s, 2);
     assert_int_equal(one->append_count, 0);
-    member(one, B, 1, OWN_LEFT); /* it said goodbye */
+    needs_copy = false;
     submit(one);
     durable(one);
     assert_int_equal(last(one, OWN_ACCEPTED)->replicas, 1);

@@ -18,6 +18,12 @@
 
 /* ---- lives ----------------------------------------------------------------------------------- */
 
+static bool always(const void *arg)
+{
+    (void)arg;
+    return true;
+}
+
 static void boot(struct world *self, unsigned n)
 {
     struct sim_node *node = &self->nodes[n];
@@ -34,7 +40,7 @@ static void boot(struct world *self, unsigned n)
                                              .docs = &node->docs.read,
                                              .seed = rand_u64(&self->rand),
                                              .now_ms = self->now,
-                                             .had_peers = true,
+                                             .needs_copy = always,
                                              .solo_ms = self->solo_ms,
                                              .mutation = self->mutation});
     node->sync = sync_new(&(struct sync_config){.self = node->id,
