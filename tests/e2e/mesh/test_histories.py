@@ -74,6 +74,33 @@ def histories(record: Record, request: pytest.FixtureRequest) -> dict[int, Futur
     return {seed: record(PROGRAM, seed) for seed in seeds}
 
 
+def with_body(event: history.Event, action: str, **fields: object) -> history.Event:
+    return event._replace(body={**event.body, **fields}) if event.action == action else event
+
+
+def empty_exports(event: history.Event) -> history.Event:
+    return with_body(event, "export", text="project,mark\n", may_be_stale=False)
+
+
+def empty_lists(event: history.Event) -> history.Event:
+    return with_body(event, "list", evaluations=[], items=[])
+
+
+def hide_unfinished(event: history.Event) -> history.Event:
+    return event._replace(status=404) if event.action == "read" and not judge.is_over(event) else event
+
+
+def always_warn(event: history.Event) -> history.Event:
+    return with_body(event, "export", may_be_stale=True)
+
+
+def always_degrade(event: history.Event) -> history.Event:
+    return with_body(event, "read", degraded=True)
+
+
+SPOILERS = (empty_exports, empty_lists, hide_unfinished, always_warn, always_degrade)  # the judge must notice each
+
+
 @pytest.mark.parametrize("seed", range(FIRST, LAST + 1))
 def test_the_promises_hold(histories: dict[int, Future[Path]], seed: int) -> None:
     path = histories[seed].result()
@@ -81,6 +108,8 @@ def test_the_promises_hold(histories: dict[int, Future[Path]], seed: int) -> Non
     print(f"seed {seed}: {judge.summary(events)}")
     if found := judge.violations(events):
         pytest.fail("\n".join(map(str, [path, *found])), pytrace=False)
+    for spoil in SPOILERS:
+        assert judge.violations([spoil(event) if event.status == 200 else event for event in events]), spoil.__name__
     for folder in filter(Path.is_dir, path.parent.iterdir()):
         shutil.rmtree(folder)
 

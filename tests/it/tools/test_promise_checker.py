@@ -38,8 +38,13 @@ def edit(node: int, value: Any, status: int | None = 200, id: str = "a") -> Even
     return event("edit", node, status, id=id, student="eva", value=value)
 
 
-def listing(node: int, *ids: str) -> Event:
-    return event("list", node, 200, {"evaluations": list(ids)}, name="week")
+def listing(node: int, *ids: str, status: str = "done") -> Event:
+    items = [{"id": id, "status": status} for id in ids]
+    return event("list", node, 200, {"evaluations": list(ids), "items": items}, name="week")
+
+
+def stats(passed: int) -> Event:
+    return event("stats", FRONT, 200, {"all": {"passed": passed, "evaluations": 1}})
 
 
 def everywhere(nota: int | None = 7, **fields: Any) -> list[Event]:
@@ -148,8 +153,35 @@ def test_the_verdict_on_a_stored_history(case: str, tmp_path: Path) -> None:
     assert broken_rules(history.load(tmp_path / "history")) == set(rules.split())
 
 
+# Requests to nginx that are right for a mesh with faults, and the rule that they break on a sound one.
+BACK, LISTS = "sound_reads_never_go_back", "sound_lists_have_each_upload_once"
+SOUND_CASES = {
+    "one server": ([upload(), listing(0, "a"), stats(0), read(0), stats(7), hand_in(), attempts()[0], export(7)], ""),
+    "upload is refused": ([upload()._replace(status=503)], "sound_requests_succeed"),
+    "accepted is unknown": ([upload(), missing(0)], "sound_requests_succeed"),
+    "export warns": ([export(may_be_stale=True)], "sound_responses_do_not_warn"),
+    "result is degraded": ([read(0, degraded=True)], "sound_responses_do_not_warn"),
+    "list is empty": ([upload(), listing(0)], LISTS),
+    "upload counts twice": ([upload(), listing(0, "b", "a")], LISTS),
+    "list lacks the end": ([upload(), read(0), listing(0, "a", status="running")], BACK),
+    "totals fall": ([stats(7), stats(6)], BACK),
+    "attempt is missing": ([hand_in(), attempts(0)[0]], BACK),
+    "export is empty": ([hand_in(), attempts()[0], export()], BACK),
+    "edit is missing": ([edit(0, 1), read(0)], BACK),
+}
+
+
+@pytest.mark.parametrize("case", SOUND_CASES)
+def test_a_sound_mesh_is_held_to_one_server(case: str) -> None:
+    during, rules = SOUND_CASES[case]
+    last = everywhere(mark=1 if during[0].action == "edit" else None)
+    events = in_turn(*(one._replace(node=FRONT) for one in during), END, *last, *attempts())
+    assert not broken_rules(events)
+    assert broken_rules([*events, event("sound")._replace(end=len(during))]) == set(rules.split())
+
+
 def test_each_rule_has_a_case() -> None:
-    broken = {rule for _, _, rules in CASES.values() for rule in rules.split()}
+    broken = {rule for *_, rules in [*CASES.values(), *SOUND_CASES.values()] for rule in rules.split()}
     assert broken == {rule.__name__ for rules in judge.RULES.values() for rule in rules}
 
 

@@ -15,7 +15,7 @@ from netns import Network
 from . import history, judge
 from .clients import Clients
 from .cluster import Cluster
-from .schedule import FULL_NODES, NODES, Step, steps_of
+from .schedule import FULL_NODES, NODES, Step, client, restarts_of, steps_of
 
 
 def play(steps: list[Step], cluster: Cluster, clients: Clients, recorder: history.Recorder) -> None:
@@ -40,6 +40,13 @@ def play(steps: list[Step], cluster: Cluster, clients: Clients, recorder: histor
         task.result()
 
 
+def play_sound(steps: list[Step], cluster: Cluster, clients: Clients, recorder: history.Recorder) -> None:
+    """Like play(), and tells the judge that the mesh was sound meanwhile."""
+    begin = recorder.now()
+    play(steps, cluster, clients, recorder)
+    recorder.add(history.Event("sound", begin, recorder.now(), None, {}))
+
+
 def record(seed: int, folder: Path, shared: Path, uid_range: int) -> None:
     folder.mkdir(parents=True)
     with contextlib.ExitStack() as stack:
@@ -51,11 +58,14 @@ def record(seed: int, folder: Path, shared: Path, uid_range: int) -> None:
         cluster.front.start()
         clients = Clients(cluster, recorder)
         clients.prepare()
+        play_sound(restarts_of(seed), cluster, clients, recorder)
         play(steps_of(seed), cluster, clients, recorder)
         recorder.add(history.Event("end_of_faults", recorder.now(), recorder.now(), None, {"seed": seed}))
         clients.wait_for_members()
         clients.read_until_settled()
         clients.repeat_uploads()
+        clients.read_until_settled()
+        play_sound([client("routine")] * 2, cluster, clients, recorder)
         clients.read_until_settled()
 
 

@@ -10,6 +10,7 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timedelta, timezone
+from pathlib import Path
 from typing import Any, Callable
 
 import zips
@@ -19,21 +20,22 @@ from node import EVALUATION_S, HANG_S, form
 from . import judge, work
 from .cluster import Cluster
 from .history import Event, Recorder
-from .schedule import FRONT, FULL_NODES, NAMES, STUDENTS
+from .schedule import FRONT, FULL_NODES, NAMES, ROUTINE_NAME, STUDENTS
 from .students import Students
 
 TIMEOUT_S = 15
 FRONT_TIMEOUT_S = 60  # nginx may wait for several nodes in turn
 EXPORT_EVERY = 5  # reads
 POLL_S = 1
+QUICK_POLL_S = 0.1
 DEADLINE = datetime(2100, 1, 1, tzinfo=timezone.utc)
 
 
-def poll(condition: Callable[[], Any], most_s: float) -> Any:
+def poll(condition: Callable[[], Any], most_s: float, pause_s: float = POLL_S) -> Any:
     """Returns the condition's first true value, or its last one."""
     deadline = time.monotonic() + most_s
     while not (value := condition()) and time.monotonic() < deadline:
-        time.sleep(POLL_S)
+        time.sleep(pause_s)
     return value
 
 
@@ -44,11 +46,12 @@ class Clients:
         self.cluster, self.recorder = cluster, recorder
         self.numbers = itertools.count(1)  # makes each key and each edit unique
         self.ids: set[str] = set()  # of all evaluations that a response has named
-        self.seen_over: dict[int, set[str]] = {node: set() for node in FULL_NODES}
+        self.seen_over: dict[int, set[str]] = {node: set() for node in (*FULL_NODES, FRONT)}
         self.edited_class = self.assignment = ""
         self.student_ids: dict[str, str] = {}
         self.keyed: list[tuple[tuple[str, bytes], dict[str, Any]]] = []  # the content and the values of uploads
         self.students = Students(self)
+        self.routine_lock = threading.Lock()
 
     def request(
         self,
@@ -120,6 +123,28 @@ class Clients:
     def rush(self, count: int, gap_s: float, seconds: int) -> None:
         """So many students hand in, one after each gap. The tests of each run for `seconds`."""
         self.students.rush(count, gap_s, seconds)
+
+    def drain(self, node: int) -> None:
+        token = Path(self.cluster.mesh[node].data, "operator.token").read_text().strip()
+        assert self.request("drain", node, "POST", "/drain", token=token).status == 202
+
+    def routine(self) -> None:
+        """Edits, hands in and uploads through nginx, without keys or retries. Then reads until the work is done."""
+
+        def is_done(id: str | None) -> bool:
+            self.read_list(FRONT, ROUTINE_NAME)
+            self.request("stats", FRONT, "GET", "/stats")
+            attempts = self.students.read_attempts(FRONT)
+            self.students.export(FRONT)
+            return (not id or judge.is_over(self.read(FRONT, id))) and judge.are_attempts_settled([attempts])
+
+        with self.routine_lock:
+            self.adjust(FRONT, 0)
+            self.read(FRONT, self.edited_class)
+            self.students.hand_in(0, 0, key=None)
+            self.students.read_attempts(FRONT)
+            id = self.upload([FRONT], ROUTINE_NAME, seconds=1)
+            poll(lambda: is_done(id), HANG_S, QUICK_POLL_S)
 
     def watch(self, nodes: list[int], most_s: float) -> None:
         """Reads until these nodes have shown the end of all evaluations that they know, which faults may prevent."""
@@ -232,7 +257,7 @@ class Clients:
 
         def is_settled() -> bool:
             self.cluster.check()
-            lists = [self.read_list(node, name) for node in FULL_NODES for name in NAMES]
+            lists = [self.read_list(node, name) for node in FULL_NODES for name in (*NAMES, ROUTINE_NAME)]
             for id in self.ids - settled:
                 if judge.is_settled([self.read(node, id) for node in FULL_NODES]):
                     settled.add(id)

@@ -14,7 +14,7 @@ from collections import defaultdict
 from typing import Any, Iterator, NamedTuple
 
 from .history import Event
-from .schedule import FULL_NODES
+from .schedule import FRONT, FULL_NODES, ROUTINE_NAME
 
 TWO_REQUESTS, TWO_RESULTS, PROVISIONAL = "two requests", "two final results", "is provisional"
 OUTCOME = ("outcome", "blame", "passed", "failed", "errors", "skipped")
@@ -136,11 +136,17 @@ class History:
     def of(self, *actions: str) -> list[Event]:
         return [event for event in self.events if event.action in actions]
 
+    def while_sound(self, *actions: str) -> Iterator[list[Event]]:
+        """The requests to nginx in each period without a fault; of these kinds, if any are named. None overlap."""
+        requests = [event for event in (self.of(*actions) if actions else self.events) if event.node == FRONT]
+        for period in self.of("sound"):
+            yield [event for event in requests if period.begin <= event.begin and event.end <= period.end]
+
     def is_late(self, event: Event) -> bool:
         return event.begin >= self.of("end_of_faults")[0].end
 
     def last_of(self, reads: list[Event], what: str) -> list[Event]:
-        last = {read.node: read for read in reads}
+        last = {read.node: read for read in reads if read.node != FRONT}
         if set(last) != set(FULL_NODES) or not all(map(self.is_late, last.values())):
             raise ValueError(f"the history is incomplete: not all nodes were asked for {what} in the end")
         return list(last.values())
@@ -317,6 +323,60 @@ def exports_are_recent_or_warn(history: History) -> Iterator[str]:
             yield f"{where(export)} lacks {sorted(lacking)}"
 
 
+# ---- promise 6: a sound mesh acts as one server ----
+
+
+def sound_requests_succeed(history: History) -> Iterator[str]:
+    for event in itertools.chain(*history.while_sound()):
+        if event.status not in (200, 202):
+            yield f"{event.action}, {where(event)}: {event.status} {event.body}"
+
+
+def sound_responses_do_not_warn(history: History) -> Iterator[str]:
+    for event in itertools.chain(*history.while_sound("export", "read")):
+        if event.status == 200 and (event.body.get("may_be_stale") or event.body.get("degraded")):
+            yield f"{event.action}, {where(event)}: {'stale' if event.action == 'export' else 'degraded'}"
+
+
+def sound_lists_have_each_upload_once(history: History) -> Iterator[str]:
+    accepted: set[str] = set()
+    for event in itertools.chain(*history.while_sound("upload", "list")):
+        if event.status == 202:
+            accepted.add(event.body["id"])
+        elif event.status == 200 and (wrong := accepted.symmetric_difference(event.body["evaluations"])):
+            yield f"{where(event)} is wrong about {sorted(wrong)} of {ROUTINE_NAME}"
+
+
+def progress_of(event: Event) -> dict[tuple[str, str], float]:
+    """The quantities in a successful response that never fall on one server. The clients only raise adjusted marks."""
+    body, arguments = event.body, event.arguments
+    if event.action == "stats":
+        return {("total", key): body["all"][key] for key in ("passed", "evaluations")}
+    if event.action == "list":
+        return {("end", item["id"]): item["status"] == "done" for item in body["items"]}
+    if event.action == "edit":
+        return {(arguments["id"], arguments["student"]): arguments["value"]}
+    if event.action == "read":
+        edits = {(arguments["id"], name): edits_of(event).get(name, 0) for name in body["projects"]}
+        return {("end", arguments["id"]): is_over(event), **edits}
+    if event.action == "hand_in":
+        return {("attempts", arguments["student"]): 1}
+    if event.action == "read_attempts":
+        return {(key, row["name"]): row[key] or 0 for row in body["students"] for key in ("attempts", "mark")}
+    return {("mark", name): mark for name, mark in marks_of(event).items()} if event.action == "export" else {}
+
+
+def sound_reads_never_go_back(history: History) -> Iterator[str]:
+    for events in history.while_sound():
+        shown: dict[tuple[str, str], float] = {}
+        for event in (event for event in events if event.status in (200, 202)):
+            omitted = {key: 0.0 for key in shown if key[0] == "mark" and event.action == "export"}
+            for key, value in {**omitted, **progress_of(event)}.items():
+                if value < shown.get(key, 0):
+                    yield f"{event.action}, {where(event)}: {' of '.join(key)} falls from {shown[key]} to {value}"
+                shown[key] = max(value, shown.get(key, 0))
+
+
 RULES = {
     1: [
         final_results_are_equal,
@@ -329,6 +389,12 @@ RULES = {
     3: [students_get_their_marks, attempts_get_their_marks, attempts_end_without_a_warning],
     4: [evaluations_keep_their_order],
     5: [exports_are_recent_or_warn],
+    6: [
+        sound_requests_succeed,
+        sound_responses_do_not_warn,
+        sound_lists_have_each_upload_once,
+        sound_reads_never_go_back,
+    ],
 }
 
 

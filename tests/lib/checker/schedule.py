@@ -16,8 +16,9 @@ FULL_NODES = (0, 1, 2, 3, 4)
 WORKER = 5
 NODES = (*FULL_NODES, WORKER)
 FRONT = 6  # nginx
-CLASS_SIZE = 60  # of the assignment to which students hand in
+CLASS_SIZE = 80  # of the assignment to which students hand in
 NAMES = ("week-1", "week-2")
+ROUTINE_NAME = "routine"  # of the uploads to a sound mesh
 STUDENTS = 6  # of the class and the assignment that are edited
 SHARED_STUDENTS = 2  # random edits keep to these, so that they do not overwrite the evidence of a lost edit
 
@@ -227,6 +228,17 @@ def wrong_clock(rng: random.Random) -> Steps:
         yield client("adjust", node=node, student=0)
         yield client("upload", nodes=[node], name=name)
         yield client("watch", nodes=nodes, most_s=10)
+
+
+def restarts_of(seed: int) -> list[Step]:
+    """Restarts all full nodes in turn, which is no fault. The users go on while each drains, stops and starts."""
+    rng, steps = random.Random(seed), []
+    for node in shuffled(rng):
+        if rng.random() < 0.5:
+            steps += [client("drain", node=node), client("routine")]
+        steps += [background("routine"), sleep(rng, 0, 1), fault("stop", node=node), fault("start", node=node)]
+        steps.append(client("wait_for_members"))
+    return steps
 
 
 CLASS_EPISODES = (frozen_rush, cut_rush, old_export, no_index, hung_disk, stops)

@@ -23,7 +23,7 @@ TRIES = 3
 
 
 class Students:
-    """Each student hands in once, and repeats that with the same key until there is a receipt."""
+    """Each student hands in once, and with a key repeats that until there is a receipt."""
 
     def __init__(self, clients: Clients) -> None:
         self.request = clients.request
@@ -42,13 +42,13 @@ class Students:
             self.links = {row["name"]: row["link"].partition("#")[2] for row in csv.DictReader(io.StringIO(links))}
         return created.status == 201
 
-    def hand_in(self, seconds: int, after_s: float) -> None:
+    def hand_in(self, seconds: int, after_s: float, key: str | None = "once") -> None:
         time.sleep(after_s)
         number = next(self.numbers)
         name, mark = f"s{number}", work.mark_of(number)
         content = form([("file", "work.py", None, work.source(mark, seconds, name).encode())])
-        for _ in range(TRIES):
-            values = {"key": "once", "student": name, "mark": mark}
+        for _ in range(TRIES if key else 1):
+            values = {"key": key, "student": name, "mark": mark}
             if self.request("hand_in", FRONT, "POST", "/attempts", content, self.links[name], **values).status == 202:
                 return
             time.sleep(1)
