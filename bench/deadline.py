@@ -19,6 +19,7 @@ import statistics
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -36,6 +37,7 @@ ABOUT = ("300 students hand in within 120 s: without a receipt, median feedback 
 GOAL = 1.0
 FEEDBACK_S = 5
 PAGE_S = 1
+POLL_S = 3  # as a student's page
 ROUNDS = 3  # of the class page, at each node
 COPY_ATTEMPT = Path(PROGRAM).with_name("copy-attempt")
 TESTS = {"test_visible.py": "import calc\n\n\ndef test_add():\n    assert calc.add(1, 2) == 3\n",
@@ -75,7 +77,7 @@ def hand_in(node: Node, link: str, visible: int = 1) -> tuple[float | None, floa
 
 def spread(seconds: list[float]) -> str:
     ordered = sorted(seconds) or [float("inf")]
-    return (f"{len(seconds)}, median {statistics.median(ordered):.2f} s, "
+    return (f"{len(seconds)}, median {statistics.median(ordered):.3f} s, "
             f"p99 {ordered[len(ordered) * 99 // 100]:.2f} s, worst {ordered[-1]:.2f} s")
 
 
@@ -94,8 +96,24 @@ def measure(nodes: list[Node], links: list[str], within_s: float, goal_s: float,
             "feedback": (statistics.median(feedback or [float("inf")]) / goal_s, GOAL)}
 
 
+def poll(node: Node, link: str, first_s: float, stop: threading.Event) -> None:
+    stop.wait(first_s)
+    while not stop.is_set():
+        read(node, link, "/attempts")
+        stop.wait(POLL_S)
+
+
 def rush(nodes: list[Node], options: argparse.Namespace) -> dict[str, tuple[float, float]]:
-    return measure(nodes, list(create(nodes[0], options.students).links.values()), options.within, FEEDBACK_S)
+    links, stop = list(create(nodes[0], options.students).links.values()), threading.Event()
+    with ThreadPoolExecutor(len(links)) as pool:
+        pages = [pool.submit(poll, nodes[number % len(nodes)], link, POLL_S * number / len(links), stop)
+                 for number, link in enumerate(links) if options.poll]
+        try:
+            return measure(nodes, links, options.within, FEEDBACK_S)
+        finally:
+            stop.set()
+            for page in pages:
+                page.result()
 
 
 def rush_with_loops(nodes: list[Node], options: argparse.Namespace) -> dict[str, tuple[float, float]]:
@@ -174,6 +192,7 @@ def run(arguments: list[str]) -> dict[str, tuple[float, float]]:
     parser = argparse.ArgumentParser(prog="bench/run deadline", description=__doc__)
     parser.add_argument("--students", type=int, default=300, help="at the deadline; 0 skips this part")
     parser.add_argument("--within", type=float, default=120, help="seconds from the first hand-in to the last")
+    parser.add_argument("--poll", action="store_true", help="every student's page is open at the deadline")
     parser.add_argument("--loops", type=int, default=5, help="students with an endless loop; 0 skips this part")
     parser.add_argument("--test-timeout", type=int, default=6, help="seconds for one test, in the part with loops")
     parser.add_argument("--class-size", type=int, default=1000, help="students of the large class; 0 skips this part")
