@@ -50,6 +50,21 @@ void host_ask(struct host *self, uint64_t id, host_ask_fn *done, void *arg)
     ask_mesh(self, (struct mesh_event){.kind = MESH_ASK, .eval = id, .token = waiter->token});
 }
 
+static void cancel_found(void *self, uint64_t id, bool is_known, uint64_t stale_ms)
+{
+    (void)is_known;
+    (void)stale_ms;
+    host_cancel(self, id, NULL, NULL);
+}
+
+void host_withdraw(struct host *self, uint64_t id)
+{
+    if (store_has(self->config.store, id))
+        host_cancel(self, id, NULL, NULL);
+    else
+        host_ask(self, id, cancel_found, self);
+}
+
 void host_refresh(struct host *self, host_done_fn *done, void *arg)
 {
     struct waiter *waiter = add_waiter(self, WAITER_REFRESH, 0, arg);

@@ -104,6 +104,9 @@ struct secret_place host_secrets(const struct host *self);
 typedef void host_cancel_fn(void *arg, bool is_known);
 void host_cancel(struct host *self, uint64_t id, host_cancel_fn *done, void *arg);
 
+/* Cancels an evaluation whose client has left. Another node may have accepted it only just now. */
+void host_withdraw(struct host *self, uint64_t id);
+
 /* Brings the newest of a document that can be had in time into the store. `done` may come from
  * within the call when there is nothing to ask. */
 typedef void host_ask_fn(void *arg, uint64_t id, bool is_known, uint64_t stale_ms);

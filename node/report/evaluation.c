@@ -136,7 +136,7 @@ static void on_gone(struct pending *pending)
 {
     const struct waiter *self = (struct waiter *)pending;
     if (self->cancels)
-        host_cancel(pending->request.backend->config.host, self->id, NULL, NULL);
+        host_withdraw(pending->request.backend->config.host, self->id);
     pending_end(pending);
 }
 

@@ -71,7 +71,7 @@ static void on_done(void *arg, const struct submit *submit)
         self->pending.request.x = NULL;
         response_send(&request, submit, self->wait_s, self->cancels);
     } else if (submit->outcome.kind == SUBMIT_ACCEPTED && self->cancels) {
-        host_cancel(request.backend->config.host, submit->outcome.id, NULL, NULL);
+        host_withdraw(request.backend->config.host, submit->outcome.id);
     }
     pending_end(&self->pending);
 }

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+import re
 import signal
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -91,11 +92,19 @@ def test_a_draining_node_serves_every_kind_of_request(mesh: Mesh) -> None:
         assert read(node, path)["projects"]["p"]["mark"] == mark
     assert len(read(node, "/evaluation?all=1")["evaluations"]) == 2
 
-    connection, rest = begin_upload(node, Gate().module, "?wait=120")
-    connection.send(rest)
-    [held] = mesh.wait(lambda: read(node, "/evaluation?status=running")["evaluations"], "it to run", AGREE_S)
-    connection.close()
-    assert read(mesh[0], f"/evaluation/{held}?wait=120")["status"] == "cancelled"
+
+def test_the_run_of_a_room_ends_with_its_client_at_a_draining_node(mesh: Mesh) -> None:
+    node, account = mesh[2], {"username": "ana", "password": "a long password"}
+    drain(node)
+    assert ask(node, STAFF, "POST", "/users/create", {**account, "email": "ana@example.org"}).status == 200
+    ticket = ask(node, "", "POST", "/token", list(account.items())).json()["access_token"]
+    room = dict.fromkeys(("test_gen_src", "bruteforce_src", "tested_src"), "import time\ntime.sleep(0.5)\nprint(1)")
+    assert ask(node, ticket, "PUT", "/rooms/update", room).status == 200
+    connection = node.connection(HANG_S)
+    connection.request("POST", "/test/run_room", headers={"Authorization": f"Bearer {ticket}"})
+    [id] = mesh.wait(lambda: re.findall(r"eval_accepted\D+(\d+)", node.tail()), "the acceptance", AGREE_S, 0.001)
+    connection.close()  # usually before the node has its own copy
+    assert ask(mesh[0], ticket, "GET", f"/stress/{id}?wait=20").json()["status"] == "cancelled"
 
 
 def test_restarts_of_busy_nodes_fail_no_request(mesh: Mesh, front: Front) -> None:
