@@ -301,7 +301,9 @@ static const char *find_missing_address(const struct node_options *options)
     for (size_t i = 0; i < options->listen.count; i++)
         if (address_is_missing(options->listen.items[i]))
             return options->listen.items[i];
-    return options->mesh && address_is_missing(options->mesh) ? options->mesh : NULL;
+    /* Without a key, no address but loopback will ever do for --mesh. */
+    return options->mesh && options->key_file && address_is_missing(options->mesh) ? options->mesh
+                                                                                   : NULL;
 }
 
 /* After a boot, DHCP or a VPN may add an address late. Returns whether all of them exist. */

@@ -137,12 +137,16 @@ def test_a_users_token_is_not_the_operators(tmp_path, start):
     assert operator(a, "GET", "/nodes", token="").status == 401
 
 
-def test_drain_is_seen_by_all_and_takes_nothing_new(mesh):
+def test_drain_is_seen_by_all_and_refuses_only_without_two_others(mesh):
     done = client("drain", "--node", mesh[0].address, "--data", mesh[0].data)
     assert done.returncode == 0, done.stderr
     for node in mesh.nodes:
         node.wait_until(lambda node=node: states(node)["node-0"] == "draining", "it is seen draining", 60)
     assert mesh[0].get("/readyz").status == 503
+    assert mesh[0].post_zip(b"PK").json()["code"] == "archive-truncated"
+    for node in mesh.nodes[2:]:
+        assert operator(node, "POST", "/drain").status == 202
+    mesh[0].wait_until(lambda: list(states(mesh[0]).values()).count("alive") == 1, "one node is left", 60)
     answer = mesh[0].post_zip(b"PK")
     assert (answer.status, answer.json()["code"]) == (503, "draining") and "retry-after" in answer.headers
     assert mesh[0].get_json("/stats") == mesh[1].get_json("/stats")
