@@ -298,10 +298,11 @@ def test_two_bodies_under_one_key_at_the_same_moment(mesh):
 
 
 def test_a_key_survives_the_node_that_took_it_first(tmp_path):
-    """The first node goes at any moment of it; who repeats the request finds or makes the one evaluation."""
+    """The first node goes at any moment of it; who repeats the request finds or makes an evaluation. Only a
+    request without a response may leave a second one (docs/promises.md)."""
     data = small(1, 0.05)
     with Mesh(tmp_path, 4, ("--slots", "1")) as mesh:
-        before = 0
+        unanswered = 0
         for round, delay in enumerate((0, 0.03, 0.08, 0.15, 0.4)):
             key = {"Idempotency-Key": f"crash-{round}"}
             first = []
@@ -330,9 +331,10 @@ def test_a_key_survives_the_node_that_took_it_first(tmp_path):
             mesh[round % 4].restart()
             mesh.wait_agree()
             assert mesh.wait_same(answer.json()["id"])["status"] == "done"
-            before += 1
-            lists = [node.get_json("/evaluation")["evaluations"] for node in mesh.nodes]
-            assert [len(ids) for ids in lists] == [before] * 4, lists
+            unanswered += not first
+            for node in mesh.nodes:
+                ids = node.get_json("/evaluation")["evaluations"]
+                assert answer.json()["id"] in ids and round < len(ids) <= round + 1 + unanswered, ids
 
 
 # ---- the network, to the letter ----------------------------------------------------------------
