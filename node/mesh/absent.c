@@ -44,16 +44,15 @@ static void send_entries(struct mesh *self, uint64_t peer, struct wire_absent en
         step_send(self, peer, &(struct wire_msg){.kind = WIRE_ABSENT, .absent = entries});
 }
 
-static void send_list(struct mesh *self, struct listed_member *peer)
+void absent_send(struct mesh *self, uint64_t peer)
 {
     const struct member_list *list = &self->members;
-    owned_mem struct wire_absent_node *entries = mem_new_array(list->count, sizeof *entries);
+    owned_mem struct wire_absent_node *entries = mem_new_array(list->count + 1, sizeof *entries);
     size_t count = 0;
     for (size_t i = 0; i < list->count && count < WIRE_ABSENT_MAX; i++)
         if (!list->members[i]->is_live)
             entries[count++] = member_list_export(list->members[i], self->now_ms);
-    send_entries(self, peer->id, (struct wire_absent){entries, count});
-    peer->has_list = true;
+    send_entries(self, peer, (struct wire_absent){entries, count});
 }
 
 void absent_merge(struct mesh *self, const struct wire_absent *list)
@@ -61,20 +60,6 @@ void absent_merge(struct mesh *self, const struct wire_absent *list)
     for (size_t i = 0; i < list->node_count; i++)
         if (list->nodes[i].node != self->self)
             member_list_merge(&self->members, &list->nodes[i], self->now_ms);
-}
-
-void absent_link_down(struct mesh *self, uint64_t peer)
-{
-    struct listed_member *member = member_list_find(&self->members, peer);
-    if (member)
-        member->has_list = false;
-}
-
-void absent_link_up(struct mesh *self, uint64_t peer)
-{
-    struct listed_member *member = member_list_find(&self->members, peer);
-    if (member && !member->has_list)
-        send_list(self, member);
 }
 
 /* ---- changes --------------------------------------------------------------------------------- */
@@ -124,6 +109,19 @@ static void retire_predecessors(struct mesh *self)
     }
 }
 
+/* Neither the documents nor the copies of a retired member are awaited. */
+static void stop_missing(struct mesh *self, uint64_t node)
+{
+    struct swim_view view;
+    (void)catch_up_step(
+        self->catch_up,
+        &(struct catch_up_event){.kind = CATCH_UP_RETIRED, .now_ms = self->now_ms, .peer = node});
+    if (!swim_member(self->swim, node, &view))
+        return;
+    view.member.st = WIRE_STATE_LEFT;
+    copies_member(self, &view);
+}
+
 void absent_tick(struct mesh *self)
 {
     if (self->was_whole && catch_up_state(self->catch_up) == CATCH_UP_DONE)
@@ -134,13 +132,10 @@ void absent_tick(struct mesh *self)
     step_effect(self, MESH_MEMBER_LIST);
     for (size_t i = 0; i < self->members.count; i++) {
         struct listed_member *member = self->members.members[i];
-        struct swim_view view;
-        if (member->is_live) {
-            send_list(self, member);
-        } else if (member->status == WIRE_RETIRED && swim_member(self->swim, member->id, &view)) {
-            view.member.st = WIRE_STATE_LEFT; /* its copies are no longer missed */
-            copies_member(self, &view);
-        }
+        if (member->is_live)
+            absent_send(self, member->id);
+        else if (member->status == WIRE_RETIRED)
+            stop_missing(self, member->id);
     }
 }
 

@@ -16,9 +16,8 @@ void absent_merge(struct mesh *self, const struct wire_absent *list);
 /* Retires a member, unless it is unknown or live. */
 void absent_retire(struct mesh *self, uint64_t node);
 
-/* Call when the link to `peer` has closed, and when it works again. */
-void absent_link_down(struct mesh *self, uint64_t peer);
-void absent_link_up(struct mesh *self, uint64_t peer);
+/* Sends the list. Call after each round of sync, which also follows each loss of messages. */
+void absent_send(struct mesh *self, uint64_t peer);
 
 /* Call when this node begins to leave. After a verified hand-over, it retires on all peers. */
 void absent_leave(struct mesh *self);

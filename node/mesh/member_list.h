@@ -18,7 +18,6 @@ struct listed_member {
     uint32_t returns; /* How often this process came back after it was retired. */
     enum wire_status status;
     bool is_live;    /* Alive or suspected. It then counts as a member, whatever its status. */
-    bool has_list;   /* It has been sent the current list. */
     int64_t down_ms; /* Since when it is not live; monotonic, and perhaps before this process. */
     struct wire_addr addr;
     char name[WIRE_NAME_MAX + 1];

@@ -232,7 +232,6 @@ void members_link_down(struct mesh *self, const struct mesh_event *event)
     if (event->link_end != MESH_LINK_BYE)
         step_sync(self, (struct sync_event){.kind = SYNC_DOUBT, .peer = event->peer});
     submit_peer_lost(self, event->peer);
-    absent_link_down(self, event->peer);
     copies_link_down(self, event->peer, event->link_end == MESH_LINK_LOST);
 }
 

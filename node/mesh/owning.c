@@ -166,7 +166,7 @@ static void apply_sync_effect(struct mesh *self, const struct sync_effect *effec
         joining_step(self, (struct catch_up_event){.kind = CATCH_UP_COPIED, .peer = effect->peer});
         break;
     case SYNC_SYNCED:
-        absent_link_up(self, effect->peer);
+        absent_send(self, effect->peer);
         step_own(self, (struct own_event){.kind = OWN_SYNCED, .peer = effect->peer});
         joining_step(self, (struct catch_up_event){.kind = CATCH_UP_ROUND,
                                                    .peer = effect->peer,

@@ -154,6 +154,13 @@ static struct peer *get_peer(struct catch_up *self, const struct catch_up_event 
     return peer;
 }
 
+static void forget_peer(struct catch_up *self, uint64_t id)
+{
+    owned_mem struct peer *peer = byid_find(self->peers, self->peer_count, id);
+    if (peer)
+        byid_remove(self->peers, &self->peer_count, id);
+}
+
 static void finish_round(struct catch_up *self, struct peer *peer, enum wire_store store)
 {
     peer->has_round = true;
@@ -174,6 +181,9 @@ enum catch_up_effect catch_up_step(struct catch_up *self, const struct catch_up_
         return handle_tick(self, event->now_ms);
     case CATCH_UP_PEER:
         get_peer(self, event)->is_live = event->is_live;
+        break;
+    case CATCH_UP_RETIRED:
+        forget_peer(self, event->peer);
         break;
     case CATCH_UP_COPIED:
         if (!get_peer(self, event)->has_round)

@@ -41,9 +41,10 @@ enum catch_up_event_kind {
      * count together. The caller sends one after each batch of other events, and at
      * catch_up_deadline(). */
     CATCH_UP_TICK,
-    CATCH_UP_PEER,   /* the full node `peer` is live (is_live), or no longer */
-    CATCH_UP_COPIED, /* a missing record from `peer` is durable */
-    CATCH_UP_ROUND,  /* a round with `peer` has finished; it described its store as `store` */
+    CATCH_UP_PEER,    /* the full node `peer` is live (is_live), or no longer */
+    CATCH_UP_RETIRED, /* `peer` will not return, so its data is no longer awaited */
+    CATCH_UP_COPIED,  /* a missing record from `peer` is durable */
+    CATCH_UP_ROUND,   /* a round with `peer` has finished; it described its store as `store` */
 };
 
 struct catch_up_event {

@@ -297,9 +297,13 @@ static bool misses_member(const struct mesh *mesh)
 }
 
 /* L10: the warning about stale data ends, and no member is missed, unless nodes are lost without a
- * successor. */
+ * successor. Empty nodes that lose a peer before their first round with it never catch up, until the
+ * operator retires it. */
 static bool none_is_stale(const struct sim *self, struct buf *why)
 {
+    for (unsigned n = 0; self->disks_lost > 0 && n < self->node_count; n++)
+        if (self->nodes[n].is_up && mesh_catch_up(self->nodes[n].mesh) == CATCH_UP_STALE)
+            return true;
     for (unsigned n = 0; self->gone == 0 && n < self->all_count; n++) {
         const struct mesh *mesh = self->nodes[n].mesh;
         if (!self->nodes[n].is_up || (!mesh_may_be_stale(mesh) && !misses_member(mesh)))

@@ -37,6 +37,12 @@ def test_a_troubled_node_costs_no_receipt_and_no_mark(scenario):
     assert seeds("--scenario", scenario, "--seed", 2, "--count", count)[0] == count
 
 
+@pytest.mark.parametrize("scenario", ("refresh", "silent-peers", "stopped", "retired"))
+def test_a_mesh_acts_as_one_server(scenario):
+    count = 100 if FULL else 3
+    assert seeds("--scenario", scenario, "--seed", 2, "--count", count)[0] == count
+
+
 @pytest.mark.parametrize("workers", (0, 3))
 @pytest.mark.parametrize("scenario", ("rolling", "rolling-5", "repair", "repair-5", "two-leave", "broken-link", "heir",
                                       "expired", "same-address"))

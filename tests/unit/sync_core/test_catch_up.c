@@ -168,6 +168,8 @@ static void empty_nodes_that_miss_a_node_become_stale(void **unused)
         assert_int_equal(after(1), CATCH_UP_STALE);
         assert_int_equal(catch_up_store(machine), WIRE_STORE_SEARCHING);
     }
+    tell((struct catch_up_event){.kind = CATCH_UP_RETIRED, .peer = 2});
+    assert_int_equal(after(0), CATCH_UP_DONE);
 }
 
 int main(void)
