@@ -191,7 +191,6 @@ static void alone_among_others_is_too_few(void **unused)
 {
     (void)unused;
     bool needs_copy = true;
-    one = one_new();
     struct own_config config = one_config(one, A);
     config.needs_copy = is_set;
     config.arg = &needs_copy;
