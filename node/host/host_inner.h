@@ -253,7 +253,7 @@ void host_note_statuses(struct host *self, const struct doc *doc);
 /* The same, before its token goes. */
 void host_last_statuses(struct host *self, uint64_t eval);
 
-/* Leaves the mesh when what waits has been told, or after a few seconds. */
+/* Calls on_handed_over when the pending statuses have been sent, or after a few seconds. */
 void host_await_statuses(struct host *self);
 void host_free_statuses(struct host *self);
 

@@ -238,8 +238,8 @@ void http_server_free(struct http_server *self)
 }
 
 /* Closing a listener resets the connections in its queue, and their clients cannot know that no
- * request was read. So it first drops SYN, until the queue is empty. Such a client is refused when
- * it sends SYN again. */
+ * request was read. So the listener first drops SYN for a short time, in which its queue empties. A
+ * client whose SYN was dropped is refused when it sends SYN again. */
 static void drop_new_connections(struct evconnlistener *listener)
 {
     struct sock_filter code[] = {

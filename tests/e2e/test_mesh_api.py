@@ -298,7 +298,7 @@ def test_two_bodies_under_one_key_at_the_same_moment(mesh):
 
 
 def test_a_key_survives_the_node_that_took_it_first(tmp_path):
-    """The first node goes at any moment of it; who repeats the request finds or makes an evaluation. Only a
+    """The first node is lost during the request. A repeated request finds or creates the evaluation. Only a
     request without a response may leave a second one (docs/promises.md)."""
     data = small(1, 0.05)
     with Mesh(tmp_path, 4, ("--slots", "1")) as mesh:

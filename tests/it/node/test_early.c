@@ -41,7 +41,7 @@ static int send_request(struct early *early, uint16_t port, const char *line, co
     return fd;
 }
 
-/* What comes back for one request, while the node reads on. */
+/* Reads the response to one request while the node is still loading its store. */
 static void receive(struct early *early, int fd, char answer[2048])
 {
     size_t got = 0;
