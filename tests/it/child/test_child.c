@@ -133,7 +133,7 @@ static void descriptors_go_where_they_are_told(void **unused)
     /* Each is to be where the other is: no order of dup2() alone can do it. */
     struct child_fd fds[] = {{first[1], second[1]}, {second[1], first[1]}};
     char script[100];
-    snprintf(script, sizeof script, "echo one >&%d; echo two >&%d", second[1], first[1]);
+    snprintf(script, sizeof script, "echo one >/dev/fd/%d; echo two >/dev/fd/%d", second[1], first[1]);
     owned_outcome it;
     run(script, (struct child_spec){.fds = fds, .fd_count = 2, .err = keep}, &it);
     char text[10] = "";
