@@ -394,7 +394,10 @@ uint64_t queue_deadline(const struct queue *self) { return self->deadline_ms; }
 
 struct queue_waiting queue_waiting(const struct queue *self)
 {
-    return (struct queue_waiting){.modules = self->waiting, .ms = self->waiting_ms};
+    struct queue_waiting waiting = {.modules = self->waiting, .ms = self->waiting_ms};
+    for (size_t i = 0; i < self->eval_count; i++)
+        waiting.projects += self->evals[i]->unready;
+    return waiting;
 }
 
 struct queue_left queue_left(const struct queue *self, uint64_t id)

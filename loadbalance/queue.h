@@ -253,6 +253,7 @@ uint64_t queue_deadline(const struct queue *self);
 /* The modules that wait, of all evaluations: for what is said after every step. */
 struct queue_waiting {
     size_t modules;
+    size_t projects; /* that no node prepares yet */
     uint64_t ms; /* predicted */
 };
 struct queue_waiting queue_waiting(const struct queue *self);

@@ -7,6 +7,7 @@
 #include "node/mesh/step.h"
 #include "node/mesh/submit.h"
 #include "proto/base/mem.h"
+#include "proto/base/u64.h"
 
 /* ---- what the others hear -------------------------------------------------------------------- */
 
@@ -287,16 +288,17 @@ void members_announce_load(struct mesh *self)
 {
     struct agent_load agent = agent_load(self->agent, self->now_ms);
     tell_own_slots(self, agent.slots);
-    size_t waiting = queue_waiting(self->queue).modules;
+    struct queue_waiting waiting = queue_waiting(self->queue);
     struct wire_load load = {
         .free_slots = (uint8_t)(agent.free < UINT8_MAX ? agent.free : UINT8_MAX),
-        .queued = (uint16_t)(waiting < UINT16_MAX ? waiting : UINT16_MAX),
+        .queued = (uint16_t)u64_min(waiting.modules + agent.waiting, UINT16_MAX),
+        .preparing = (uint16_t)u64_min(waiting.projects + agent.chores, UINT16_MAX),
         .running = (uint16_t)agent.busy,
         /* It falls with the clock by itself: told when it changes otherwise. */
         .eta_ms = agent.free > 0 ? 0 : agent.eta_ms};
-    if (load.free_slots == self->load.free_slots && load.queued == self->load.queued &&
-        load.running == self->load.running)
+    const struct wire_load *told = swim_load(self->swim, self->self);
+    if (told && load.free_slots == told->free_slots && load.queued == told->queued &&
+        load.running == told->running && load.preparing == told->preparing)
         return;
-    self->load = load;
     step_swim(self, (struct swim_event){.kind = SWIM_LOAD, .load = load});
 }

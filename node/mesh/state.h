@@ -103,7 +103,6 @@ struct mesh {
     uint64_t slots_announced_ms;
     uint64_t polled_ms; /* When this worker last reread its unfinished documents. */
     bool is_poll_wanted;
-    struct wire_load load;
     uint32_t shash[DOC_VERSION]; /* The store's digest for each version, as last given to swim. */
     bool is_begun;               /* The first step has checked the unfinished documents. */
     bool is_short;               /* The disk is short of space. */

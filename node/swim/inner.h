@@ -69,6 +69,7 @@ struct member {
     struct suspicion *suspicion; /* owned; while SUSPECT */
     struct wire_load *load;      /* owned; NULL: never heard */
     uint64_t load_ms;            /* when its value came */
+    uint64_t reported_ms;        /* when its process last reported to us directly; 0: never */
     uint64_t since_ms;
     uint64_t heard_ms;
     uint64_t buddy_ms; /* when we last told it what is said of it, or asked who it is */
@@ -189,7 +190,8 @@ struct swim {
     size_t news_count;
     size_t news_capacity;
     bool has_load;
-    uint64_t busy_ms; /* when somebody was last heard to have work that waits */
+    uint64_t busy_ms; /* when somebody was last heard to have work */
+    size_t polled;    /* members that news_poll_loads() has passed */
 
     uint64_t mismatch_ms;       /* since when digests differ and our table stood still; 0: they do
                                    not */
@@ -401,6 +403,9 @@ const struct wire_msg *news_hear(struct swim *self, const struct wire_msg *msg);
 void news_free(struct swim *self);
 void news_load_self(struct swim *self, const struct wire_load *load);
 void news_load(struct swim *self, const struct wire_load *load);
+/* Called once in each period. Probes alone would take minutes to bring a full node all loads of a
+ * large mesh, so it pings the members that have not reported since the mesh was last seen busy. */
+void news_poll_loads(struct swim *self);
 void news_pack_loads(struct swim *self, struct wire_packet *packet, const struct member *to);
 
 /* ---- packet.c -------------------------------------------------------------------------------- */

@@ -111,6 +111,7 @@ static void revive(struct swim *self, struct member *member, const struct wire_m
         member->shash_since_ms = 0;
         free(member->load);
         member->load = NULL;
+        member->reported_ms = 0;
     }
     table_set(self, member, record->gen, record->ver, WIRE_STATE_ALIVE);
     rumor_queue(self, &member->rumor);

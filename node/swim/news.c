@@ -6,7 +6,8 @@
 
 #define LOADS_MAX  6  /* of third parties in a packet */
 #define LOADS_LOOK 32 /* members looked at for them */
-#define LOAD_TELLS 4  /* times that each is passed on */
+#define POLLS_MAX  32 /* members that are asked for their load in one period */
+#define LOAD_TELLS 4  /* times that a load is passed on */
 
 /* ---- WORK and FENCE -------------------------------------------------------------------------- */
 
@@ -87,7 +88,7 @@ const struct wire_msg *news_hear(struct swim *self, const struct wire_msg *msg)
     }
     news->msg = *msg;
     news->msg.memory = (struct wire_memory){0};
-    news->heard_ms = self->now_ms;
+    news->heard_ms = self->busy_ms = self->now_ms;
     rumor_queue(self, &news->rumor);
     return &news->msg;
 }
@@ -103,7 +104,7 @@ void news_free(struct swim *self)
 
 static bool means_busy(const struct wire_load *load)
 {
-    return load->queued > 0 || load->eta_ms > 0;
+    return load->queued > 0 || load->eta_ms > 0 || load->running > 0 || load->preparing > 0;
 }
 
 static bool news_busy(const struct swim *self)
@@ -125,7 +126,7 @@ static void keep(struct swim *self, struct member *member, const struct wire_loa
 static bool same_load(const struct wire_load *a, const struct wire_load *b)
 {
     return a->eta_ms == b->eta_ms && a->queued == b->queued && a->free_slots == b->free_slots &&
-           a->running == b->running;
+           a->running == b->running && a->preparing == b->preparing;
 }
 
 void news_load_self(struct swim *self, const struct wire_load *load)
@@ -152,6 +153,30 @@ void news_load(struct swim *self, const struct wire_load *load)
     if (is_known && (int32_t)(load->lseq - member->load->lseq) <= 0)
         return;
     keep(self, member, load);
+}
+
+static bool may_have_changed(const struct swim *self, const struct member *member)
+{
+    bool has_load = member->record.pv.max >= WIRE_VERSION_RUNNING; /* even without slots */
+    return member->reported_ms <= self->busy_ms ||
+           (member->load ? means_busy(member->load) : has_load);
+}
+
+void news_poll_loads(struct swim *self)
+{
+    if (!self->has_load || wire_member_is_worker(&self->me->record))
+        return;
+    const uint64_t *alive = table_alive(self);
+    for (size_t i = 0, sent = 0; i < self->alive_count && sent < POLLS_MAX; i++) {
+        /* Each full node begins elsewhere, because its pings also carry rumors. */
+        struct member *member =
+            table_find(self, alive[(self->me->node + self->polled++) % self->alive_count]);
+        if (member == self->me || !may_have_changed(self, member))
+            continue;
+        struct wire_msg ping = {.kind = WIRE_PING,
+                                .ping = {.seq = ++self->seq, .target = member->node}};
+        sent += rumor_send(self, &member->record.addr, member->node, &ping, 1);
+    }
 }
 
 void news_pack_loads(struct swim *self, struct wire_packet *packet, const struct member *to)

@@ -152,6 +152,7 @@ static void note_sender(struct swim *self, struct member *member, const struct h
         probe_buddy(self, member);
     if (order != 0)
         return;
+    member->reported_ms = self->now_ms;
     if (head->has_load && head->load.node == member->node)
         news_load(self, &head->load);
     exchange_note(self, member, head->mhash);

@@ -156,6 +156,7 @@ void probe_cycle(struct swim *self)
     probe->gen = member->record.gen;
     probe->end_ms = self->cycle_ms;
     go_direct(self, probe);
+    news_poll_loads(self);
 }
 
 void probe_eager(struct swim *self, struct member *member, uint32_t delay_ms, bool connects_first)

@@ -222,8 +222,9 @@ struct wire_load {
     uint32_t gen32;  /* low half of the generation */
     uint32_t lseq;   /* the larger is the newer, within a generation */
     uint32_t eta_ms; /* until a slot is free; 0 if one is */
-    uint16_t queued;
-    uint16_t running; /* modules and preparations that have a slot */
+    uint16_t queued;    /* modules that it has yet to hand out or to begin */
+    uint16_t running;   /* modules and preparations that have a slot */
+    uint16_t preparing; /* projects that it prepares, or has yet to hand out */
     uint8_t free_slots;
 };
 

@@ -150,7 +150,7 @@ FIELDS(dead, ID(wire_rumor, node), U64(wire_rumor, gen), U32(wire_rumor, ver), I
 FIELDS(left, ID(wire_rumor, node), U64(wire_rumor, gen), U32(wire_rumor, ver));
 FIELDS(load, ID(wire_load, node), U32(wire_load, gen32), U32(wire_load, lseq),
        U8(wire_load, free_slots), U32(wire_load, eta_ms), GONE, U16(wire_load, queued),
-       {.type = SHAPE_GONE_LIST}, U16(wire_load, running));
+       {.type = SHAPE_GONE_LIST}, U16(wire_load, running), U16(wire_load, preparing));
 FIELDS(work, EVAL(wire_work), FENCE(wire_work), U32(wire_work, queued), U32(wire_work, seq),
        U8(wire_work, version));
 FIELDS(fence_news, EVAL(wire_fence_news), FENCE(wire_fence_news), U64(wire_fence_news, gen),

@@ -195,6 +195,51 @@ static void machines_that_start_together_find_each_other(void **unused)
     }
 }
 
+enum { FULL_NODES = 3, WORKERS = 200, LOAD_LAG_MS = 30000 };
+
+static void set_running(struct world *world, uint16_t running)
+{
+    for (uint32_t at = FULL_NODES; at < world->count; at++)
+        world_step(world, at, (struct swim_event){.kind = SWIM_LOAD, .load = {.running = running}});
+}
+
+static void expect_running(struct world *world, uint16_t running)
+{
+    world_run(world, LOAD_LAG_MS);
+    for (uint32_t at = 0; at < FULL_NODES; at++)
+        for (uint32_t of = FULL_NODES; of < world->count; of++) {
+            const struct wire_load *load =
+                swim_load(world->machines[at].swim, world->machines[of].node);
+            assert_non_null(load);
+            assert_int_equal(load->running, running);
+        }
+}
+
+static void full_nodes_follow_the_loads_of_many_workers(void **unused)
+{
+    (void)unused;
+    struct world *world = world_new(1, FULL_NODES + WORKERS);
+    world->workers = WORKERS;
+    for (uint32_t at = 0; at < world->count; at++) {
+        world_start(world, at);
+        world_join(world, at, 0);
+        world_step(world, at, (struct swim_event){.kind = SWIM_LOAD});
+    }
+    expect_running(world, 0);
+    world->loss = 10;
+    set_running(world, 2);
+    expect_running(world, 2);
+    set_running(world, 0);
+    expect_running(world, 0);
+
+    world->loss = 0;
+    world_run(world, LOAD_LAG_MS);
+    uint64_t packets = world->packets;
+    world_run(world, 10000); /* An idle mesh sends only a probe and its ACK each second. */
+    assert_in_range(world->packets - packets, 0, 2 * 10 * world->count + 10);
+    world_free(world);
+}
+
 /* One large world, and ten deaths in it, each followed by a restart. */
 static void measure_deaths_in(struct world *world, bool is_silent)
 {
@@ -250,6 +295,7 @@ int main(void)
         cmocka_unit_test(a_silent_host_is_known_dead_in_time),
         cmocka_unit_test(halves_find_each_other_again),
         cmocka_unit_test(loss_kills_nobody),
+        cmocka_unit_test(full_nodes_follow_the_loads_of_many_workers),
         cmocka_unit_test(a_thousand_are_cheap),
     };
     return cmocka_run_group_tests_name("swim world", tests, NULL, NULL);

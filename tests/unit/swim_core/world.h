@@ -43,6 +43,7 @@ struct machine {
 struct world {
     struct machine machines[WORLD_MAX];
     uint32_t count;
+    uint32_t workers; /* the last machines */
     uint64_t seed;
     uint64_t now_ms;
     uint64_t order;
@@ -296,6 +297,7 @@ static inline void world_start(struct world *self, uint32_t index)
                                  .now_ms = self->now_ms,
                                  .faults = self->faults};
     config.self.gen = machine->gen;
+    config.self.flags = index >= self->count - self->workers ? WIRE_FLAG_WORKER : 0;
     machine->node = id_node_short(&config.self.node);
     machine->swim = swim_new(&config);
     world_step(self, index, (struct swim_event){.kind = SWIM_TICK});

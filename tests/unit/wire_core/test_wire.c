@@ -157,9 +157,9 @@ static void the_bytes_are_those_of_the_protocol(void **unused)
         "\xcf\0\0\0\0\0\0\0\x07\x04\x09");
     /* In the place of a number that version 1 reads there is a 0, and for a list an empty one. */
     const struct wire_load load = {2,           .gen32 = 3, .lseq = 4, .free_slots = 5,
-                                   .eta_ms = 6, .queued = 7, .running = 1};
+                                   .eta_ms = 6, .queued = 7, .running = 1, .preparing = 2};
     expect_bytes((&(struct wire_msg){.kind = WIRE_LOAD, .load = load}),
-                 "\x9a\x09\xcf\0\0\0\0\0\0\0\x02\3\4\5\6\0\7\x90\1");
+                 "\x9b\x09\xcf\0\0\0\0\0\0\0\x02\3\4\5\6\0\7\x90\1\2");
     const struct wire_tag tag = {0x0102030405060708, 0x0a0b0c0d};
     expect_bytes((&(struct wire_msg){.kind = WIRE_MSYNC, .msync = {&tag, 1}}),
                  "\x92\x2c\xc4\x0c\1\2\3\4\5\6\7\x08\x0a\x0b\x0c\x0d");
