@@ -22,6 +22,7 @@ testmesh_room(cli_core
         solution_key.c
         student.c
         tabular.c
+        tested.c
         text.c
         warnings.c
     USES base)
@@ -69,6 +70,7 @@ testmesh_room(cli
         show.c
         solution.c
         sources.c
+        stats.c
         stress.c
         temporary_node.c
         terminal.c

@@ -10,7 +10,7 @@
 
 #include <string.h>
 
-#define GROUP_MAX  13
+#define GROUP_MAX  14
 #define NAME_SHOWN 60
 
 const struct cli_verb node_verb = {.name = "node", .summary = "Start a node"};
@@ -33,8 +33,9 @@ static const struct {
     {"Run single programs", "exec script.py", {&stress_verb, &exec_verb, &eval_verb}},
     {"Operate nodes",
      "node --data my-node",
-     {&node_verb, &dev_verb, &doctor_verb, &mesh_verb, &token_verb, &join_verb, &drain_verb,
-      &leave_verb, &retire_verb, &backup_verb, &restore_verb, &verify_verb, &acknowledge_verb}},
+     {&node_verb, &dev_verb, &doctor_verb, &mesh_verb, &stats_verb, &token_verb, &join_verb,
+      &drain_verb, &leave_verb, &retire_verb, &backup_verb, &restore_verb, &verify_verb,
+      &acknowledge_verb}},
     {"About this program",
      "help run",
      {&version_verb, &completion_verb, &manual_verb, &markdown_verb}},

@@ -3,6 +3,7 @@
 #include "cli/report.h"
 #include "cli/tabular.h"
 #include "cli/terminal.h"
+#include "cli/tested.h"
 #include "cli/text.h"
 #include "cli/verb.h"
 #include "proto/base/grade.h"
@@ -94,7 +95,7 @@ static bool has_verdicts(const json_t *items)
  * Without a screen (`width` 0) the status stays one word, which scripts read. */
 static void add_item(struct tabular *list, const json_t *item, size_t width)
 {
-    const char *name = json_in_str(item, "name", "");
+    owned_mem char *name = tested_run_name(item);
     const char *attention = width > 0 ? json_in_str(item, "attention", NULL) : NULL;
     owned_buf time = BUF_INIT;
     datetime_put_local(json_object_get(item, "submitted_at"), width == 0 || width >= WIDE, &time);

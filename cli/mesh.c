@@ -280,14 +280,6 @@ static json_t *find_warnings(const json_t *nodes)
 
 /* ---- the table ------------------------------------------------------------------------------- */
 
-static void add_number(struct tabular *list, const json_t *value)
-{
-    if (json_is_integer(value))
-        tabular_add(list, TEXT_PLAIN, "%" JSON_INTEGER_FORMAT, json_integer_value(value));
-    else
-        tabular_add(list, TEXT_PLAIN, "-");
-}
-
 static enum text_style style_of(const char *state)
 {
     if (strcmp(state, "alive") == 0)
@@ -326,11 +318,11 @@ static void add_node(struct tabular *list, const json_t *node)
     tabular_add(list, TEXT_PLAIN, "%s", json_in_str(node, "address", "?"));
     tabular_add(list, TEXT_PLAIN, "%s", json_in_str(node, "name", ""));
     tabular_add(list, style_of(state), "%s", state);
-    add_number(list, json_object_get(load, "slots"));
-    add_number(list, json_object_get(load, "free"));
-    add_number(list, json_object_get(load, "waiting"));
-    add_number(list, json_object_get(node, "rtt_ms"));
-    add_number(list, json_object_get(node, "modules"));
+    tabular_add_count(list, json_object_get(load, "slots"));
+    tabular_add_count(list, json_object_get(load, "free"));
+    tabular_add_count(list, json_object_get(load, "waiting"));
+    tabular_add_count(list, json_object_get(node, "rtt_ms"));
+    tabular_add_count(list, json_object_get(node, "modules"));
     put_tools(json_object_get(node, "tools"), &tools);
     tabular_add(list, TEXT_PLAIN, "%s%s%s", is_worker(node) ? "worker" : "",
               is_worker(node) && tools.len > 0 ? ", " : "", buf_str(&tools));

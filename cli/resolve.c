@@ -15,10 +15,31 @@
 #include <string.h>
 
 #define ID_DIGITS  14 /* a number with at least this many digits is taken as a complete id */
-#define TEXT_SHOWN 60
+#define TEXT_SHOWN 100
 
 /* How well an evaluation matches the user's text, from worst to best. */
-enum match { MATCH_NONE, MATCH_NAME_PREFIX, MATCH_ID_PREFIX, MATCH_NAME, MATCH_ID };
+enum match {
+    MATCH_NONE,
+    MATCH_REPOSITORY,
+    MATCH_NAME_PREFIX,
+    MATCH_ID_PREFIX,
+    MATCH_NAME,
+    MATCH_ID
+};
+
+/* An earlier release lists only the repository's name. */
+static const char *find_url(const json_t *item)
+{
+    return json_in_str(json_object_get(item, "git"), "url", json_in_str(item, "repository", ""));
+}
+
+static bool ends_in_segments(const char *url, const char *text)
+{
+    for (const char *at = url; *at; at++)
+        if ((at == url || at[-1] == '/') && strcasecmp(at, text) == 0)
+            return true;
+    return false;
+}
 
 static enum match rank_match(const json_t *item, const char *text)
 {
@@ -31,24 +52,31 @@ static enum match rank_match(const json_t *item, const char *text)
         return MATCH_NAME;
     if (strncmp(id, text, len) == 0)
         return MATCH_ID_PREFIX;
-    return strncasecmp(name, text, len) == 0 ? MATCH_NAME_PREFIX : MATCH_NONE;
+    if (strncasecmp(name, text, len) == 0)
+        return MATCH_NAME_PREFIX;
+    return ends_in_segments(find_url(item), text) ? MATCH_REPOSITORY : MATCH_NONE;
+}
+
+static const char *matched_field(const json_t *item, enum match match)
+{
+    return match == MATCH_REPOSITORY
+               ? find_url(item)
+               : json_in_str(item, match == MATCH_ID_PREFIX ? "id" : "name", "");
 }
 
 /* Returns whether two equally good matches differ in the field that matched. */
 static bool is_ambiguous(const json_t *a, const json_t *b, enum match match)
 {
-    const char *key = match == MATCH_ID_PREFIX ? "id" : "name";
-    return strcasecmp(json_in_str(a, key, ""), json_in_str(b, key, "")) != 0;
+    return strcasecmp(matched_field(a, match), matched_field(b, match)) != 0;
 }
 
 static int refuse_ambiguous(const json_t *a, const json_t *b, enum match match, const char *shown,
                             struct err *err)
 {
-    const char *key = match == MATCH_ID_PREFIX ? "id" : "name";
     owned_buf first = BUF_INIT;
     owned_buf second = BUF_INIT;
-    text_safe(json_in_str(a, key, ""), TEXT_SHOWN, &first);
-    text_safe(json_in_str(b, key, ""), TEXT_SHOWN, &second);
+    text_safe(matched_field(a, match), TEXT_SHOWN, &first);
+    text_safe(matched_field(b, match), TEXT_SHOWN, &second);
     return err_set(err, ERR_INVALID, "%s: which one, %s or %s?", shown, buf_str(&first),
                    buf_str(&second));
 }

@@ -9,8 +9,9 @@
 
 /* Finds an evaluation in `items`, which GET /evaluation lists newest first. `text` is an id or a
  * name, or a prefix of one, in any letter case; NULL means the newest. Of several with one name,
- * the newest wins. Returns the id, borrowed from `items`, or NULL. Does no I/O. Errors:
- * ERR_NOT_FOUND; ERR_INVALID if the text matches different names or ids. */
+ * the newest wins. If none matches, `text` may be a repository: NAME, OWNER/NAME or
+ * HOST/OWNER/NAME. Returns the id, borrowed from `items`, or NULL. Does no I/O. Errors:
+ * ERR_NOT_FOUND; ERR_INVALID if the text matches different names, ids or repositories. */
 const char *resolve_in_list(const json_t *items, const char *text, struct err *err) ERR_CHECKED;
 
 /* Like resolve_in_list(), among a node's latest thousand evaluations; a complete id may be older. A

@@ -1,8 +1,10 @@
 #include "cli/client.h"
+#include "cli/datetime.h"
 #include "cli/notes.h"
 #include "cli/recipes.h"
 #include "cli/report.h"
 #include "cli/terminal.h"
+#include "cli/tested.h"
 #include "cli/verb.h"
 #include "cli/warnings.h"
 #include "cli/resolve.h"
@@ -53,6 +55,17 @@ static const struct opt_table table = {
     .row_count = countof(rows),
 };
 
+static void put_repositories(const struct result *result, struct buf *out)
+{
+    size_t before = out->len;
+    tested_put(result, out);
+    if (out->len == before)
+        return;
+    buf_puts(out, "started: ");
+    datetime_put_local(json_object_get(result->json, "submitted_at"), false, out);
+    buf_putc(out, '\n');
+}
+
 static void show(struct http_client *http, const struct result *result,
                  const struct show_options *options)
 {
@@ -68,6 +81,7 @@ static void show(struct http_client *http, const struct result *result,
     if (out.len > 0)
         buf_putc(&out, '\n');
     report_losses(result, &out);
+    put_repositories(result, &out);
     recipes_put(result, &out);
     report_table(result, terminal_width(&terminal), terminal.colour, &out);
     notes_put(result, options->notes, &out);

@@ -32,6 +32,14 @@ void tabular_add(struct tabular *self, enum text_style style, const char *fmt, .
     text_safe(text, CELL_SHOWN, &self->cells[self->count++].text);
 }
 
+void tabular_add_count(struct tabular *self, const json_t *count)
+{
+    if (json_is_integer(count))
+        tabular_add(self, TEXT_PLAIN, "%" JSON_INTEGER_FORMAT, json_integer_value(count));
+    else
+        tabular_add(self, TEXT_PLAIN, "-");
+}
+
 void tabular_fini(struct tabular *self)
 {
     for (size_t i = 0; i < self->count; i++)

@@ -38,6 +38,9 @@ struct tabular {
 void tabular_add(struct tabular *self, enum text_style style, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 
+/* Adds a JSON integer, or a dash for any other value or NULL. */
+void tabular_add_count(struct tabular *self, const json_t *count);
+
 /* Appends the titles and all rows, which must be complete. `width` is the terminal's width in
  * columns, or 0 if the output is not a terminal. */
 void tabular_put(const struct tabular *self, size_t width, bool colour, struct buf *out);

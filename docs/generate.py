@@ -152,7 +152,9 @@ def field(name: str, schema: Json, is_required: bool) -> list[str]:
 
 def fields(schema: Json, is_request: bool, path: str = "") -> Iterator[list[str]]:
     """A row for each field, and for nested fields with paths such as `nodes[].address`."""
-    for name, inner in schema.get("properties", {}).items():
+    # `%passed` is a pattern, because generators of clients would give it the same name as `passed`.
+    patterns = {key.strip("^$"): inner for key, inner in schema.get("patternProperties", {}).items()}
+    for name, inner in {**patterns, **schema.get("properties", {})}.items():
         yield field(f"{path}.{name}".lstrip("."), inner, is_request and name in schema.get("required", []))
         yield from fields(inner, is_request, f"{path}.{name}")
     for key, suffix in ("items", "[]"), ("additionalProperties", ".*"):

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""Makes the pictures in the README with a real browser: docs/run.png of a class, and docs/timeline.png of a run in
-which a node is killed.
+"""Makes the pictures in the README with a real browser: docs/run.png of a class, and docs/timeline.png and
+docs/mesh.png of runs in which a node is killed.
 
-    build/test-venv/bin/python tests/picture.py [run] [timeline]
+    build/test-venv/bin/python tests/picture.py [run] [timeline] [mesh]
 
 A picture knows of which files in web/ it was made; tests/check_readme.py asks for a new one when they change.
 """
@@ -18,7 +18,7 @@ import zlib
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 SOURCES = {"run": ("manage.js", "matrix.js", "overview.js", "page.html", "run.js", "style.css", "text.js"),
-           "timeline": ("timeline.js",)}
+           "timeline": ("timeline.js",), "mesh": ("chart.js", "mesh.js", "nodes.js")}
 MARK = b"web\0"
 HEAD = 33  # bytes of a PNG up to the end of its first chunk, IHDR
 
@@ -106,10 +106,34 @@ def take_timeline() -> bytes:
         return bytes(page.locator(".timeline").screenshot())
 
 
+def take_mesh() -> bytes:
+    import zips
+    from browser import Browser
+    from mesh import Mesh
+
+    chance = random.Random(7)
+    with tempfile.TemporaryDirectory() as folder, Mesh(folder, 4, ["--slots", "4"]) as mesh, Browser() as chromium:
+        def submit(name: str, modules: int, then_wait_s: int) -> None:
+            files = {f"{name}/test_{at}.py": zips.sleeping(0.5, chance.randint(5, 16)) for at in range(modules)}
+            mesh[0].submit(zips.of_files(files), name=name)
+            page.wait_for_timeout(then_wait_s * 1000)
+
+        page = chromium.open(f"http://{mesh[0].address}/mesh", width=1200)
+        submit("bank", 30, 24)
+        submit("shop", 70, 12)
+        mesh[2].kill()
+        submit("library", 24, 16)
+        bottom = page.get_by_role("heading", name="Add a node").bounding_box()["y"]
+        picture = page.screenshot(clip={"x": 0, "y": 0, "width": 1200, "height": bottom})
+        mesh.kill_all()
+        return bytes(picture)
+
+
 def main() -> None:
     sys.path.insert(0, str(ROOT / "tests" / "lib"))
+    takers = {"run": take_run, "timeline": take_timeline, "mesh": take_mesh}
     for name in sys.argv[1:] or SOURCES:
-        path_of(name).write_bytes(marked(name, {"run": take_run, "timeline": take_timeline}[name]()))
+        path_of(name).write_bytes(marked(name, takers[name]()))
 
 
 if __name__ == "__main__":

@@ -2,6 +2,7 @@
 // keeps pages up to date as results change.
 import { byId, state } from './text.js';
 import { logIn } from './account.js';
+import { gitOf, isSameRepository } from './repository.js';
 
 /** A problem document. */
 export class Refusal extends Error {
@@ -105,11 +106,15 @@ export function latest(show) {
   };
 }
 
-/** The last five runs of the same name before this one. A run that the node does not list has only its time. */
-export async function earlier({ id, name, submitted_at }) {
-  const { items } = await ask('/evaluation?' + new URLSearchParams({ name, limit: 50 }));
+// The last five runs of the same name and repository before this one. A run that the node does not list has only its
+// time. All unnamed repositories share one name.
+export async function earlier(doc) {
+  const { id, name, submitted_at, repository } = doc;
+  const { items } = await ask('/evaluation?' + new URLSearchParams({ name, limit: repository ? 1000 : 50 }));
   const at = items.findIndex(item => item.id === id);
-  return (at < 0 ? items.filter(item => item.submitted_at < submitted_at) : items.slice(at + 1)).slice(0, 5);
+  return (at < 0 ? items.filter(item => item.submitted_at < submitted_at) : items.slice(at + 1))
+    .filter(item => !item.git || !repository || isSameRepository(item.git, gitOf(doc)))
+    .slice(0, 5);
 }
 
 export const live = (word, look = 'running') =>

@@ -1,6 +1,6 @@
 // The building blocks of all forms and dialogs. When the node refuses a form, its error appears at the field that it
 // names.
-import { button, make } from './text.js';
+import { button, make, withFields } from './text.js';
 import { Refusal, upload } from './data.js';
 
 let fields = 0;
@@ -95,7 +95,7 @@ export class Form {
     } catch (error) {
       for (const { field, message } of error.fields?.length ? error.fields : [{ message: explain(error) }]) {
         const place = places.find(({ dataset }) => dataset.field === field?.replace('options.', '')) ?? this.wrong;
-        place.textContent = message;
+        place.textContent = withFields(message);
         place.closest('details')?.setAttribute('open', '');
       }
     }

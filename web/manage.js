@@ -78,6 +78,7 @@ export function commands(id, changed, ...grading) {
           gradebook(base, news._run_info.scale, ...grading),
           may('evaluate', 'submit') &&
             !news.assignment && [
+              news.options && button('Test again …', () => location.assign('/?like=' + id)),
               menu('Manage', [
                 late,
                 again,

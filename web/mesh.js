@@ -1,98 +1,63 @@
-// The page that shows the nodes of the mesh, as seen by the node that serves it.
-import {
-  address,
-  byName,
-  copied,
-  duration,
-  fill,
-  isolated,
-  joined,
-  link,
-  make,
-  plural,
-  quiet,
-  quoted,
-  size,
-  state,
-  table,
-} from './text.js';
+// The page that shows the mesh at work, as seen by the node that serves it. Loads come from /nodes, which is cheap and
+// always responds. Totals and evaluations need the store, so they are read less often and may be missing.
+import { address, byName, copied, fill, isolated, joined, link, make, plural, quiet, quoted, table } from './text.js';
 import { ask, repeat } from './data.js';
-import { runName } from './overview.js';
+import { loadChart } from './chart.js';
+import { busySlots, card, health, isUp, workByNode } from './nodes.js';
+import { progressBar, runName } from './overview.js';
 
+const LOAD_MS = 1000; // between two requests
+const STORE_MS = 2500;
 const RUNS_MAX = 5; // whose work is shown
 const NODE_UIDS = 1024; // nodes on one machine need separate user ids for their tests
-const isUp = node => !['dead', 'left'].includes(node.state);
-const trouble = node =>
-  node.state === 'alive'
-    ? (node.reachable === false && 'unreachable') || (node.losses && 'missing data')
-    : node.state !== 'left' && node.state;
-const troubles = {
-  full: 'out of disk space',
-  suspect: 'not responding',
-  'catching-up': 'catching up',
-  stale: 'possibly out of date',
-};
-const busy = ({ load: { slots = 0, running, free = slots } = {} }) =>
-  Math.max(0, Math.min(slots, running ?? slots - free));
-const waiting = ({ load }) => (load?.waiting ?? 0) + (load?.preparing ?? 0);
 
-function health(nodes) {
-  const groups = [...Map.groupBy(nodes.filter(trouble), trouble)];
-  const count = nodes.filter(node => node.state !== 'left').length;
-  if (!groups.length) return state('passed', count === 1 ? 'The node is healthy' : `All ${count} nodes are healthy`);
-  return state(
-    groups.some(([word]) => word === 'dead') ? 'dead' : 'error',
-    groups
-      .map(
-        ([word, some]) =>
-          `${some.length} of ${plural(count, 'node')} ${some.length === 1 ? 'is' : 'are'} ${troubles[word] ?? word}`,
-      )
-      .join('; '),
-  );
+/** Replaces only the children that differ, so that the others keep the focus and the selection. */
+function renew(parent, children) {
+  if (children.length !== parent.children.length) return fill(parent, children);
+  children.forEach((child, at) => child.isEqualNode(parent.children[at]) || parent.children[at].replaceWith(child));
+  return parent;
 }
 
-/** Links to the runs of which the node runs modules. */
-const work = (node, runs) =>
-  joined(
-    runs.map(run => {
-      const count = Object.values(run.module_results)
-        .flatMap(Object.values)
-        .filter(module => module.status === 'running' && module.node === node.address).length;
-      return count && [link(address('run', run.id), isolated(runName(run))), ` (${plural(count, 'module')})`];
-    }),
-    ', ',
+async function askRuns() {
+  const lists = await Promise.all(
+    ['running', 'preparing', 'submitted'].map(status =>
+      ask(`/evaluation?status=${status}&all=1&limit=${RUNS_MAX + 1}`),
+    ),
   );
+  const ids = [...new Set(lists.flatMap(list => list.evaluations))];
+  const runs = await Promise.all(ids.slice(0, RUNS_MAX).map(id => ask(address('evaluation', id))));
+  return { runs, hasMore: ids.length > RUNS_MAX, work: workByNode(runs) };
+}
 
-const disk = ({ state: word, free_bytes, underreplicated, losses }) =>
-  joined([
-    word === 'full' ? state('error', 'full') : free_bytes ? `${size(free_bytes)} free` : 'unknown',
-    underreplicated && state('error', `${plural(underreplicated.count, 'evaluation')} with too few copies`),
-    losses && state('error', `losses: ${losses.count}`),
-  ]);
-
-const sandboxes = { A: 'yes', B: 'reduced' }; // by tier
-
-function row(node, runs) {
-  const slots = node.load?.slots ?? 0;
-  const cells = isUp(node)
-    ? [disk(node), `${busy(node)} of ${slots}`, String(waiting(node)), work(node, runs)]
-    : ['', '', '', ''];
+function runRow(run) {
+  const total = run.executed + run.executing + run.pending;
+  const text = joined([run.step, total && `${run.executed} of ${plural(total, 'module')}`]);
   return make(
-    'tr',
+    'div',
     {},
-    make('th', { scope: 'row' }, isolated(node.name ?? ''), node.role === 'worker' && ' (worker)'),
-    [
-      [
-        state(trouble(node) || node.state),
-        make('span', { className: 'quiet' }, ' for ', duration(node.uptime_s ?? node.since_s)),
-      ],
-      node.address,
-      node.release ?? 'unknown',
-      node.tools && (sandboxes[node.tools.tier] ?? 'none'),
-      ...cells,
-    ].map(cell => make('td', {}, cell)),
+    make(
+      'p',
+      { className: 'axis' },
+      link(address('run', run.id), isolated(runName(run))),
+      make('span', { className: 'quiet' }, text),
+    ),
+    progressBar({ quiet: run.executed, running: run.executing }, total, `${run.executing} running`),
   );
 }
+
+function runRows({ runs, hasMore }) {
+  if (!runs?.length) return [quiet(runs ? 'None.' : 'Not known at the moment.')];
+  return [...runs.map(runRow), ...(hasMore ? [quiet(link('/?show=open', 'All unfinished evaluations'))] : [])];
+}
+
+const figure = ([title, value]) =>
+  make('div', {}, make('dt', { className: 'quiet' }, title), make('dd', {}, String(value ?? '–')));
+
+/** /nodes lacks the nodes that died before this one started. */
+const withDown = (nodes, down = []) =>
+  [...nodes, ...down.filter(dead => !nodes.some(node => node.address === dead.address))].sort((a, b) =>
+    byName(a.name ?? '', b.name ?? ''),
+  );
 
 const lossRow = ({ id, kind, file, evaluation, found_at }) =>
   make(
@@ -140,46 +105,71 @@ function joining(nodes, self) {
   ];
 }
 
-export async function mesh(main) {
+export function mesh(main) {
   document.title = 'Mesh · testmesh';
   const headline = make('p', { className: 'big' });
-  const load = quiet();
-  const body = make('tbody');
+  const seenBy = quiet();
+  const figures = make('dl', { className: 'figures' });
+  const running = make('div', { className: 'runs' });
+  const [chart, addSample] = loadChart();
+  const [fullNodes, workers] = ['nodes', 'nodes workers'].map(className => make('ul', { className }));
   const lost = make('div');
   const join = make('div', { className: 'result' });
+  const section = (title, body, hidden) => make('section', { className: 'part', hidden }, make('h2', {}, title), body);
   fill(
     main,
     make('h1', {}, 'Mesh'),
     headline,
-    load,
-    table(['Node', 'State', 'Address', 'Version', 'Sandbox', 'Disk', 'Busy slots', 'Queue', 'Current work'], body),
+    seenBy,
+    figures,
+    make('div', { className: 'sides' }, section('Load', chart), section('Running evaluations', running)),
+    section('Nodes', fullNodes),
+    section('Workers', workers, true),
     lost,
     join,
   );
-  return repeat('/nodes', async ({ nodes }) => {
-    const isWaiting = nodes.some(node => node.state === 'catching-up');
-    const { items } = isWaiting ? { items: [] } : await ask(`/evaluation?status=running&all=1&limit=${RUNS_MAX}`);
-    const runs = (await Promise.all(items.map(({ id }) => ask(address('evaluation', id)).catch(() => null)))).filter(
-      Boolean,
-    );
-    const sum = count => nodes.filter(isUp).reduce((total, node) => total + count(node), 0);
-    const self = nodes.find(node => node.version);
-    fill(headline, health(nodes));
-    fill(
-      load,
-      `${sum(busy)} of ${plural(
-        sum(node => node.load?.slots ?? 0),
-        'slot',
-      )} busy · ${plural(sum(waiting), 'module')} waiting · as seen by `,
-      isolated(self.name),
-    );
-    fill(
-      body,
-      nodes
-        .toSorted((a, b) => !trouble(a) - !trouble(b) || byName(a.name ?? '', b.name ?? '') || byName(a.mesh, b.mesh))
-        .map(node => row(node, runs)),
-    );
-    fill(lost, self.advice && quiet(self.advice), lossList(self));
-    if (!join.childNodes.length && self.setup) fill(join, joining(nodes, self));
-  });
+
+  let members, stats, evaluations;
+  function draw() {
+    const { load } = members;
+    const nodes = withDown(members.nodes, stats?.down);
+    const sum = count => nodes.filter(isUp).reduce((total, node) => total + (count(node) || 0), 0);
+    const [busy, slots] = [sum(busySlots), sum(node => node.load.slots)];
+    const shareOf = node => stats?.[isUp(node) ? 'nodes' : 'down']?.find(row => row.address === node.address);
+    const cards = some => some.map(node => card(node, shareOf(node), evaluations?.work.get(node.address)));
+    const { worker = [], full } = Object.groupBy(nodes, node => node.role ?? 'full');
+    const values = {
+      'Busy slots': `${busy} of ${slots}`,
+      'Waiting modules': load?.waiting,
+      'Projects to prepare': load?.preparing,
+      Evaluations: stats?.all.evaluations,
+      'Passed tests': stats?.all.passed,
+      'Failed tests': stats?.all.failed,
+    };
+    renew(headline, [health(nodes)]);
+    renew(figures, Object.entries(values).map(figure));
+    renew(running, runRows(evaluations ?? {}));
+    renew(fullNodes, cards(full));
+    renew(workers, cards(worker)).parentNode.hidden = !worker.length;
+    addSample({ busy, slots, waiting: load?.waiting ?? sum(node => node.load.waiting) });
+  }
+
+  let dueMs = 0;
+  async function readStore() {
+    dueMs = Infinity;
+    [stats, evaluations] = (await Promise.allSettled([ask('/stats'), askRuns()])).map(({ value }) => value);
+    dueMs = performance.now() + STORE_MS;
+    draw();
+  }
+
+  function show(response) {
+    const self = response.nodes.find(node => node.version);
+    members = response;
+    if (self.state !== 'catching-up' && performance.now() >= dueMs) readStore();
+    draw();
+    fill(seenBy, 'As seen by ', isolated(self.name));
+    renew(lost, [make('div', { className: 'result' }, self.advice && quiet(self.advice), lossList(self))]);
+    if (!join.childNodes.length && self.setup) fill(join, joining(response.nodes, self));
+  }
+  return repeat('/nodes', show, LOAD_MS);
 }

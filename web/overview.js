@@ -1,6 +1,9 @@
 // The first lines about a run (an evaluation): whether it passed, how far it is, and which faults it survived.
 import { duration, fill, isolated, joined, make, phrase, plural, quiet, state } from './text.js';
 import { finished } from './attention.js';
+import { fullName, gitOf } from './repository.js';
+
+const CLEARLY_LONGER = 1.5;
 
 /** Whether a run or a project has its own tests, and so a verdict. With an instructor's tests it has only marks. */
 export const isSuite = subject => 'verdict' in subject;
@@ -15,7 +18,9 @@ export function verdict({ attention, status, verdict: word = status }) {
 }
 
 /** The node calls a run of repositories "repositories" if the user gave it no name. */
-export const runName = ({ id, name, repository }) => (name === 'repositories' && repository) || name || id;
+export const isUnnamed = run => run.name === 'repositories';
+export const runName = run =>
+  (isUnnamed(run) && (gitOf(run) ? fullName(gitOf(run)) : run.repository)) || run.name || run.id;
 
 const leader = ({ name, address }) => [make('b', {}, isolated(name)), ' (', isolated(address), ')'];
 
@@ -42,9 +47,18 @@ export const progressBar = (shares, total, ariaLabel) =>
     }),
   );
 
+/** Modules that kept their result in a rerun took none of this run's time. */
+function took({ module_results, _run_info: { eval_time } }) {
+  const sum = Object.values(module_results)
+    .flatMap(Object.values)
+    .reduce((total, module) => total + (module.cached ? 0 : module.time), 0);
+  const isClear = sum >= eval_time * CLEARLY_LONGER && sum >= eval_time + 1;
+  return `took ${duration(eval_time)}` + (isClear ? ` for ${duration(sum)} of tests` : '');
+}
+
 /** The time of a run. The node sends no event when only the time changes, so the element counts on by itself. */
 export function elapsed(doc) {
-  if (finished(doc)) return `took ${duration(doc._run_info.eval_time)}`;
+  if (finished(doc)) return took(doc);
   const element = make('span');
   const zeroMs = performance.now() - doc._run_info.eval_time * 1000;
   const tick = () => {

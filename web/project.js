@@ -1,6 +1,7 @@
 // The page of one project in a run, with its mark, its results and its files.
 import {
   address,
+  ADVICE,
   byName,
   counted,
   counts,
@@ -18,25 +19,28 @@ import {
   state,
   view,
   warningBox,
+  withFields,
 } from './text.js';
 import { ask, earlier, watch } from './data.js';
 import { doubted, finished, reasons } from './attention.js';
 import { adjustment } from './adjust.js';
 import { commands } from './manage.js';
 import { menu } from './gradebook.js';
-import { isSuite, moduleProgress, runName, faultNotes, verdict } from './overview.js';
+import { isSuite, isUnnamed, moduleProgress, runName, faultNotes, verdict } from './overview.js';
+import { fullName, isSameRepository, version } from './repository.js';
 import { results } from './results.js';
 import { timeline } from './timeline.js';
 
 const SUGGESTIONS_MAX = 5;
 
-/** The project's marks in earlier runs of the same name. */
+/** The project's marks in earlier runs of the same name. Forks share the name of their project. */
 async function history(doc, name) {
   const runs = await Promise.all(
     (await earlier(doc)).map(({ id }) => ask(address('evaluation', id) + '?' + new URLSearchParams({ project: name }))),
   );
+  const { git } = doc.projects[name];
   const marks = runs
-    .filter(run => run.projects[name])
+    .filter(run => run.projects[name] && isSameRepository(run.projects[name].git, git))
     .map(run =>
       make(
         'a',
@@ -45,7 +49,10 @@ async function history(doc, name) {
       ),
     );
   return marks.length
-    ? ['Marks in earlier evaluations of this name: ', ...marks.flatMap((one, at) => [at ? ', ' : '', one])]
+    ? [
+        `Marks in earlier evaluations of this ${git ? 'repository' : 'name'}: `,
+        ...marks.flatMap((one, at) => [at ? ', ' : '', one]),
+      ]
     : [];
 }
 
@@ -79,6 +86,7 @@ export function project(main, id, name) {
   const title = make('h1');
   const about = make('p', { className: 'big' });
   const why = make('p', { className: 'error' });
+  const tested = make('p', { className: 'quiet tested' });
   const past = quiet();
   const adjusted = make('div');
   const others = make('nav', { ariaLabel: 'Projects', className: 'others' });
@@ -91,6 +99,7 @@ export function project(main, id, name) {
   fill(
     main,
     make('div', { className: 'head' }, title, others, actions),
+    tested,
     warnings,
     about,
     progress,
@@ -114,6 +123,7 @@ export function project(main, id, name) {
     if (!grading.isConnected) fill(actions, menu('Marks and feedback', [grading]));
   }
 
+  let source;
   function show(doc) {
     const own = doc.projects[name];
     const label = labels(doc.projects);
@@ -132,9 +142,12 @@ export function project(main, id, name) {
     const above = doc.assignment ? address('assignment', doc.assignment) : names.length > 1 && address('run', id);
     fill(
       title,
-      above ? [link(above, isolated(run)), ' / '] : doc.name && run !== label(name) && [isolated(run), ' / '],
-      isolated(label(name)),
+      above
+        ? [link(above, isolated(run)), ' / ']
+        : doc.name && !isUnnamed(doc) && run !== label(name) && [isolated(run), ' / '],
+      isolated(own.git && !doc.assignment ? fullName(own.git) : label(name)),
     );
+    fill(tested, joined([own.git && version(own.git), !doc.assignment && `started ${moment(doc.submitted_at)}`]));
     fill(
       others,
       [
@@ -165,9 +178,10 @@ export function project(main, id, name) {
       ]),
     );
     const reason = reasons(doc).get(name);
-    fill(why, !all.some(one => one.why === reason) && reason);
+    fill(why, !all.some(one => one.why === reason) && reason && withFields(reason.replace(ADVICE, '')));
     offerGrading(doc);
-    if (!body.isConnected && !doc.assignment) history(doc, name).then(marks => fill(past, marks));
+    // A repository's folder is known only after the clone.
+    if (source !== (source = own.source) && !doc.assignment) history(doc, name).then(marks => fill(past, marks));
     if (!body.isConnected) main.append(...(finished(doc) ? [body, times] : [times, body]));
     if (names.length === 1) showTimes(doc);
     update(doc);

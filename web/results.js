@@ -2,6 +2,7 @@
 // the passed tests, the feedback and the output.
 import {
   address,
+  ADVICE,
   coloured,
   counts,
   duration,
@@ -13,6 +14,7 @@ import {
   pre,
   quiet,
   state,
+  withFields,
 } from './text.js';
 import { ask, latest } from './data.js';
 import { may } from './account.js';
@@ -22,7 +24,16 @@ import { Code } from './code.js';
 import { askTests, card, factsOf, grouped, marksOf, outputOf, TESTS_MAX, titleOf } from './failures.js';
 
 const OUTPUT_MAX = 1 << 20;
-const names = new Map(); // of the nodes, by their addresses
+
+/** Resolves to the names of the nodes by their addresses, or to undefined if the reader may not see the mesh. */
+const askNames = () =>
+  ask('/nodes', { once: true }).then(
+    ({ nodes }) => new Map(nodes.map(node => [node.address, node.name])),
+    () => {},
+  );
+
+const nodesOf = ({ node, more_nodes = [] }, names) =>
+  [node, ...more_nodes].map(one => names.get(one) ?? one).join(', ');
 
 /** The output of a module, followed while it runs. */
 function log(path, isOpen) {
@@ -61,7 +72,7 @@ function moduleRow(path, base, name) {
   };
   return {
     row,
-    update(module) {
+    update(module, names) {
       head.replaceChildren(
         state(module.status === 'done' ? module.outcome : module.status),
         ' ',
@@ -72,7 +83,8 @@ function moduleRow(path, base, name) {
           { className: 'quiet' },
           [
             counts(module),
-            module.status === 'done' ? duration(module.time) : names.has(module.node) && 'on ' + names.get(module.node),
+            module.status === 'done' && duration(module.time),
+            names && module.node && 'on ' + nodesOf(module, names),
             module.blame === 'cluster' && 'the fault of the mesh',
           ]
             .filter(Boolean)
@@ -99,11 +111,7 @@ export const hasHidden = (doc, name) => Object.values(doc.module_results?.[name]
 
 /** Returns the element, and a function that takes each new document of the evaluation. */
 export function results(id, name, { chosen, isStudent } = {}) {
-  if (!isStudent && may('evaluate', 'read'))
-    ask('/nodes', { once: true }).then(
-      ({ nodes }) => nodes.forEach(node => names.set(node.address, node.name)),
-      () => {},
-    );
+  const names = Promise.resolve(!isStudent && may('evaluate', 'read') && askNames());
   const base = address('evaluation', id);
   const code = new Code(address('evaluation', id, 'code', name));
   const failures = make('section');
@@ -112,6 +120,18 @@ export function results(id, name, { chosen, isStudent } = {}) {
   const modules = make('div');
   const rows = new Map();
   let hasCosts; // in a project's own suite, a failure's share of the mark is only noise
+  let ownNotes = [];
+  const advice = new Set(); // stands once among the notes, instead of in each failure
+  const takeAdvice = message => {
+    const found = !isStudent && message?.match(ADVICE);
+    if (found) advice.add(found[1]);
+    return found ? message.replace(ADVICE, '') : message;
+  };
+  const showNotes = () =>
+    fill(
+      notes,
+      [...ownNotes, ...advice].filter(Boolean).map(note => make('li', {}, isStudent ? note : withFields(note))),
+    );
   const askShown = async outcomes => {
     const { items, isPartial } = await askTests(base, name, outcomes);
     return { items: hasCosts ? items : items.map(item => ({ ...item, cost: 0 })), isPartial };
@@ -146,7 +166,8 @@ export function results(id, name, { chosen, isStudent } = {}) {
         failures,
         make('p', { className: 'wrong' }, 'The failures could not be loaded: ', explain(error)),
       );
-    const groups = grouped(items);
+    const groups = grouped(items.map(item => ({ ...item, message: takeAdvice(item.message) })));
+    showNotes();
     fill(
       failures,
       (items.length > 0 || isPartial) && [
@@ -199,22 +220,22 @@ export function results(id, name, { chosen, isStudent } = {}) {
           fault.detail && pre(fault.detail),
         ]),
       );
-      fill(
-        notes,
-        [
-          own.recipe && 'Environment: ' + own.recipe,
-          own.requirements && !own.requirements.startsWith('none:') && 'Packages from ' + own.requirements,
-          ...(own.skip_reasons ?? []).map(({ count, reason }) => `${count} skipped: ${reason ?? 'other reasons'}`),
-          ...(own.notes ?? []),
-        ]
-          .filter(Boolean)
-          .map(note => make('li', {}, note)),
-      );
+      ownNotes = [
+        own.recipe && 'Environment: ' + own.recipe,
+        own.requirements &&
+          !own.requirements.startsWith('none:') &&
+          !own.recipe?.includes(own.requirements) &&
+          'Packages from ' + own.requirements,
+        ...(own.skip_reasons ?? []).map(({ count, reason }) => `${count} skipped: ${reason ?? 'other reasons'}`),
+        ...(own.notes ?? []),
+      ];
+      takeAdvice(own.message);
+      showNotes();
       for (const [path, module] of Object.entries(doc.module_results?.[name] ?? {})) {
         if (module.hidden) continue;
         if (!rows.size) fill(modules);
         if (!rows.has(path)) modules.append(rows.set(path, moduleRow(path, base, name)).get(path).row);
-        rows.get(path).update(module);
+        names.then(known => rows.get(path).update(module, known));
       }
       if (!rows.size)
         fill(

@@ -27,6 +27,7 @@ import {
   table,
   view,
   warningBox,
+  withFields,
 } from './text.js';
 import { ask, earlier, latest, watch } from './data.js';
 import { doubted, finished, hasNoTests, reasons } from './attention.js';
@@ -166,7 +167,7 @@ function list({ id, label, letters }, rows) {
             'td',
             { className: 'tests' },
             joined([
-              unusual.has(name) && make('span', { className: 'error' }, unusual.get(name)),
+              unusual.has(name) && make('span', { className: 'error' }, withFields(unusual.get(name))),
               ...failed
                 .slice(0, FAILURES_SHOWN)
                 .map(test =>

@@ -1,13 +1,38 @@
 // The start page. It shows the running assignments, the form for a new run and the list of runs, as far as the user's
 // rights allow.
-import { address, counts, fill, isolated, link, make, mark, moment, plain, plural, quiet, table } from './text.js';
+import {
+  address,
+  choice,
+  counts,
+  duration,
+  fill,
+  isolated,
+  link,
+  make,
+  mark,
+  moment,
+  plain,
+  plural,
+  quiet,
+  setView,
+  table,
+  view,
+} from './text.js';
 import { repeat } from './data.js';
 import { may, userName } from './account.js';
+import { finished } from './attention.js';
 import { runName, verdict } from './overview.js';
 import { submission } from './submit.js';
 import { assignmentTable } from './assignments.js';
 
-const isOpen = item => !['done', 'cancelled', 'failed'].includes(item.status);
+const kinds = {
+  '': ['all', () => true],
+  look: [
+    'failed or needing attention',
+    item => item.attention || item.status === 'failed' || ['failed', 'incomplete', 'no_tests'].includes(item.verdict),
+  ],
+  open: ['unfinished', item => !finished(item)],
+};
 const sender = item => (item.by_staff === false ? item.owner : (item.by ?? ''));
 
 const row = item =>
@@ -19,6 +44,7 @@ const row = item =>
     make('td', { className: 'counts' }, counts(item)),
     make('td', {}, plural(item.projects, 'project')),
     make('td', {}, item.status === 'done' ? mark(item.mean_nota, item.scale) : ''),
+    make('td', {}, duration(item.eval_time)),
     make('td', {}, isolated(sender(item))),
     make('td', { className: 'quiet' }, moment(item.submitted_at)),
   );
@@ -51,7 +77,7 @@ export function runs(main) {
   const count = quiet();
   const maySend = may('evaluate', 'submit');
   const find = make('input', { type: 'search', placeholder: 'name or person' });
-  const open = make('input', { type: 'checkbox' });
+  const kind = choice(Object.fromEntries(Object.entries(kinds).map(([key, [text]]) => [key, text])), view.get('show'));
   const running = make('section', { className: 'current', hidden: true });
   let items = [];
   let assignments = [];
@@ -59,8 +85,7 @@ export function runs(main) {
     const wanted = plain(find.value);
     const shown = items.filter(
       item =>
-        (!open.checked || isOpen(item)) &&
-        [runName(item), sender(item), item.id].some(text => plain(text).includes(wanted)),
+        kinds[kind.value][1](item) && [runName(item), sender(item), item.id].some(text => plain(text).includes(wanted)),
     );
     const focused = document.activeElement?.pathname;
     fill(body, shown.map(row));
@@ -71,7 +96,11 @@ export function runs(main) {
         ? 'All results so far belong to assignments.'
         : 'There is no evaluation yet.';
   };
-  find.oninput = open.onchange = draw;
+  find.oninput = draw;
+  kind.onchange = () => {
+    setView('show', kind.value);
+    draw();
+  };
   if (may('evaluate', 'read'))
     repeat('/assignments', list => {
       if (JSON.stringify(assignments) === JSON.stringify(list.items)) return; // the focus stays
@@ -82,17 +111,21 @@ export function runs(main) {
     });
   fill(
     main,
-    quiet('testmesh runs Python test suites on many machines, and returns one report, with marks for a class.'),
+    make(
+      'p',
+      { className: 'quiet intro' },
+      'testmesh runs Python test suites on many machines, and returns one report.',
+    ),
     running,
-    maySend && [make('h1', {}, 'New evaluation'), submission()],
+    maySend && [make('h1', {}, 'New evaluation'), submission(view.get('like'))],
     make(
       'div',
       { className: 'tools' },
       make(maySend ? 'h2' : 'h1', {}, 'Evaluations'),
-      make('label', {}, open, 'Only unfinished'),
+      make('label', {}, 'Show ', kind),
       make('label', { className: 'find' }, 'Find ', find),
     ),
-    table(['State', 'Name', 'Tests', 'Projects', 'Mean mark', 'Started by', 'Started'], body),
+    table(['State', 'Name', 'Tests', 'Projects', 'Mean mark', 'Duration', 'Started by', 'Started'], body),
     count,
   );
   return repeat('/evaluation?limit=200&all=1', list => {

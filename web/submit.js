@@ -1,9 +1,26 @@
 // The start page's form for a new run. It also shows how the node interprets the chosen files.
-import { address, choice, controls, fill, folded, labels, make, notes, plural, quiet, warning } from './text.js';
+import {
+  address,
+  choice,
+  controls,
+  fill,
+  folded,
+  labels,
+  make,
+  notes,
+  PACKAGES,
+  plural,
+  quiet,
+  TOKEN,
+  warning,
+} from './text.js';
 import { ask, latest, upload } from './data.js';
 import { openRun } from './edit.js';
 import { field, Form, formData, input, sides, words } from './form.js';
-import { solutionDrop, submissionsDrop, testsDrop } from './drop.js';
+import { Drop, layouts, solutionDrop, testsDrop } from './drop.js';
+import { isUnnamed } from './overview.js';
+
+const isFromPlatform = projects => Object.values(projects).some(project => project.platform);
 
 function understood({ projects, tests, ignored, remarks }) {
   const names = Object.keys(projects);
@@ -13,10 +30,14 @@ function understood({ projects, tests, ignored, remarks }) {
     notes(remarks),
     tests.length
       ? quiet(`Your tests run in each: ${tests.join(', ')}`)
-      : names.length === 1 && !projects[names[0]].platform
-        ? quiet('Its own tests run.')
-        : warning(
+      : isFromPlatform(projects)
+        ? warning(
             'You have not chosen tests. Each project runs only its own tests, and a project without tests gets 0.',
+          )
+        : quiet(
+            names.length === 1
+              ? 'Its own tests run.'
+              : 'Each project runs its own tests. To run yours, open “Grade a class”.',
           ),
     folded('All projects', notes(names.map(labels(projects)).map(why => ({ path: '', why })))),
     ignored.length > 0 && folded('Left out', notes(ignored)),
@@ -47,18 +68,74 @@ function repositoriesField() {
   const urls = make('textarea', { rows: 2, spellcheck: false, placeholder: 'https://github.com/owner/name' });
   const element = field(
     'projects',
-    [make('b', {}, 'Or git repositories'), ' Public repositories, one URL per line.'],
+    [
+      make('b', {}, 'Or git repositories'),
+      make('span', { className: 'quiet' }, 'One URL per line; it may name a branch, a pull request or a folder.'),
+    ],
     urls,
   );
   element.className = 'repositories';
   return element;
 }
 
-export function submission() {
-  const optional =
-    "Optional: an instructor's test file, folder or archive, to run in every project. " +
-    'Without it, each project runs its own tests.';
-  const drops = { file: submissionsDrop(), tests: testsDrop(optional), solution: solutionDrop() };
+/** Splits at spaces and commas, except within a requirement such as "a[b, c] >= 1, < 2". A marker takes the rest. */
+const requirements = text => words(text, /(?<![<>=~\s,]|;.*|\[[^\]]*)[\s,]+(?=[a-z\d]|$)/i);
+
+function otherOptions(text) {
+  try {
+    return JSON.parse(text || '{}');
+  } catch (error) {
+    throw new Error(`“Other options” must be JSON: ${error.message}`, { cause: error });
+  }
+}
+
+/** The values of the fields that repeat a run of repositories. An option that no field holds exactly stays JSON. */
+function valuesLike(doc) {
+  const { scale, ...other } = doc.options;
+  const take = (key, text, read) => {
+    if (!text || JSON.stringify(read(text)) !== JSON.stringify(other[key])) return '';
+    delete other[key];
+    return text;
+  };
+  return {
+    projects: Object.values(doc.projects)
+      .map(project => project.git?.requested)
+      .filter(Boolean)
+      .join('\n'),
+    name: !isUnnamed(doc) && doc.name,
+    scale,
+    with: take('with', other.with?.join(' '), requirements),
+    paths: take('paths', other.paths?.join(', '), text => words(text, ',')),
+    pytest_args: take('pytest_args', other.pytest_args?.[0].slice(2), text => ['-k' + text]),
+    options: Object.keys(other).length && JSON.stringify(other),
+  };
+}
+
+async function fillLike(form, id) {
+  const doc = await ask(address('evaluation', id));
+  if (!doc.options) throw new Error('This form cannot repeat that evaluation.');
+  for (const [name, value] of Object.entries(valuesLike(doc))) if (value) form.elements[name].value = value;
+  for (const control of [form.elements.with, doc.options.scale && form.elements.scale])
+    if (control) control.closest('details').open = true;
+}
+
+/** `like`: the id of a run of repositories whose URLs and options the form begins with, or null. */
+export function submission(like) {
+  const drops = {
+    file: new Drop(
+      'file',
+      'A zip of your projects',
+      'One project, a folder for each, or a download from Moodle or Canvas.',
+      layouts.projects,
+    ),
+    tests: testsDrop("An instructor's test file, folder or archive, to run in every project instead of its own tests."),
+    solution: solutionDrop(),
+  };
+  const grading = folded(
+    'Grade a class',
+    sides(drops.tests.element, drops.solution.element),
+    sides(scaleField(), trustField()),
+  );
   const seen = make('div', { className: 'seen', ariaLive: 'polite' });
   const layout = choice(
     { auto: 'Detect automatically', class: 'Each folder is a project', one: 'All folders are one project' },
@@ -70,26 +147,36 @@ export function submission() {
     'New evaluation',
     [
       sides(drops.file.element, repositoriesField()),
-      sides(drops.tests.element, drops.solution.element),
       seen,
-      sides(input('name', 'Name', { maxLength: 100, placeholder: 'week-3' }), scaleField()),
-      folded(
-        'More options',
-        sides(
-          field('layout', 'Folder layout', layout),
-          input('by', 'Your name', { maxLength: 100, value: localStorage.by ?? '', autocomplete: 'name' }),
-          field('paths', 'Run only these modules or folders', paths),
-          input('pytest_args', 'Run only matching tests (pytest -k)', { placeholder: 'deposit or withdraw' }),
+      make(
+        'div',
+        { className: 'groups' },
+        grading,
+        folded(
+          'More options',
+          sides(
+            input('name', 'Name', { maxLength: 100, placeholder: 'week-3' }),
+            input('auth_token', TOKEN, {
+              type: 'password',
+              autocomplete: 'new-password',
+              placeholder: 'for private repositories',
+            }),
+            input('with', PACKAGES, { spellcheck: false, placeholder: 'pytest-mock numpy<2' }),
+            input('by', 'Your name', { maxLength: 100, value: localStorage.by ?? '', autocomplete: 'name' }),
+            field('layout', 'Folder layout', layout),
+            field('paths', 'Run only these modules or folders', paths),
+            input('pytest_args', 'Run only matching tests (pytest -k)', { placeholder: 'deposit or withdraw' }),
+            input('options', 'Other options, as JSON', { spellcheck: false, placeholder: '{"python": "3.12"}' }),
+          ),
+          list,
         ),
-        trustField(),
-        list,
       ),
     ],
     'Run',
     async () => {
       preview?.abort();
       const sent = await entries();
-      if (!sent.file && !sent.projects) throw new Error('Choose the submissions, or enter the URL of a repository.');
+      if (!sent.file && !sent.projects) throw new Error('Choose a zip or a folder, or enter the URL of a repository.');
       localStorage.by = form.values.by;
       await openRun(await form.send('/evaluation', sent));
     },
@@ -109,12 +196,18 @@ export function submission() {
         trust_tests: values.trust_tests || undefined,
         paths: values.paths ? words(values.paths, ',') : undefined,
         pytest_args: values.pytest_args ? ['-k' + values.pytest_args] : undefined,
+        with: values.with ? requirements(values.with) : undefined,
       },
     };
+    for (const [name, value] of Object.entries(otherOptions(values.options))) {
+      const own = said.options[name];
+      said.options[name] = Array.isArray(own) ? own.concat(value) : value;
+    }
+    const auth_token = values.auth_token.trim() || undefined;
     return {
       tests,
       solution,
-      ...(file ? { file, ...said } : { projects: urls.length && { projects: urls, ...said } }),
+      ...(file ? { file, ...said } : { projects: urls.length && { projects: urls, auth_token, ...said } }),
     };
   }
 
@@ -125,13 +218,17 @@ export function submission() {
     fill(seen);
     form.attempt(async () => {
       const sent = await entries();
-      if (sent.file)
-        fill(seen, understood(await upload('/preview', formData(sent), { progress: form.progress, signal })));
+      if (!sent.file) return;
+      const found = await upload('/preview', formData(sent), { progress: form.progress, signal });
+      fill(seen, understood(found));
+      grading.open ||= isFromPlatform(found.projects);
     });
   }
   for (const part of [layout, ...Object.values(drops)]) part.onchange = look;
   paths.setAttribute('list', list.id);
   const suggest = latest(options => fill(list, options));
   paths.onfocus = () => suggest(suggestions(form.values.name));
+  if (like) form.attempt(() => fillLike(form.element, like));
+  form.element.className = 'new';
   return form.element;
 }

@@ -11,6 +11,14 @@ export function fill(element, ...inside) {
 
 export const make = (tag, properties = {}, ...inside) =>
   fill(Object.assign(document.createElement(tag), properties), inside);
+
+/** As make(), for an element of SVG. */
+export function shape(tag, attributes, ...inside) {
+  const element = document.createElementNS('http://www.w3.org/2000/svg', tag);
+  for (const pair of Object.entries(attributes)) element.setAttribute(...pair);
+  return fill(element, inside);
+}
+
 export const quiet = (...inside) => make('p', { className: 'quiet' }, inside);
 export const button = (text, onclick, more = {}) => make('button', { type: 'button', onclick, ...more }, text);
 export const pre = (text, className = '') => make('pre', { className, tabIndex: 0 }, coloured(text));
@@ -135,6 +143,19 @@ export const controls = {
 };
 const withControls = text =>
   Object.entries(controls).reduce((done, [option, control]) => done.replaceAll(option, `“${control}”`), text);
+
+// Advice for a new evaluation, in the words of its form.
+export const PACKAGES = 'Further packages';
+export const TOKEN = 'Access token';
+export const withFields = text =>
+  text
+    .replace(/--with ([\w.-]+)(?= installs)/g, `$1 in “${PACKAGES}”`)
+    .replace(/--with PACKAGE|(?<=name it with )--with|--with(?= adds)/g, `“${PACKAGES}”`)
+    .replace(/(?<=private and needs )a token/, `an “${TOKEN}”`)
+    .replace(/(?<=put a token into )auth_token/, `“${TOKEN}”`);
+
+/** The clause with which the message of each failed import advises a package. */
+export const ADVICE = /; ([^;\n]*(?:--with PACKAGE adds \w+|name it with --with))/;
 
 const warningWithTests = ({ why, brief = why, tests }) => [
   warning(isolated(withControls(brief))),

@@ -1,12 +1,27 @@
 // Draws an evaluation's timeline, a chart of when each test module ran on which node. All bars of a node that have the
 // same style form one SVG path, so that thousands draw quickly.
-import { address, byName, duration, fill, isolated, joined, labels, make, phrase, plural, quiet } from './text.js';
+import {
+  address,
+  byName,
+  duration,
+  fill,
+  isolated,
+  joined,
+  labels,
+  make,
+  phrase,
+  plural,
+  quiet,
+  shape,
+} from './text.js';
 import { ask, Refusal } from './data.js';
 import { may } from './account.js';
 import { finished } from './attention.js';
 
 const WIDTH = 1000; // of the drawing, in its own units; a lane has the height 1
 const PAUSE_MS = 1000; // between two requests
+const NAMED_MIN = 25; // the width of a bar that may have room for its name
+const TEXT_PX = 14;
 const isRunning = bar => bar.outcome === 'running';
 // Later looks cover earlier ones. `least` is the minimum width.
 const solid = { top: 0.08, height: 0.84, least: 2 };
@@ -21,18 +36,29 @@ const stripeLook = knowsRedone => ({
   name: 'again',
   text: knowsRedone ? 'run again after a fault' : 'repeated or moved',
   has: bar => (knowsRedone ? bar.redone : bar.again),
-  top: 0.38,
-  height: 0.24,
+  top: 0.8,
+  height: 0.16,
   least: 2,
 });
 
-function shape(tag, attributes, ...inside) {
-  const element = document.createElementNS('http://www.w3.org/2000/svg', tag);
-  for (const pair of Object.entries(attributes)) element.setAttribute(...pair);
-  return fill(element, inside);
-}
-
 const laneCount = bars => bars.reduce((most, bar) => Math.max(most, bar.lane + 1), 0);
+
+/** Lies over a bar. The style sheet hides a name that does not fit. */
+function nameOver(bar, left, width, laneHeight) {
+  const element = make(
+    'p',
+    { className: bar.failed ? 'on-bad' : isRunning(bar) ? 'on-running' : '', ariaHidden: 'true' },
+    isolated(bar.module.split('/').pop()),
+  );
+  const percent = units => (units / WIDTH) * 100 + '%';
+  Object.assign(element.style, {
+    left: percent(left),
+    width: percent(width),
+    top: bar.lane * laneHeight + 'px',
+    height: laneHeight + 'px',
+  });
+  return element;
+}
 
 /** The lanes of one node. `point` is called with the bar under the pointer, if any. */
 function drawing(bars, { looks, total, laneHeight, point }) {
@@ -65,7 +91,14 @@ function drawing(bars, { looks, total, laneHeight, point }) {
     const near = bars.filter(bar => bar.lane === lane && x(bar.from_ms) <= at + 1 && at - 2 <= x(bar.to_ms));
     point(near.find(bar => bar.failed) ?? near[0]);
   };
-  return svg;
+  const widthOf = bar => x(ends.get(bar) - bar.from_ms);
+  const named = laneHeight >= TEXT_PX ? bars.filter(bar => widthOf(bar) >= NAMED_MIN) : [];
+  return make(
+    'div',
+    { className: 'named' },
+    svg,
+    named.map(bar => nameOver(bar, x(bar.from_ms), widthOf(bar), laneHeight)),
+  );
 }
 
 const describe = (bar, label, stripe) =>
@@ -121,7 +154,7 @@ function chart({ nodes, names, knows_redone, total_ms: total, untimed, clocks_di
   const stripe = stripeLook(knows_redone);
   const looks = [...colours, stripe].filter(({ has }) => rows.some(([, bars]) => bars.some(has)));
   const lanes = rows.reduce((sum, [, bars]) => sum + laneCount(bars), 0);
-  const laneHeight = Math.max(4, Math.min(18, Math.floor(480 / lanes)));
+  const laneHeight = Math.max(4, Math.min(20, Math.floor(480 / lanes)));
   const pointed = make('span');
   const point = bar => fill(pointed, bar && describe(bar, label, stripe));
   return [

@@ -15,9 +15,14 @@ http_handler_fn operator_join, operator_drain, operator_kill, operator_retire, o
 http_handler_fn leave_and_report;
 
 /* network.c: the state of the node and the mesh, health checks, and the API's own description. */
-http_handler_fn network_stats, network_network, network_peers, network_nodes, network_load;
+http_handler_fn network_network, network_peers, network_nodes, network_load;
 http_handler_fn network_ping, network_healthz, network_readyz;
 http_handler_fn network_openapi, network_problem, network_home;
+
+/* stats.c: the totals and the load of the mesh. */
+http_handler_fn stats_show;
+/* Writes "load", the sums over all live nodes. */
+void stats_put_load(struct json_out *out, const struct backend *backend);
 
 /* page.c: the web pages and their assets. The first two functions create and free `self->pages`. */
 void page_open(struct backend *self);

@@ -1,6 +1,7 @@
-/* network: what the network is and has done, and whether this node is well. /stats and /network
- * have exactly the keys that their users know. */
+/* network: the members of the mesh, and whether this node is well. /network has exactly the keys
+ * that its users know. */
 #include "node/api/handlers.h"
+#include "node/api/node_list.h"
 #include "node/api/setup.h"
 #include "node/report/document.h"
 #include "node/store/losses.h"
@@ -12,7 +13,6 @@
 #include "runner/services/services.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -35,131 +35,37 @@ static void answer(struct http_exchange *x, struct json_out *out)
     http_reply_json(x, 200, out->to);
 }
 
-static void put_node_stats(struct json_out *out, const char *address,
-                           const struct totals_node *node)
-{
-    json_out_open_object(out);
-    json_out_key_str(out, "address", address);
-    json_out_key_uint(out, "failed", node ? node->failed : 0);
-    json_out_key_uint(out, "passed", node ? node->passed : 0);
-    json_out_key_uint(out, "projects", node ? node->projects.different : 0);
-    json_out_key_uint(out, "modules", node ? node->modules : 0);
-    json_out_key(out, "evaluations");
-    json_out_open_array(out);
-    for (size_t i = 0; node && i < node->evaluation_count; i++)
-        json_out_uint(out, node->evaluations[i]);
-    json_out_close_array(out);
-    json_out_close_object(out);
-}
-
 /* ---- members --------------------------------------------------------------------------------- */
 
-/* Calls for each node that is there, this one too, in the order of their ids. */
-typedef void node_fn(void *arg, const char *address, const struct swim_view *view);
-
-static void each_alive(const struct backend *self, node_fn *fn, void *arg)
+static void put_peers(struct json_out *out, const char *key, const struct node_list *live,
+                      uint64_t node)
 {
-    const struct swim *swim = host_members(self->config.host);
-    for (size_t i = 0; i < swim_count(swim); i++) {
-        struct swim_view view;
-        char text[WIRE_ADDR_TEXT];
-        swim_at(swim, i, &view);
-        if (view.member.st > WIRE_STATE_SUSPECT)
-            continue;
-        const char *address = view.is_self ? self->config.address : view.member.address;
-        fn(arg, address && *address ? address : wire_addr_format(&view.member.addr, text), &view);
-    }
-}
-
-struct stats {
-    const struct backend *backend;
-    struct json_out *out;
-    const struct totals *totals;
-};
-
-static void put_stats_of(void *arg, const char *address, const struct swim_view *view)
-{
-    const struct stats *stats = arg;
-    const struct totals_node *found = NULL;
-    char name[TOTALS_NODE_NAME];
-    (void)snprintf(name, sizeof name, "%016" PRIx64, id_node_short(&view->member.node));
-    for (size_t i = 0; i < stats->totals->node_count; i++)
-        if (strcmp(stats->totals->nodes[i].name, name) == 0)
-            found = &stats->totals->nodes[i];
-    put_node_stats(stats->out, address, found);
-}
-
-static void put_stats(void *arg, const struct totals *totals)
-{
-    struct stats *stats = arg;
-    struct json_out *out = stats->out;
-    stats->totals = totals;
-    json_out_key(out, "all");
-    json_out_open_object(out);
-    json_out_key_uint(out, "failed", totals->failed);
-    json_out_key_uint(out, "passed", totals->passed);
-    json_out_key_uint(out, "projects", totals->projects.different);
-    json_out_key_uint(out, "evaluations", totals->evaluations);
-    json_out_close_object(out);
-    json_out_key(out, "nodes");
-    json_out_open_array(out);
-    each_alive(stats->backend, put_stats_of, stats);
+    json_out_key_array(out, key);
+    for (size_t i = 0; i < live->count; i++)
+        if (live->nodes[i].id != node)
+            json_out_str(out, live->nodes[i].address);
     json_out_close_array(out);
-}
-
-void network_stats(struct http_exchange *x, void *arg)
-{
-    struct backend *self = arg;
-    owned_buf text = BUF_INIT;
-    struct json_out out;
-    begin(&out, &text);
-    store_totals(self->config.store, put_stats, &(struct stats){.backend = self, .out = &out});
-    answer(x, &out);
-}
-
-struct others {
-    const struct backend *backend;
-    struct json_out *out;
-    uint64_t node; /* whose others these are */
-};
-
-static void put_other(void *arg, const char *address, const struct swim_view *view)
-{
-    const struct others *others = arg;
-    if (id_node_short(&view->member.node) != others->node)
-        json_out_str(others->out, address);
-}
-
-static void put_others(void *arg, const char *address, const struct swim_view *view)
-{
-    struct others *others = arg;
-    json_out_key(others->out, address);
-    json_out_open_array(others->out);
-    each_alive(others->backend, put_other,
-               &(struct others){.out = others->out, .node = id_node_short(&view->member.node)});
-    json_out_close_array(others->out);
 }
 
 void network_network(struct http_exchange *x, void *arg)
 {
+    owned_node_list live = node_list_of(arg, NODES_LIVE);
     owned_buf text = BUF_INIT;
     struct json_out out;
     begin(&out, &text);
-    each_alive(arg, put_others, &(struct others){.backend = arg, .out = &out});
+    for (size_t i = 0; i < live.count; i++)
+        put_peers(&out, live.nodes[i].address, &live, live.nodes[i].id);
     answer(x, &out);
 }
 
 void network_peers(struct http_exchange *x, void *arg)
 {
     const struct backend *self = arg;
+    owned_node_list live = node_list_of(self, NODES_LIVE);
     owned_buf text = BUF_INIT;
     struct json_out out;
     begin(&out, &text);
-    json_out_key(&out, "peers");
-    json_out_open_array(&out);
-    each_alive(self, put_other,
-               &(struct others){.out = &out, .node = host_self(self->config.host)});
-    json_out_close_array(&out);
+    put_peers(&out, "peers", &live, host_self(self->config.host));
     answer(x, &out);
 }
 
@@ -294,27 +200,6 @@ static void put_peer(struct json_out *out, const struct backend *self, const str
     json_out_close_object(out);
 }
 
-static const char *state_of(const struct backend *self, const struct swim_view *view)
-{
-    bool is_full = view->is_self ? space_is_short(self->config.space)
-                                 : (view->member.flags & WIRE_FLAG_FULL) != 0;
-    bool is_draining =
-        view->is_self ? self->is_draining : (view->member.flags & WIRE_FLAG_DRAINING) != 0;
-    if (view->member.st == WIRE_STATE_ALIVE && is_full && !(view->is_self && is_draining))
-        return "full";
-    if (view->member.st == WIRE_STATE_ALIVE && is_draining)
-        return "draining";
-    if (view->is_self && store_repairing(self->config.store))
-        return "repairing";
-    if (view->is_self && !host_has_caught_up(self->config.host))
-        return host_catch_up(self->config.host) == CATCH_UP_STALE ? "stale" : "catching-up";
-    if (view->member.st == WIRE_STATE_ALIVE && (view->member.flags & WIRE_FLAG_SICK))
-        return "sick";
-    if (view->member.st == WIRE_STATE_ALIVE && !view->is_compatible)
-        return "incompatible";
-    return wire_state_name(view->member.st);
-}
-
 /* Nothing for a node of an earlier release. */
 static void put_tools(struct json_out *out, const struct wire_caps *caps)
 {
@@ -424,14 +309,14 @@ static void put_node(struct json_out *out, const struct backend *self, const str
     char nid[ID_NODE_HEX];
     char mesh[WIRE_ADDR_TEXT];
     json_out_open_object(out);
-    json_out_key_str(out, "address", view->is_self ? self->config.address : view->member.address);
+    json_out_key_str(out, "address", view->member.address);
     json_out_key_str(out, "mesh", wire_addr_format(&view->member.addr, mesh));
     json_out_key_str(out, "name", view->member.name);
     json_out_key_str(out, "id", id_node_hex(&view->member.node, nid));
     json_out_key_uint(out, "generation", view->member.gen);
     json_out_key_uint(out, "protocol", view->member.pv.max);
     json_out_key_str(out, "role", wire_member_is_worker(&view->member) ? "worker" : "full");
-    json_out_key_str(out, "state", state_of(self, view));
+    json_out_key_str(out, "state", node_list_state(self, view));
     if (view->state_since_ms)
         put_ago(out, "since_s", view->state_since_ms);
     put_tools(out, &view->member.caps);
@@ -448,22 +333,16 @@ static void put_node(struct json_out *out, const struct backend *self, const str
 void network_nodes(struct http_exchange *x, void *arg)
 {
     const struct backend *self = arg;
-    const struct swim *swim = host_members(self->config.host);
+    owned_node_list known = node_list_of(self, NODES_KNOWN);
     owned_buf text = BUF_INIT;
     struct json_out out;
     begin(&out, &text);
     json_out_key(&out, "nodes");
     json_out_open_array(&out);
-    for (size_t i = 0; i < swim_count(swim); i++) {
-        struct swim_view view;
-        swim_at(swim, i, &view);
-        const struct listed_member *listed =
-            member_list_find(host_member_list(self->config.host), id_node_short(&view.member.node));
-        if (listed && !listed->is_live && listed->status != WIRE_ACTIVE)
-            view.member.st = WIRE_STATE_LEFT;
-        put_node(&out, self, &view);
-    }
+    for (size_t i = 0; i < known.count; i++)
+        put_node(&out, self, &known.nodes[i].view);
     json_out_close_array(&out);
+    stats_put_load(&out, self);
     answer(x, &out);
 }
 

@@ -43,7 +43,7 @@ const struct route api_routes[] = {
     ROUTE("GET",    "/stress/:search/events", ACCESS_READ_SEARCH, SEARCH(events_show)),
     ROUTE("DELETE", "/stress/:search",        ACCESS_RUN,         CANCEL),
 
-    ROUTE("GET",    "/stats",          ACCESS_MESH,    FRESH(network_stats)),
+    ROUTE("GET",    "/stats",          ACCESS_MESH,    FRESH(stats_show)),
     ROUTE("GET",    "/network",        ACCESS_MESH,    EARLY, CALL(network_network)),
     ROUTE("GET",    "/peers",          ACCESS_MESH,    EARLY, CALL(network_peers)),
     ROUTE("GET",    "/nodes",          ACCESS_MESH,    EARLY, CALL(network_nodes)),

@@ -168,6 +168,9 @@ struct doc_project {
     struct doc_base base; /* if set, `bundle` is a patch to it */
 };
 
+/* Says whether a project of a request, also of a rerun, has an accepted URL as its source. */
+bool doc_is_repository(const struct doc_project *project);
+
 struct doc_ignored {
     const char *path;
     const char *why;

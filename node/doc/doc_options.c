@@ -112,6 +112,13 @@ void doc_options_set(struct doc_options *self, const struct doc_option *row,
     }
 }
 
+const char *doc_options_choice(const struct doc_options *self, const struct doc_option *row)
+{
+    assert(row->form == DOC_FORM_CHOICE && row->field.limit < DOC_OPTION_CHOICES_MAX);
+    const void *member = (const char *)self + row->field.offset;
+    return row->choices[*(const uint32_t *)member];
+}
+
 void doc_options_copy(struct doc_options *self, struct arena *arena)
 {
     for (size_t i = 0; i < doc_options_row_count; i++)

@@ -52,6 +52,9 @@ struct doc_option_value {
 void doc_options_set(struct doc_options *self, const struct doc_option *row,
                      struct doc_option_value value);
 
+/* Returns the static word of an option of DOC_FORM_CHOICE. */
+const char *doc_options_choice(const struct doc_options *self, const struct doc_option *row);
+
 /* Replaces the texts and lists of `self` with copies in `arena`. Long texts are cut. */
 void doc_options_copy(struct doc_options *self, struct arena *arena);
 

@@ -3,6 +3,8 @@
 
 #include "proto/base/opt.h"
 
+#include "proto/base/str.h"
+
 #include <assert.h>
 #include <stdlib.h>
 #include <stdlib.h>
@@ -85,6 +87,11 @@ void doc_project(const struct doc *self, uint32_t p, struct doc_project *out)
     out->failure = source->failure;
     out->is_clusters = source->is_clusters;
     out->lacks = source->lacks;
+}
+
+bool doc_is_repository(const struct doc_project *project)
+{
+    return !project->failure && project->source && str_starts_with(project->source, "https://");
 }
 
 bool doc_is_uncloned(const struct doc *self, uint32_t p)

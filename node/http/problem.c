@@ -78,6 +78,7 @@ void problem_write(struct buf *out, const struct err *err, const char *instance,
     if (field_count > 0)
         write_fields(&json, fields, field_count);
     json_out_close_object(&json);
+    buf_putc(out, '\n');
 }
 
 static void escape_html(struct buf *out, const char *text)

@@ -9,6 +9,7 @@
 #include "node/doc/put.h"
 #include "node/marks/mark.h"
 #include "node/report/project_notes.h"
+#include "node/report/repository.h"
 #include "node/score/as_of.h"
 #include "node/score/attention.h"
 #include "node/score/skips.h"
@@ -293,6 +294,8 @@ static void put_project(struct json_out *out, const struct view *view,
     put_seconds(out, "time", project->ms);
     document_put_student(out, project->name, &project->student);
     json_out_key_str(out, "source", project->source);
+    if (!view->is_student)
+        repository_put(out, view->doc, project->p);
     put_requirements(out, project->requirements);
     if (project->python)
         json_out_key_str(out, "python", project->python);
@@ -541,8 +544,23 @@ static void put_lost_work(struct json_out *out, const struct summary *summary)
     json_out_close_object(out);
 }
 
-/* Writes "verdict", "attention", "repository", "lost_work", "step" and "takeover", each only where
- * it applies. */
+void document_put_links(struct json_out *out, uint64_t id)
+{
+    static const struct {
+        const char *key, *before, *after;
+    } links[] = {{"self", "/evaluation/", ""},
+                 {"tests", "/evaluation/", "/tests"},
+                 {"failed_tests", "/evaluation/", "/tests?outcome=failed,error"},
+                 {"page", "/run/", ""}};
+    json_out_key_object(out, "links");
+    for (size_t i = 0; i < countof(links); i++) {
+        owned_mem char *path = mem_printf("%s%" PRIu64 "%s", links[i].before, id, links[i].after);
+        json_out_key_str(out, links[i].key, path);
+    }
+    json_out_close_object(out);
+}
+
+/* Writes the fields that students do not see, each only where it applies. */
 static void put_overview(struct json_out *out, const struct view *view,
                          const struct host_live *live)
 {
@@ -566,6 +584,8 @@ static void put_overview(struct json_out *out, const struct view *view,
         put_leader(out, "to", seal->taken_by);
         json_out_close_object(out);
     }
+    document_put_links(out, view->summary.id);
+    repository_put_options(out, view->doc->req);
 }
 
 void document_put(struct buf *text, const struct view *view, const struct host_live *live,

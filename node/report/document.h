@@ -30,6 +30,9 @@ char *document_tag(const struct doc *doc, const struct doc *review, const struct
 void document_put_mark(struct json_out *out, const char *key, bool is_known, uint32_t nota_e5);
 void document_put_time(struct json_out *out, const char *key, uint64_t wall_ms);
 
+/* Writes "links": the paths of an evaluation, of its tests and of its page. */
+void document_put_links(struct json_out *out, uint64_t id);
+
 /* Whether an evaluation with this status shows the mean of its marks. */
 bool document_has_mean(enum summary_status status);
 

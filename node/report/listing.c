@@ -2,6 +2,7 @@
 #include "node/doc/put.h"
 #include "node/report/document.h"
 #include "node/report/report.h"
+#include "node/report/repository.h"
 #include "node/report/reviews.h"
 #include "node/store/lists.h"
 #include "proto/base/mem.h"
@@ -49,6 +50,9 @@ static void put_entry(struct json_out *out, const struct store_entry *entry, siz
     if (adjusted > 0)
         json_out_key_uint(out, "adjusted", adjusted);
     put_optional(out, "repository", entry->repository);
+    repository_put_source(out, entry->url);
+    if (document_has_mean(entry->status))
+        json_out_key_real(out, "eval_time", (double)entry->eval_ms / 1e3, 3);
     document_put_time(out, "submitted_at", entry->created_ms);
     document_put_origin(out, entry->by, &entry->user, entry->rerun_of);
     json_out_key_uint(out, "projects", entry->projects);

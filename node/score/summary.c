@@ -540,7 +540,7 @@ void summary_init(struct summary *out, const struct doc *doc, const struct summa
         out->hand_in = doc->req->hand_in;
         out->project_count = doc_student_count(doc->req);
         out->control_count = doc->req->project_count - out->project_count;
-        if (doc->req->kind == DOC_GIT && out->project_count == 1)
+        if (out->project_count == 1 && doc_is_repository(&doc->req->projects[0]))
             out->repository = doc->req->projects[0].name;
     }
     out->projects = mem_new_array(count_with_controls(out) + 1, sizeof *out->projects);

@@ -33,6 +33,7 @@ void entry_free(struct entry *self)
     free(self->by);
     free(self->user_name);
     free(self->repository);
+    free(self->url);
     free(self->unmarked);
     free(self->file);
     free(self->stale);
@@ -81,7 +82,9 @@ static void show(struct entry *self, const struct summary *summary)
                                        .digest = self->doc->digest};
     self->shown.user.name = self->user_name;
     free(self->repository);
+    free(self->url);
     self->shown.repository = self->repository = str_dup_or_null(summary->repository);
+    self->shown.url = self->url = self->repository ? mem_strdup(summary->projects[0].source) : NULL;
     self->shown.verdict = suite_verdict_of(self->doc->req, summary);
     list_unmarked(self, summary);
 }
@@ -138,6 +141,7 @@ static void derive_past(struct entry *self)
     mem_free_at(&self->by);
     mem_free_at(&self->user_name);
     mem_free_at(&self->repository);
+    mem_free_at(&self->url);
     self->shown = (struct store_entry){.id = self->doc->id,
                                        .name = "",
                                        .created_ms = created_ms,
@@ -275,6 +279,7 @@ void entry_encode(const struct entry *self, struct buf *out)
     json_out_key_bool(&json, "has_mean_nota", shown.has_mean_nota);
     json_out_key_uint(&json, "verdict", shown.verdict);
     put_optional(&json, "repository", shown.repository);
+    put_optional(&json, "url", shown.url);
     json_out_key_bool(&json, "incomplete", shown.incomplete);
     put_ids(&json, "unmarked", shown.unmarked, shown.attention.unmarked);
     put_flag(&json, "withheld", shown.attention.is_withheld);
@@ -350,9 +355,11 @@ static void take_shown(struct entry *self, const json_t *json)
     self->is_gone = json_object_get(json, "gone") != NULL;
     self->is_purged = strcmp(json_in_str(json, "gone", ""), "purged") == 0;
     shown->repository = self->repository = str_dup_or_null(json_in_str(json, "repository", NULL));
+    shown->url = self->url = str_dup_or_null(json_in_str(json, "url", NULL));
     uint64_t verdict = take(json, "verdict");
     shown->verdict = verdict < SUITE_VERDICTS ? (enum suite_verdict)verdict : SUITE_NO_VERDICT;
-    self->is_outdated = !json_is_array(unmarked) && !self->is_gone &&
+    bool lacks_keys = !json_is_array(unmarked) || (self->repository && !self->url);
+    self->is_outdated = lacks_keys && !self->is_gone &&
                         !shown->is_search && !shown->marking.hand_in.assignment;
 }
 

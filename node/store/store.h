@@ -129,6 +129,7 @@ struct store_entry {
     bool has_mean_nota;
     enum suite_verdict verdict;
     const char *repository; /* as in struct summary */
+    const char *url;        /* of that repository, with the commit once it is known; or NULL */
     bool incomplete;
     struct attention attention; /* without regard to adjustments */
     const uint64_t *unmarked;   /* review_project_id() of each of `attention.unmarked` */

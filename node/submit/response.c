@@ -115,7 +115,6 @@ static void send_accepted(const struct request *request, const struct submit *su
 {
     struct http_exchange *x = request->x;
     owned_buf text = BUF_INIT;
-    owned_mem char *tests = mem_printf("%s/tests", location);
     struct json_out out;
     json_out_init(&out, &text);
     json_out_open_object(&out);
@@ -125,11 +124,13 @@ static void send_accepted(const struct request *request, const struct submit *su
     json_out_key_uint(&out, "replicas", submit->outcome.replicas);
     put_tree(&out, submit);
     response_put_notes(request, submit, &out);
-    json_out_key_object(&out, "links");
-    json_out_key_str(&out, "self", location);
-    if (submit->input.kind != SUBMIT_SEARCH)
-        json_out_key_str(&out, "tests", tests);
-    json_out_close_object(&out);
+    if (submit->input.kind == SUBMIT_SEARCH) {
+        json_out_key_object(&out, "links");
+        json_out_key_str(&out, "self", location);
+        json_out_close_object(&out);
+    } else {
+        document_put_links(&out, submit->outcome.id);
+    }
     json_out_close_object(&out);
     buf_putc(&text, '\n');
     http_set_header(x, "Retry-After", "1");

@@ -4,6 +4,7 @@
 #include "proto/base/path.h"
 #include "runner/git/attributes.h"
 #include "runner/git/treename.h"
+#include "runner/git/url.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -390,7 +391,7 @@ int export_run(struct export *self, const struct objects *objects, const struct 
     if (rc || self->layout.projects[0].failure)
         return rc;
     if (self->is_all)
-        remark(self, spec->folder, "the URL is that of a file; the whole repository is used");
+        remark(self, spec->folder, GIT_URL_OF_FILE);
     rc = write_bundle(self, objects, spec->out_fd, err);
     publish_remarks(self);
     return rc;

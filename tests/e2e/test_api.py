@@ -256,12 +256,13 @@ def test_logs(node, examples):
 
 def test_stats_to_the_letter(node, examples):
     stats = node.get_json("/stats")
-    assert set(stats) == {"all", "nodes"}
+    assert set(stats) == {"all", "load", "nodes", "down"}
     assert set(stats["all"]) == {"failed", "passed", "projects", "evaluations"}
     assert all(is_int(value) for value in stats["all"].values())
     assert isinstance(stats["nodes"], list) and len(stats["nodes"]) == 1
     (row,) = stats["nodes"]
-    assert set(row) == {"address", "failed", "passed", "projects", "modules", "evaluations"}
+    assert set(row) == {"address", "name", "state", "slots", "running",
+                        "failed", "passed", "projects", "modules", "evaluations"}
     assert row["address"] == node.address
     assert all(is_int(row[key]) for key in ("failed", "passed", "projects", "modules"))
     assert isinstance(row["evaluations"], list) and all(is_int(id) for id in row["evaluations"])

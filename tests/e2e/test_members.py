@@ -149,7 +149,7 @@ def test_drain_is_seen_by_all_and_refuses_only_without_two_others(mesh):
     mesh[0].wait_until(lambda: list(states(mesh[0]).values()).count("alive") == 1, "one node is left", 60)
     answer = mesh[0].post_zip(b"PK")
     assert (answer.status, answer.json()["code"]) == (503, "draining") and "retry-after" in answer.headers
-    assert mesh[0].get_json("/stats") == mesh[1].get_json("/stats")
+    assert mesh[0].shares() == mesh[1].shares()
     assert "draining" in mesh_table(mesh[1])
 
 

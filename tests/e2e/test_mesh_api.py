@@ -354,12 +354,13 @@ def test_network_and_peers(mesh):
 
 
 def check_stats(mesh, stats):
-    assert set(stats) == {"all", "nodes"}
+    assert set(stats) == {"all", "load", "nodes", "down"}
     assert set(stats["all"]) == {"failed", "passed", "projects", "evaluations"}
     assert all(type(value) is int for value in stats["all"].values())
     assert {row["address"] for row in stats["nodes"]} == {node.home for node in mesh.nodes}
     for row in stats["nodes"]:
-        assert set(row) == {"address", "failed", "passed", "projects", "modules", "evaluations"}
+        assert set(row) == {"address", "name", "state", "slots", "running",
+                            "failed", "passed", "projects", "modules", "evaluations"}
         assert all(type(id) is int for id in row["evaluations"])
         assert all(type(row[key]) is int for key in ("failed", "passed", "projects", "modules"))
 
@@ -381,7 +382,7 @@ def test_stats_move_while_it_runs_and_are_the_same_in_the_end(mesh):
     after = mesh.totals()
     assert after["passed"] == before["passed"] + 12 and after["evaluations"] == before["evaluations"] + 1
     assert len(seen) > 2, "the counts did not move during the run"
-    answers = mesh.answers("/stats")
+    answers = [node.shares() for node in mesh.nodes]
     assert all(stats == answers[0] for stats in answers)
     assert sum(row["passed"] for row in answers[0]["nodes"]) == after["passed"]
     assert any(int(id) in row["evaluations"] for row in answers[0]["nodes"])

@@ -27,7 +27,7 @@ def sums(node):
 
 
 def check(node):
-    stats = node.get_json("/stats")
+    stats = node.shares()
     everything, modules, executed = sums(node)
     assert stats["all"] == everything
     (row,) = stats["nodes"]

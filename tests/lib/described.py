@@ -22,7 +22,8 @@ def check(document, schema, value, where="answer"):
     assert not wanted or any(isinstance(value, kinds[kind]) for kind in wanted), (where, value)
     assert "enum" not in schema or value in schema["enum"], (where, value)
     if isinstance(value, dict):
-        known = schema.get("properties", {})
+        known = {key.strip("^$"): inner for key, inner in schema.get("patternProperties", {}).items()}
+        known.update(schema.get("properties", {}))
         more = schema.get("additionalProperties")
         assert set(schema.get("required", ())) <= set(value), (where, set(value))
         for key, member in value.items():

@@ -29,7 +29,7 @@ def go(address: str, folder: pathlib.Path, lose_nodes: Callable[[], None]) -> No
     """`lose_nodes` is called while the tests run."""
     with Browser() as chromium:
         page = chromium.open(f"http://{address}/")
-        choose(page, "Submissions", class_zip(folder / "class.zip"))
+        choose(page, "A zip of your projects", class_zip(folder / "class.zip"))
         page.get_by_role("heading", name=f"{GROUPS} projects").wait_for()
         page.get_by_role("button", name="Run", exact=True).click()
         page.get_by_text(f"of {GROUPS} projects done").first.wait_for()

@@ -273,6 +273,13 @@ class Node:
         assert answer.status == 200, answer
         return answer.json()
 
+    def shares(self):
+        """/stats without the loads and states, which may differ between nodes and moments."""
+        stats = self.get_json("/stats")
+        return {"all": stats["all"],
+                "nodes": [{key: value for key, value in row.items() if key not in ("state", "slots", "running")}
+                          for row in stats["nodes"]]}
+
     def post_zip(self, data, name="projects.zip", query="", headers=None, fields=()):
         """POST /evaluation as a form with field `file`."""
         kind, body = form([("file", name, "application/zip", data), *fields])

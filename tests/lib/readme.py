@@ -43,7 +43,8 @@ class Reader:
 
     def is_replicated(self) -> bool:
         first, *others = (self.get(f"{address}/stats") for address in self.addresses)
-        return all(other == first for other in others)
+        is_idle = all(first["load"][key] == 0 for key in ("running", "waiting", "preparing"))
+        return is_idle and all(other == first for other in others)
 
     def follow(self, heading: str) -> None:
         """Compares the transcripts of a README section, in which commands and JSON continue on indented lines."""

@@ -109,5 +109,6 @@ void eval_refuse(const struct http_exchange *x, const struct err *err, struct ht
     json_out_key_str(&json, "status", "error");
     json_out_key_str(&json, "message", choose_error_message(x, err, &out->status));
     json_out_close_object(&json);
+    buf_putc(&out->body, '\n');
     out->type = "application/json";
 }

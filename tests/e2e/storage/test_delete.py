@@ -96,17 +96,17 @@ def test_what_is_old_goes_by_itself(tmp_path: Path) -> None:
         delete(node, node.wait_done(node.submit(a_class(b"first")))["id"])
         id = node.submit(a_class())
         assert node.wait_done(id)["_run_info"]["nota"] == 20
-        totals = node.get_json("/stats")
+        totals = node.shares()
         node.wait_until(lambda: bundles(node) == 0, "its sources to go", timeout=60)
         assert node.evaluation(id)["_run_info"]["nota"] == 20
         assert node.request("POST", f"/evaluation/{id}/rerun").json()["code"] == "sources-gone"
         node.wait_until(lambda: node.get(f"/evaluation/{id}").status == 404, "its results to go", timeout=60)
         assert node.get_json("/evaluation")["evaluations"] == []
-        assert node.get_json("/stats") == totals
+        assert node.shares() == totals
         node.stop()
         node.start()
         assert node.get(f"/evaluation/{id}").status == 404
-        assert node.get_json("/stats") == totals
+        assert node.shares() == totals
 
 
 def test_deleted_on_a_node_that_only_ran_it(tmp_path: Path) -> None:

@@ -81,12 +81,13 @@ def test_from_a_file_to_a_failure(chromium: Browser, own_node: Node, tmp_path: p
     (tmp_path / "tests.zip").write_bytes(calculators.tests()[3])
     page = chromium.open(f"http://{own_node.address}/")
     page.get_by_role("button", name="Run", exact=True).click()
-    page.get_by_text("Choose the submissions, or enter the URL of a repository").wait_for()
-    choose(page, "Submissions", tmp_path / "class.zip")
+    page.get_by_text("Choose a zip or a folder, or enter the URL of a repository").wait_for()
+    choose(page, "A zip of your projects", tmp_path / "class.zip")
     page.get_by_role("heading", name="5 projects, 1 without Python files").wait_for()
     page.get_by_text("You have not chosen tests.").wait_for()
     choose(page, "Your tests", tmp_path / "tests.zip")
     page.get_by_text("Your tests run in each: tests/test_calc.py").wait_for()
+    page.get_by_text("More options").click()
     page.get_by_label("Name", exact=True).fill("week-3")
     page.get_by_role("button", name="Run", exact=True).click()
     page.get_by_text("5 of 5 projects done, 1 needs attention").first.wait_for()
@@ -276,7 +277,7 @@ def test_a_token_is_asked_for_once(chromium: Browser, tmp_path: pathlib.Path) ->
         page.goto(f"http://{node.address}/mesh")
         page.get_by_text("The node is healthy").wait_for()
         (own,) = node.get("/nodes", {"Authorization": f"Bearer {TOKEN}"}).json()["nodes"]
-        assert own["version"] in texts(page, "td") and re.search(r"\d [kMG]B free", page.inner_text("tbody"))
+        assert re.search(own["version"] + r" · [\d.]+ [kMG]B free", page.inner_text(".node"))
         assert "--token-file" in page.locator(".copied code").inner_text()
         assert page.evaluate("document.cookie") == ""
         (cookie,) = page.context.cookies()
@@ -318,9 +319,9 @@ def test_the_mesh_and_a_run_whose_leader_dies(chromium: Browser, tmp_path: pathl
         page.get_by_text("12 with full marks").first.wait_for()
         other = chromium.open(f"http://{nodes[1].address}/mesh")
         other.get_by_text("1 of 3 nodes is dead").wait_for()
-        assert ["dead" in row for row in texts(other, "tbody tr")] == [True, False, False]
-        assert [" free" in row for row in texts(other, "tbody tr")] == [False, True, True]
-        assert texts(other, "td:nth-child(4)") == [nodes[1].get_json("/ping")["version"]] * 3
+        assert ["dead" in row for row in texts(other, ".node")] == [True, False, False]
+        assert [" free" in row for row in texts(other, ".node")] == [False, True, True]
+        assert all(nodes[1].get_json("/ping")["version"] in card for card in texts(other, ".node")[1:])
         command = other.locator(".copied code").inner_text()
         assert command.endswith(f"--join {nodes[1].address}")
         command = re.sub(r"(--listen [\d.]+):\d+", rf"\1:{free_ports(1)[0]}", command)  # other tests run beside this

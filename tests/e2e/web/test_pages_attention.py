@@ -77,6 +77,7 @@ def test_withheld_marks_are_not_green_and_warnings_are_short(chromium: Browser, 
     node.wait_done(id)
     page = chromium.open(f"http://{node.address}/")
     assert page.locator(f"tr:has([href='/run/{id}']) .state.error").inner_text() == "marks withheld"
+    page.get_by_text("Grade a class", exact=True).click()
     assert page.get_by_text("Your solution").is_visible()
     look(page, "list")
     page.goto(f"http://{node.address}/run/{id}")

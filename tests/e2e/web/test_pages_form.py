@@ -21,7 +21,7 @@ TEST = "def test_a():\n    pass\n"
 def choose_class(page: Any, folder: pathlib.Path, files: dict[str, Any]) -> None:
     path = folder / "class.zip"
     path.write_bytes(zips.of_files(files))
-    choose(page, "Submissions", path)
+    choose(page, "A zip of your projects", path)
     page.get_by_text("More options").click()
 
 
@@ -32,6 +32,7 @@ def test_files_and_folders_are_dropped(chromium: Browser, node: Node, tmp_path: 
     page = chromium.open(f"http://{node.address}/")
     submissions, tests = (page.locator(".drop").nth(at) for at in (0, 1))
     drop(page.locator("h1"), tmp_path / "test_a.py")  # beside the areas: the page stays
+    page.get_by_text("Grade a class", exact=True).click()
     drop(tests, tmp_path / "cache")
     tests.get_by_text("This folder has no files to send.").wait_for()
     press(tests, "Remove")
@@ -53,7 +54,8 @@ def test_a_repository_runs_its_own_tests(chromium: Browser, tmp_path: pathlib.Pa
             tmp_path, *git.node_options(), env=git.node_env(), is_warm=True) as node:
         git.repository("owner/calc", {"test_a.py": TEST})
         page = chromium.open(f"http://{node.address}/")
-        page.get_by_text("Optional: an instructor's test").wait_for()
+        page.get_by_text("A zip of your projects").wait_for()
+        assert not page.get_by_text("Your tests", exact=True).is_visible()
         upload, beside = (page.locator(area).first.bounding_box() for area in (".drop", ".repositories"))
         assert upload["y"] == beside["y"] and upload["x"] < beside["x"]
         urls = page.get_by_label("Or git repositories")
@@ -64,9 +66,9 @@ def test_a_repository_runs_its_own_tests(chromium: Browser, tmp_path: pathlib.Pa
         press(page, "Run")
         page.wait_for_url("**/run/*/*")
         assert [project["passed"] for project in node.wait_done(page.url.split("/")[4])["projects"].values()] == [1]
-        page.get_by_role("heading", name="calc", exact=True).wait_for()
+        page.get_by_role("heading", name="owner/calc", exact=True).wait_for()
         page.goto(f"http://{node.address}/")
-        page.get_by_role("link", name="calc", exact=True).wait_for()
+        page.get_by_role("link", name="owner/calc", exact=True).wait_for()
         assert node.get("/evaluation").json()["items"][0]["name"] == "repositories"
         chromium.check_quiet(422)
 
@@ -82,7 +84,7 @@ def test_doubts_are_named_before_anything_runs(chromium: Browser, node: Node, tm
     page.get_by_label("Folder layout").select_option("one")  # corrected: it is one program
     page.get_by_role("heading", name="1 project", exact=True).wait_for()
     (tmp_path / "notes.zip").write_text("x")
-    choose(page, "Submissions", tmp_path / "notes.zip")
+    choose(page, "A zip of your projects", tmp_path / "notes.zip")
     page.get_by_role("alert").get_by_text("archive").wait_for()
     assert not page.locator(".seen").is_visible()
     assert node.get_json("/evaluation")["evaluations"] == before
@@ -119,7 +121,8 @@ def test_the_whole_job_without_the_client(chromium: Browser, node: Node, tmp_pat
     sheet = worksheets.moodle(["Ana Silva", "Inês Reis", "Eva Dias", "Max Lopes"], "pt", ";")
     (tmp_path / "grades.csv").write_bytes(sheet.encode("cp1252"))
     page = chromium.open(f"http://{node.address}/")
-    choose(page, "Submissions", tmp_path / "class")
+    choose(page, "A zip of your projects", tmp_path / "class")
+    page.get_by_text("Grade a class", exact=True).click()
     choose(page, "Your tests", tmp_path / "test_calc.py")
     page.get_by_text("Your tests run in each: test_calc.py").wait_for()
     page.get_by_text("without .git").wait_for()
@@ -158,7 +161,7 @@ def test_forgotten_tests_and_a_folder_of_them(chromium: Browser, node: Node, tmp
                      "tests/test_calc.py": calculators.TESTS, "tests/testmesh.ini": "[testmesh]\nscale = 6\n"})
     for has_tests, sign in ((False, "No tests were found, so every mark is 0."), (True, "mean 5.00 of 6")):
         page = chromium.open(f"http://{node.address}/")
-        choose(page, "Submissions", tmp_path / "class")
+        choose(page, "A zip of your projects", tmp_path / "class")
         if has_tests:
             choose(page, "Your tests", tmp_path / "tests")
             page.get_by_text("Your tests run in each: tests/test_calc.py").wait_for()

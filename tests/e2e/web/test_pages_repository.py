@@ -1,0 +1,124 @@
+"""A result says which repository it has tested: in the JSON, in the client and on the pages, through nginx."""
+from __future__ import annotations
+
+import json
+import re
+import subprocess
+from collections.abc import Iterator
+from typing import Any
+
+import gitserver
+import pytest
+from browser import Browser, check_accessible, press
+from described import check, described
+from front import Front, find_nginx
+from gitserver import GitServer
+from node import PROGRAM, Node, form
+
+pytestmark = [pytest.mark.ci, pytest.mark.skipif(bool(gitserver.missing()) or not find_nginx(), reason="needs nginx")]
+
+GOOD, BAD = "def test_sum():\n    pass\n", "def test_sum():\n    assert 1 + 1 == 3\n"
+
+
+@pytest.fixture(scope="module")
+def git(tmp_path_factory: pytest.TempPathFactory) -> Iterator[GitServer]:
+    with GitServer(tmp_path_factory.mktemp("git") / "git") as server:
+        yield server
+
+
+@pytest.fixture(scope="module")
+def front(git: GitServer, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
+    folder = tmp_path_factory.mktemp("node")
+    with Node(folder, *git.node_options(), env=git.node_env(installs=True), is_warm=True) as node, \
+            Front(folder / "front", [node.address]) as proxy:
+        yield proxy
+
+
+def evaluate(front: Node, url: str, **more: Any) -> Any:
+    body = json.dumps({"projects": [url], **more}).encode()
+    accepted = front.request("POST", "/evaluation", body, {"Content-Type": "application/json"}).json()
+    document = front.wait_done(accepted["id"])
+    assert document["links"] == accepted["links"]
+    check(described(), {"$ref": "Evaluation"}, document)
+    return document
+
+
+def client(front: Node, *words: str) -> str:
+    return subprocess.run([PROGRAM, *words, "--node", front.address], text=True, stdout=subprocess.PIPE,
+                          stderr=subprocess.STDOUT).stdout
+
+
+@pytest.mark.parametrize("page, expected", [
+    ("", {}), ("/tree/fix/hw1", {"branch": "fix/hw1"}), ("/tree/fix/hw1/hw1", {"branch": "fix/hw1", "folder": "hw1"}),
+    ("/blob/main/hw1/test_sum.py", {"branch": "main"}), ("/pull/3", {"pull_request": 3}),
+    ("/releases/tag/v1", {"branch": "v1"}), ("/tree/COMMIT/hw1", {"folder": "hw1"})])
+def test_each_kind_of_link(git: GitServer, front: Node, page: str, expected: dict[str, Any]) -> None:
+    commit, url = git.repository("ana/links", {"hw1/test_sum.py": GOOD}), git.url("ana/links")
+    for ref in "heads/fix/hw1", "pull/3/head", "tags/v1":
+        gitserver.run("git", "update-ref", "refs/" + ref, commit, cwd=git.path("ana/links"))
+    found = evaluate(front, url + page.replace("COMMIT", commit))["projects"]["links"]["git"]
+    assert evaluate(front, found["requested"])["projects"]["links"]["git"] == found == {
+        "url": url, "owner": "ana", "name": "links", "commit": commit, "commit_url": f"{url}/commit/{commit}",
+        "requested": found["requested"], **expected}
+
+
+def test_forks_and_folders_stay_apart(chromium: Browser, git: GitServer, front: Node) -> None:
+    git.repository("ines/lab", {"test_sum.py": GOOD})
+    git.repository("tomas/lab", {"test_sum.py": BAD, "more/test_more.py": GOOD})
+    commit = git.repository("tomas/lab", {"test_sum.py": BAD}, branch="fix-sum")
+    for path in "tomas/lab", "ines/lab", "tomas/lab/tree/main/more", "tomas/lab/tree/fix-sum":
+        document = evaluate(front, git.url(path))
+    assert document["name"] == "repositories"
+    assert [item["outcome"] for item in front.get_json(document["links"]["failed_tests"])["items"]] == ["failed"]
+    assert [line.split()[-1] for line in client(front, "ls").splitlines()[2:4]] == ["tomas/lab", "ines/lab"]
+    assert re.search("which one, .*/tomas/lab or .*/ines/lab", client(front, "show", "lab"))
+    assert f"tomas/lab, branch fix-sum: {git.url('tomas/lab')}/commit/{commit}\nstarted: 2" in client(
+        front, "show", "Tomas/Lab")
+    assert "no evaluation has" in client(front, "show", "mas/lab")
+
+    page = chromium.open(f"http://{front.address}{document['links']['page']}")
+    assert page.get_by_text("Marks in earlier evaluations").inner_text().endswith("repository: 10.00")
+    assert page.inner_text("h1") == "tomas/lab"
+    assert f"branch fix-sum · commit {commit[:7]} · started" in page.inner_text(".tested")
+    check_accessible(page, ("light", "dark"))
+
+    page = chromium.open(f"http://{front.address}/", width=375)
+    first = page.locator("tbody tr").first
+    assert re.search(r"\d s\b", first.inner_text()) and first.bounding_box()["y"] < 600
+    check_accessible(page, ("light", "dark"))
+    page.get_by_label("Show").select_option("look")
+    assert page.locator("tbody a", has_text="/lab").all_inner_texts() == ["tomas/lab"] * 2
+
+    evaluate(front, git.url("ines/lab"), name="lab-week")  # A name wins, even by its beginning.
+    assert "ines/lab: " in client(front, "show", "lab")
+    chromium.check_quiet()
+
+
+def test_advice_names_the_field_that_helps(chromium: Browser, git: GitServer, front: Node) -> None:
+    def run_again(fields: dict[str, str]) -> None:
+        press(page, "Test again …")
+        for label, text in fields.items():
+            page.get_by_label(label).fill(text)
+        check_accessible(page)
+        press(page, "Run")
+
+    git.repository("private/shop", {"test_a.py": "def test_a(mocker):\n    pass\n", "test_b.py": "import six\n" + GOOD,
+                                    "test_c.py": "import six\n" + GOOD, "requirements.txt": "pytest\n"})
+    options = {"dist": "no", "scale": 100, "timeout_s": 77, "variables": {"A": "b=c"}, "pytest_args": ["-ktest"]}
+    document = evaluate(front, git.url("private/shop"), options=options)
+    page = chromium.open(f"http://{front.address}{document['links']['page']}")
+    page.get_by_text("needs an “Access token”").wait_for()
+    run_again({"Access token": git.token})
+    page.get_by_text("3 modules · took").wait_for()
+    page.locator(".failures li").nth(1).wait_for()
+    check_accessible(page)
+    text = page.inner_text("main")
+    assert "--with" not in text and text.count("“Further packages”") == 2, text
+    run_again({"Access token": git.token, "Further packages": "pytest-mock, six >= 1, < 2"})
+    page.get_by_text("3 passed").wait_for()
+    assert front.evaluation(page.url.split("/")[4])["options"] == {**options, "with": ["pytest-mock", "six >= 1, < 2"]}
+    kind, body = form([("projects", None, None, json.dumps({"projects": [git.url("private/shop")]}).encode()),
+                       ("env", None, None, b'{"KEY": "a secret value"}')])
+    with_secret = front.request("POST", "/evaluation?wait=60", body, {"Content-Type": kind}).json()
+    assert "projects" in with_secret and "options" not in with_secret
+    chromium.check_quiet()
