@@ -184,6 +184,9 @@ static void put_project(const char *name, const char *root, const json_t *descri
         put_line("runs first", json_string_value(json_array_get(setup, 0)), out);
     if (json_in_str(described, "manage", NULL) != NULL)
         put_line("runs first", "manage.py collectstatic", out);
+    const json_t *migrate = json_object_get(json_object_get(described, "migration"), "commands");
+    if (!has_given && json_is_string(json_array_get(migrate, 0)))
+        put_line("migrates", json_string_value(json_array_get(migrate, 0)), out);
     put_tests(described, has_given, limit, out);
     size_t i;
     json_t *note;

@@ -1,6 +1,6 @@
 testmesh_room(api
     SOURCES api.c cancel.c drain.c edit_request.c leave.c network.c node_list.c operator.c page.c parameters.c routes.c
-            setup.c stats.c
+            handed_back.c setup.c stats.c
     USES request report submit metrics)
 testmesh_embed(api openapi_json ${PROJECT_SOURCE_DIR}/docs/openapi.json)
 testmesh_embed(api web_page_html ${PROJECT_SOURCE_DIR}/web/page.html)

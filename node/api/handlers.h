@@ -10,6 +10,9 @@
 http_handler_fn cancel_handle;
 request_doc_fn cancel_or_purge;
 
+/* handed_back.c */
+request_doc_fn handed_back_store;
+
 /* operator.c: the routes that need the operator's token. */
 http_handler_fn operator_join, operator_drain, operator_kill, operator_retire, operator_acknowledge;
 http_handler_fn leave_and_report;

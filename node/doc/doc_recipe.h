@@ -48,6 +48,9 @@ struct doc_recipe {
     /* The build that the project declares has succeeded, so every node must build it. Needs
      * RULE_AS_AUTHOR. */
     bool is_built;
+    /* The name of the cache folder with the data of `migrate`; or zero. It is no blob. Needs
+     * RULE_MIGRATIONS. */
+    struct hash migration;
 };
 
 /* A set-up that a rerun keeps from the earlier evaluation. Projects refer to it by its number. */

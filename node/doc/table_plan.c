@@ -115,6 +115,7 @@ static const struct field doc_recipe_rows[] = {
     {"unset", FIELD_TEXT(unset, DOC_TEXT_MAX)},
     {"compared", FIELD_TEXT(compared, DOC_VERSIONS_MAX)},
     {"built", FIELD_BOOL(is_built)},
+    {"migration", FIELD_HASH(migration)},
 };
 static FIELD_TABLE(doc_recipe);
 #undef FIELD_STRUCT

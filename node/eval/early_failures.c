@@ -32,12 +32,31 @@ static void record_failure(void *arg, const char *module, size_t modules_before,
     json_out_key_str(&out, "module", module);
     json_out_key_bool(&out, "in_order",
                       is_next || plan->is_undivided || modules_before == JOB_EARLY_FINAL ||
-                          is_independent);
+                          is_independent || neighbours_suffice(&project->neighbours));
     json_out_key_bool(&out, "strict", doc->req->options.has_strict_verdicts || is_independent);
     json_out_key(&out, "result");
     json_out_raw(&out, cases->data, cases->len - 1);
     json_out_close_object(&out);
     buf_putc(&project->early, '\n');
+}
+
+/* Half of the room is kept for failures. */
+static void record_turn(void *arg, const char *test, bool is_running)
+{
+    struct project *project = arg;
+    owned_buf turn = BUF_INIT;
+    struct json_out out;
+    if (project->early.len > (is_running ? LINES_MAX / 4 : LINES_MAX / 2))
+        return;
+    json_out_init(&out, &turn);
+    json_out_open_object(&out);
+    json_out_key_str(&out, "test", test);
+    json_out_key_bool(&out, "is_running", is_running);
+    json_out_close_object(&out);
+    buf_putc(&turn, '\n');
+    variables_mask_cases(&project->secrets, &turn);
+    if (turn.len > 0)
+        buf_printf(&project->early, "{\"turn\":%.*s}\n", (int)turn.len - 1, turn.data);
 }
 
 bool early_failures_may_stop(const struct doc_options *options)
@@ -53,7 +72,8 @@ struct job_early early_failures_hook(struct project *project, const struct doc *
     if (!early_failures_apply(doc->req))
         return (struct job_early){0};
     /* A client that will stop the run needs the tests before the failure for its totals. */
-    return (struct job_early){record_failure, project, early_failures_may_stop(&doc->req->options)};
+    return (struct job_early){record_failure, record_turn, project,
+                              early_failures_may_stop(&doc->req->options)};
 }
 
 const struct buf *early_failures_lines(const struct executor *executor, uint64_t eval)

@@ -18,6 +18,7 @@ struct project {
     uint32_t p;
     struct hash tree;          /* that it is ready of, or will be (doc_project()) */
     struct variables secrets;  /* owned */
+    struct neighbours neighbours;
     struct buf early;          /* early_failures_lines(); owned */
     struct event *postponed;   /* see project_postpone(); or NULL */
     struct blob_check *check;  /* of its bundle, then of the overlay or the base; or NULL */

@@ -5,6 +5,7 @@
 #include "node/eval/internal.h"
 #include "node/prepare/recipe_text.h"
 
+#include "node/score/summary.h"
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
@@ -292,6 +293,7 @@ static void tell_plan(struct project *project, const struct prepared *prepared, 
                             .replacing = doc_words_of(&project->prepared->replacing),
                             .recipe = {.choices = prepare_choices(prepared),
                                        .is_built = prepare_is_built(prepared),
+                                       .migration = prepared->migration,
                                        .compared = prepared->compared.data},
                             .lacks_tools = find_lack_of_tools(project),
                             .modules = modules,
@@ -486,9 +488,12 @@ static void start(struct project *project, const struct doc *doc, bool is_own)
     doc_project(doc, project->p, &source);
     bool has_overlay = !is_own && doc_hash_is_set(&doc->req->overlay);
     struct prepared **to = is_own ? &project->own : &project->prepared;
+    owned_mem char *identity = summary_identity(doc, project->p);
+    owned_mem char *owner = mem_printf("%" PRIu64 " %s", doc->req->user.id, identity);
     *to = prepare_start(
         self->config.prepare,
         &(struct prepare_spec){.group = project->eval,
+                               .owner = owner,
                                .project = source.name,
                                .bundle_path = project->bundle_path,
                                .bundle = source.bundle,

@@ -13,6 +13,7 @@
 #include "node/eval/internal.h"
 
 #include "node/doc/doc_runs.h"
+#include "node/doc/unordered.h"
 #include "node/eval/divide.h"
 #include "node/eval/early_failures.h"
 #include "node/eval/suite.h"
@@ -380,6 +381,15 @@ static void set_repeat_rules(const struct slot_run *self, const struct doc_req *
     spec->unknown_ms = lasts && req->project_count == 1 ? LONE_UNKNOWN_MS : 0;
 }
 
+static struct neighbours *choose_neighbours(struct project *project, const struct doc_req *req)
+{
+    if (!req->options.is_mirror || !rules_apply(req, RULE_NEIGHBOURS))
+        return NULL;
+    project->neighbours.are_unwanted = project_is_independent(project, req);
+    project->neighbours.is_unordered = unordered_is_asked(&req->options);
+    return &project->neighbours;
+}
+
 static void run_suite(struct slot_run *self, const struct doc *doc)
 {
     static const struct session_callbacks callbacks = {on_turn,         on_ran,       on_waits,
@@ -395,6 +405,7 @@ static void run_suite(struct slot_run *self, const struct doc *doc)
     owned_mem size_t *modules = mem_new_array(self->next - self->first, sizeof *modules);
     struct job_spec job = make_job_spec(self, doc, suite_id != SUITE_OWN);
     job.is_quiet = self->is_quiet;
+    job.neighbours = choose_neighbours(self->project, doc->req);
     job.early = early_failures_hook(self->project, doc);
     struct suite_rules rules;
     job.given = suite_rules_init(&rules, doc->req->grading, suite_id);

@@ -14,9 +14,10 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define FACT_MARK "mark/"
-#define FACT_NAME "name"
-#define E5        100000
+#define FACT_MARK  "mark/"
+#define FACT_LOCAL "local/"
+#define FACT_NAME  "name"
+#define E5         100000
 
 /* Returns owned. */
 static char *make_mark_key(uint64_t project_id)
@@ -163,6 +164,13 @@ static void warn_outdated(struct summary *summary, const struct summary_project 
                                  .why = mem_strdup(buf_str(&why))};
 }
 
+uint64_t review_handed_back(const struct doc *review, uint64_t eval, uint64_t known)
+{
+    owned_mem char *key = review ? mem_printf(FACT_LOCAL "%" PRIu64, eval) : NULL;
+    const struct doc_fact *fact = review ? doc_fact(review, key) : NULL;
+    return u64_max(known, fact ? strtoull(fact->value, NULL, 10) : 0);
+}
+
 void review_apply(struct review *out, const struct doc *review, struct summary *summary)
 {
     *out = (struct review){.count = review ? summary->project_count : 0};
@@ -170,6 +178,7 @@ void review_apply(struct review *out, const struct doc *review, struct summary *
     summary->name = review_name(review, summary->name);
     for (size_t p = 0; p < out->count; p++) {
         struct summary_project *project = &summary->projects[p];
+        project->elsewhere = review_handed_back(review, summary->id, project->elsewhere);
         if (!review_find(review, project->name, summary->scale, &out->adjustments[p]))
             continue;
         project->adjustment = &out->adjustments[p];
@@ -240,10 +249,19 @@ void review_rename(const struct doc *review, const char *name, uint64_t now_ms,
     add_fact(review, FACT_NAME, name, now_ms, out);
 }
 
+void review_hand_back(const struct doc *review, uint64_t eval, uint64_t tests, uint64_t now_ms,
+                      struct review_change *out)
+{
+    owned_mem char *key = mem_printf(FACT_LOCAL "%" PRIu64, eval);
+    owned_mem char *value = mem_printf("%" PRIu64, tests);
+    add_fact(review, key, value, now_ms, out);
+}
+
+/* The counts of a checkout's runs stay, because they might not fit into one delta. */
 void review_erase(const struct doc *review, uint64_t now_ms, struct review_change *out)
 {
     for (const struct doc_fact *at = review ? doc_fact_after(review, "") : NULL; at;
          at = doc_fact_after(review, at->key))
-        if (*at->value)
+        if (*at->value && !str_starts_with(at->key, FACT_LOCAL))
             add_fact(review, at->key, "", now_ms, out);
 }

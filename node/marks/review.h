@@ -6,6 +6,7 @@
  *   fact         value; "" after its removal
  *   mark/HASH    JSON: the adjustment of the project whose name has this hash
  *   name         the name that replaces the request's
+ *   local/ID     how many tests of this evaluation ran on the machine of `pytest --mesh`
  *
  * Revisions are wall times in ms, so the later of two concurrent changes wins. A `review` argument
  * may be NULL: nothing has been changed. */
@@ -66,6 +67,9 @@ bool review_find(const struct doc *review, const char *project, uint32_t scale,
 /* Returns the new name, borrowed from `review`, or else `name`. */
 const char *review_name(const struct doc *review, const char *name);
 
+/* Returns the number of tests that the caller of an evaluation has run itself, at least `known`. */
+uint64_t review_handed_back(const struct doc *review, uint64_t eval, uint64_t known);
+
 /* The adjustments that a summary borrows. */
 struct review {
     struct adjustment *adjustments; /* one for each project */
@@ -94,6 +98,8 @@ void review_adjust(const struct doc *review, const char *project,
                    const struct adjustment *adjustment, uint64_t now_ms, struct review_change *out);
 void review_rename(const struct doc *review, const char *name, uint64_t now_ms,
                    struct review_change *out);
+void review_hand_back(const struct doc *review, uint64_t eval, uint64_t tests, uint64_t now_ms,
+                      struct review_change *out);
 void review_erase(const struct doc *review, uint64_t now_ms, struct review_change *out);
 
 #endif

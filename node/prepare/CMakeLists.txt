@@ -1,7 +1,8 @@
 # From a bundle to a project that can run.
 file(GLOB stages CONFIGURE_DEPENDS stage_*.c)
 testmesh_room(prepare
-    SOURCES prepare.c prepare_host.c stage.c operation.c bytecode_cache.c units.c self_check.c ${stages}
+    SOURCES prepare.c prepare_host.c stage.c operation.c bytecode_cache.c units.c self_check.c
+            command_job.c ${stages}
     USES loadbalance store wire_core pool cache env job intake languages services search_core prepare_core)
 
 # Pure: the order of the stages, the steps of a self-check, the recipe, and the names of trees.

@@ -201,6 +201,7 @@ static void forget_results(struct prepare_work *work)
     if (self->env)
         env_release(work->host->config.envs, steal_ptr(&self->env));
     stage_release_env(work);
+    self->migration = (struct hash){0};
     if (work->early)
         env_cancel(steal_ptr(&work->early));
     stage_set_modules(work, NULL, NULL, 0);
@@ -364,6 +365,7 @@ static void keep_request(struct prepare_work *work, const struct prepare_spec *s
                                .given_python = spec->req->given_python};
     work->arena = arena_new(1024);
     work->req = doc_copy_req(work->arena, &req);
+    work->owner = arena_text(work->arena, spec->owner ? spec->owner : "", DOC_TEXT_MAX);
     if (spec->req)
         package_date_init(&work->choices.aged, spec->req, spec->committed_s);
     if (spec->req)

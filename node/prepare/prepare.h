@@ -85,6 +85,7 @@ uint32_t prepare_host_services(const struct prepare_host *self);
 const struct job_environment *prepare_host_bare(const struct prepare_host *self);
 
 struct prepare_spec {
+    const char *owner; /* names the user and the project; only equal ones share migrated data */
     uint64_t group;      /* the evaluation: groups share what runs at once evenly */
     const char *project; /* the folder's name in the job */
     const char *bundle_path;
@@ -136,6 +137,7 @@ struct prepared {
     char *misplaced, *remedy;  /* as in struct doc_plan */
     struct opt_list placed;    /* notes about files that are taken for others (placement.h) */
     char *lost_tests;          /* its folder of tests, if the instructor's replaced it; or NULL */
+    struct hash migration;     /* as in struct doc_recipe */
     bool is_over_limit; /* its failure is a limit other than the sandbox's */
     char *lacks_tools;         /* as in struct doc_plan; it outlasts a restart */
     struct prepare_work *work; /* private */

@@ -79,6 +79,7 @@ struct prepare_work {
     struct variables secrets;
     struct doc_search search;
     uint64_t group;
+    const char *owner; /* as in struct prepare_spec; in `arena` */
     char *project;
     char *bundle_path;
     char *overlay_path;

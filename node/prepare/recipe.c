@@ -6,6 +6,7 @@
 #include "node/prepare/recipe.h"
 
 #include "node/doc/start_first.h"
+#include "node/doc/unordered.h"
 #include "node/prepare/job_options.h"
 #include "proto/base/mem.h"
 
@@ -168,7 +169,8 @@ void recipe_init(struct recipe *self, const struct recipe_inputs *inputs)
     for (size_t i = 0; i < req->given_variables.count; i++)
         add_variable(&self->variables, RECIPE_INSTRUCTOR, req->given_variables.items[i]);
     for (size_t i = 0; i < req->options.variables.count; i++)
-        if (!start_first_is_variable(req->options.variables.items[i]))
+        if (!start_first_is_variable(req->options.variables.items[i]) &&
+            !unordered_is_variable(req->options.variables.items[i]))
             add_variable(&self->variables, RECIPE_REQUEST, req->options.variables.items[i]);
 }
 

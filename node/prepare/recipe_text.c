@@ -115,7 +115,8 @@ static void put_setup(const struct recipe *recipe, struct buf *out)
 
 static void put_keys(const struct recipe_text *self, const json_t *project_ini, struct buf *out)
 {
-    static const char *const copied[] = {"requirements", "dependencies", "install"};
+    static const char *const copied[] = {"requirements", "dependencies",   "install",
+                                         "migrate",      "migrate_inputs", "migrate_outputs"};
     const struct doc_choices *choices = &self->plan->recipe.choices;
     const char *const dists[] = {[DOC_DIST_AS_SET] = json_in_str(project_ini, "dist", NULL),
                                  [DOC_DIST_LOADFILE] = "loadfile",

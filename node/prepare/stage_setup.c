@@ -7,15 +7,11 @@
  *
  * If the project was sent as a patch, the files that the commands left alone then become hard links
  * into the unpacked tree, `work->src`. */
-#include "node/prepare/stage.h"
+#include "node/prepare/command_job.h"
 
 #include "proto/base/mem.h"
-#include "runner/cache/cache_manifest.h"
 
-#include <string.h>
-
-#define TASK_FILE  ".testmesh-task" /* commands.py reads its instructions from this file */
-#define TAIL_BYTES 500              /* how much output a message quotes; the log has all of it */
+#define TITLE "the set-up command"
 
 static void put_strings(struct json_out *json, const char *name, struct doc_words strings)
 {
@@ -25,13 +21,14 @@ static void put_strings(struct json_out *json, const char *name, struct doc_word
     json_out_close_array(json);
 }
 
-/* Appends the JSON for TASK_FILE. The `given` modules and files are the instructor's. */
+/* Appends the JSON for commands.py. The `given` modules and files are the instructor's. */
 static void put_task(const struct prepare_work *work, struct buf *out)
 {
     const struct recipe_setup *setup = &work->self.recipe.setup;
     struct json_out json;
     json_out_init(&json, out);
     json_out_open_object(&json);
+    json_out_key_str(&json, "title", TITLE);
     put_strings(&json, "commands", setup->commands);
     json_out_key_str(&json, "folder", setup->folder ? setup->folder : "");
     json_out_key_uint(&json, "bytes_max", work->host->config.limits.tmp_bytes);
@@ -73,58 +70,13 @@ static char *key(struct prepare_work *work)
 
 static enum stage_result start(struct prepare_work *work)
 {
-    struct err err = ERR_INIT;
-    if (stage_open_output(work, &err))
-        return stage_fail_modules(work, BLAME_CLUSTER, err.text);
-    owned_mem char *path = mem_printf("%s/" TASK_FILE, work->output.fresh);
+    const struct recipe_variables *variables = &work->self.recipe.variables;
     owned_buf task = BUF_INIT;
     put_task(work, &task);
-    if (cache_write_file(path, task.data, task.len, 0644, &err))
-        return stage_fail_modules(work, BLAME_CLUSTER, err.text);
-    struct job_spec spec = stage_job(work, JOB_SETUP, work->self.env);
-    prepare_fill(&work->self, &spec);
-    spec.asked.is_mirror = work->req->options.is_mirror;
-    spec.asked.variables = work->self.recipe.variables.items;
-    spec.asked.variable_count = work->self.recipe.variables.count;
-    if (spec.limits.wall_ms < work->host->module_ms)
-        spec.limits.wall_ms = work->host->module_ms;
-    return stage_start_job(work, &spec);
-}
-
-/* Returns `reason` followed by the last lines of the output; owned. */
-static char *append_output_tail(const char *reason, const struct buf *output)
-{
-    const char *text = buf_str(output), *end = text + output->len;
-    while (end > text && end[-1] == '\n')
-        end--;
-    if (end - text > TAIL_BYTES) {
-        const char *line = memchr(end - TAIL_BYTES, '\n', TAIL_BYTES);
-        text = line ? line + 1 : end - TAIL_BYTES;
-    }
-    return mem_printf("%s%s%.*s", reason, end > text ? ": " : "", (int)(end - text), text);
-}
-
-/* Reports a failed command. The output is masked, because a secret's value may also occur in the
- * project's files. For a student's own tests the failure is only a note: their tree lacks the
- * instructor's files, which the command may need. */
-static enum stage_result fail_setup(struct prepare_work *work, const char *reason,
-                                    struct buf *output)
-{
-    variables_mask(&work->secrets, output);
-    buf_append(&work->self.setup_log, buf_str(output), output->len);
-    owned_mem char *message = append_output_tail(reason, output);
-    variables_mask_text(&work->secrets, message);
-    if (!work->has_given_tests || work->given_count > 0)
-        return stage_fail_modules(work, BLAME_PROJECT, message);
-    stage_note(work, steal_ptr(&message));
-    return STAGE_DONE;
-}
-
-static enum stage_result keep_tree(struct prepare_work *work)
-{
-    struct err err = ERR_INIT;
-    return stage_keep_output(work, &err) ? stage_fail_modules(work, BLAME_CLUSTER, err.text)
-                                         : STAGE_DONE;
+    const struct command_job job = {.task = buf_str(&task),
+                                    .variables = {variables->items, variables->count},
+                                    .has_services = true};
+    return command_job_start(work, &job);
 }
 
 /* Links only save disk space, so the tree is also kept if the helper process fails. */
@@ -133,30 +85,19 @@ static enum stage_result link_unchanged_files(struct prepare_work *work)
     struct err err = ERR_INIT;
     const char *const argv[] = {"share", "equal", work->output.fresh, work->src, NULL};
     work->output.origin = mem_strdup(work->src);
-    return stage_start_helper(work, argv, &err) ? keep_tree(work) : STAGE_PENDING;
+    return stage_start_helper(work, argv, &err) ? command_job_keep(work) : STAGE_PENDING;
 }
 
 /* Called after the job, and again without a job after link_unchanged_files(). */
 static enum stage_result finish(struct prepare_work *work, const struct operation_end *end)
 {
-    struct job_result *job = end->job;
-    if (!job)
-        return keep_tree(work);
-    if (job->verdict.outcome != OUTCOME_PASSED) {
-        owned_mem char *reason = mem_printf("the set-up command: %s", job->verdict.message);
-        return job->verdict.blame == BLAME_CLUSTER ? stage_fail_modules(work, BLAME_CLUSTER, reason)
-                                                   : fail_setup(work, reason, &job->output.kept);
-    }
-    owned_json *report = stage_read_report(job);
-    const char *error = json_in_str(report, "error", NULL);
-    const char *fault = json_in_str(report, "fault", report ? NULL : "the set-up gave no response");
-    if (error) {
-        stage_note_failed_build(work, work->python); /* such as `make` */
-        return fail_setup(work, error, &job->output.kept);
-    }
-    if (fault)
-        return stage_fail_modules(work, BLAME_CLUSTER, fault);
-    return work->base.src ? link_unchanged_files(work) : keep_tree(work);
+    enum stage_result result;
+    if (!end->job)
+        return command_job_keep(work);
+    owned_json *report = command_job_finish(work, end->job, TITLE, &result);
+    if (!report)
+        return result;
+    return work->base.src ? link_unchanged_files(work) : command_job_keep(work);
 }
 
 const struct stage stage_setup = {

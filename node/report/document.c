@@ -240,21 +240,6 @@ static void put_mirror_comparison(struct json_out *out, const char *text)
     json_out_value(out, compared);
 }
 
-/* Counts the tests without a result, which `pytest --mesh` runs on the caller's machine. The
- * count is 0 if results may be missing for another reason, such as --maxfail in one process. */
-static uint64_t count_elsewhere(const struct view *view, const struct summary_project *project)
-{
-    if (view->summary.status != SUMMARY_DONE || !view->doc->req || project->fault_count > 0 ||
-        project->outcome == OUTCOME_SETUP_FAILED)
-        return 0;
-    const struct doc_options *options = &view->doc->req->options;
-    const struct summary_tally *tally = &project->tally;
-    uint64_t bad = tally->failed + tally->errors;
-    uint64_t results = summary_good(tally) + bad + tally->skipped + tally->xfailed;
-    bool may_be_partial = options->path_count > 0 || (options->is_undivided && bad > 0);
-    return may_be_partial || results > options->collected ? 0 : options->collected - results;
-}
-
 /* A plan stores "[FOLDER/: ]SOURCES: EXPLANATION", which nodes of all releases compare. The
  * explanation is left out if it names the first source again. */
 static void put_requirements(struct json_out *out, const char *stored)
@@ -304,8 +289,7 @@ static void put_project(struct json_out *out, const struct view *view,
     put_mirror_comparison(out, project->compared);
     if (project->as_of)
         json_out_key_str(out, "as_of", project->as_of);
-    uint64_t elsewhere = count_elsewhere(view, project);
-    project_notes_put(summary, project, elsewhere, out);
+    project_notes_put(summary, project, out);
     put_faults(out, project);
     if (project->coverage > 0)
         json_out_key_real(out, "coverage", (project->coverage - 1) / 1e2, 2);
@@ -314,7 +298,7 @@ static void put_project(struct json_out *out, const struct view *view,
     json_out_key_uint(out, "errors", project->tally.errors);
     json_out_key_uint(out, "skipped", project->tally.skipped);
     skips_put(summary, project, out);
-    put_count(out, "elsewhere", elsewhere);
+    put_count(out, "elsewhere", project->elsewhere);
     if (project->failed_skips > 0)
         json_out_key_uint(out, "failed_skips", project->failed_skips);
     json_out_key_str(out, "status", summary_phase_name(project->phase));

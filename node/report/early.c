@@ -28,18 +28,20 @@ struct early {
     struct host *host;
     struct http_exchange *x;
     uint64_t eval;
+    bool has_turns;
     struct event *timer;
     struct source *sources;
 };
 
 /* Appends the event for a line, unless the line is invalid. A node that prepares the project again
  * restarts its lines, so a poll may begin in the middle of one. */
-static void put_event(struct buf *text, const char *line, size_t len)
+static void put_event(const struct early *self, struct buf *text, const char *line, size_t len)
 {
     owned_json *value = memchr(line, '\r', len) ? NULL : json_in_parse(line, len, NULL);
-    if (!json_is_object(json_object_get(value, "result")))
+    bool is_turn = self->has_turns && json_is_object(json_object_get(value, "turn"));
+    if (!is_turn && !json_is_object(json_object_get(value, "result")))
         return;
-    buf_puts(text, "event: test\ndata: ");
+    buf_printf(text, "event: %s\ndata: ", is_turn ? "turn" : "test");
     buf_append(text, line, len);
     buf_puts(text, "\n\n");
 }
@@ -60,7 +62,7 @@ static void on_piece(void *arg, bool is_running, const struct capture_piece *pie
             buf_append(&source->partial_line, at, (size_t)((stop ? stop : end) - at));
         if (!stop)
             break;
-        put_event(&text, buf_str(&source->partial_line), source->partial_line.len);
+        put_event(source->owner, &text, buf_str(&source->partial_line), source->partial_line.len);
         buf_clear(&source->partial_line);
         at = stop + 1;
     }
@@ -106,10 +108,13 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
         poll_source(source);
 }
 
-struct early *early_start(const struct request *request, uint64_t eval)
+struct early *early_start(const struct request *request, uint64_t eval, bool has_turns)
 {
     struct early *self = mem_new(sizeof *self);
-    *self = (struct early){.host = request->backend->config.host, .x = request->x, .eval = eval};
+    *self = (struct early){.host = request->backend->config.host,
+                           .x = request->x,
+                           .eval = eval,
+                           .has_turns = has_turns};
     self->timer = event_new(request->backend->config.base, -1, EV_PERSIST, on_tick, self);
     event_add(self->timer, &(struct timeval){.tv_usec = POLL_US});
     return self;

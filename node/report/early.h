@@ -10,7 +10,7 @@ struct early;
 
 /* Starts sending the failures of `eval` to `request->x`, whose stream must have begun. The events
  * are sent later, from the event loop. The caller owns the result. */
-struct early *early_start(const struct request *request, uint64_t eval);
+struct early *early_start(const struct request *request, uint64_t eval, bool has_turns);
 
 /* Stops polling and frees the state. Must be called before the stream ends. Accepts NULL. */
 void early_stop(struct early *self_owned);

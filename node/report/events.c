@@ -4,6 +4,7 @@
  *   state   the whole document, for a client that is new or has fallen behind
  *   change  the parts that changed since the previous update
  *   test    with ?early=1: a failure that has just happened (early.h)
+ *   turn    with ?turns=1 too: a slow test is running, or has ended
  *   end     the result is final, and the stream closes
  *
  * All clients with the same view of an evaluation share one `struct watched`, which refreshes the
@@ -472,8 +473,9 @@ void events_show(const struct request *request, const struct doc *doc)
     static const struct pending_kind kind = {.fini = stream_fini};
     struct http_exchange *x = request->x;
     struct err err = ERR_INIT;
-    int64_t is_early;
-    if (http_query_int(x, "early", 0, 0, 1, &is_early, &err)) {
+    int64_t is_early, has_turns;
+    if (http_query_int(x, "early", 0, 0, 1, &is_early, &err) ||
+        http_query_int(x, "turns", 0, 0, 1, &has_turns, &err)) {
         http_reply_problem(x, &err);
         return;
     }
@@ -495,7 +497,7 @@ void events_show(const struct request *request, const struct doc *doc)
     /* Early failures are not filtered for hidden tests, so students must not get them. */
     is_early =
         is_early && !request->viewer.is_student && (!doc->req || early_failures_apply(doc->req));
-    self->early = is_early ? early_start(request, doc->id) : NULL;
+    self->early = is_early ? early_start(request, doc->id, has_turns) : NULL;
     LIST_INSERT_HEAD(&self->watched->streams, self, links);
     publish_update(self->watched, doc, request->stale_ms);
 }

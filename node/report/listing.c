@@ -97,6 +97,8 @@ static bool list_entry(void *arg, const struct store_entry *stored)
     json_out_str(&listing->ids, id_eval_format(entry->id, id));
     for (size_t i = 0; review && i < stored->attention.unmarked; i++)
         reviewed.attention.unmarked -= review_has_mark(review, stored->unmarked[i]);
+    reviewed.attention.handed_back =
+        review_handed_back(review, entry->id, entry->attention.handed_back);
     put_entry(&listing->items, entry, review_count_marks(review));
     return true;
 }

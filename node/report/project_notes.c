@@ -77,7 +77,7 @@ static void put_codes(const struct notes *self)
 }
 
 void project_notes_put(const struct summary *summary, const struct summary_project *project,
-                       uint64_t elsewhere, struct json_out *out)
+                       struct json_out *out)
 {
     struct notes self = {.out = out, .messages = BUF_INIT};
     json_out_key_array(out, "notes");
@@ -96,9 +96,9 @@ void project_notes_put(const struct summary *summary, const struct summary_proje
                              " s and changed no outcome; if each module can run by itself and "
                              "harms no other, independent = yes in testmesh.ini avoids them",
                              repeats_ms / 1000));
-    if (elsewhere > 0)
+    if (project->elsewhere > 0)
         put_owned(&self, MESSAGE_LEFT_TO_CALLER,
-                  mem_printf("tests left to the caller's machine: %" PRIu64, elsewhere));
+                  mem_printf("tests left to the caller's machine: %" PRIu64, project->elsewhere));
     put_order_note(&self, project->only_alone,
                    "with other modules and passed when their module ran alone");
     put_order_note(&self, project->only_together,

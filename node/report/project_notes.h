@@ -6,9 +6,8 @@
 #include "node/score/summary.h"
 #include "proto/base/json.h"
 
-/* Writes "notes" into an open object, and "note_codes" if a note has a code. `elsewhere` counts the
- * tests that are left to the caller's machine. */
+/* Writes "notes" into an open object, and "note_codes" if a note has a code. */
 void project_notes_put(const struct summary *summary, const struct summary_project *project,
-                       uint64_t elsewhere, struct json_out *out);
+                       struct json_out *out);
 
 #endif

@@ -8,9 +8,10 @@
 
 /* All zero if nothing needs attention. */
 struct attention {
-    bool is_withheld;    /* nobody gets a mark */
-    bool is_provisional; /* another result may replace this one */
-    size_t unmarked;     /* projects or students that have ended without a mark */
+    bool is_withheld;     /* nobody gets a mark */
+    bool is_provisional;  /* another result may replace this one */
+    size_t unmarked;      /* projects or students that have ended without a mark */
+    uint64_t handed_back; /* tests whose results only `pytest --mesh` has */
 };
 
 /* A project lacks a mark only when its evaluation is done. An adjustment is a mark. */

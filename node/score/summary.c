@@ -525,6 +525,22 @@ static uint64_t end_of(const struct summary *self, const struct doc *doc,
     return end;
 }
 
+/* Counts the tests without a result, which `pytest --mesh` runs on the caller's machine. The
+ * count is 0 if results may be missing for another reason, such as --maxfail in one process. */
+static uint64_t count_elsewhere(const struct summary *self, const struct doc_req *req,
+                                const struct summary_project *project)
+{
+    if (self->status != SUMMARY_DONE || !req || project->fault_count > 0 ||
+        project->outcome == OUTCOME_SETUP_FAILED)
+        return 0;
+    const struct doc_options *options = &req->options;
+    const struct summary_tally *tally = &project->tally;
+    uint64_t bad = tally->failed + tally->errors;
+    uint64_t results = summary_good(tally) + bad + tally->skipped + tally->xfailed;
+    bool may_be_partial = options->path_count > 0 || (options->is_undivided && bad > 0);
+    return may_be_partial || results > options->collected ? 0 : options->collected - results;
+}
+
 void summary_init(struct summary *out, const struct doc *doc, const struct summary_live *live)
 {
     *out = (struct summary){
@@ -561,6 +577,8 @@ void summary_init(struct summary *out, const struct doc *doc, const struct summa
     fill_whole(out);
     out->status = status_of(out, doc, live);
     uint64_t end = end_of(out, doc, live);
+    for (size_t p = 0; p < out->project_count; p++)
+        out->projects[p].elsewhere = count_elsewhere(out, doc->req, &out->projects[p]);
     out->eval_ms = end > out->created_ms ? end - out->created_ms : 0;
 }
 

@@ -184,6 +184,7 @@ struct summary_project {
     uint64_t executed, executing, pending;
     uint64_t ms;                       /* of its modules, added up */
     size_t first_module, module_count; /* its modules: summary.modules[first_module …] */
+    uint64_t elsewhere; /* tests that `pytest --mesh` runs on the caller's machine */
 };
 
 /* Adds a module's counts, time and outcome to its project, and sets the module's marks. */

@@ -35,6 +35,9 @@ static void visit_names(const struct doc *doc, doc_blob_fn *fn, void *arg)
         doc_project(doc, p, &project);
         struct hash tree = unit_name(&project.tree, NULL, NULL);
         fn(arg, &tree);
+        const struct doc_plan *plan = doc_plan(doc, p);
+        if (plan && doc_hash_is_set(&plan->recipe.migration))
+            fn(arg, &plan->recipe.migration);
         if (!doc_hash_is_set(&doc->req->overlay))
             continue;
         tree = unit_name(&project.tree, &doc->req->overlay, doc->req->grading);

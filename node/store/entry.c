@@ -284,6 +284,7 @@ void entry_encode(const struct entry *self, struct buf *out)
     put_ids(&json, "unmarked", shown.unmarked, shown.attention.unmarked);
     put_flag(&json, "withheld", shown.attention.is_withheld);
     put_flag(&json, "provisional", shown.attention.is_provisional);
+    put_count(&json, "handed_back", shown.attention.handed_back);
     json_out_key_uint(&json, "eval_ms", shown.eval_ms);
     json_out_key_uint(&json, "bytes", self->bytes);
     if (self->is_gone)
@@ -347,6 +348,7 @@ static void take_shown(struct entry *self, const json_t *json)
                                           .is_provisional = json_in_bool(json, "provisional", false)};
     const json_t *unmarked = json_object_get(json, "unmarked");
     shown->unmarked = self->unmarked = take_ids(unmarked, &shown->attention.unmarked);
+    shown->attention.handed_back = take(json, "handed_back");
     shown->eval_ms = take(json, "eval_ms");
     shown->is_search = json_in_bool(json, "search", false);
     shown->marking = marking_decode(json);

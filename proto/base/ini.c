@@ -115,7 +115,7 @@ static void parse_value(struct reader *self, const char *text, size_t len)
 {
     assert(self->key_line > 0 && self->key_spec);
     size_t kept = length_before_comment(text, len, self->key_spec->has_markers);
-    bool is_verbatim = self->key_spec->kind == INI_SETUP && !is_quoted(text, kept);
+    bool is_verbatim = self->key_spec->is_command && !is_quoted(text, kept);
     if (is_verbatim) /* the shell reads its quotes, "#" and ";" */
         kept = len;
     self->has_semicolon_comment |= kept < len && text[kept] == ';';

@@ -34,6 +34,7 @@ struct ini_key {
     const char *section; /* in lower case; NULL for an unknown one */
     const char *name;    /* NULL: any other key of the section */
     enum ini_kind kind;
+    bool is_command;  /* for a shell, so ; and # begin no comment */
     bool has_markers; /* the value has requirements: `six ; python_version < "3"` is no comment */
 };
 

@@ -20,7 +20,7 @@ from describe_result import Description, Source, Tests
 from describe_run import find_run, find_tests, manifest_command, own_metadata
 from describe_services import find_services
 from describe_settings import read_settings
-from describe_setup import find_setup
+from describe_setup import find_migration, find_setup
 from describe_simple import count_source_bytes, is_simple
 from describe_tests import explain_no_tests, find_candidates, find_error_filter, find_test_files, pytest_settings
 from describe_tox import Tox, find_file, find_tox
@@ -122,6 +122,7 @@ def describe_folder(project: Project, asked: Request, packages: List[str],
         may_need_newer=not project.questions and may_need_newer(project, asked, python),
         is_editable=testmesh.is_editable or is_installed, build=build,
         manage=manifest_command(project) if not tox or tox.leaves_out_collectstatic else None,
+        migration=find_migration(project, testmesh, asked.given),
         setup=find_setup(project, testmesh, asked.given) or (tox.run.setup if tox else None))
     return Description(
         source=source, tests=tests, lists=plain, is_locked=locked,

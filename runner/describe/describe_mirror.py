@@ -27,7 +27,7 @@ from describe_recipe import quote_settings
 from describe_requirements import find_requirements
 from describe_services import find_services
 from describe_settings import Settings, nearest_files, read_settings, unquote
-from describe_setup import find_setup
+from describe_setup import find_migration, find_setup
 from describe_simple import count_source_bytes
 from describe_sources import PUBLIC_INDEX, declared_indexes
 from describe_tests import find_candidates, find_error_filter, pytest_settings
@@ -67,6 +67,7 @@ def describe_mirror(top: str, request: Request, ini_files: List[Dict[str, Any]])
         "divides": testmesh.divides,
         "independent": testmesh.is_independent,
         "setup": find_setup(project, testmesh, False),
+        "migration": find_migration(project, testmesh, False),
         "settings": quote_settings(project, testmesh, False),
         "refusal": unsuitable,
         "is_unsuitable": bool(unsuitable),

@@ -29,6 +29,7 @@ class Source(NamedTuple):
     build: Dict[str, Any]
     manage: Optional[str]
     setup: Optional[Dict[str, Any]]
+    migration: Optional[Dict[str, Any]]
 
 
 class Description(NamedTuple):
@@ -56,7 +57,7 @@ def as_json(found: Description) -> Dict[str, Any]:
     return {
         "name": source.name, "python_bytes": source.python_bytes, "src_layout": source.has_src_layout,
         "may_need_newer": source.may_need_newer, "editable": source.is_editable, "build": source.build,
-        "manage": source.manage, "setup": source.setup,
+        "manage": source.manage, "setup": source.setup, "migration": source.migration,
 
         "pytest": tests.settings, "candidates": tests.candidates, "candidates_cut": tests.is_cut,
         "test_files": tests.files, "simple": tests.is_simple, "error_filter": tests.error_filter, "near": tests.near,

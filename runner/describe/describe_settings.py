@@ -12,6 +12,7 @@
     preload = no                              heavy packages are imported in each process
     tox = py311-django                        the environment of tox, or none
     setup = make generated                    runs before the tests
+    migrate = alembic upgrade head            makes data that is kept; see describe_setup.py
     as_of = 2020-08-07                        the date of the packages
 
     [env]
@@ -154,13 +155,15 @@ def read_values(project: Project, file: Dict[str, Any]) -> Tuple[Dict[str, str],
             if why:
                 notes.append("line %d: %s" % (row.line, why))
             else:
-                valid[key] = row.value if key == "setup" else row.text
+                valid[key] = row.value if key in ("setup", "migrate") else row.text
     for note in notes:
         project.note("%s%s %s" % ("the instructor's " if file["is_given"] else "", file["path"], note))
     return texts["testmesh"], texts["env"]
 
 
 def is_too_new(project: Project, key: str) -> bool:
+    if key.startswith("migrate"):
+        return "MIGRATIONS" not in project.rules
     if key == "independent":
         return "INDEPENDENT" not in project.rules
     return key in RECIPE_KEYS and "RECIPES" not in project.rules

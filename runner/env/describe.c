@@ -192,6 +192,7 @@ int describe_decode(struct describe *self, const char *json, size_t len, struct 
     self->manage = dup_or_null(root, "manage");
     self->tox = dup_or_null(root, "tox");
     self->setup = take_setup(json_object_get(root, "setup"));
+    self->migration = take_json(json_object_get(root, "migration"), JSON_OBJECT);
     self->is_simple = json_in_bool(root, "simple", false);
     self->python_bytes = (uint64_t)json_in_int(root, "python_bytes", INT_MAX);
     self->candidates = take_strings(json_object_get(root, "candidates"), PATHS_MAX, PATH_MAX_, true,
@@ -232,6 +233,7 @@ void describe_fini(struct describe *self)
     free(self->tox);
     free_strings(self->setup.commands, self->setup.count);
     free(self->setup.folder);
+    free(self->migration);
     free(self->name);
     free(self->error_filter);
     free(self->near);

@@ -99,6 +99,7 @@ struct describe {
     char *manage;      /* a manage.py whose `collectstatic` its tests need; or NULL */
     char *tox;         /* the environment of tox that the description follows; or NULL */
     struct describe_setup setup;
+    char *migration; /* JSON from describe_setup.py; or NULL */
     char **candidates; /* static test modules, relative, byte order */
     size_t candidate_count;
     char **test_files; /* that have tests by their text, whether or not pytest collects them */

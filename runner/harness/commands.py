@@ -4,7 +4,7 @@ The commands run in a child that has neither the record socket nor the output fo
 the instructor are stored before they start, so they cannot change those. The instructor's test modules and answers are
 absent while they run. The node puts the task into the output folder:
 
-    {"commands": [str], "folder": str, "bytes_max": int,
+    {"title": str, "commands": [str], "folder": str, "bytes_max": int,
      "modules": [str], "files": [str], "has_formats": bool}      of the instructor's tests
 """
 from __future__ import annotations
@@ -23,7 +23,7 @@ from typing import Any, Callable, Iterator
 
 import describe_skip as skip
 
-from . import installed, payload
+from . import installed, migration, payload
 
 TASK = ".testmesh-task"
 RESERVED_FOLDER = ".testmesh"
@@ -47,7 +47,15 @@ def run(root: str, job: dict[str, Any], record_fd: int) -> dict[str, Any]:
     with open(os.open(TASK, os.O_RDONLY, dir_fd=output), "rb") as file:
         task = json.load(file)
     os.unlink(TASK, dir_fd=output)
-    given = list_given(root, task)
+    try:
+        return (migration.run if "step" in task else set_up)(root, job, task, record_fd)
+    except OSError as why:
+        blame = "fault" if why.errno in NODE_ERRNOS else "error"
+        return {blame: "the files of %s cannot be kept: %.300s" % (task["title"], why)}
+
+
+def set_up(root: str, job: dict[str, Any], task: dict[str, Any], record_fd: int) -> dict[str, Any]:
+    output, given = job["output_fd"], list_given(root, task)
     folders = {folder for path in given for folder in folders_above(path)}
     settings, modules = installed.read_run(root), list_modules(root)
 
@@ -58,23 +66,19 @@ def run(root: str, job: dict[str, Any], record_fd: int) -> dict[str, Any]:
             overrides(root, path, given, folders)
 
     copy = TreeCopier(task["bytes_max"])
-    try:
-        with opened(root, os.O_DIRECTORY) as top:
-            copy.folder(top, output, "", lambda path: path in folders or is_protected(path))
-            shutil.rmtree(os.path.join(root, payload.VAULT), ignore_errors=True)
-            for path in given.intersection(os.path.join(task.get("given_folder", ""), each)
-                                           for each in task["modules"]):
-                if path.endswith(".py"):
-                    os.unlink(os.path.join(root, path))
-            error = run_in_child(root, task, (output, record_fd))
-            if error:
-                return {"error": error}
-            copy.folder(top, output, "", lambda path: not is_protected(path))
-        if settings and not given:
-            update_lists(root, settings, list_modules(root) - modules, output)
-    except OSError as why:
-        blame = "fault" if why.errno in NODE_ERRNOS else "error"
-        return {blame: "the files of the set-up command cannot be kept: %.300s" % why}
+    with opened(root, os.O_DIRECTORY) as top:
+        copy.folder(top, output, "", lambda path: path in folders or is_protected(path))
+        shutil.rmtree(os.path.join(root, payload.VAULT), ignore_errors=True)
+        for path in given.intersection(os.path.join(task.get("given_folder", ""), each)
+                                       for each in task["modules"]):
+            if path.endswith(".py"):
+                os.unlink(os.path.join(root, path))
+        error = run_in_child(root, task, (output, record_fd))
+        if error:
+            return {"error": error}
+        copy.folder(top, output, "", lambda path: not is_protected(path))
+    if settings and not given:
+        update_lists(root, settings, list_modules(root) - modules, output)
     return {}
 
 
@@ -119,7 +123,7 @@ def run_in_child(root: str, task: dict[str, Any], private_fds: tuple[int, int]) 
             for fd in private_fds:
                 os.close(fd)
             payload.pose_as_pytest(root, [])
-            os.write(writer, run_commands(os.path.join(root, task["folder"]), task["commands"]).encode())
+            os.write(writer, run_commands(os.path.join(root, task["folder"]), task).encode())
             status = 0
         except Exception:
             traceback.print_exc()
@@ -128,18 +132,18 @@ def run_in_child(root: str, task: dict[str, Any], private_fds: tuple[int, int]) 
     os.close(writer)
     with open(reader, encoding="utf-8", errors="replace") as file:
         error = file.read(1000)
-    return "the set-up command did not finish" if os.waitpid(child, 0)[1] else error
+    return "%s did not finish" % task["title"] if os.waitpid(child, 0)[1] else error
 
 
-def run_commands(folder: str, commands: list[str]) -> str:
+def run_commands(folder: str, task: dict[str, Any]) -> str:
     os.makedirs(folder, exist_ok=True)  # an empty folder is not sent
-    for command in commands:
+    for command in task["commands"]:
         # In a session of its own, `kill 0` ends only the command.
         status = subprocess.call(["/bin/sh", "-ec", command], cwd=folder, stdin=subprocess.DEVNULL,
                                  start_new_session=True)
         if status != 0:
-            return "the set-up command `%.300s` ended with %s %d" % (
-                command, "status" if status > 0 else "signal", abs(status))
+            return "%s `%.300s` ended with %s %d" % (
+                task["title"], command, "status" if status > 0 else "signal", abs(status))
     return ""
 
 

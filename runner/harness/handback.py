@@ -6,6 +6,9 @@ caller's machine, and leaves no wrong value in a cache or a module. The next tes
 A use that belongs to no test causes only a warning. A test that fails after a sign from outside (signs.py) is handed
 back, too. In both cases the caller runs the whole module, so its remaining tests are not run here.
 
+A missing path or program is a sign only if the caller has it. The key "present" of withheld.json lists those that it
+is known to have. Others go into the test's report, and the caller looks. Without that key, every sign counts.
+
 The key "local" of withheld.json says what the caller can do: "allowed", "forbidden" (--mesh-no-local; a test that is
 handed back is an error) or "service" (likewise, but variables only warn). Earlier releases send none.
 
@@ -17,21 +20,22 @@ import contextlib
 import errno
 import json
 import os
+import sys
 from _thread import get_ident
 from os import getpid  # bound now: a suite may replace the name in `os`
 from typing import Any, Generator, Iterator
 
 import pytest
 
-from testmesh.plugin.mirror import excuse
+from testmesh.plugin.mirror import excuse, serial
 
-from . import observer, plugin, records, signs
+from . import neighbours, observer, plugin, records, signs
 
 Wrapper = Generator[None, Any, None]
 
 REASON, WARNING, NOTE = "testmesh.reason", "testmesh.warning", "testmesh.note"
 MODULE = "testmesh.module"  # a REASON that holds for the test's whole module
-CURES = "to keep it there, use --mesh-service for a server, a fixture for a file, or ask the operator"
+MISSED_MAX = 200  # names in a report; more count as a sign without a look
 USES = {"file": "uses {0}, which is not sent (--mesh-include sends it)",
         "package": "imports {0}, which is left out on the mesh",
         "git": "uses the project's git history, which is not sent",
@@ -85,9 +89,14 @@ class Handback:
         self.local: str = listed.get("local", "")
         self.signs = signs.Signs()
         self.module = ""  # the path of the current test or collector
-        self.signs_of: dict[Any, str] = {}  # the first sign of each module and shared fixture
+        self.present: list[str] | None = listed.get("present") if self.local == "allowed" else None
+        self.signs_of: dict[Any, signs.Found] = {}  # by test module and shared fixture
+        self.test_signs: signs.Found = {}  # of the current test or collector
+        self.import_signs: dict[str, signs.Found] = {}  # of the collector that first imported each module, by name
+        self.graph = neighbours.ImportGraph(root)
         self.moved: dict[str, str] = {}  # the modules that the caller runs, with the reason
-        self.observer = observer.Observer(root, listed, self._on_use, self.signs.add if self.local else None)
+        listed["variables"] = [*listed.get("variables", ()), *job.get("unusable", ())]
+        self.observer = observer.Observer(root, listed, self._on_use, self.signs if self.local else None)
 
     def _on_use(self, kind: str, name: str) -> None:
         """Records a use, and aborts the test if possible. The observer calls this from any thread."""
@@ -99,17 +108,18 @@ class Handback:
         if self.may_abort and (getpid(), get_ident()) == self.main:
             raise pytest.skip.Exception("it " + use, allow_module_level=True)
 
-    def _take_sign(self) -> str:
-        """Counts the signs since the last call for the current module, and returns one of them."""
-        sign = self.signs.take() if self.local else ""
-        if sign:
-            self.signs_of.setdefault(self.module, sign)
-        return sign
+    def _take_signs(self) -> signs.Found:
+        """Counts the signs since the last call for the current test and module, and returns them."""
+        found = self.signs.take() if self.local else {}
+        self.signs_of.setdefault(self.module, {}).update(found)
+        self.test_signs.update(found)
+        return found
 
-    def _enter_module(self, path: str) -> None:
-        if path != self.module:
-            self._take_sign()
-            self.module = path
+    def _enter(self, module: str) -> None:
+        """Called before each test and collector. Reading the kernel's counters each time would be slow."""
+        if module != self.module or self.signs.found:
+            self._take_signs()
+        self.module, self.test_signs = module, {}
 
     def _warn(self, text: str) -> None:
         if text not in self.warned:
@@ -145,12 +155,16 @@ class Handback:
     @pytest.hookimpl(hookwrapper=True, trylast=True)
     def pytest_make_collect_report(self, collector: pytest.Collector) -> Wrapper:
         if plugin.is_folder(collector):  # its conftest.py counts for the whole suite
-            self._enter_module("")
+            self._enter("")
             yield
             return
         self.uses = []
-        self._enter_module(plugin.path_of(collector))
+        self._enter(plugin.path_of(collector))
+        loaded = len(sys.modules)
         outcome = yield from self._attribute_uses(may_abort=True)
+        if self._take_signs():
+            names = filter(self.graph.is_in_project, list(sys.modules)[loaded:])
+            self.import_signs.update(dict.fromkeys(names, self.test_signs.copy()))
         if self.uses and not outcome.excinfo:
             report = outcome.get_result()
             if report.passed:  # the abort was caught, so a module that other tests import may be affected
@@ -183,7 +197,7 @@ class Handback:
     @pytest.hookimpl(hookwrapper=True, trylast=True)
     def pytest_runtest_protocol(self, item: pytest.Item) -> Iterator[None]:
         self.uses, self.ends_shared = [], False
-        self._enter_module(plugin.path_of(item))
+        self._enter(plugin.path_of(item))
         reason = self.moved.get(self.module) or self.differing.get(item)
         if reason:
             self.uses.append(reason)
@@ -212,11 +226,12 @@ class Handback:
             yield
             return
         before = len(self.uses)
-        self._take_sign()
+        self._take_signs()
         outcome = yield
-        self.signs_of[fixturedef] = self._take_sign() or next(
-            filter(None, (self.signs_of.get(each) for each in getattr(request, "_fixture_defs", {}).values()
-                          if each.argname in fixturedef.argnames)), "")
+        self.signs_of[fixturedef] = self._take_signs()
+        for each in getattr(request, "_fixture_defs", {}).values():
+            if each.argname in fixturedef.argnames:
+                self.signs_of[fixturedef].update(self.signs_of.get(each, {}))
         self.tainted.pop(fixturedef, None)
         if self.uses[before:]:
             self.tainted[fixturedef] = self.uses[before]
@@ -241,20 +256,34 @@ class Handback:
         if self.uses and not outcome.excinfo:
             self._hand_back(item, outcome.get_result())
 
+    def _gather_signs(self, item: pytest.Item, with_module: bool) -> signs.Found:
+        fixtures = list(list_fixtures(item))
+        groups = [self.signs_of[self.module] if with_module else self.test_signs, *map(self.signs_of.get, fixtures)]
+        if with_module and self.import_signs:
+            names = [getattr(getattr(item, "module", None), "__name__", ""),
+                     *(getattr(fixture.func, "__module__", None) or "" for fixture in fixtures)]
+            groups += map(self.import_signs.get, sorted(self.graph.reach(names)))
+        return {sign: name for group in groups if group for sign, name in group.items()}
+
     def _judge_by_signs(self, item: pytest.Item, report: Any, error: BaseException) -> None:
-        """The caller tries a skipped test itself, unless that is forbidden."""
-        is_forbidden_skip = report.skipped and self.local == "forbidden" and not hasattr(report, "wasxfail") and \
-            not self.recorder.selection.flags_of(item)
-        if not report.failed and not is_forbidden_skip:
+        """The caller runs a test that skips itself, unless that is forbidden."""
+        is_skip = report.skipped and not hasattr(report, "wasxfail") and \
+            self.recorder.selection.flags_of(item) != excuse.SKIP
+        counts = report.failed or (is_skip and self.local == "forbidden")
+        if not counts and not is_skip:
             return
         self.signs.add_error(error)
-        self._take_sign()
-        sign = next(filter(None, map(self.signs_of.get, (self.module, *list_fixtures(item)))), "")
-        if sign and (self.local == "allowed" or is_forbidden_skip):
-            self.uses.append("%s on the mesh, where %s; %s" % ("failed" if report.failed else "skipped itself", sign,
-                                                               CURES))
+        self._take_signs()
+        found = self._gather_signs(item, with_module=counts)
+        missed = list(filter(None, found.values()))
+        if self.present is not None and 0 < len(missed) <= MISSED_MAX:
+            setattr(report, serial.MISSED, missed)
+            found = {sign: name for sign, name in found.items() if not name or name in self.present}
+        sign = next(iter(found), "") if counts else ""
+        if sign and (self.local == "allowed" or is_skip):
+            self.uses.append(excuse.explain_sign(report.failed, sign))
         elif sign:
-            report.sections.append(("mesh", "Before this failure, %s; %s." % (sign, CURES)))
+            report.sections.append(("mesh", "Before this failure, %s; %s." % (sign, excuse.CURES)))
             if hasattr(report.longrepr, "addsection"):
                 report.longrepr.addsection(*report.sections.pop())
 

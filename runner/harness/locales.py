@@ -1,4 +1,4 @@
-"""Gives a job the time zone and locale of the machine that ran `pytest --mesh` in mirror mode.
+"""Gives a job the time zone, locale and terminal of the machine that ran `pytest --mesh` in mirror mode.
 
 Python reads these variables at its start, but a job is a fork of a running interpreter. Applying them here saves the
 restart that fresh.py would otherwise make.
@@ -15,6 +15,7 @@ ZONES = "/usr/share/zoneinfo"
 SENT_ZONE = ".testmesh-mirror/localtime"  # from python/testmesh/plugin/mirror/files.py
 CATEGORIES = ("ALL", "COLLATE", "CTYPE", "MESSAGES", "MONETARY", "NUMERIC", "TIME", "ADDRESS", "IDENTIFICATION",
               "MEASUREMENT", "NAME", "PAPER", "TELEPHONE")
+TERMINFO = ("/etc/terminfo", "/lib/terminfo", "/usr/share/terminfo")
 NAMES = ("LANG", *("LC_" + category for category in CATEGORIES))
 
 
@@ -30,6 +31,17 @@ def adopt(job: dict[str, Any], root: str) -> None:
     # At its start Python selects only LC_CTYPE, and derives its encodings from that.
     is_same_encoding = try_locale("") and _locale.nl_langinfo(_locale.CODESET) == "UTF-8"
     job["adopted"] = ["TZ", "LANGUAGE", *(NAMES if is_same_encoding else ())]
+
+
+def withhold_unusable(job: dict[str, Any]) -> None:
+    """Removes a forwarded terminal or shell that this node lacks, and lists the variables in job["unusable"]."""
+    forwarded = dict(text.split("=", 1) for text in job["asked"]["variables"])
+    term = forwarded.get("TERM", "")
+    files = {"SHELL": [forwarded.get("SHELL", "")], "TERM": [os.path.join(top, term[:1], term) for top in TERMINFO]}
+    job["unusable"] = [name for name, paths in files.items()
+                       if forwarded.get(name) and not any(map(os.path.isfile, paths))]
+    for name in job["unusable"]:
+        os.environ.pop(name, None)
 
 
 def adopt_zone(sent: str) -> None:

@@ -23,7 +23,6 @@ __tracebackhide__ = True
 
 STDLIB = dirname(os.__file__) + os.sep
 PROGRAMS = ("/bin/", "/usr/bin/")  # shutil.which() gets to these last folders of PATH only if it has found nothing
-NO_PROGRAM = "the program %s is missing"
 # These packages look at the project's files for their own purposes.
 TOOLS = ("_pytest.", "testmesh_", "coverage.", "pytest_cov.", "pkg_resources.", "importlib_metadata.",
          "importlib.metadata.", "linecache.", "inspect.", "site.", "glob.")
@@ -93,12 +92,12 @@ class Probe:
 
 class Observer:
     """Calls `on_use` with the kind ("file", "package", "git", "variable") and the name of each use. An exception from
-    `on_use` aborts the use. `on_sign`, unless it is None, gets the clauses for signs.py. `listed` is the content of
+    `on_use` aborts the use. `signs`, unless it is None, is the collector of signs.py. `listed` is the content of
     withheld.json."""
 
     def __init__(self, root: str, listed: dict[str, Any], on_use: Callable[[str, str], None],
-                 on_sign: Callable[[str], None] | None = None) -> None:
-        self.root, self.on_use, self.on_sign = root, on_use, on_sign
+                 signs: Any = None) -> None:
+        self.root, self.on_use, self.signs = root, on_use, signs
         self.home = os.environ.get("HOME", "/home") + "/"
         self.has_git = bool(listed.get("git"))
         # The rest of the checkout would lie around the project, where the sandbox has folders of its own.
@@ -116,7 +115,7 @@ class Observer:
         """Observes until the process ends."""
         sys.meta_path.append(self)
         self._watch_variables()
-        if self.files.names or self.on_sign:
+        if self.files.names or self.signs:
             self._watch_probes()
             self._watch_events()
 
@@ -206,14 +205,16 @@ class Observer:
     def _find_probed(self, path: Any, fd: int | None = None, is_read: bool = False) -> str | None:
         path = self._locate(path, fd)
         name = self.files.find(path) if path.startswith(self.top) else None
-        if self.on_sign and path.startswith((self.home, *PROGRAMS)) and not exists(path) and is_deliberate(is_read):
-            self.on_sign("~/%s is missing" % path[len(self.home):] if path.startswith(self.home) else
-                         NO_PROGRAM % basename(path))
+        if self.signs and path.startswith((self.home, *PROGRAMS)) and not exists(path) and is_deliberate(is_read):
+            self._miss(path if path.startswith(self.home) else basename(path))
         return name if name and self._is_missed(path) and is_deliberate(is_read) else None
 
+    def _miss(self, name: str) -> None:
+        self.signs.miss("~/" + name[len(self.home):] if name.startswith(self.home) else name)
+
     def _check_socket(self, address: object) -> None:
-        if self.on_sign and isinstance(address, str) and address[:1] != "\0" and not exists(address):
-            self.on_sign("the socket %s is missing" % address)
+        if self.signs and isinstance(address, str) and address[:1] != "\0" and not exists(address):
+            self.signs.add("the socket %s is missing" % address)
 
     def _find_read(self, path: Any) -> str | None:
         return self._find_probed(path, is_read=True)
@@ -251,9 +252,9 @@ class Observer:
         git_dir = variables.get("GIT_DIR", "")
         for argv, folder in withheld.split_commands(list(map(fsdecode, arguments)), self._locate(start)):
             places = [""] if "/" in argv[0] else variables.get("PATH", os.defpath).split(":")
-            if self.on_sign and withheld.is_program(argv[0]) and \
+            if self.signs and withheld.is_program(argv[0]) and \
                     not any(exists(join(folder, place, argv[0])) for place in places):
-                self.on_sign(NO_PROGRAM % argv[0])
+                self._miss(normpath(join(folder, argv[0])) if "/" in argv[0] else argv[0])
             if self.has_git and any(map(self._is_in_checkout, withheld.list_repositories(argv, folder, git_dir))):
                 return withheld.GIT
             for arg in (".", *argv):

@@ -33,13 +33,12 @@ def run(job, fds, root):
     try:
         trees = {} if stream.number else begin(job, root, stream)
         if job["kind"] in WITH_VARIABLES and job["asked"]["is_mirror"]:
-            from . import import_path
+            from . import import_path, locales
 
+            locales.withhold_unusable(job)
             callers_path = import_path.ImportPath(root)
         is_mirror = job["kind"] in NEED_PYTEST and job["asked"]["is_mirror"]
         if is_mirror:
-            from . import locales
-
             locales.adopt(job, root)
         if job["kind"] in NEED_PYTEST and not is_isolated(job):
             fresh.begin_anew(dict(job, sent=stream.number), fds, root, first_on_path(root))

@@ -16,7 +16,7 @@ from _pytest.config import Config
 from _pytest.reports import CollectReport  # pytest's own since version 7
 
 from . import cause as causes
-from . import ending, mismatch, warm
+from . import advice, ending, mismatch, services, warm
 from . import records as r
 
 MAJOR = int(pytest.__version__.split(".")[0])
@@ -27,6 +27,7 @@ _NO_GRADES = {}
 
 OUTSIDE = ".testmesh-outside"  # path dependencies that `pytest --mesh` sends along; they have no tests to run
 MIRROR = ".testmesh-mirror"  # describes the caller's run, and has no tests either
+NO_REUSE = "migrate: pytest-django uses the kept database only with --reuse-db, and without --create-db"
 
 
 def run(root, arguments, recorder):
@@ -306,16 +307,20 @@ class Recorder:
 
             self.slicer = slices.Slicer([os.path.join(root, path) for path in modules], job["slices"], path_of)
             self.helpers.append(self.slicer)
+        self.neighbours = ()   # the paths of the modules that are only imported
         census = None          # the selection and the journal share one
         if job["asked"]["is_mirror"] and os.path.exists(os.path.join(root, MIRROR, "tests.json")):
-            from . import handback, selection
+            from . import handback, neighbours, selection
 
             self.selection = selection.Selection(root, job, modules, self.slicer)
             self.ids.names = self.selection.names
             census = self.selection.census
             self.helpers += [self.selection, census]
             self.handback = handback.Handback(root, job, self)
-            self.helpers.append(self.handback)
+            self.neighbours = self.selection.neighbours
+            self.helpers += [self.handback, neighbours.Neighbours(stream, self.neighbours, self.is_part)]
+            if job["neighbours"] == "failed":
+                job["warnings"].append(neighbours.FAILED)
         if self.is_own and job["asked"]["is_strict"]:
             from . import journal
 
@@ -371,7 +376,8 @@ class Recorder:
             return
         files = [os.path.abspath(word.partition("::")[0]) for word in config.args]
         config.args = [word for word, file in zip(config.args, files)
-                       if file in self.paths or not os.path.isfile(file)] or sorted(self.paths)
+                       if file in self.paths or file in self.neighbours or not os.path.isfile(file)] or \
+            sorted(self.paths)
         self._admit_part()
 
     def _admit_part(self):
@@ -383,6 +389,10 @@ class Recorder:
     @pytest.hookimpl(tryfirst=True)
     def pytest_sessionstart(self, session):
         self.ids.configure(session.config)
+        option = session.config.option
+        if self.is_own and hasattr(option, "reuse_db") and (option.create_db or not option.reuse_db) and \
+                os.path.isdir(os.path.join(self.ids.root, services.KEPT)):
+            self.stream.send(r.WARNED, "", advice.CATEGORY, NO_REUSE, "", 0)
 
     # Collection
 
@@ -392,7 +402,7 @@ class Recorder:
             is_other = self.is_part and path not in self.paths and os.path.basename(path) != "__init__.py"
         else:
             is_other = self.is_old_package and path != self.path
-        return True if is_other and not os.path.isdir(path) else None
+        return True if is_other and path not in self.neighbours and not os.path.isdir(path) else None
 
     def _is_below(self, path, collector):
         return path.startswith(folder_of(collector) + os.sep)

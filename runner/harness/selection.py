@@ -30,6 +30,11 @@ class Selection:
         self.root, self.slicer, self.seeds = root, slicer, listed["seeds"]
         self.rows = {module: listed["modules"][module] for module in modules}
         self.read = {os.path.join(root, path) for path in (*listed["modules"], *listed["read"])}
+        imported, local = ({os.path.join(root, path) for path in listed.get(key, ())  # Earlier plugins list none.
+                            if job["neighbours"] and path not in self.rows} for key in ("imported", "local"))
+        self.neighbours = imported if job["neighbours"] == "all" else set()
+        self.left_out = (imported | local) - self.neighbours
+        self.read -= self.left_out
         self.census = identity.CaseCounter()
         self.namer = identity.Namer(root, job["secrets"].values())
         self.items: list[pytest.Item] = []  # the tests to run, in their order
@@ -48,6 +53,7 @@ class Selection:
         vars(config.option).update(self.seeds)
         files = [arg.partition("::")[0] for arg in config.args]
         config.args = files if config.args == files else list(dict.fromkeys(files))
+        config.args = [arg for arg in config.args if os.path.abspath(arg) not in self.left_out]
         yield
 
     def pytest_ignore_collect(self, collection_path: Any) -> bool | None:

@@ -30,7 +30,7 @@ HIGH_FD = 1000  # where tests that close "all" descriptors seldom look
 
 # Every job in mirror mode loads these files of ours. A server without their byte code compiles them once.
 FOR_MIRRORS = ("excuse handback identity import_path journal libraries locales observer reporter roles selection serial "
-               "signs withheld worker").split()
+               "signs withheld worker leading neighbours").split()
 
 
 class Confine:
@@ -242,7 +242,7 @@ class Server:
                 keep = [record, fds[1], fds[2], status, output]
                 self.confine.close_others([fd for fd in keep if fd >= 0])
                 if job["services"] and job["kind"] != "build":
-                    services.start(job)
+                    services.start(job, root)
             else:
                 from . import plain
 

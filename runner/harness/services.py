@@ -1,13 +1,14 @@
 """Servers that run beside the tests, in their sandbox: as the same user, under the same limits, until the job ends.
 
-A service's script (runner/services/NAME.sh) runs with `sh` in the server's data folder, in one of two ways:
+A service's script (runner/services/NAME.sh) runs with `sh` in the server's data folder, in one of these ways:
 
     init                          once on a node, in an empty folder. What it leaves there is copied for each job
     start [USER DATABASE]...      starts the server in the background, waits for it, and creates these accounts
+    stop                          only for DURABLE: ends the server so that its folder can be copied
 
 Its variables are PROGRAM (the path of the server), PORT, PASSWORD (may be empty) and LOG (the file with its output).
-`job["services"]` is the JSON that node/prepare/stage_services.c writes. Everything but explain() runs before any
-code of the project does, and an exception from it is a fault of the mesh.
+`job["services"]` is the JSON that node/prepare/stage_services.c writes. Everything but explain() and
+stop_durable() runs before any code of the project does, and an exception from it is a fault of the mesh.
 """
 from __future__ import annotations
 
@@ -20,6 +21,8 @@ import describe_servers as servers
 
 DATA = "/work/.services"  # the servers' data folders; the sandbox also shows it as /var/run (runner/jail/jail.c)
 TEMPLATES = os.path.join(os.path.dirname(__file__), "services")
+KEPT = ".testmesh/data"  # in a project with `migrate`: the data folders that replace the templates (migration.py)
+DURABLE = ("postgresql",)
 OTHER_PORTS = {1433: "SQL Server", 3306: "MySQL", 5672: "RabbitMQ", 9092: "Kafka", 9200: "Elasticsearch",
                11211: "Memcached", 27017: "MongoDB"}
 UNREACHABLE = re.compile(r"(?i)connection refused|connect call failed|can't connect to|no such file or directory")
@@ -41,18 +44,19 @@ def list_hosts(job: dict[str, Any]) -> bytes:
 
 
 class Script:
-    """Starts a service's script with `args`, after the shell commands in `preamble`. wait() raises if it fails."""
+    """Starts a service's script with `args`, in a copy of `template` unless that is "". wait() raises if it fails."""
 
-    def __init__(self, service: dict[str, Any], preamble: str, *args: str) -> None:
+    def __init__(self, service: dict[str, Any], template: str, *args: str) -> None:
         import subprocess
 
-        self.name = service["name"]
+        self.name, self.action = service["name"], "stop" if args == ("stop",) else "start"
         self.port = next(server.port for server in servers.SERVERS if server.name == self.name)
         self.folder = os.path.join(DATA, self.name)
         self.log = self.folder + ".log"
-        os.makedirs(self.folder, 0o700)
+        os.makedirs(self.folder, 0o700, exist_ok=True)
         env = {"PATH": "/usr/bin:/bin", "PROGRAM": service["program"], "PORT": str(self.port), "LOG": self.log,
-               "PASSWORD": service["password"], "TEMPLATE": os.path.join(TEMPLATES, service["template"])}
+               "PASSWORD": service["password"], "TEMPLATE": template}
+        preamble = 'cp -r "$TEMPLATE/." . || exit\n' if template else ""
         with open(self.log, "ab") as log:
             # In a group of its own, the server is out of reach of a signal that a test sends to its own group.
             self.process = subprocess.Popen(["/bin/sh", "-c", preamble + service["script"], self.name, *args], env=env,
@@ -66,7 +70,7 @@ class Script:
                 lines = [line.strip() for line in log if line.strip()]
             errors = [line for line in lines if re.search(r"(?i)fatal|error|fail|cannot|can't", line)]
             reason = (errors[:1] or lines[-1:] or ["its script ended with status %d" % status])[0]
-            raise OSError("the service %s did not start: %s" % (self.name, reason[:300]))
+            raise OSError("the service %s did not %s: %s" % (self.name, self.action, reason[:300]))
 
 
 def make_template(job: dict[str, Any]) -> dict[str, str]:
@@ -83,10 +87,23 @@ def make_template(job: dict[str, Any]) -> dict[str, str]:
     return {"error": copied.stderr.decode("utf-8", "replace")} if copied.returncode else {}
 
 
-def start(job: dict[str, Any]) -> None:
+def stop_durable(job: dict[str, Any]) -> list[str]:
+    """Stops the servers whose data can be kept, and returns their names."""
+    durable = [service for service in read_services(job) if service["name"] in DURABLE] if job["services"] else []
+    for service in durable:
+        Script(service, "", "stop").wait()
+    return [service["name"] for service in durable]
+
+
+def find_template(service: dict[str, Any], job: dict[str, Any], root: str) -> str:
+    kept = os.path.join(root, KEPT, service["name"])
+    return kept if not job["given"] and os.path.isdir(kept) else os.path.join(TEMPLATES, service["template"], "data")
+
+
+def start(job: dict[str, Any], root: str) -> None:
     """Starts the job's servers, and returns when all are ready. None of them is a child of this process."""
     services = read_services(job)
-    scripts = [Script(service, 'cp -r "$TEMPLATE/data/." . || exit\n', "start", *service["accounts"])
+    scripts = [Script(service, find_template(service, job, root), "start", *service["accounts"])
                for service in services]
     for script in scripts:
         script.wait()
@@ -153,7 +170,7 @@ def explain(errors: Iterable[BaseException], is_url: bool = False) -> str:
     if NO_DOCKER.search(text):
         return "; tests that need Docker are not supported"
     if NO_TABLE.search(text) and os.path.isdir(DATA):
-        return "; the database is empty at the start, and no migration runs unless a fixture runs it"
+        return "; the database is empty at the start, unless a fixture or `migrate` in testmesh.ini fills it"
     if not UNREACHABLE.search(text):
         return ""
     for server in servers.SERVERS:

@@ -8,8 +8,14 @@ from __future__ import annotations
 import os
 from os import close, read  # bound now, like `open_fd`: a suite may replace these names in `os`
 from os import open as open_fd
+from typing import Dict
+
+from testmesh.plugin.mirror import excuse
 
 from . import cause
+
+# The clause for each sign, with the path or program for which the caller must look; "" if the sign always counts.
+Found = Dict[str, str]
 
 CONNECTION = "a connection failed"
 COUNTERS = (b"AttemptFails", b"OutNoRoutes", b"NoPorts")  # of TCP, IP and UDP; a failed look-up of a name is among them
@@ -31,11 +37,15 @@ def count_failed_connections() -> int | None:
 
 class Signs:
     def __init__(self) -> None:
-        self.first = ""
+        self.found: Found = {}
         self.failures = count_failed_connections()
 
     def add(self, sign: str) -> None:
-        self.first = self.first or sign
+        if sign:
+            self.found[sign] = ""
+
+    def miss(self, name: str) -> None:
+        self.found[excuse.describe_missed(name)] = name
 
     def add_error(self, error: BaseException) -> None:
         """Reads the exception of a failed test. It shows limits, and stands in for missing counters."""
@@ -44,8 +54,8 @@ class Signs:
             self.add(CONNECTION)
         self.add(cause.hint_for_limit(error)[2:])
 
-    def take(self) -> str:
-        """Returns a sign since the last call, or ""."""
+    def take(self) -> Found:
+        """Returns the signs since the last call."""
         before, self.failures = self.failures, count_failed_connections()
-        sign, self.first = self.first, ""
-        return CONNECTION if None not in (before, self.failures) and before != self.failures else sign
+        found, self.found = self.found, {}
+        return {CONNECTION: "", **found} if None not in (before, self.failures) and before != self.failures else found

@@ -17,6 +17,7 @@
 #include "proto/base/err.h"
 #include "proto/base/hash.h"
 #include "runner/job/job_early.h"
+#include "runner/job/neighbours.h"
 #include "runner/job/verdict.h"
 
 #include <stdbool.h>
@@ -105,7 +106,7 @@ struct job_script {
     bool is_stderr_apart;  /* else both streams are one, in the order in which they were written */
 };
 
-#define JOB_LAYERS_MAX 7
+#define JOB_LAYERS_MAX 8
 #define JOB_ARGS_MAX   512
 
 /* One row of the instructor's points: a test function (a pattern as after "::", "test_add" or
@@ -220,6 +221,7 @@ struct job_spec {
     bool is_cold;  /* it starts without a warm server */
     struct job_asked asked;
     struct job_early early;        /* run, together */
+    struct neighbours *neighbours; /* run, together; borrowed until the job is done; or NULL */
     unsigned slot;                 /* no two live jobs have the same */
 };
 

@@ -47,8 +47,10 @@ static void finish(struct job *self)
     if (self->supervise.verdict.kind == SUPERVISE_STUCK && !self->lost)
         snprintf(self->lost_text, sizeof(self->lost_text), "a process of the job cannot be killed");
     struct job_end end = job_end_of(self);
-    if (job_preload_moves(self, &end))
+    if (job_preload_moves(self, &end) || job_drops_neighbours(self, &end))
         return;
+    job_keep_last_output(self);
+    job_tell_turn(self, false);
     end.cancelled |= self->is_unwanted && self->preload.is_moving;
     if (end.struck != JOB_LIMIT_NONE)
         self->timed = NULL; /* the limit is the cause, not the time of the test that ran */

@@ -9,6 +9,8 @@
 
 #include <string.h>
 
+#define LONG_TURN_US 500000
+
 /* Counts the finished modules that precede `current`. For an error during collection, all preceding
  * modules count. */
 static size_t count_preceding(const struct together *together, size_t current, bool is_collector)
@@ -64,6 +66,18 @@ static void report_problem(const struct job *self, size_t current, const struct 
                                                .worst = problem->failed ? CASE_ERROR : CASE_SKIPPED,
                                                .is_collector = true});
     }
+}
+
+void job_tell_turn(struct job *self, bool is_running)
+{
+    const struct verdict *verdict = self->timed;
+    if (!self->spec.early.turn || is_running == self->has_told_turn ||
+        (is_running && (!verdict || job_since(self, &self->turn_mark).wall_us < LONG_TURN_US)))
+        return;
+    self->has_told_turn = is_running;
+    if (verdict && self->timed_case < verdict->case_count)
+        self->spec.early.turn(self->spec.early.arg, verdict->cases[self->timed_case].id,
+                              is_running);
 }
 
 void job_tell_early(const struct job *self, size_t current, const void *packet, size_t len)

@@ -17,6 +17,8 @@ struct job_early {
      * and the callback may modify it. For a failure, `behind` is the number of modules that precede
      * `module` in the process's list and have already run. */
     void (*take)(void *arg, const char *module, size_t behind, struct buf *cases);
+    /* Called when a test has run for a while, and again at its end. May be NULL. */
+    void (*turn)(void *arg, const char *test, bool is_running);
     void *arg;
     bool has_all; /* also report the tests that did not fail */
 };

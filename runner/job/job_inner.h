@@ -141,6 +141,8 @@ struct job {
     unsigned turn;             /* which one that is */
     struct verdict *timed;     /* that has it, until its time is judged; else NULL */
     size_t timed_case;
+    bool has_told_turn;        /* `spec.early` knows that this test is running */
+    bool has_dropped_neighbours;
     bool late;        /* it was over its time, and the process is ended for that */
     uint64_t late_ms; /* what such tests took, in all processes */
     uint32_t late_limit_ms; /* the limit that the last one was over */
@@ -252,6 +254,16 @@ void job_watch_time(struct job *self);
 
 /* Called after each packet of records: times the test that began, and judges the one that ended. */
 void job_follow_turn(struct job *self);
+
+/* Tells `spec.early` once that the timed test has run for a while, or that such a test has ended. */
+void job_tell_turn(struct job *self, bool is_running);
+
+/* Called when a process has ended. If that was in a neighbour's import, starts the job over
+ * without neighbours and returns true. */
+bool job_drops_neighbours(struct job *self, const struct job_end *end);
+
+/* Called when a process has ended. Gives the test that was running its module's last output. */
+void job_keep_last_output(struct job *self);
 
 /* Judges the time of the test that ran, if any. `limit_ms` is as for own_span_judge(). */
 void job_end_turn(struct job *self, uint64_t limit_ms);

@@ -5,9 +5,13 @@
  * and that time does not count. job_start_over() instead discards all results and begins again. */
 #include "runner/job/job_inner.h"
 
-#include <stdio.h>
+#include "runner/job/verdict_case.h"
 
-#define TIME_LEFT_MIN_MS 500 /* with less time left, no new process is started */
+#include <stdio.h>
+#include <string.h>
+
+#define LAST_OUTPUT_BYTES 16384
+#define TIME_LEFT_MIN_MS  500 /* with less time left, no new process is started */
 
 /* The time of tests that timed out is not charged to the module, up to this multiple of the
  * module's limit. */
@@ -90,6 +94,32 @@ void job_start_over(struct job *self)
     }
     job_repeat_left_out(self);
     engine_place_job(self->engine, self);
+}
+
+bool job_drops_neighbours(struct job *self, const struct job_end *end)
+{
+    /* A job that has results cannot start over, and the project's code may forge the record. */
+    bool has_results =
+        self->verdict.turns > 0 || self->verdict.processes > 0 || self->together.reported_count > 0;
+    if (!self->spec.neighbours || !self->verdict.is_in_neighbour || self->has_dropped_neighbours ||
+        has_results || end->cancelled || end->lost || self->is_unwanted)
+        return false;
+    self->has_dropped_neighbours = self->spec.neighbours->have_failed = true;
+    job_start_over(self);
+    return true;
+}
+
+void job_keep_last_output(struct job *self)
+{
+    struct verdict *verdict = self->timed;
+    owned_buf text = BUF_INIT;
+    if (!verdict || verdict->running == 0 || self->spec.given) /* it could reveal a hidden test */
+        return;
+    capture_text(job_printed(self, self->together.now > 0 ? self->together.now - 1 : 0), &text);
+    const char *last = buf_str(&text);
+    if (text.len > LAST_OUTPUT_BYTES) /* A part of a line could hide a secret from the mask. */
+        last = strchrnul(last + text.len - LAST_OUTPUT_BYTES, '\n');
+    verdict_case_add_output(&verdict->cases[verdict->running - 1], last);
 }
 
 static bool has_next(struct job *self, struct job_end *end)

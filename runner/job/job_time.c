@@ -71,6 +71,7 @@ void job_end_module(struct job *self, const struct own_span *span, uint64_t limi
 void job_end_turn(struct job *self, uint64_t limit_ms)
 {
     struct verdict *verdict = self->timed;
+    job_tell_turn(self, false);
     self->timed = NULL;
     if (!verdict || self->timed_case >= verdict->case_count)
         return;
@@ -178,6 +179,7 @@ void job_watch_time(struct job *self)
 {
     static void (*const checks[])(struct job *) = {check_test_limit, check_import_limit,
                                                    job_watch_modules, check_process_limit};
+    job_tell_turn(self, true);
     for (size_t i = 0; i < sizeof checks / sizeof *checks; i++)
         if (self->supervise.state == SUPERVISE_RUNNING)
             checks[i](self);

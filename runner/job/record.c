@@ -135,6 +135,9 @@ static size_t read_fields(struct cursor *in, struct record *out)
         read_index(in, &out->turn.index);
         cursor_uint(in, 2, &out->turn.begins);
         return 2;
+    case RECORD_NEIGHBOUR:
+        out->neighbour.begins = read_choice(in, 2) == 1;
+        return 1;
     case RECORD_STAGE:
         read_index(in, &out->stage.module);
         out->stage.what = (enum record_stage)read_choice(in, RECORD_STAGES);

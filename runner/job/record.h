@@ -42,6 +42,7 @@
  *  24 coded       text                       a line of `verdict_result.codes`, without its end
  *  25 sought      index + 1 or 0, text       a test, or the module's import, failed for a file that
  *                                            lies elsewhere: `doc_function.sought`
+ *  26 neighbour   1 or 0                     the import of another process's module begins, or ends
  */
 #ifndef RUNNER_JOB_RECORD_H
 #define RUNNER_JOB_RECORD_H
@@ -100,6 +101,7 @@ enum record_kind {
     RECORD_REPORTS,
     RECORD_CODED,
     RECORD_SOUGHT,
+    RECORD_NEIGHBOUR,
     RECORD_KINDS,
 };
 
@@ -205,6 +207,9 @@ struct record {
             uint64_t index;
             uint64_t begins;
         } turn;
+        struct {
+            bool begins;
+        } neighbour;
         struct {
             uint64_t ms;
         } timeout;

@@ -141,7 +141,8 @@ static bool is_short_suite(const struct session *self)
 static bool needs_predecessors(const struct session *self, size_t at)
 {
     return self->members[at].lacks_predecessors && self->order < SESSION_FROM_START &&
-           !is_divided(self, at) && !is_complete_run(self);
+           !is_divided(self, at) && !is_complete_run(self) &&
+           !neighbours_suffice(self->spec.neighbours);
 }
 
 /* Whether the run in order will probably come, so that no other repeat should precede it. The
@@ -575,7 +576,7 @@ static bool start_shared(struct session *self, bool holds,
     /* Normally only each module's turn has a wall-clock limit. A complete run may have any number
      * of turns, so its process gets a limit too. */
     spec.limits.wall_ms *= is_complete_run(self) ? self->shared : 0;
-    spec.limits.cpu_ms *= self->shared;
+    spec.limits.cpu_ms *= self->shared + neighbours_are_imported(spec.neighbours);
     self->current = self->count;
     self->job = engine_start(self->engine, &spec, &callbacks, self, err);
     return self->job != NULL;
@@ -801,6 +802,7 @@ struct session *session_start(struct event_base *base, struct engine *engine,
         .count = count,
         .plan = {.modules = mem_new_array(count + 1, sizeof *self->plan.modules),
                  .count = count,
+                 .has_neighbours = suite > 1 && neighbours_are_imported(spec->job->neighbours),
                  .is_undivided =
                      spec->job->asked.is_undivided || spec->order == SESSION_FROM_START},
         .started_ms = clock_mono_ms(),

@@ -42,7 +42,7 @@ struct session_next session_plan_next(struct session_plan *self, bool is_late)
         next.act = SESSION_LEAVE;
         return next;
     }
-    size_t fewest = self->is_undivided && !self->has_run ? 1 : 2;
+    size_t fewest = self->has_neighbours || (self->is_undivided && !self->has_run) ? 1 : 2;
     self->has_run = true;
     if (waiting >= fewest && self->deaths < SESSION_DEATHS_MAX) {
         next.act = SESSION_RUN_TOGETHER;

@@ -44,7 +44,8 @@ struct session_next {
 struct session_plan {
     enum session_state *modules;
     size_t count;
-    bool is_undivided; /* the first process also runs modules of other sessions */
+    bool is_undivided;   /* the first process also runs modules of other sessions */
+    bool has_neighbours; /* even one module needs a shared process, which times its start apart */
     unsigned deaths;
     bool has_run;
 };

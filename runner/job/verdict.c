@@ -393,6 +393,9 @@ bool verdict_take_record(struct verdict *self, const struct record *record)
         return false;
     case RECORD_TURN:
         return take_turn(self, record);
+    case RECORD_NEIGHBOUR:
+        self->is_in_neighbour = record->neighbour.begins;
+        return false;
     case RECORD_STAGE:
         return tampered(self, "a module that runs alone takes turns");
     case RECORD_LOGGED:

@@ -56,6 +56,11 @@ size_t verdict_case_log(struct verdict_case *self, struct cursor_text text, size
     return (self->texts[CASE_LOG] ? strlen(self->texts[CASE_LOG]) : 0) - before;
 }
 
+void verdict_case_add_output(struct verdict_case *self, const char *text)
+{
+    hold_more(self, CASE_OUT, (struct cursor_text){.data = text, .len = strlen(text)}, SIZE_MAX);
+}
+
 size_t verdict_case_bytes(const struct verdict_case *self)
 {
     size_t bytes = 0;

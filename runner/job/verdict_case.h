@@ -101,6 +101,9 @@ void verdict_case_write(const struct verdict_case *self, bool texts, struct buf 
  * node has replaced their outcome. Returns by how many bytes `out` grows. */
 size_t verdict_case_add_reports(const struct verdict_case *self, struct buf *out);
 
+/* Appends to its standard output. */
+void verdict_case_add_output(struct verdict_case *self, const char *text);
+
 void verdict_case_fini(struct verdict_case *self);
 
 #endif

@@ -185,6 +185,13 @@ static void put_asked(msgpack_packer *packer, const struct job_asked *asked)
     put_key_count(packer, "secrets_len", asked->secrets_len);
 }
 
+static const char *name_neighbours(const struct neighbours *neighbours)
+{
+    if (!neighbours)
+        return "";
+    return neighbours->have_failed ? "failed" : neighbours->are_unwanted ? "none" : "all";
+}
+
 /* A program that is given as text; nil for all other jobs. */
 static void put_script(msgpack_packer *packer, const struct job_script *script)
 {
@@ -203,7 +210,7 @@ void wire_encode_job(const struct wire_job *job, struct buf *out)
     const struct job_spec *spec = job->spec;
     msgpack_packer packer;
     msgpack_packer_init(&packer, out, append);
-    msgpack_pack_map(&packer, 22);
+    msgpack_pack_map(&packer, 23);
     put_key_texts(&packer, "newest_python",
                   (const char *const[]){job->newest_python ? job->newest_python : "",
                                         job->newest_version ? job->newest_version : ""},
@@ -226,6 +233,7 @@ void wire_encode_job(const struct wire_job *job, struct buf *out)
     msgpack_pack_bin_with_body(&packer, job->known ? buf_str(job->known) : "",
                                job->known ? job->known->len : 0);
     put_asked(&packer, &spec->asked);
+    put_key_text(&packer, "neighbours", name_neighbours(spec->neighbours));
     put_key_count(&packer, "cgroups", job->cgroup_count);
     put_key_text(&packer, "temp", job->temp_dir ? job->temp_dir : "");
     put_limits(&packer, job);

@@ -8,7 +8,7 @@ if [ "$1" = init ]; then
     "$bin/initdb" --help | grep -q icu-locale && english='--locale-provider=icu --icu-locale=en-US'
     "$bin/initdb" --pgdata=. --username=postgres --auth=trust --encoding=UTF8 --locale=C.UTF-8 $english \
         --wal-segsize=1 --no-sync
-    # The data never outlives a session, and the server shares the session's limits.
+    # Data is kept only after a clean stop, and the server shares the session's limits.
     cat >postgresql.conf <<END
 listen_addresses = '*'
 port = $PORT
@@ -32,6 +32,8 @@ END
     "$bin/pg_resetwal" .
     exit
 fi
+
+[ "$1" != stop ] || exec "$bin/pg_ctl" stop --pgdata=. --mode=fast --wait
 
 "$PROGRAM" -D . &
 until grep -qs '^ready' postmaster.pid; do

@@ -35,6 +35,11 @@ DEPENDENCY_FILE = re.compile(
 SETS_VARIABLES = re.compile(r"(?i)(^|/)(\.?env[._-][^/]+(?<!\.py)|[^/]+\.env|\.github/workflows/.*|\.gitlab-ci\.yml"
                             r"|tox\.(ini|toml)|pyproject\.toml|manage\.py)$")
 SERVICE_VARIABLES = ("DATABASE_URL", "REDIS_URL", "PGHOST", "PGPORT", "PGUSER", "PGPASSWORD", "PGDATABASE")
+# Linters, formatters and type checkers, with their plugins and stubs. Their absence explains no error of pytest.
+CHECKERS = re.compile(
+    r"(flake8|pylint|pre-commit)(-.+)?|types-.+|.+-stubs|autoflake|autopep8|bandit|basedpyright|black|codespell|djlint|"
+    r"doc8|docformatter|interrogate|isort|mccabe|mypy|pep8|pep8-naming|prek|pycodestyle|pydocstyle|pyflakes|"
+    r"pyre-check|pyrefly|pyright|pytype|pyupgrade|ruff|ty|vulture|yamllint|yapf")
 
 
 def read_text(path: Path) -> str:
@@ -108,14 +113,14 @@ def installed_names() -> frozenset[str]:
 
 
 def absent_packages(top: Path) -> list[str]:
-    """Returns the names of the declared packages that are not installed here."""
+    """Returns the names of the declared packages that are not installed here, except CHECKERS."""
     names = set()
     for line in requirements(top):
         with contextlib.suppress(ValueError, KeyError):  # an invalid line or marker is skipped
             wanted = Requirement(ini.unquote(re.split(r"\s(#|--|\\)", line)[0]))
             if not wanted.marker or wanted.marker.evaluate({"extra": ""}):
                 names.add(normalise(wanted.name))
-    return sorted(name for name in names if not is_installed(name))
+    return sorted(name for name in names if not CHECKERS.fullmatch(name) and not is_installed(name))
 
 
 def is_built_only_on_mesh(top: Path) -> bool:

@@ -45,18 +45,24 @@ class EarlyFailures:
         self.ever_failed: set[str] = set()  # local ids of the tests that failed in any evaluation
         self.shown: list[str] = []  # local ids of the printed failures
         self.repeats: set[tuple[str, str]] = set()  # the module and the code of each printed repeat
+        self.is_excused: Callable[[Record], object] = lambda record: False  # whether a failure moves its module here
+        self.excused: set[str] = set()  # such modules
+        self.running: set[str] = set()  # tests that have run for a while, by their ids on the mesh
         self.first_event_at = 0.0  # monotonic time; 0 before the first event
 
     def reset(self) -> None:
         """Prepares for a new evaluation. `ever_failed` and `shown` are kept."""
         self.records, self.failed, self.in_order, self.first_event_at = {}, set(), set(), 0.0
+        self.excused, self.running = set(), set()
 
     def add_event(self, event: Record) -> None:
         record = {**event["result"], "module": event["module"]}
         test, name = record["test"], self.layout.local_id(record["test"])
         self.first_event_at = self.first_event_at or time.monotonic()
         self.records[test] = record
-        if not is_failure(record):
+        if is_failure(record) and self.is_excused(record):
+            self.excused.add(record["module"])
+        if not is_failure(record) or record["module"] in self.excused:
             self.failed.discard(test)
             return
         self.failed.add(test)
@@ -69,6 +75,12 @@ class EarlyFailures:
             self.write(f"{record['outcome'].upper()} {name}" + (f" - {message}" if message else ""), True)
             if len(self.shown) == SHOWN_MAX:
                 self.write("further failures are in the report", True)
+
+    def add_turn(self, turn: Record) -> None:
+        (self.running.add if turn["is_running"] else self.running.discard)(turn["test"])
+
+    def name_running(self) -> list[str]:
+        return [f"this test was still running: {name}" for name in sorted(map(self.layout.local_id, self.running))]
 
     def show_repeats(self, document: Record) -> None:
         """Prints why modules run again. `document` may list only the changed modules."""

@@ -9,6 +9,7 @@ The document is the JSON of GET /evaluation/ID.
 
 from __future__ import annotations
 
+import contextlib
 import fnmatch
 import functools
 import http.client
@@ -16,7 +17,7 @@ import json
 import time
 import unicodedata
 import urllib.parse
-from typing import IO, Any, Callable, Iterator, NamedTuple
+from typing import IO, Any, Callable, Iterable, Iterator, NamedTuple
 
 import pytest
 
@@ -87,12 +88,12 @@ def describe_progress(document: dict[str, Any]) -> str:
     done, left = document.get("executed", 0), document.get("executing", 0) + document.get("pending", 0)
     if not done + left or any(project.get("outcome") == "setup_failed" for project in document["projects"].values()):
         return f"preparing: {document['step']}" if "step" in document else "preparing"
-    bad = count_failures(document["projects"])
+    bad = count_failures(document["projects"].values())
     return f"{done} of {done + left} modules, {passed} tests passed" + (f", {bad} failed" if bad else "")
 
 
-def count_failures(projects: dict[str, Any]) -> int:
-    return sum((project.get("failed") or 0) + (project.get("errors") or 0) for project in projects.values())
+def count_failures(parts: Iterable[dict[str, Any]]) -> int:
+    return sum((part.get("failed") or 0) + (part.get("errors") or 0) for part in parts)
 
 
 def lacks_exact(error: Refused) -> bool:
@@ -252,20 +253,26 @@ class Evaluation:
         With `waits`, only the results of finished modules count, and not the provisional failures in `early`. Returns
         whether provisional failures have stopped the run."""
         projects: dict[str, Any] = {}
+        done: dict[str, Any] = {}  # the results of finished modules
         last_event_at = time.monotonic()
         while True:
             try:
-                for name, data in self.node.stream_events(f"/evaluation/{self.id}/events?early=1"):
+                for name, data in self.node.stream_events(f"/evaluation/{self.id}/events?early=1&turns=1"):
                     last_event_at = time.monotonic()
                     if name == "end":
                         return False
                     if name == "test":
                         early.add_event(data)
+                    elif name == "turn":
+                        early.add_turn(data["turn"])
                     elif name:
                         projects.update(data.get("projects", {}))  # an event lists only the changed projects
+                        for modules in data.get("module_results", {}).values():
+                            done.update((path, each) for path, each in modules.items() if each.get("status") == "done")
                         early.show_repeats(data)
                         self.progress.show(describe_progress({**data, "projects": projects}))
-                    if maxfail and count_failures(projects) >= maxfail:
+                    excused = count_failures(done.get(path, {}) for path in early.excused)
+                    if maxfail and count_failures(projects.values()) - excused >= maxfail:
                         self.cancel()
                         return False
                     if maxfail and not waits and early.count() >= maxfail:
@@ -285,6 +292,12 @@ class Evaluation:
             self.node.request("DELETE", f"/evaluation/{self.id}")
         except (NoNode, Refused):
             pass  # the evaluation then runs to its end
+
+    def tell_handed_back(self, document: dict[str, Any], tests: int) -> None:
+        """Tells the mesh how many tests have run here, if that is more than it has handed back itself."""
+        if document and tests > sum(project.get("elsewhere", 0) for project in document["projects"].values()):
+            with contextlib.suppress(Busy, NoNode, Refused):  # earlier releases lack the route
+                self.node.request("PUT", f"/evaluation/{self.id}/handed-back?tests={tests}")
 
     def delete(self, id: str) -> bool:
         try:

@@ -31,7 +31,7 @@ def report_untracked(layout: Layout, earlier: Collection[str], summary: Summary)
         lines = summary.details if earlier else summary.notes
         lines.append(f"these untracked files are sent: {join_names(names, UNTRACKED_MAX)}")
     if names := [display_name(name) for name, status in new.items() if status is Status.LOOSE]:
-        summary.details.append(f"these files are in no git checkout, and are sent: {join_names(names)}")
+        summary.facts.append(f"these files are in no git checkout, and are sent: {join_names(names)}")
     names = [display_name(name) for name in layout.withheld if name not in layout.files]
     if names and (summary.has_failed or not earlier):
         summary.notes.append(

@@ -92,6 +92,7 @@ class Remote:
             # Only a process that ends by itself returns files.
             is_stopped = evaluation.follow(maxfail, self.early, waits or "fetch" in options or "coverage" in options)
         except KeyboardInterrupt:
+            self.summary.notes += self.early.name_running()
             evaluation.cancel()
             self.results = self._fetch(self.early)
             self._note_results()
@@ -103,6 +104,11 @@ class Remote:
         if is_stopped and self.is_cut_short and sum(map(is_failure, results.tests)) < maxfail:
             return self.evaluate(waits=True)  # a provisional failure was retracted, so the run stopped too soon
         return results
+
+    def was_stopped(self) -> bool:
+        """Whether --maxfail may have kept tests of the last evaluation from running."""
+        maxfail = self.config.getoption("maxfail", 0) or 0
+        return (self.stops_itself or self.is_cut_short) and 0 < maxfail <= sum(map(is_failure, self.results.tests))
 
     def _fetch(self, early: EarlyFailures | None) -> Results:
         """Downloads the results, and converts their node ids to local ones. Records that only stand for a fault are

@@ -10,13 +10,14 @@ from __future__ import annotations
 
 import contextlib
 import os
+import re
 import sys
 from collections import Counter
 from typing import Any, Collection, Generator, Iterable, Iterator
 
 import pytest
 
-from testmesh.plugin import checks, environ, mode, namesakes, notices, verdict, write_line, xdist
+from testmesh.plugin import checks, environ, mode, namesakes, notices, request, verdict, write_line, xdist
 from testmesh.plugin.client import Node, NoNode, Refused
 from testmesh.plugin.collection_watch import CollectionWatch, withdraw_collection
 from testmesh.plugin.command import TOLERATED, Command
@@ -80,6 +81,7 @@ class MeshRun:
         self.earlier: Collection[str] | None = None  # the names of the files that the previous run sent
         self.local_line = ""  # says why all tests run here, unless mirror mode fails
         self.xdist_mode = ""  # as xdist.read_mode() returns it
+        self.has_workers = False
         self.skipped_checks: set[str] = set()  # plugins whose checks at the session's end were disabled here
         self._fall_back(mode.by_options(config.known_args_namespace, PYTHON))
         if not self.reason:
@@ -131,6 +133,7 @@ class MeshRun:
                                     "for a plugin that only the mesh installs, add --mesh-mode=detect")
         option = self.config.option
         self.xdist_mode = xdist.read_mode(self.config, self.command)
+        self.has_workers = xdist.has_workers(self.config, self.command)
         if self.xdist_mode in xdist.DIVIDING:
             option.mesh_dist = "load"
         if hasattr(option, "numprocesses"):  # turn off pytest-xdist
@@ -179,6 +182,8 @@ class MeshRun:
         ordering.failed.clear()  # pytest applies --lf itself
         self.remote = self._make_remote(ordering)
         self.remote.options.update(python=PYTHON, prefer_python=None)
+        if self.has_workers:
+            self.remote.options["variables"] = request.public_variables() | xdist.UNORDERED
         self.mirror.begin(self.remote)
         return None
 
@@ -298,18 +303,21 @@ class MeshRun:
             self.summary.notes += self.remote.last_notes()
         if self.mirror and self.remote:
             self._sum_up_mirror(self.mirror, self.remote)
-        for text, markup in self.summary.lines(is_quiet=self.config.getoption("verbose", 0) < 0):
+        for text, markup in self.summary.lines(self.config.getoption("verbose", 0)):
             write_line(self.config, self._localise(text), **markup)
 
     def _sum_up_mirror(self, mirror: Mirror, remote: Remote) -> None:
         assert self.collection_watch
         summary, absent = self.summary, self.collection_watch.absent
         summary.mode = "mirror mode, " + ("because --mesh-mode=mirror is given" if self.is_forced else "the default")
-        if remote.reported and hasattr(os, "geteuid") and os.geteuid() == 0:
+        is_denied = any(re.search("(?i)permi|read-only", record.get("longrepr", "")) for record in remote.results.tests
+                        if record["test"] in remote.reported)
+        if is_denied and hasattr(os, "geteuid") and os.geteuid() == 0:
             summary.notes.append("you are root here but not on the mesh, so tests of permissions may end differently")
         if absent:
-            summary.details.append(f"declared, but installed neither here nor on the mesh: {mode.join_names(absent)}")
-        mirror.totals.nodes = len(verdict.nodes(remote.results.document))
+            summary.facts.append(f"declared, but installed neither here nor on the mesh: {mode.join_names(absent)}")
+        # A cancelled module names no node, although some of its tests may have results.
+        mirror.totals.nodes = len(verdict.nodes(remote.results.document)) if not remote.is_cut_short else 0
         summary.totals = str(mirror.totals)
 
     def _localise(self, text: str) -> str:

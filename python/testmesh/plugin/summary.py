@@ -12,6 +12,7 @@ class Summary:
         self.is_strict = is_strict  # --mesh-mode=mirror is given, so warnings are errors
         self.mode = ""
         self.has_failed = False  # pytest ends with another exit code than 0
+        self.facts: list[str] = []  # notes that ask for no action; only with -v
         self.details: list[str] = []  # notes that -q omits if the run has no failure or warning
         self.notes: list[str] = []
         self.warnings: list[str] = []
@@ -25,12 +26,13 @@ class Summary:
         elif Fault(text) not in self.faults:
             self.faults.append(Fault(text))
 
-    def lines(self, is_quiet: bool) -> Iterator[tuple[str, dict[str, bool]]]:
+    def lines(self, verbosity: int) -> Iterator[tuple[str, dict[str, bool]]]:
         """Yields each line with its colours."""
-        is_brief = is_quiet and not (self.has_failed or self.warnings or self.faults)
-        if self.mode and not (is_brief and self.totals):
+        is_brief = verbosity < 0 and not (self.has_failed or self.warnings or self.faults)
+        if self.mode and (verbosity > 0 or not self.totals):  # only mirror mode has totals
             yield "mesh: " + self.mode, {}
-        for note in dict.fromkeys(([] if is_brief else self.details) + self.notes + self.warnings):
+        optional = (self.facts if verbosity > 0 else []) + ([] if is_brief else self.details)
+        for note in dict.fromkeys(optional + self.notes + self.warnings):
             yield "mesh: " + note, {"yellow": True}
         for fault in dict.fromkeys(self.faults):
             if fault.detail.strip():

@@ -12,7 +12,16 @@ from testmesh.plugin.command import Command
 from testmesh.plugin.declared import find_settings_folder, read_settings
 
 DIVIDING = ("load", "worksteal")  # the modes that spread the tests of a module
+# Tells the mesh that no test needs the tests before it (node/doc/unordered.h).
+UNORDERED = {"TESTMESH_UNORDERED": "1"}
 GROUP = re.compile(rb"""mark\.xdist_group\b(?:\(\s*(?:name\s*=\s*)?["']?([^"',)]*))?""")
+
+
+def has_workers(config: pytest.Config, command: Command) -> bool:
+    """Whether -n asks for several processes."""
+    workers = getattr(config.option, "numprocesses", None) or "".join((command.values("-n") or
+                                                                       command.values("--numprocesses"))[-1:])
+    return str(workers) not in ("", "0", "1")
 
 
 def read_mode(config: pytest.Config, command: Command) -> str:
@@ -20,10 +29,8 @@ def read_mode(config: pytest.Config, command: Command) -> str:
     decide."""
     if config.option.mesh_dist or read_settings(find_settings_folder(config), "testmesh").get("dist"):
         return ""
-    workers = getattr(config.option, "numprocesses", None) or "".join((command.values("-n") or
-                                                                       command.values("--numprocesses"))[-1:])
     mode = "".join(command.values("--dist")[-1:]) or "load"
-    return mode if str(workers) not in ("", "0", "1") or mode == "loadgroup" else ""
+    return mode if has_workers(config, command) or mode == "loadgroup" else ""
 
 
 def find_in_items(items: Iterable[pytest.Item]) -> Iterator[tuple[str, object]]:

@@ -61,7 +61,7 @@ MACHINE = ("pass", "pass", "pass", "pytest.skip('everywhere')", "assert not glob
            "open('../contracts/order.json').close()", "assert os.environ.get('COUNTRY') != 'CH'",
            "os.environ['COUNTRY']",
            "socket.create_connection(('127.0.0.1', PORT)).close()",
-           "socket.socket().connect_ex(('127.0.0.1', PORT)) and pytest.skip('no server')")
+           "os.path.exists(os.path.expanduser('~/shop.db')) or pytest.skip('no database')")
 ORDERED = ("pass", "SEEN.append(1)", "SEEN.append(1)", "assert SEEN", "assert not SEEN")
 SELECTIONS = ("items[::2]", "items[len(items) // 2:]", "items[:0:-1]",
               "random.Random(1).sample(items, len(items) // 2)", "sorted(items, key=lambda item: item.name)[:-2]")
@@ -300,11 +300,35 @@ def test_suites_that_need_the_machine_end_as_with_pytest(node, tmp_path, seed):
             **files, "pytest.ini": "[pytest]\naddopts = -p rules\n", "shop.py": "'>>> 1'\n", "witness.py": WITNESS,
             "rules.py": f"def pytest_load_initial_conftests(args): args.append({added!r})\n"})
         subprocess.run(["git", "init", "-q"], cwd=folder.parent, check=True)
-        with_variable = functools.partial(Caller(tmp_path / "venv").run, COUNTRY="CH")
+        with_variable = functools.partial(Caller(tmp_path / "venv").run, COUNTRY="CH",
+                                          HOME=str(write(tmp_path / "home", {"shop.db": ""})))
         plain, expected = observe(folder, run=with_variable)
         meshed, found = observe(folder, f"--mesh={node.address}", "--mesh-mode=mirror", run=with_variable)
     assert (meshed.returncode, outcomes(found)) == (plain.returncode, outcomes(expected)), plain.stdout + meshed.stdout
     assert len(outcomes(found)) >= 5 and " here;" in meshed.stdout, meshed.stdout
+
+
+@pytest.mark.parametrize("seed", MIRRORED_SEEDS)
+def test_imports_and_skips_end_as_with_pytest_and_nothing_runs_twice(node, tmp_path, seed):
+    """A test's side effect is a line in a file that only the caller has."""
+    dice, home = random.Random(seed), write(tmp_path / "home", {"runs": "", "shop.db": ""})
+    steps = ("pass", "pytest.skip()", "has('shop.db') or pytest.skip()", "has('.shoprc') or pytest.skip()",
+             "assert has('shop.db')", "assert has('.shoprc')", "IS_LOCAL or pytest.skip()", "assert HAS_DB",
+             "IS_LOCAL or pytest.skip(); assert False", "assert SEEN == list(range(6))", "assert 3 not in SEEN")
+    files = {f"test_m{number}.py": f"from state import *\nSEEN.append({number})\n" + "".join(
+        f"def test_{at}():\n    note('{number}.{at}')\n    {step}\n" for at, step in enumerate(dice.sample(steps, 3)))
+             for number in range(6)}
+    folder = write(tmp_path / "suite", {**files, "witness.py": WITNESS, "state.py": f"""import os, pytest
+def has(name): return os.path.exists(os.path.expanduser('~/' + name))
+def note(name): IS_LOCAL and os.system(f'echo {{name}} >>{home}/runs')
+SEEN, IS_LOCAL, HAS_DB = [], os.path.exists('{home}'), {dice.choice(("has('shop.db')", "True"))}
+"""})
+    at_home = functools.partial(Caller(tmp_path / "venv").run, HOME=str(home))
+    meshed, found = observe(folder, f"--mesh={node.address}", run=at_home)
+    runs = (home / "runs").read_text().split()
+    plain, expected = observe(folder, run=at_home)
+    assert (meshed.returncode, outcomes(found)) == (plain.returncode, outcomes(expected)), plain.stdout + meshed.stdout
+    assert runs == sorted(set(runs)) and f", {len(runs)} here" in meshed.stdout, meshed.stdout
 
 
 @pytest.mark.parametrize("seed", SEEDS if FULL or CHOSEN else SEEDS[20:])

@@ -165,7 +165,7 @@ def test_planted_secrets_reach_no_request_and_no_node(node, caller, tmp_path):
     with Tap(node.address) as tap:
         done = caller.run(project, "--mesh", tap.address, "--mesh-mode=mirror", PYTHONPATH=path,
                           API_KEY=SECRET, LC_TOKEN=SECRET, UNUSED=SECRET)
-    assert "4 passed" in done.stdout and "ran on 1 node" in done.stdout, done.stdout + done.stderr
+    assert "4 passed" in done.stdout and "mesh: evaluation" in done.stdout, done.stdout + done.stderr
     assert [name for name, content in tap.files() if SECRET.encode() in content] == []
     assert not any(SECRET.encode() in request for request in tap.requests)
     assert holders(node, SECRET) == []

@@ -62,7 +62,8 @@ def mirror(node: Node) -> list[str]:
 
 def outcomes(done: Done) -> list[tuple[str, str]]:
     """The lines of -v, without random values."""
-    return re.findall(r"^(\S+::.*?) (PASSED|FAILED|ERROR|SKIPPED) ", re.sub(r"[0-9a-f]{32}", "", done.stdout), re.M)
+    progress = done.stdout.partition("= FAILURES =")[0]
+    return re.findall(r"^(\S+::.*?) (PASSED|FAILED|ERROR|SKIPPED) ", re.sub(r"[0-9a-f]{32}", "", progress), re.M)
 
 
 def count_on_mesh(done: Done) -> int:

@@ -132,13 +132,12 @@ def test_red_tests_stay_red(node: Node, caller: Caller, tmp_path: Path, dist: st
                  "21 collected, 3 ran on 1 node, 18 here;"):
         assert text in done.stdout, done.stdout
     assert "mesh: warning" not in done.stdout
-    elsewhere = {} if dist == "no" else {"elsewhere": 18}  # one process may have stopped at its failure
-    assert stored(node, done.stdout) == {"passed": 2, "failed": 1, **elsewhere}
+    assert stored(node, done.stdout) == {"passed": 2, "failed": 1, "elsewhere": 18}
 
 
 @pytest.mark.parametrize("dist", ["loadfile", "no"])
 def test_the_outcome_on_the_mesh_counts_nowhere(node: Node, caller: Caller, tmp_path: Path, dist: str) -> None:
-    done = caller.run(checkout(tmp_path, GREEN), "-x", f"--mesh={node.address}", f"--mesh-dist={dist}",
+    done = caller.run(checkout(tmp_path, GREEN), "-xv", f"--mesh={node.address}", f"--mesh-dist={dist}",
                       "--mesh-mode=mirror")
     assert done.returncode == 0 and "FAILED" not in done.stdout and " 3 passed in " in done.stdout, done.stdout
     assert "ran here, because it has the marker mesh_local: test_a.py::test_marked\n" in done.stdout

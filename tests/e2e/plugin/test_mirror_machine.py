@@ -37,7 +37,7 @@ NEEDS = {
     "program": ("assert os.system('true && stamp-tool') == 0", "the program stamp-tool is missing"),
     "which": ("assert shutil.which('stamp-tool')", "the program stamp-tool is missing"),
     "home": ("assert (pathlib.Path.home() / 'bin').exists()", "~/bin is missing"),
-    "skip": ("shutil.which('stamp-tool') or pytest.skip()", "skips itself only on the mesh"),
+    "skip": ("shutil.which('stamp-tool') or pytest.skip()", "skipped itself on the mesh, where the program"),
     "output": ("[os.write(1, b'x' * (1 << 20)) for _ in range(70)]", "--module-"),
     "limit": ("open(pathlib.Path.home() / 'large', 'wb').truncate(1 << 27)", "--module-file-size"),
 }
@@ -99,10 +99,10 @@ def test_a_sign_counts_from_the_import_on_and_in_fixtures(node: Node, caller: Ca
     assert "3 ran on 1 node, 2 here" in done.stdout and ": test_a.py, test_c.py\n" in done.stdout, done.stdout
 
 
-def test_nothing_else_runs_here(node: Node, caller: Caller, tmp_path: Path) -> None:
+def test_otherwise_only_a_skip_runs_here(node: Node, caller: Caller, tmp_path: Path) -> None:
     tests = "import pytest\ndef test_red(tmp_path): assert (tmp_path / 'a').exists()\ndef test_skips(): pytest.skip()\n"
     done = Checkout(caller, node, tmp_path, {"test_it.py": tests}, "apps/shop").compare()
-    assert "3 collected, 3 ran on 1 node, 0 here" in done.stdout and "not tried" not in done.stdout, done.stdout
+    assert "3 collected, 2 ran on 1 node, 1 here" in done.stdout and "not tried" not in done.stdout, done.stdout
 
 
 def test_a_program_under_another_name_is_not_missing(node: Node, caller: Caller, tmp_path: Path) -> None:

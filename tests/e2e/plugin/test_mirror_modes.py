@@ -56,7 +56,7 @@ def test_settings_and_variables_apply_on_both_sides_and_the_proof_is_last(caller
         "requirements.txt": "pytest\nsix\n", "api/test_a.py": FINE,
         "conftest.py": "import os\n\nassert [os.environ[name] for name in 'ABC'] == ['a #1', 'set', 'typed']\n\n\n"
                        "def pytest_unconfigure():\n    print('goodbye')\n"})
-    done = caller.run(folder / "api", f"--mesh={node.address}", "--mesh-env=C=typed", "--mesh-mode=mirror")
+    done = caller.run(folder / "api", f"--mesh={node.address}", "--mesh-env=C=typed", "-v", "--mesh-mode=mirror")
     assert done.returncode == 0 and mode_of(done).startswith("mirror mode"), done.stdout + done.stderr
     assert "installed neither here nor on the mesh: six\n" in done.stdout
     packages = len(list(caller.site.glob("*.dist-info")))

@@ -120,8 +120,10 @@ def test_files_that_are_collected_otherwise(node, tmp_path, files, words, code):
 
 
 @pytest.mark.parametrize("files, words", [
-    (MIXED, ["-rA"]), (DOCUMENTED, ["-v"]), (WARNING, []), (BROKEN, ["--continue-on-collection-errors"])])
+    (MIXED, ["-rA", "-k", "not skips_itself"]), (DOCUMENTED, ["-v"]), (WARNING, []),
+    (BROKEN, ["--continue-on-collection-errors"])])
 def test_a_mirrored_run_looks_the_same(node, tmp_path, files, words):
+    """A test that skips itself is reported last, from its run here."""
     compare(node, write(tmp_path / "project", files), words, 1, Caller(tmp_path / "venv").run)
 
 

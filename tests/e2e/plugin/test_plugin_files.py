@@ -148,7 +148,7 @@ def test_the_mesh_follows_each_edit_and_says_little(node, caller, tmp_path):
             done = caller.run(project, "-q", f"--mesh={tap.address}")
         assert f"\n{totals} in " in done.stdout and "2 ran on 1 node" in done.stdout, done.stdout + done.stderr
         assert sum(request.startswith(b"POST") for request in tap.requests) == uploads
-        assert ("you are root here" in done.stdout) == ("failed" in totals and os.geteuid() == 0)
+        assert "you are root here" not in done.stdout
         return lines_of(done)
 
     sent, withheld, proof = run("2 passed")

@@ -161,8 +161,12 @@ static inline void fake_end_env(enum blame blame, const char *left_out)
         return;
     }
     const char *version = mem_strdup(fake.python);
-    struct env env = {
-        .key = version, .root = ENV_ROOT, .python_version = version, .left_out = left_out};
+    struct env env = {.key = version,
+                      .dir = "",
+                      .root = ENV_ROOT,
+                      .site_packages = ENV_ROOT "/absent",
+                      .python_version = version,
+                      .left_out = left_out};
     fake.envs_held++;
     done(fake.arg, mem_dup(&env, sizeof env), NULL);
 }

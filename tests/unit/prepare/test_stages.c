@@ -57,6 +57,8 @@ static const struct {
     [ORDER_ROW_service_data] = {{1, BLAME_CLUSTER, 0}, {1, BLAME_CLUSTER, 0}, false},
     [ORDER_ROW_install] = {{1, BLAME_NONE, 1}, {1, BLAME_CLUSTER, 1}, false},
     [ORDER_ROW_setup] = {{1, BLAME_PROJECT, 1}, {2, BLAME_CLUSTER, 1}, false},
+    [ORDER_ROW_migrate_inputs] = {{1, BLAME_PROJECT, 1}, {2, BLAME_CLUSTER, 1}, false},
+    [ORDER_ROW_migrate] = {{1, BLAME_PROJECT, 1}, {2, BLAME_CLUSTER, 1}, false},
     [ORDER_ROW_base_code] = {{1, BLAME_NONE, 1}, {1, BLAME_NONE, 1}, false},
     [ORDER_ROW_kept_code] = {{1, BLAME_NONE, 1}, {1, BLAME_NONE, 1}, false},
     [ORDER_ROW_changed] = {{1, BLAME_NONE, 1}, {1, BLAME_NONE, 1}, false},
@@ -233,6 +235,8 @@ static const char *project_for(enum order_row row)
 {
     if (row == ORDER_ROW_imports)
         return PROJECT("\"is_date_open\": true,");
+    if (row == ORDER_ROW_migrate_inputs || row == ORDER_ROW_migrate)
+        return PROJECT("\"migration\": {\"commands\": [\"a\"]},");
     return row == ORDER_ROW_setup ? SET_UP("false") : PROJECT("");
 }
 

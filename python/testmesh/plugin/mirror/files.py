@@ -109,10 +109,12 @@ class Files:
         self.loaded = Loaded()
         self.added: set[Path] = set()  # the ignored files that are sent without --mesh-include
 
-    def describe(self, remote: Remote, upload: Upload, modules: Iterable[str], copies: list[str]) -> None:
+    def describe(self, remote: Remote, upload: Upload, modules: Iterable[str], copies: list[str],
+                 present: Iterable[str]) -> None:
         """Adds files and variables to the request. Call it after loaded.stop() and the last Layout.add_folder().
 
-        `modules` belong to packages that the mesh will lack, and `copies` are files withheld from uploaded packages."""
+        `modules` belong to packages that the mesh will lack, and `copies` are files withheld from uploaded packages.
+        `present` are paths and programs that this machine has and the mesh has lacked."""
         layout = remote.layout
         add_import_path(layout)
         self.added |= add_ignored(layout, self.loaded)
@@ -124,7 +126,7 @@ class Files:
         outputs = withheld.list_outputs(self.config)
         upload.add_json("withheld.json", {
             "variables": names, "local": name_permission(self.config), **describe_checkout(layout, outputs),
-            "files": list_withheld(layout, outputs) + copies, "modules": sorted(modules),
+            "files": list_withheld(layout, outputs) + copies, "modules": sorted(modules), "present": sorted(present),
             "git": any(os.path.exists(folder / ".git") for folder in (layout.top, *layout.top.parents))})
 
     def _warn_of_settings(self, remote: Remote) -> None:

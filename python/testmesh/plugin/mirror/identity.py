@@ -5,6 +5,8 @@ secrets, and therefore only their digests are sent. They are in tests.json, with
 
     {"modules": {path: [[rank, flags, function, parameters, position, cases]]},   in the order of their first tests
      "read": [path],             other files that the caller collected, with whatever result
+     "imported": [path],         the Python modules that every process imports
+     "local": [path],            the modules whose tests all have the marker mesh_local
      "selected": count,          all tests of the caller, including those that run on its own machine
      "fixtures": [name],         the used fixtures of plugins that check something at the session's end
      "seeds": {option: value}}

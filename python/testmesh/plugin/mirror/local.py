@@ -1,13 +1,15 @@
 """Runs on this machine the tests for which the mesh has no valid result, as the last step of mirror mode.
 
-Single tests have the marker mesh_local, or a skip mark that holds on one side only. A module runs here whole and in
-order if it needs something that only this machine has. The mesh passes its reasons as warnings of special categories
-(runner/harness/handback.py).
+Single tests have the marker mesh_local, a skip mark that holds on one side only, or skip themselves on the mesh.
+A module runs here whole and in order if it needs something that only this machine has. The mesh passes its reasons as
+warnings of special categories (runner/harness/handback.py). Each test runs here at most once, and that run counts.
 """
 
 from __future__ import annotations
 
 import re
+import time
+from collections import defaultdict
 from pathlib import Path
 from typing import Callable, Optional
 
@@ -15,9 +17,10 @@ import pytest
 
 from testmesh.plugin import released, verdict
 from testmesh.plugin.declared import find_settings_folder, read_settings
+from testmesh.plugin.early_failures import is_failure
 from testmesh.plugin.ini import without_comment
-from testmesh.plugin.mirror import trial
-from testmesh.plugin.mirror.excuse import SKIP, excuse_of
+from testmesh.plugin.mirror.excuse import SKIP, describe_missed, excuse_of, explain_sign
+from testmesh.plugin.mirror.missed import Missed
 from testmesh.plugin.mirror.totals import Totals
 from testmesh.plugin.mode import join_names
 from testmesh.plugin.remote import Remote
@@ -27,6 +30,8 @@ Pair = tuple[pytest.Item, Optional[Record]]  # a test with its result from the m
 
 MARKER = "mesh_local"
 MARKED = f"it has the marker {MARKER}"
+LONE = "it skipped itself on the mesh"
+NOTABLE_S, NOTABLE_SHARE = 1, 0.1  # of the time that tests take here
 REASON, WARNING, NOTE = "testmesh.reason", "testmesh.warning", "testmesh.note"  # categories of the mesh's warnings
 MODULE = "testmesh.module"
 # The limits of a node other than time, with the option that raises each.
@@ -62,6 +67,9 @@ class LocalRunner:
         self.reasons: dict[str, str] = {}  # why the mesh handed back a test or collector, by its id
         self.modules: dict[str, str] = {}  # why a module runs here whole, by its id
         self.ids: dict[Path, str] = {}  # of modules
+        self.missed = Missed(remote.config, remote.translator.localise)
+        self.skipped: set[str] = set()  # tests that skipped themselves on the mesh, and run here
+        self.skipped_twice: set[str] = set()  # those that skip here, too
         self.refusal = ""  # if the current test must not run here, its error message
 
     def take_warnings(self) -> None:
@@ -78,7 +86,8 @@ class LocalRunner:
                 summary.notes.append(record["message"])
         warnings[:] = [record for record in warnings if record["category"] not in (REASON, MODULE, WARNING, NOTE)]
         for project in self.remote.results.document.get("projects", {}).values():
-            codes = project.pop("note_codes", None) or map(released.find_code, project["notes"])
+            codes = project.get("note_codes") or list(map(released.find_code, project["notes"]))
+            project["note_codes"] = [code for code in codes if code != "left-to-caller"]
             project["notes"] = [note for note, code in zip(project["notes"], codes) if code != "left-to-caller"]
 
     def take_limits(self) -> None:
@@ -93,18 +102,35 @@ class LocalRunner:
                     f"it reached the node's limit on {name} (the operator raises it with --module-{LIMITS[name]})")
                 remote.faults = [fault for fault in remote.faults if not fault.message.startswith(path + ": ")]
 
+    def has_too_few_failures(self) -> bool:
+        """Whether the failures on the mesh that count here leave --maxfail unreached."""
+        failures = list(filter(is_failure, self.remote.results.tests))
+        moved = {record["module"] for record in failures if self.missed.find(record)}
+        maxfail = self.remote.config.getoption("maxfail", 0)
+        return not maxfail or sum(record["module"] not in moved for record in failures) < maxfail
+
+    def _follow_sign(self, item: pytest.Item, record: Record) -> None:
+        if name := self.missed.find(record):
+            reason = explain_sign(is_failure(record), describe_missed(name))
+            self.modules.setdefault(self._module_of(item), "it " + reason)
+
     def withdraw(self, pairs: list[Pair]) -> list[Pair]:
-        """Tries the tests here that have skipped themselves, and takes the results away from the modules that run
-        here."""
-        skipped = [item for item, record in pairs if record and record["outcome"] == "skipped" and
-                   excuse_of(item) != SKIP and self._module_of(item) not in self.modules]
-        if skipped and (why_not_local(self.remote.config) or self.remote.is_cut_short):
-            self.remote.summary.notes.append("these tests skipped themselves on the mesh, and were not tried here: " +
-                                             join_names(item.nodeid for item in skipped))
-        elif skipped:
-            self.modules.update((self._module_of(item), "it skips itself only on the mesh (see its reason with "
-                                 "--mesh-no-local -rs)") for item in trial.find_unskipped(skipped))
-        return [(item, None if self._module_of(item) in self.modules and not self.remote.is_cut_short else record)
+        """Takes the results away from the tests that run here."""
+        remote, results = self.remote, [(item, record) for item, record in pairs if record]
+        skips = [(item, record) for item, record in results
+                 if record["outcome"] == "skipped" and excuse_of(item) != SKIP]
+        if skips and (why_not_local(remote.config) or remote.is_cut_short or not self.has_too_few_failures()):
+            remote.summary.notes.append("these tests skipped themselves on the mesh, and were not tried here: " +
+                                        join_names(item.nodeid for item, _ in skips))
+            skips = []
+        if remote.is_cut_short:
+            return [(item, None if record and is_failure(record) and self.missed.find(record) else record)
+                    for item, record in pairs]
+        for item, record in skips + [pair for pair in results if is_failure(pair[1])]:
+            self._follow_sign(item, record)
+        self.skipped = {item.nodeid for item, _ in skips}
+        self.reasons.update(dict.fromkeys(self.skipped, LONE))
+        return [(item, None if item.nodeid in self.skipped or self._module_of(item) in self.modules else record)
                 for item, record in pairs]
 
     def _module_of(self, item: pytest.Item) -> str:
@@ -124,6 +150,7 @@ class LocalRunner:
         items = [item for item in items if not self.remote.faults or self._find_reason(item)]
         prohibition = why_not_local(session.config)
         ran: dict[str, set[str]] = {}  # the ids of tests and modules, by reason
+        seconds: dict[str, float] = defaultdict(float)  # by reason
         session.config.pluginmanager.register(self)
         try:
             for item, following in zip(items, [*items[1:], None]):
@@ -136,15 +163,33 @@ class LocalRunner:
                     is_whole = reason != MARKED and self._module_of(item) in self.modules
                     ran.setdefault(reason, set()).add(self._module_of(item) if is_whole else item.nodeid)
                     self.totals.here += 1
+                begin = time.monotonic()
                 item.config.hook.pytest_runtest_protocol(item=item, nextitem=following)
+                seconds[reason] += time.monotonic() - begin
                 if session.shouldfail:
                     raise session.Failed(session.shouldfail)
                 if session.shouldstop:
                     raise session.Interrupted(session.shouldstop)
         finally:
-            for reason, ids in ran.items():
-                lines = self.remote.summary.details if reason == MARKED else self.remote.summary.notes
-                lines.append(f"ran here, because {reason}: {join_names(ids)}")
+            self._sum_up(ran, seconds)
+
+    def _sum_up(self, ran: dict[str, set[str]], seconds: dict[str, float]) -> None:
+        summary = self.remote.summary
+        if unskipped := ran.pop(LONE, set()) - self.skipped_twice:
+            summary.warn("these tests skipped themselves only on the mesh, and ran here without their modules; if they "
+                         f"need the other tests, mark the modules {MARKER}: {join_names(unskipped)}")
+        for reason, ids in ran.items():
+            lines = summary.facts if reason == MARKED else summary.notes
+            lines.append(f"ran here, because {reason}: {join_names(ids)}")
+        here_s, all_s = sum(seconds.values()), time.monotonic() - self.remote.begin
+        if here_s > max(NOTABLE_S, all_s * NOTABLE_SHARE):
+            cause = max(seconds, key=seconds.__getitem__).partition("; ")[0]
+            summary.notes.append(f"the suite ran here for {here_s:.0f} of {all_s:.0f} s, mainly because {cause}")
+
+    def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
+        is_skip = report.skipped and not hasattr(report, "wasxfail") and not hasattr(report, "context")  # no subtest
+        if is_skip and report.nodeid in self.skipped:
+            self.skipped_twice.add(report.nodeid)
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_setup(self) -> None:

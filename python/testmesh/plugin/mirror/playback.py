@@ -90,7 +90,9 @@ class Playback:
                 remote.summary.warn("no plugin of the project has pytest_testnodedown(), so workeroutput is ignored")
             return
         covered, reported = sum(output.tests for output in outputs), sum(remote.replayed.values())
-        if covered != reported:
+        skips = sum(each["outcome"] == "skipped" and each["test"] not in remote.replayed
+                    for each in remote.results.tests)
+        if not reported <= covered <= reported + skips:  # such skips are reported from their run here
             remote.summary.notes.append(f"warning: workeroutput covers {covered} runs of tests, not {reported}: "
                                         "a process was stopped or repeated, or its node runs an older release")
         for output in outputs:

@@ -19,7 +19,7 @@ from testmesh.plugin.reports import PHASES, Text
 from testmesh.plugin.verdict import Record
 
 # A field must not hide a method, replace the id, or pose as a worker of pytest-xdist.
-RESERVED = frozenset((*dir(pytest.TestReport), *serial.ITEM_FIELDS, "_id", "node", "self"))
+RESERVED = frozenset((*dir(pytest.TestReport), *serial.ITEM_FIELDS, serial.MISSED, "_id", "node", "self"))
 SUBTEST = "_subtest.context"
 
 

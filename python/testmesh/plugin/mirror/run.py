@@ -9,6 +9,7 @@ from __future__ import annotations
 import pytest
 
 from testmesh.plugin import verdict
+from testmesh.plugin.early_failures import is_failure
 from testmesh.plugin.mirror.files import Files
 from testmesh.plugin.mirror.import_path import read_initial_path
 from testmesh.plugin.mirror.local import LocalRunner, Pair, flags_of
@@ -40,10 +41,12 @@ class Mirror:
         """Takes the place of pytest's loop over `session.items`, which is not empty."""
         upload = Upload(self.config, remote.layout.files)
         local = LocalRunner(remote, self.totals)
+        remote.early.is_excused = local.missed.find
         try:
-            self._evaluate(session, remote, upload)
+            self._evaluate(session, remote, upload, local)
         except KeyboardInterrupt:
-            self._report(session, remote, self.tests.match(remote.results.tests))
+            remote.is_cut_short = True
+            self._report(session, remote, local.withdraw(self.tests.match(remote.results.tests)))
             raise
         local.take_warnings()
         local.take_limits()
@@ -52,40 +55,49 @@ class Mirror:
         pairs = local.withdraw(self.tests.match(remote.results.tests))
         self.tests.others = [record for record in self.tests.others if record["module"] not in local.modules]
         left = self._report(session, remote, pairs)
-        if left and not remote.is_cut_short:
+        if not left or remote.is_cut_short:
+            return
+        try:
             local.run(session, left, self.tests.why_missing)
+        finally:
+            remote.evaluation.tell_handed_back(remote.results.document, self.totals.here - len(local.skipped_twice))
 
-    def _describe(self, session: pytest.Session, remote: Remote, upload: Upload, packages: Packages) -> bool:
+    def _describe(self, session: pytest.Session, remote: Remote, upload: Upload, packages: Packages,
+                  present: set[str]) -> bool:
         """Adds the packages, the files and the tests of this machine to the request. Returns whether it has a test."""
         remote.options["mirror"] = True
         packages.describe(upload)
-        self.files.describe(remote, upload, packages.withheld_modules(), packages.withheld_files())
+        self.files.describe(remote, upload, packages.withheld_modules(), packages.withheld_files(), present)
         listed = self.tests.describe(session.items, remote.layout, flags_of)
         upload.add_json("tests.json", listed)
         # The mesh counts a module that skips itself as one test.
         remote.options["collected"] = len(session.items) + sum(not rows for rows in listed["modules"].values())
         return any(listed["modules"].values())
 
-    def _evaluate(self, session: pytest.Session, remote: Remote, upload: Upload) -> None:
-        """Runs the tests on the mesh, and submits again as long as the mesh rejects further packages."""
+    def _evaluate(self, session: pytest.Session, remote: Remote, upload: Upload, local: LocalRunner) -> None:
+        """Runs the tests on the mesh. Submits again if the mesh rejects further packages, or if --maxfail has stopped
+        it for a failure that does not count."""
         self.files.loaded.stop()
         packages = Packages(self.start, remote.layout, Rejected(self.config), self.files.loaded.files)
         remote.check = packages.check
         trials: list[str] = []  # evaluations that only found out which packages the mesh lacks
         try:
             while True:
-                if not self._describe(session, remote, upload, packages):
+                present = set(local.missed.present)
+                if not self._describe(session, remote, upload, packages, present):
                     return
                 try:
                     document = remote.evaluate().document
-                    break
+                    if not (remote.was_stopped() and local.has_too_few_failures() and present != local.missed.present):
+                        break
                 except NewPlan:
                     trials.append(remote.evaluation.id)
         finally:  # only now, because the next one takes its files from them
             remote.summary.details += [f"evaluation {id} only found out which packages the mesh lacks; it could not be "
                                        "deleted" for id in trials if not remote.evaluation.delete(id)]
         self.totals.equal = packages.count_equal(document)
-        remote.summary.details += packages.notes(document)
+        has_failed = remote.faults or any(map(is_failure, remote.results.tests))  # a difference may be the cause
+        (remote.summary.details if has_failed else remote.summary.facts).extend(packages.notes(document))
 
     def _report(self, session: pytest.Session, remote: Remote, pairs: list[Pair]) -> list[pytest.Item]:
         """Reports the results of the mesh, and returns the tests without one."""

@@ -18,6 +18,7 @@ from testmesh.plugin import checks
 from testmesh.plugin.early_failures import is_failure
 from testmesh.plugin.layout import Layout
 from testmesh.plugin.mirror.identity import BY_POSITION, RANKED, CaseCounter, plain_name, split
+from testmesh.plugin.mirror.local import MARKER
 from testmesh.plugin.mode import join_names
 from testmesh.plugin.reports import is_collector
 from testmesh.plugin.verdict import Record
@@ -44,6 +45,7 @@ class Tests:
         self.config = config
         self.census = CaseCounter()
         self.read: set[Path] = set()
+        self.imported: set[Path] = set()
         self.skipped: set[Path] = set()  # modules that skip themselves
         self.items: list[pytest.Item] = []  # by rank
         self.ids: dict[str, str] = {}  # local ids, by the test's name on the mesh
@@ -63,6 +65,8 @@ class Tests:
             self.skipped.add(collector.path)
         if report.result or not report.passed or getattr(collector, "_obj", None):  # --lf imports only some files
             self.read.add(collector.path)
+            if isinstance(collector, pytest.Module) and collector.path.suffix == ".py":
+                self.imported.add(collector.path)
 
     def describe(self, items: list[pytest.Item], layout: Layout,
                  flags_of: Callable[[pytest.Item], str | None]) -> dict[str, Any]:
@@ -79,10 +83,20 @@ class Tests:
                 self.ids[plain_name(module, item.nodeid)] = item.nodeid
         for module in self._list_sent_names(self.skipped):  # the mesh finds out whether it would skip them, too
             modules.setdefault(module, [])
+        local = self._find_wholly_local()
         return {"modules": modules, "read": [name for name in self._list_sent_names(self.read) if name not in modules],
+                "imported": self._list_sent_names(self.imported - local), "local": self._list_sent_names(local),
                 "selected": len(items),
                 "fixtures": sorted(checks.find_used_fixtures(self.config, str(layout.top), items)),
                 "seeds": read_seeds(self.config.option)}
+
+    def _find_wholly_local(self) -> set[Path]:
+        """Deselected tests count, too."""
+        shared: set[Path] = set()
+        for item in self.census.items:
+            if item.path not in shared and not item.get_closest_marker(MARKER):
+                shared.add(item.path)
+        return {item.path for item in self.census.items} - shared
 
     def _list_sent_names(self, paths: Iterable[Path]) -> list[str]:
         return sorted(name for name in map(self.layout.name, paths) if name in self.layout.files)

@@ -1,4 +1,4 @@
-"""Chooses the environment variables that mirror mode forwards: the locale, the time zone and Django's settings.
+"""Chooses the environment variables that mirror mode forwards: locale, time zone, terminal and Django's settings.
 
 Any other value may be a secret, so files.py sends only its name. The mesh then notices if the tests read it.
 """
@@ -13,7 +13,8 @@ from typing import Any, Iterable, Iterator, Mapping
 # Only these LC_* variables are forwarded, since others carry arbitrary data through ssh.
 CATEGORIES = ("ALL", "COLLATE", "CTYPE", "MESSAGES", "MONETARY", "NUMERIC", "TIME", "ADDRESS", "IDENTIFICATION",
               "MEASUREMENT", "NAME", "PAPER", "TELEPHONE")
-FORWARDED = ("DJANGO_SETTINGS_MODULE", "TZ", "LANG", "LANGUAGE", *("LC_" + name for name in CATEGORIES))
+TERMINAL = ("TERM", "COLORTERM", "COLUMNS", "LINES", "NO_COLOR", "SHELL")
+FORWARDED = ("DJANGO_SETTINGS_MODULE", "TZ", "LANG", "LANGUAGE", *TERMINAL, *("LC_" + name for name in CATEGORIES))
 # The sandbox (runner/job/wire.c), the harness, pytest or any shell sets these.
 SET_ON_MESH = frozenset(("PATH", "HOME", "TMPDIR", "USER", "LOGNAME", "PYTHONPATH", "PYTEST_VERSION",
                          "PYTEST_CURRENT_TEST", "_", "OLDPWD", "SHLVL"))

@@ -1,0 +1,165 @@
+"""`migrate` in testmesh.ini runs once, and every process starts from a copy of its data."""
+from __future__ import annotations
+
+import json
+import re
+from pathlib import Path
+from typing import Any
+
+import gitserver
+import pytest
+import servers
+import zips
+from callers import Caller
+from node import ROOT, Node
+from plugin_runs import write
+
+pytestmark = pytest.mark.ci
+needs_postgresql = pytest.mark.skipif(bool(servers.missing()), reason=servers.missing())
+
+INI = "[testmesh]\nmigrate = python shop.py ; true # a comment\nmigrate_inputs = migrations/*.sql, shop.py\n"
+SHOP = """import glob, os, sqlite3, subprocess
+def sql(text):
+    if "PGHOST" in os.environ:
+        return subprocess.check_output(["psql", "-XAtc", text], text=True).strip()
+    with sqlite3.connect("shop.db") as db:
+        return "".join(str(row[0]) for row in db.execute(text))
+if __name__ == "__main__":
+    assert not {"TERM", "SECRET"} & set(os.environ)
+    for path in glob.glob("migrations/*.sql"):
+        sql(open(path).read())
+"""
+FILES = {"testmesh.ini": INI + "migrate_outputs = shop.db\n", "shop.py": SHOP,
+         "migrations/1.sql": "create table fare as select 250 as cents",
+         "test_fare.py": "from shop import sql\ndef test_fare():\n    assert sql('select * from fare') == '250'\n"
+                         "    sql('drop table fare')\n"}
+
+
+def evaluate(node: Node, name: str, files: dict[str, str], **more: Any) -> Any:
+    id = node.submit(zips.of_files({f"{name}/{path}": text for path, text in files.items()}), **more)
+    return node.wait_done(id)["projects"][name]
+
+
+def origin(project: Any) -> tuple[str, int]:
+    assert "migration" in project.get("note_codes", ()), project
+    return project["notes"][project["note_codes"].index("migration")].split()[1], project["passed"]
+
+
+@pytest.mark.parametrize("kept", ["migrate_outputs = *.db",
+                                  pytest.param("services = postgresql", marks=needs_postgresql)])
+def test_data_lasts_until_an_input_changes(node: Node, kept: str) -> None:
+    files = {**FILES, "testmesh.ini": INI + kept + "\n"}
+    assert origin(evaluate(node, "shop", files)) == ("made", 1)
+    assert origin(evaluate(node, "shop", {**files, "test_more.py": zips.passing(1)})) == ("reused", 2)
+    assert origin(evaluate(node, "shop", {**files, "migrations/1.sql": "create table fare as select 1"})) == ("made", 0)
+    assert origin(evaluate(node, "shop", {**files, "testmesh.ini": INI + kept + "\n[env]\nA = 1\n"})) == ("made", 1)
+    assert origin(evaluate(node, "other", files)) == ("made", 1)
+
+
+def test_setup_may_make_the_inputs(node: Node) -> None:
+    files = {**FILES, "testmesh.ini": FILES["testmesh.ini"] + "setup = cp schema migrations/1.sql\n"}
+    assert origin(evaluate(node, "made", {**files, "schema": FILES["migrations/1.sql"]})) == ("made", 1)
+    assert origin(evaluate(node, "made", {**files, "schema": "create table fare as select 1"})) == ("made", 0)
+
+
+@pytest.mark.parametrize("lines, words", [
+    ("migrate_inputs = migration/*", "migrate_inputs has migration/*, which matches no file"),
+    ("migrate_inputs = ../../etc/passwd", "matches no file"), ("migrate_inputs =", "needs migrate_inputs"),
+    ("migrate_outputs = shop.sqlite", "migrate_outputs has shop.sqlite"), ("migrate_outputs =", "nothing to keep"),
+    ("migrate = touch shop.db; echo no way; exit 3", "ended with status 3: no way")])
+def test_mistakes_are_named_and_not_kept(node: Node, lines: str, words: str) -> None:
+    for _ in range(2):
+        project = evaluate(node, "wrong", {**FILES, "testmesh.ini": FILES["testmesh.ini"] + lines + "\n"})
+        assert (project["outcome"], project["blame"]) == ("setup_failed", "project") and words in project["message"]
+
+
+def test_an_instructors_tests_ignore_it(node: Node) -> None:
+    tests = zips.of_files({"test_given.py": "import os\ndef test_it(): assert not os.path.exists('shop.db')\n"})
+    project = evaluate(node, "ana", FILES, fields=[("tests", "tests.zip", "application/zip", tests)])
+    assert project["passed"] == 1 and any("migrate has no effect" in note for note in project["notes"])
+
+
+@pytest.mark.parametrize("mode", ["mirror", "detect"])
+def test_the_plugin_reuses_it_in_any_terminal(node: Node, tmp_path: Path, mode: str) -> None:
+    def run(**variables: str) -> str:
+        done = caller.run(folder, "-q", f"--mesh={node.address}", f"--mesh-mode={mode}", "--mesh-env=SECRET=12345678",
+                          **variables)
+        assert done.returncode == 0, done.stdout + done.stderr
+        return str(re.findall(r"mesh: migrate: (\w+) .*without the secret", done.stdout)[0])
+
+    caller, folder = Caller(tmp_path / "venv"), write(tmp_path / mode, FILES)
+    assert [run(TERM="dumb"), run(TERM="dumb"), run(TERM="xterm", TZ="Asia/Tokyo")] == ["made", "reused", "reused"]
+    if mode == "mirror":
+        caller.add_editable("library", write(folder / "library", {"books.py": ""}))
+        assert run() == "reused"
+        caller.add("gauge", {"gauge.py": ""})
+        assert run() == "made"
+
+
+@pytest.mark.skipif(bool(gitserver.missing()), reason="needs a git server")
+def test_data_has_an_owner_outlasts_a_restart_and_is_deleted(tmp_path: Path) -> None:
+    def ask(user: str, method: str, path: str, body: Any = None) -> Any:
+        headers = {"Authorization": f"Bearer {user * 12}", "Content-Type": "application/json"}
+        return node.request(method, path, body and json.dumps(body).encode(), headers).json()
+
+    def clone(user: str) -> str:
+        document = ask(user, "POST", "/evaluation?wait=60", {"projects": [git.url("owner/shop")]})
+        ids.setdefault(user, []).append(document["id"])
+        return origin(document["projects"]["shop"])[0]
+
+    ids: dict[str, list[str]] = {}
+    tokens = write(tmp_path, {"tokens": f"{'ana' * 12} name=ana\n{'rui' * 12} name=rui\n"}) / "tokens"
+    tokens.chmod(0o600)
+    with gitserver.GitServer(tmp_path / "git") as git, \
+            Node(tmp_path, "--token-file", str(tokens), *git.node_options(), env=git.node_env(), is_warm=True) as node:
+        git.repository("owner/shop", FILES)
+        assert [clone("ana"), clone("rui")] == ["made", "made"]
+        node.stop()
+        node.start()
+        git.repository("owner/shop", {**FILES, "README": ""})
+        assert clone("ana") == "reused"
+        for id in ids["ana"]:
+            ask("ana", "DELETE", f"/evaluation/{id}?purge=1")
+        node.wait_until(lambda: len(list(Path(node.data).glob("cache/*/data-*/shop.db"))) == 1, "one is deleted", 60)
+        assert clone("rui") == "reused"
+
+
+# ---- the manual's recipes ----
+
+def recipe(heading: str) -> list[str]:
+    text = Path(ROOT, "docs/teams/services.md").read_text().partition(f"### {heading}\n")[2].partition("\n## ")[0]
+    return re.findall(r"```\w+\n(.*?)```", text, re.S)
+
+
+@needs_postgresql
+def test_the_recipe_for_alembic(node: Node) -> None:
+    files = {
+        "testmesh.ini": recipe("Alembic")[0], "requirements.txt": "alembic\npsycopg[binary]\n", "shop.py": SHOP,
+        "test_fare.py": FILES["test_fare.py"], "alembic.ini": "[alembic]\nscript_location = migrations\n",
+        "migrations/env.py": "import sqlalchemy\nfrom alembic import context\n"
+                             "with sqlalchemy.create_engine('postgresql+psycopg://').begin() as connection:\n"
+                             "    context.configure(connection)\n    context.run_migrations()\n",
+        "migrations/versions/1.py": "from alembic import op\nrevision, down_revision = '1', None\n"
+                                    f"def upgrade(): op.execute({FILES['migrations/1.sql']!r})\n"}
+    assert [origin(evaluate(node, "alembic", files)) for _ in range(2)] == [("made", 1), ("reused", 1)]
+
+
+@pytest.mark.parametrize("engine", ["sqlite3", pytest.param("postgresql", marks=needs_postgresql)])
+def test_the_recipe_for_django(node: Node, engine: str) -> None:
+    ini, script = recipe("Django")[:2]
+    database = {"ENGINE": "django.db.backends." + engine, "NAME": "postgres", "TEST": {"NAME": "test.sqlite3"}}
+    files = {
+        "testmesh.ini": ini.replace("services = postgresql", "migrate_outputs = test.sqlite3", engine == "sqlite3"),
+        "make_test_db.py": script, "requirements.txt": "django\npytest-django\npsycopg[binary]\n",
+        "pytest.ini": "[pytest]\naddopts = --reuse-db\n", "shop/__init__.py": "", "shop/migrations/__init__.py": "",
+        "shop/settings.py": f"INSTALLED_APPS = ['shop', 'plain']\nDATABASES = {{'default': {database}}}\n",
+        "plain/models.py": "from django.db import models\nclass Fare(models.Model): pass\n",
+        "shop/migrations/0001_a.py": "import sys\nfrom django.db import migrations\n"
+                                     "def check(*_): assert 'pytest' not in sys.modules\n"
+                                     "class Migration(migrations.Migration):\n"
+                                     "    operations = [migrations.RunPython(check)]\n",
+        "test_fare.py": "from plain.models import Fare\ndef test_it(db): assert Fare.objects.create().id == 1\n"}
+    project = evaluate(node, "site", files)
+    assert origin(project) == ("made", 1) and "--reuse-db" not in str(project["notes"])
+    project = evaluate(node, "site", {**files, "pytest.ini": "[pytest]\n"})
+    assert origin(project) == ("reused", 0) and "only with --reuse-db" in str(project["notes"])
