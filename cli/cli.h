@@ -34,6 +34,8 @@ struct cli_parts {
     void (*list_services)(struct buf *found, struct buf *missing);
     /* build_tools_check(); for `doctor`. */
     char *(*check_build_tools)(const char *python);
+    /* index_check(); for `doctor`. */
+    bool (*check_indexes)(struct buf *lines);
     /* jail_try() and jail_put_apparmor() for this program; for `doctor`. */
     int (*try_sandbox)(const char *folder, const char *bwrap, struct buf *advice, struct err *err);
     void (*put_apparmor)(struct buf *out);

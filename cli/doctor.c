@@ -196,6 +196,23 @@ static void check_compilers(const struct doctor_options *self, struct finding *o
     find(out, POOR, "optional: C extensions and packages without a wheel need them");
 }
 
+static void put_lines(struct buf *lines, struct finding *out)
+{
+    for (char *left = lines->data; left != NULL && *left != '\0';) {
+        if (out->found.len > 0)
+            buf_printf(&out->found, "\n%21s", "");
+        text_safe(strsep(&left, "\n"), 200, &out->found);
+    }
+}
+
+static void check_indexes(const struct doctor_options *self, struct finding *out)
+{
+    owned_buf lines = BUF_INIT;
+    if (self->parts->check_indexes != NULL && !self->parts->check_indexes(&lines))
+        find(out, POOR, "name indexes and passwords in PIP_INDEX_URL and PIP_EXTRA_INDEX_URL");
+    put_lines(&lines, out);
+}
+
 static void check_services(const struct doctor_options *self, struct finding *out)
 {
     owned_buf lines = BUF_INIT;
@@ -203,11 +220,7 @@ static void check_services(const struct doctor_options *self, struct finding *ou
     if (self->parts->list_services != NULL)
         self->parts->list_services(&lines, &missing);
     buf_puts(&lines, buf_str(&missing));
-    for (char *left = lines.data; left != NULL && *left != '\0';) {
-        if (out->found.len > 0)
-            buf_printf(&out->found, "\n%21s", "");
-        text_safe(strsep(&left, "\n"), 200, &out->found);
-    }
+    put_lines(&lines, out);
     if (missing.len > 0)
         find(out, POOR, "optional: only projects that ask for a service need its package");
 }
@@ -320,6 +333,7 @@ static const struct check checks[] = {
     {"python", check_python},
     {"versions", check_versions},
     {"installer", check_installer},
+    {"index", check_indexes},
     {"compilers", check_compilers},
     {"services", check_services},
     {"bubblewrap", check_bwrap},

@@ -95,9 +95,11 @@ static const json_t *candidates_of(const json_t *described)
 
 static const json_t *requirements_of(const json_t *described)
 {
-    const json_t *grouped = json_object_get(described, "grouped");
-    const json_t *full = json_is_object(grouped) ? grouped : json_object_get(described, "full");
-    return json_is_object(full) ? full : json_object_get(described, "requirements");
+    static const char *const longer[] = {"extended", "grouped", "full"};
+    for (size_t i = 0; i < countof(longer); i++)
+        if (json_is_object(json_object_get(described, longer[i])))
+            return json_object_get(described, longer[i]);
+    return json_object_get(described, "requirements");
 }
 
 static void put_line(const char *label, const char *text, struct buf *out)

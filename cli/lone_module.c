@@ -8,6 +8,7 @@
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/base/path.h"
+#include "proto/base/pytest_files.h"
 #include "proto/base/shell.h"
 #include "proto/base/str.h"
 
@@ -17,6 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define SETTINGS_MAX ((size_t)1 << 20) /* bytes */
 #define SEARCH_DEPTH 3 /* the levels below a folder of tests that are searched for imports */
 
 /* Returns the last component "tests/" or "test/" in `path`, or NULL. */
@@ -122,6 +124,57 @@ static bool needs_project(const char *root, char *sent)
     }
     (void)fts_close(walk);
     return is_found;
+}
+
+static bool contains_text(const char *folder, const char *name, const char *text)
+{
+    owned_mem char *path = mem_printf("%s/%s", folder, name);
+    owned_buf content = BUF_INIT;
+    return file_read(path, SETTINGS_MAX, &content, NULL) == 0 && strstr(buf_str(&content), text);
+}
+
+static const char *find_settings(const char *folder)
+{
+    for (size_t i = 0; i < PYTEST_FILE_COUNT; i++)
+        if (contains_text(folder, pytest_files[i].name, pytest_files[i].section))
+            return pytest_files[i].name;
+    return NULL;
+}
+
+static void print_note(const char *root, const char *file, const char *path)
+{
+    owned_buf command = BUF_INIT;
+    shell_put_word(root, &command);
+    buf_puts(&command, " --path ");
+    shell_put_word(path, &command);
+    (void)fprintf(
+        stderr,
+        "testmesh: note: the %s above this folder is not sent; to include it:\n  testmesh run %s\n",
+        file, buf_str(&command));
+}
+
+void lone_module_note_settings(const char *argument)
+{
+    owned_mem char *sent = pack_is_folder(argument) ? realpath(argument, NULL) : NULL;
+    owned_mem char *folder = str_dup_or_null(sent);
+    owned_mem char *root = NULL;
+    const char *file = NULL;
+    bool has_settings = sent && find_settings(sent);
+    while (folder && *folder != '\0' && !contains_home(folder)) {
+        owned_mem char *git = mem_printf("%s/.git", folder);
+        if (file_exists(git)) {
+            if (root)
+                print_note(root, file, sent + strlen(root) + 1);
+            return;
+        }
+        *strrchr(folder, '/') = '\0';
+        if (root)
+            continue;
+        file = has_settings ? NULL : find_settings(folder);
+        if (contains_text(folder, "pyproject.toml", "[tool.uv.workspace]"))
+            file = "workspace";
+        root = file ? mem_strdup(folder) : NULL;
+    }
 }
 
 /* A folder of tests may be a complete project, so its imports decide. */

@@ -11,4 +11,8 @@
  * command that runs it. Any other argument passes. */
 int lone_module_check(const char *argument, struct err *err) ERR_CHECKED;
 
+/* Prints a note if `argument` is a folder of a git checkout, and pytest's settings or a uv
+ * workspace lie above it. */
+void lone_module_note_settings(const char *argument);
+
 #endif

@@ -11,6 +11,7 @@
 #include "cli/unpack.h"
 #include "cli/verb.h"
 #include "proto/base/file.h"
+#include "proto/base/folders.h"
 #include "proto/base/ini.h"
 #include "proto/base/mem.h"
 #include "proto/base/str.h"
@@ -174,7 +175,11 @@ static int write_sources(const struct repro *self, bool is_instructors, struct e
                                            .replaces_tests =
                                                is_instructors && !self->keeps_own_tests,
                                            .reserves_names = self->own_plugins != NULL};
-    return unpack_bundle(folder, &project_bundle, overlay, err);
+    int rc = unpack_bundle(folder, &project_bundle, overlay, err);
+    owned_mem char *above = mem_printf("%s/" FOLDERS_REPOSITORY, folder);
+    if (file_exists(above))
+        print_note("does not see the rest of the repository, which is in ", above);
+    return rc;
 }
 
 /* Writes packages.txt from the node's list, and takes the Python version from its first line, such

@@ -237,6 +237,7 @@ static int read_project(struct result_project *out, const char *name, const json
     out->mark = json_in_real(object, "mark", -1);
     out->is_adjusted = out->mark >= 0;
     out->is_ungraded = json_in_bool(object, "ungraded", false);
+    out->is_unsupported = json_in_bool(object, "unsupported", false);
     out->points = json_in_real(object, "points", 0);
     out->earned = json_in_real(object, "earned", 0);
     out->is_late = json_in_bool(object, "late", false);
@@ -457,7 +458,8 @@ int result_exit_code(const struct result *self, double fail_under)
             return CLI_CLUSTER;
     }
     for (size_t i = 0; i < self->project_count; i++) {
-        if (self->projects[i].fault_count > 0 || self->projects[i].is_ungraded)
+        if (self->projects[i].fault_count > 0 ||
+            (self->projects[i].is_ungraded && !self->projects[i].is_unsupported))
             return CLI_FAILED;
     }
     uint64_t counted = self->counts.passed + self->counts.failed + self->counts.errors;

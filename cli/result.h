@@ -46,6 +46,7 @@ struct result_project {
     double nota;           /* from 0 to the scale; above it with extra credit */
     bool is_adjusted;      /* the staff has set `mark` by hand, which replaces `nota` */
     double mark;
+    bool is_unsupported;   /* it is ungraded because the mesh cannot install something */
     bool is_ungraded;      /* the instructor's tests could not grade it, so it has no mark */
     double points, earned; /* for tests in another grader's format; otherwise 0 */
     double time_s;

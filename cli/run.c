@@ -404,6 +404,8 @@ static int collect(struct sources *self, const struct run_options *options,
         pack_is_folder(operands->items[0]) && (operands->count > 1 || options->layout > 0);
     if (options->tests == NULL && !is_deliberate && lone_module_check(operands->items[0], err) != 0)
         return err->code;
+    if (options->tests == NULL && !is_deliberate)
+        lone_module_note_settings(operands->items[0]);
     int rc = instructor_pack(&self->instructor, options->tests, &options->solution, operands, upload,
                              err);
     if (rc != 0)

@@ -15,6 +15,7 @@
 #include "runner/env/describe.h"
 #include "runner/env/build_tools.h"
 #include "runner/env/env.h"
+#include "runner/env/index_check.h"
 #include "runner/env/python_installed.h"
 #include "runner/git/fetch.h"
 #include "runner/git/status.h"
@@ -110,6 +111,7 @@ int main(int argc, char **argv)
         .list_pythons = python_list_installed,
         .list_services = service_list_installed,
         .check_build_tools = build_tools_check,
+        .check_indexes = index_check,
         .try_sandbox = try_sandbox,
         .put_apparmor = put_apparmor,
         .node = &node_option_table,

@@ -28,6 +28,7 @@ struct clone {
     bool needs_code;
     struct rules rules; /* of the request */
     bool keeps_tags;
+    bool keeps_repository;
     char tags[GIT_TAGS_MAX + 1]; /* `found` borrows them */
     char *folder; /* of the child; gone at the end */
     struct fetch *fetch;
@@ -282,6 +283,7 @@ static int fetch_or_pause(struct clone *self, const char *token, struct err *err
                               &(struct fetch_spec){.policy = &owner->config.policy,
                                                    .url = &self->url,
                                                    .token = token,
+                                                   .keeps_repository = self->keeps_repository,
                                                    .out_dir = self->folder,
                                                    .timeout_ms = owner->config.timeout_ms,
                                                    .remove = remove_later,
@@ -318,6 +320,7 @@ static int start_child(struct clone *self, const struct doc_req *req, struct err
     self->may_need_token = req->projects[self->work.p].lacks.access || is_class_without_token(req);
     self->max_bytes = req->hand_in.max_bytes;
     self->needs_code = req->hand_in.needs_code;
+    self->keeps_repository = doc_own_tests_have(req, RULE_WHOLE_REPOSITORY);
     self->keeps_tags = doc_installs_as_author(req);
     if (doc_hash_is_set(&req->secret))
         rc = secret_open(&owner->config.secrets, req, &secret, err);

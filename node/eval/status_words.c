@@ -34,7 +34,8 @@ enum status_state status_words(const struct summary_project *project, struct sta
                                   : say(STATUS_PENDING, "the tests will run", words);
     if (project->needs_submodule)
         return say(STATUS_ERROR, project->message, words);
-    if (project->is_over_limit || (project->is_ungraded && project->module_count == 0)) /* or its token was refused */
+    if (project->is_over_limit || project->is_unsupported ||
+        (project->is_ungraded && project->module_count == 0)) /* or its token was refused */
         return say_message("no mark", project->message, words);
     if (!project->has_nota && project->blame != BLAME_CLUSTER) /* the reason is not for students */
         return say(STATUS_ERROR, "no mark: the instructor's tests need a correction", words);

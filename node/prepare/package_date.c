@@ -1,6 +1,6 @@
 /* Decides whether a project whose test modules cannot be imported is prepared again, with a newer
- * Python or with the packages as of its commit's date. The retry is made if more than half of the
- * modules fail, and kept if it imports more modules than the first attempt did. */
+ * Python or with the packages as of its commit's date. A retry is kept if it imports more
+ * modules than the attempt before it. */
 #include "node/prepare/package_date.h"
 
 #include "node/score/as_of.h"
@@ -24,6 +24,7 @@ void package_date_init(struct package_date *self, const struct doc_req *req, uin
 {
     bool has_given_tests = doc_has_given_tests(req);
     *self = (struct package_date){.committed_s = committed_s,
+                                  .has_one_retry = !rules_apply(req, RULE_SEPARATE_RETRIES),
                                   .chooses_python = as_of_chooses_python(req)};
     if (!rules_apply(req, RULE_PACKAGE_DATES) || req->options.has_strict_verdicts ||
         has_given_tests)
@@ -53,7 +54,8 @@ const char *package_date_current(const struct package_date *self)
 
 const char *package_date_python(const struct package_date *self)
 {
-    return is_retried(self) && *self->python ? self->python : NULL;
+    const char *python = is_retried(self) ? self->python : self->kept_python;
+    return *python ? python : NULL;
 }
 
 /* Chooses the newest Python that existed at the time of the commit, or else the oldest. Bit N of
@@ -71,22 +73,30 @@ static void choose_python(struct package_date *self, uint64_t minors)
 /* Chooses between a newer Python and an earlier date. Returns false if no retry is to be made. */
 static bool choose_retry(struct package_date *self, const struct package_date_imports *imports)
 {
-    self->returns_to_first = imports->replaced_python > 0 && imports->failed > 0;
-    if (self->returns_to_first)
+    bool most_fail = imports->failed > imports->modules / 2;
+    bool is_syntax = most_fail && str_starts_with(imports->error, "SyntaxError: ");
+    *self->python = '\0';
+    self->returns_to_first =
+        !self->has_returned && imports->replaced_python > 0 && imports->failed > 0;
+    if (self->returns_to_first) {
         (void)snprintf(self->python, sizeof self->python, "3.%u", imports->replaced_python % 100);
-    if (self->returns_to_first || imports->failed <= imports->modules / 2)
-        return self->returns_to_first;
+        self->has_returned = true;
+        return true;
+    }
+    if (self->has_tried_newer)
+        return most_fail && !is_syntax && *self->date;
+    if (!imports->is_locked && (is_syntax || (imports->has_syntax_error && !self->has_one_retry)))
+        choose_python(self, imports->newer_pythons);
+    self->has_tried_newer = *self->python != '\0';
+    if (self->has_tried_newer || !most_fail)
+        return self->has_tried_newer;
     if (imports->is_locked && *self->date && self->chooses_python &&
         as_of_could_help(imports->error, imports->codes, true))
         (void)snprintf(self->note, sizeof self->note,
                        "most test modules cannot be imported; try --as-of %s, which keeps the "
                        "locked versions and prefers a Python of that time",
                        self->date);
-    if (imports->is_locked)
-        return false;
-    if (str_starts_with(imports->error, "SyntaxError: "))
-        choose_python(self, imports->newer_pythons);
-    return *self->python || *self->date;
+    return !imports->is_locked && *self->date;
 }
 
 bool package_date_take_imports(struct package_date *self,
@@ -95,6 +105,7 @@ bool package_date_take_imports(struct package_date *self,
     assert(self->state == PACKAGE_DATE_OPEN || self->state == PACKAGE_DATE_TRYING);
     if (self->state == PACKAGE_DATE_OPEN) {
         self->state = choose_retry(self, imports) ? PACKAGE_DATE_TRYING : PACKAGE_DATE_TODAY;
+        self->has_tried_date = self->state == PACKAGE_DATE_TRYING && !*self->python;
         self->todays_imported = imports->imported;
         set_error(self, imports->error);
         return self->state == PACKAGE_DATE_TRYING;
@@ -104,6 +115,7 @@ bool package_date_take_imports(struct package_date *self,
         return true;
     }
     self->state = PACKAGE_DATE_KEPT;
+    *self->note = '\0';
     if (self->returns_to_first)
         (void)snprintf(
             self->note, sizeof self->note,
@@ -112,20 +124,26 @@ bool package_date_take_imports(struct package_date *self,
             self->python);
     else if (*self->python)
         (void)snprintf(self->note, sizeof self->note,
-                       "Python %s is used, because most test modules meet a SyntaxError with the "
+                       "Python %s is used, because test modules meet a SyntaxError with the "
                        "default version; --python chooses another",
                        self->python);
-    return false;
+    if (!*self->python || self->has_one_retry || imports->failed == 0)
+        return false;
+    memcpy(self->kept_python, self->python, sizeof self->python);
+    self->state = PACKAGE_DATE_OPEN;
+    return true;
 }
 
 void package_date_give_up(struct package_date *self, const char *reason)
 {
     assert(self->state == PACKAGE_DATE_TRYING);
-    self->state = PACKAGE_DATE_TODAY;
-    (void)snprintf(self->note, sizeof self->note, "%s %s did not help%s%.*s",
-                   self->returns_to_first ? "--python"
-                   : *self->python        ? "the default Python is used, because --python"
-                                          : "today's packages are used, because --as-of",
+    self->state = *self->python && !self->has_one_retry ? PACKAGE_DATE_OPEN : PACKAGE_DATE_TODAY;
+    size_t len = *self->kept_python ? strlen(self->note) : 0; /* its reason stays */
+    (void)snprintf(self->note + len, sizeof self->note - len, "%s%s %s did not help%s%.*s",
+                   len > 0 ? "; " : "",
+                   self->returns_to_first || (len > 0 && *self->python) ? "--python"
+                   : *self->python ? "the default Python is used, because --python"
+                                   : "today's packages are used, because --as-of",
                    *self->python ? self->python : self->date, *reason != '\0' ? ": " : "",
                    (int)strcspn(reason, "\r\n"), reason);
 }

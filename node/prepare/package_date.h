@@ -1,15 +1,19 @@
-/* package_date: decides on the one automatic retry of a project whose test modules cannot be
- * imported. After a SyntaxError, the retry uses a newer Python. Otherwise, if the commit is old, it
- * uses the packages as of the commit's date. If a Python was replaced by an older one that has the
- * wheels, a single failed import makes the retry return to it. stage_imports.c supplies the counts
- * of imports, and the preparation starts again whenever the decision changes. Pure.
+/* package_date: decides on the automatic retries of a project whose test modules cannot be
+ * imported. Each is made at most once, in this order:
  *
- *   OPEN ─ most modules cannot be imported ─> TRYING ─ more can be imported ─> KEPT
+ *   1. the first Python, if an older one has replaced it for its wheels and any import fails;
+ *   2. a newer Python, after a SyntaxError;
+ *   3. the packages as of an old commit's date, if most imports fail.
+ *
+ * stage_imports.c supplies the counts of imports, and the preparation starts again whenever the
+ * decision changes. Pure.
+ *
+ *   OPEN ─── a retry is left and applies ───> TRYING ─ more can be imported ─> KEPT
  *     └─ otherwise ─> TODAY <─ otherwise, or the preparation fails ─┘
  *
  * OPEN means undecided, TRYING that the retry is under way, KEPT that its choice is used, and TODAY
  * that today's packages and the default Python are used. Only imports count: the outcomes of tests
- * never influence the choice. */
+ * never influence the choice. After a retry with another Python, the state is OPEN again. */
 #ifndef NODE_PREPARE_PACKAGE_DATE_H
 #define NODE_PREPARE_PACKAGE_DATE_H
 
@@ -33,6 +37,9 @@ struct package_date {
     char python[8];           /* "3.12", if the retry changes the Python and not the date */
     bool chooses_python;      /* a date would also choose the Python version */
     bool returns_to_first;    /* `python` is the first choice, which an older one had replaced */
+    char kept_python[8];      /* chosen by an earlier retry; or empty */
+    bool has_returned, has_tried_newer, has_tried_date; /* the retries that have been made */
+    bool has_one_retry; /* the request lacks RULE_SEPARATE_RETRIES */
     size_t todays_imported;
     char todays_error[PACKAGE_DATE_ERROR_MAX];
     char note[2 * PACKAGE_DATE_ERROR_MAX]; /* explains the decision to the user; may be empty */
@@ -43,6 +50,7 @@ struct package_date_imports {
     size_t modules, imported, failed;
     const char *error;        /* the error of a failed module; only its first line is used */
     const char *codes;        /* of `error`, as in struct doc_rec */
+    bool has_syntax_error;    /* in any module */
     bool is_locked;           /* a lock file chose the packages, so the date is only suggested */
     unsigned replaced_python; /* an older Python has replaced 3.N for its wheels; or 0 */
     uint64_t newer_pythons;   /* bit N: Python 3.N may be tried after a SyntaxError */
@@ -62,7 +70,7 @@ const char *package_date_current(const struct package_date *self);
 const char *package_date_python(const struct package_date *self);
 
 /* Advances the state, which must be OPEN or TRYING, after an attempt to import the modules. Returns
- * true if package_date_current() or package_date_python() has changed. */
+ * true if the preparation must start again. */
 bool package_date_take_imports(struct package_date *self,
                                const struct package_date_imports *imports);
 

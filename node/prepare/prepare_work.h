@@ -149,6 +149,7 @@ struct prepare_work {
     size_t service_count;
     struct env_ticket *early; /* for the build's packages, while those of the tests install; or NULL */
     bool is_installed; /* the project itself */
+    bool lacks_source; /* as in struct list_texts, of the current list of packages */
     char *fault;       /* owns self.fault.text */
 };
 

@@ -81,10 +81,12 @@ static struct recipe_packages choose_packages(const struct recipe_inputs *inputs
                                        .as_of = *project->as_of ? project->as_of : NULL,
                                        .versions = inputs->plan.versions,
                                        .leave_out = inputs->plan.leave_out};
-    packages.has_trial = is_list_allowed(&project->grouped, &inputs->plan);
-    if (packages.has_trial)
+    if (is_list_allowed(&project->extended, &inputs->plan))
+        packages.lists[packages.list_count++] = &project->extended;
+    if (is_list_allowed(&project->grouped, &inputs->plan))
         packages.lists[packages.list_count++] = &project->grouped;
-    if (packages.has_trial && inputs->plan.list)
+    packages.trial_count = packages.list_count;
+    if (packages.trial_count > 0 && inputs->plan.list)
         return packages;
     bool has_full = is_list_allowed(&project->full, &inputs->plan);
     if (has_full)

@@ -12,7 +12,7 @@
 #include "runner/env/describe.h"
 #include "runner/job/engine.h"
 
-#define RECIPE_LISTS_MAX     3
+#define RECIPE_LISTS_MAX     4
 #define RECIPE_VARIABLES_MAX (2 * DOC_WORDS_MAX)
 
 /* The origin of a setting. If several sources contribute, the last in this order is recorded. */
@@ -39,8 +39,9 @@ struct recipe_packages {
     const struct describe_list
         *lists[RECIPE_LISTS_MAX]; /* alternatives: the first that can be installed is used */
     size_t list_count;
-    bool has_trial;        /* the first list is installed completely or not at all, in any mode */
-    bool is_strict;        /* a package that cannot be installed is a failure */
+    size_t
+        trial_count; /* so many first lists are installed completely or not at all, in any mode */
+    bool is_strict;  /* a package that cannot be installed is a failure */
     const char *leave_out; /* the requirements that the first preparation did without; or NULL */
     const char *versions;  /* the pinned versions of a rerun; or NULL */
     const char *as_of;     /* the date after which releases are ignored; or NULL */

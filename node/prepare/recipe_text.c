@@ -215,6 +215,7 @@ void recipe_put_ini(const struct recipe_text *self, struct buf *out, struct buf 
                       "# mode, which lacks the caller's sent packages and undeclared packages.\n");
     put_other_options(self->req->options, out);
     put_comment("Packages from", find_package_source(self), out);
+    put_comment("About the packages", self->project->facts, out);
     put_comment("Not installed as listed", self->plan->left_out, out);
     put_comment("Arguments of the test command", args, out);
     put_comment("Its folder", *folder != '\0' ? folder : NULL, out);

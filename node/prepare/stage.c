@@ -184,13 +184,12 @@ static void on_early_env(void *arg, const struct env *env, const struct env_fail
 void stage_expect_build(struct prepare_work *work)
 {
     struct env_store *envs = work->host->config.envs;
-    owned_buf lines = BUF_INIT;
-    owned_buf notes = BUF_INIT;
+    owned_list_texts wanted = {0};
     struct err ignored = ERR_INIT;
     if (work->early || !stage_count_builds(work) || !env_store_has_jails(envs) ||
-        env_store_read(envs, work->self.recipe.build.packages, true, &lines, &notes, &ignored))
+        env_store_read(envs, work->self.recipe.build.packages, true, &wanted, &ignored))
         return;
-    const struct env_request request = stage_request_tools(work, buf_str(&lines));
+    const struct env_request request = stage_request_tools(work, buf_str(&wanted.requirements));
     work->early = env_acquire(envs, &request, on_early_env, work);
 }
 

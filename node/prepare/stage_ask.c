@@ -115,8 +115,7 @@ static enum stage_result start_packages(struct prepare_work *work)
 {
     const struct describe_question *question = get_question(work);
     struct env_store *envs = work->host->config.envs;
-    owned_buf lines = BUF_INIT;
-    owned_buf notes = BUF_INIT;
+    owned_list_texts wanted = {0};
     struct err err = ERR_INIT;
     if (must_fail(work))
         return record_failure(work, BLAME_PROJECT, "it failed in the project's first preparation");
@@ -124,9 +123,9 @@ static enum stage_result start_packages(struct prepare_work *work)
         return STAGE_DONE;
     if (question->is_for_uv && !must_answer(work))
         return record_failure(work, BLAME_PROJECT, "the node does not have uv");
-    if (env_store_read(envs, &question->packages, true, &lines, &notes, &err))
+    if (env_store_read(envs, &question->packages, true, &wanted, &err))
         return record_failure(work, BLAME_PROJECT, err.text);
-    return stage_acquire_tools(work, buf_str(&lines));
+    return stage_acquire_tools(work, buf_str(&wanted.requirements));
 }
 
 static enum stage_result finish_packages(struct prepare_work *work, const struct operation_end *end)

@@ -95,7 +95,7 @@ static void put_rules(const struct prepare_work *work, struct buf *out)
     buf_puts(out, "\n");
     if (work->is_as_author && work->req->options.pytest_arg_count > 0)
         buf_puts(out, "--has-arguments\n");
-    if (work->is_as_author && *work->commit_day && !*work->choices.aged.note)
+    if (work->is_as_author && *work->commit_day && !work->choices.aged.has_tried_date)
         buf_printf(out, "--commit-day=%s\n", work->commit_day);
 }
 

@@ -39,7 +39,7 @@ static size_t count_probes(const struct prepare_work *work)
     const struct package_date *aged = &work->choices.aged;
     if (aged->state != PACKAGE_DATE_OPEN)
         return aged->state == PACKAGE_DATE_TRYING;
-    return find_replaced_python(work) != 0 ||
+    return (!aged->has_returned && find_replaced_python(work) != 0) ||
            (work->self.describe.is_date_open && (*aged->date || find_newer_pythons(work) != 0));
 }
 
@@ -67,6 +67,7 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
         .failed = (size_t)json_in_int(report, "failed", 0),
         .error = error,
         .codes = result->verdict.codes,
+        .has_syntax_error = json_in_bool(report, "has_syntax_error", false),
         .is_locked = work->self.describe.is_locked,
         .replaced_python = find_replaced_python(work),
         .newer_pythons = find_newer_pythons(work)};

@@ -67,13 +67,12 @@ static bool load(struct prepare_work *work)
 static enum stage_result ask_for_build_env(struct prepare_work *work, const char *more)
 {
     struct env_store *envs = work->host->config.envs;
-    owned_buf lines = BUF_INIT;
-    owned_buf notes = BUF_INIT;
+    owned_list_texts wanted = {0};
     struct err err = ERR_INIT;
-    if (env_store_read(envs, work->self.recipe.build.packages, true, &lines, &notes, &err))
+    if (env_store_read(envs, work->self.recipe.build.packages, true, &wanted, &err))
         return fail(work, BLAME_PROJECT, err.text);
-    buf_puts(&lines, more);
-    return stage_acquire_tools(work, buf_str(&lines));
+    buf_puts(&wanted.requirements, more);
+    return stage_acquire_tools(work, buf_str(&wanted.requirements));
 }
 
 static enum stage_result start_packages(struct prepare_work *work)

@@ -72,7 +72,7 @@ static void note_fallback(struct prepare_work *work, const char *failed, const c
 /* Says whether the current list is a trial: it is installed completely, or else passed over. */
 static bool is_trial(const struct prepare_work *work)
 {
-    return work->self.recipe.packages.has_trial && work->order.item == 0;
+    return work->order.item < work->self.recipe.packages.trial_count;
 }
 
 /* Rejects a trial, so that the next list is tried. If the project's plan prescribes the list,
@@ -82,6 +82,15 @@ static enum stage_result end_trial(struct prepare_work *work, const char *why)
     enum stage_result result =
         stage_fail_modules(work, work->plan.list ? BLAME_CLUSTER : BLAME_PROJECT, why);
     return result == STAGE_FAILED ? STAGE_REJECTED : result;
+}
+
+/* Call it when the list has failed. The note's code withholds the mark (node/score/summary.c). */
+static void note_missing_source(struct prepare_work *work)
+{
+    if (work->lacks_source && work->is_as_author && rules_have(work->rules, RULE_PACKAGE_ORIGINS))
+        stage_note_as(work, MESSAGE_UNSUPPORTED,
+                      mem_strdup("the mesh cannot install from a source that the project names: "
+                                 "`pytest --mesh` uses the packages of your own environment"));
 }
 
 /* Returns the Python of the current attempt. */
@@ -111,8 +120,7 @@ static enum stage_result start(struct prepare_work *work)
     const struct order *position = &work->order;
     const struct describe_list *list = packages->lists[position->item];
     struct env_store *envs = work->host->config.envs;
-    owned_buf wanted = BUF_INIT;
-    owned_buf notes = BUF_INIT;
+    owned_list_texts wanted = {0};
     struct err err = ERR_INIT;
     if (position->item > 0)
         note_fallback(work, packages->lists[position->item - 1]->source, list->source);
@@ -120,19 +128,22 @@ static enum stage_result start(struct prepare_work *work)
         write_job_file(work, "run.json", work->self.recipe.project_settings);
     free(work->self.requirements);
     work->self.requirements = recipe_name_list(list);
-    if (env_store_read(envs, list, packages->is_strict, &wanted, &notes, &err)) {
+    int rc = env_store_read(envs, list, packages->is_strict, &wanted, &err);
+    work->lacks_source = wanted.lacks_source;
+    if (rc) {
         if (is_trial(work))
             return end_trial(work, err.text);
+        note_missing_source(work);
         work->self.is_over_limit = strcmp(err_name(&err), "requirement-limit") == 0;
         return stage_fail_modules(work, BLAME_PROJECT, err.text);
     }
-    note_lines(work, buf_str(&notes));
+    note_lines(work, buf_str(&wanted.notes));
     owned_buf others = BUF_INIT;
-    if (wanted.len > 0)
+    if (wanted.requirements.len > 0)
         put_other_pythons(work, &others);
-    struct env_request request = {.requirements = buf_str(&wanted),
+    struct env_request request = {.requirements = buf_str(&wanted.requirements),
                                   .other_pythons = buf_str(&others),
-                                  .constraints = list->constraints,
+                                  .constraints = buf_str(&wanted.constraints),
                                   .overrides = list->overrides,
                                   .is_resolved = list->is_resolved,
                                   .mirror = list->mirror,
@@ -248,6 +259,8 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
                           failure->message); /* This only ends the retry with older packages. */
     if (failure->compared && failure->blame == BLAME_PROJECT)
         buf_puts(&work->self.compared, failure->compared);
+    if (failure->blame == BLAME_PROJECT)
+        note_missing_source(work);
     enum stage_result result = stage_fail_modules(work, failure->blame, failure->message);
     work->failure.log = str_dup_or_null(failure->log);
     return result == STAGE_FAILED ? STAGE_REJECTED : result;

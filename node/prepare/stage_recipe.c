@@ -10,7 +10,7 @@ static enum stage_result start(struct prepare_work *work)
     const struct describe *project = &work->self.describe;
     if (*work->choices.tox_note)
         stage_note(work, mem_strdup(work->choices.tox_note));
-    if (*work->choices.aged.note)
+    if (*work->choices.aged.note && work->choices.aged.state != PACKAGE_DATE_TRYING)
         stage_note(work, mem_strdup(work->choices.aged.note));
     if (project->is_unsuitable)
         buf_puts(&work->self.compared, "{\"reason\":\"native-code\"}");

@@ -270,6 +270,7 @@ static void put_project(struct json_out *out, const struct view *view,
                                         .earned = project->earned},
                          out);
     put_flag(out, "ungraded", project->is_ungraded);
+    put_flag(out, "unsupported", project->is_unsupported);
     put_count(out, "late_days", project->standing.late_days);
     if (project->standing.deducted_e5 > 0 && mark_has_nota(project))
         document_put_mark(out, "deducted", true, project->standing.deducted_e5);

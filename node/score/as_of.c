@@ -97,7 +97,7 @@ void as_of_fill(struct summary_project *project, const struct summary_module *mo
         return;
     project->as_of = plan->recipe.choices.as_of;
     project->todays_error = plan->recipe.choices.todays_error;
-    if (project->as_of || req->options.as_of || doc_has_given_tests(req))
+    if (project->as_of || project->is_unsupported || req->options.as_of || doc_has_given_tests(req))
         return;
     struct doc_project source;
     doc_project(doc, project->p, &source);

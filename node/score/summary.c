@@ -6,6 +6,7 @@
 #include "node/score/marks.h"
 #include "node/score/parts.h"
 #include "proto/base/mem.h"
+#include "proto/base/message.h"
 
 #include <assert.h>
 #include <string.h>
@@ -379,6 +380,31 @@ static void check_limits(struct summary_project *self, const struct summary_modu
     self->has_nota = false;
 }
 
+static bool is_unsupported(const char *codes)
+{
+    owned_mem char *found = message_find(MESSAGE_UNSUPPORTED, codes, NULL);
+    return found != NULL;
+}
+
+/* Nor does a package that the mesh cannot install, if no test passes without it. */
+static void check_unsupported(struct summary_project *self, const struct summary_module *modules)
+{
+    const char *why = NULL;
+    if (self->phase != SUMMARY_FINISHED || !self->has_nota || self->tally.passed > 0)
+        return;
+    for (size_t i = 0; i < self->note_codes.count; i++)
+        if (message_identify(self->note_codes.items[i], NULL) == MESSAGE_UNSUPPORTED)
+            why = self->message;
+    for (size_t i = 0; !why && i < self->module_count; i++)
+        if (modules[i].rec && is_unsupported(modules[i].rec->codes))
+            why = "the tests import something that the mesh cannot install";
+    if (!why)
+        return;
+    self->message = why;
+    self->is_unsupported = self->is_ungraded = true;
+    self->has_nota = false;
+}
+
 static void fill_project(struct summary *self, const struct doc *doc, uint32_t p)
 {
     struct summary_project *project = &self->projects[p];
@@ -412,6 +438,7 @@ static void fill_project(struct summary *self, const struct doc *doc, uint32_t p
         project->message = plan->lacks_tools;
     check_lacks(project, from.lacks, doc->req->options.has_strict_verdicts);
     check_limits(project, &self->modules[project->first_module], plan);
+    check_unsupported(project, &self->modules[project->first_module]);
     as_of_fill(project, &self->modules[project->first_module], doc);
     project->marks = summary_marks_of(&project->tally, self->scale);
     project->tests_passed = summary_good(&project->tally);

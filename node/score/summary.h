@@ -173,6 +173,7 @@ struct summary_project {
     summary_wide whole; /* the worth (weights.h) of the best mark; 0: each test counts the same */
     int64_t earned;     /* of `whole`; may be more, or negative */
     bool has_score;     /* the instructor's tests have a format, so reports show these two */
+    bool is_unsupported; /* it has no mark, because the mesh cannot install something */
     bool is_over_limit; /* so it has no mark, and `message` names the limit */
     bool is_ungraded;   /* no mark: their format could not grade it, or see struct doc_lacks */
     bool needs_submodule; /* a missing submodule is the reason for that */

@@ -9,6 +9,10 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+/* In the bundle of a link to a folder: the place for the rest of its repository. */
+#define FOLDERS_RESERVED   ".testmesh"
+#define FOLDERS_REPOSITORY FOLDERS_RESERVED "/repository"
+
 /* Whether a client leaves the folder out when it zips a project. */
 bool folders_not_uploaded(const char *name, size_t len);
 

@@ -5,6 +5,7 @@
 
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
+#include "proto/base/pytest_files.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -129,15 +130,12 @@ int cache_share_all(const char *tree, const char *out, struct err *err)
 /* ---- byte code ------------------------------------------------------------------------------- */
 
 /* With this option pytest rewrites asserts in another way, so the base's byte code may be wrong for
- * an unchanged source. The names are those of _find_rewrite() in runner/harness/compiler.py. */
+ * an unchanged source. */
 static bool may_have_pass_hook(const char *tree)
 {
     static const char option[] = "enable_assertion_pass_hook";
-    static const char *const names[] = {"pytest.ini",   ".pytest.ini",    "pytest.toml",
-                                        ".pytest.toml", "pyproject.toml", "tox.ini",
-                                        "setup.cfg"};
-    for (size_t i = 0; i < countof(names); i++) {
-        owned_mem char *path = mem_printf("%s/%s", tree, names[i]);
+    for (size_t i = 0; i < PYTEST_FILE_COUNT; i++) {
+        owned_mem char *path = mem_printf("%s/%s", tree, pytest_files[i].name);
         owned_buf text = BUF_INIT;
         struct stat info;
         if (lstat(path, &info) == 0 &&

@@ -20,6 +20,7 @@
                       "overrides": str, "is_resolved": bool},   optional, see describe_uv.py
      "full": the same with what else the project says; null for no more
      "grouped": the same with all groups for tests, see describe_groups.py; null for no more
+     "extended": the same with the extras of a workflow; null for no more
      "run": {"paths": [str],        folders of the upload with packages that others of it import
              "env": {str: str}, "tests": [str], "own": {},   see describe_run.py; null for nothing
              "locals": [{}],        like "own", for the other packages of the upload
@@ -27,6 +28,8 @@
              "command": {…},        see describe_tox_run.py
              "preload": "yes"|"no", the key of testmesh.ini, if it is set
              "advice": {…}, "build": {…},   see describe_advice.py and describe_build.py
+             "unsupported": {…},    see describe_origins.py
+             "inherits_settings": true,     pytest's are above the linked folder
              "home": {…},           see describe_home.py
              "formats": [str]},     of runner/formats, which the project's own files call for
      "services": [{…}]|null,        servers to start beside the tests, see describe_services.py
@@ -46,6 +49,7 @@
      "setup": {"commands": [str], "folder": str, "is_of_tox": bool}|null,    see describe_setup.py
      "settings": {…},               of testmesh.ini, see describe_recipe.py
      "refusal": str|null,           why the request cannot be met
+     "facts": str,                  lines for the recipe
      "notes": [str]}
 
 Everything here was written by strangers. Files over 1 MiB, links that leave the project, devices and

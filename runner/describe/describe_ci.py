@@ -1,5 +1,5 @@
 """Uses the test job of a GitHub workflow, for a project without tox. The job only adds: packages that no list names,
-and a newer Python. Its command is never followed; a note names the options that come closest.
+extras, and a newer Python. Its command is never followed; a note names the options that come closest.
 """
 import os
 import re

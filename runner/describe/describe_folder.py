@@ -1,17 +1,18 @@
 """Describes one folder of an upload as a project. The order of the steps is the order of their notes."""
 import os
-from typing import Any, Dict, List, Optional
+from typing import Any, Dict, List, Optional, Sequence
 
 from describe_advice import find_advice
 from describe_backend import find_metadata
 from describe_build import choose_tag, find_build, name_versions
 from describe_ci import find_job, note_differences
-from describe_date import find_date, is_locked
+from describe_date import find_date, is_locked, minor_of
 from describe_full import package_names
 from describe_lists import add_versions, choose_lists, choose_rules, in_plain_form, keep_own
 from describe_local import source_roots
+from describe_origins import find_unsupported
 from describe_project import Project
-from describe_python import find_python, may_need_newer
+from describe_python import PythonChoice, find_python, may_need_newer
 from describe_questions import load_answers
 from describe_recipe import quote_settings
 from describe_request import Request, add_requested, expand_self_install
@@ -25,6 +26,7 @@ from describe_simple import count_source_bytes, is_simple
 from describe_tests import explain_no_tests, find_candidates, find_error_filter, find_test_files, pytest_settings
 from describe_tox import Tox, find_file, find_tox
 from describe_variables import find_variables
+from describe_workflow import Job
 
 
 def has_src_layout(project: Project) -> bool:
@@ -51,10 +53,17 @@ def start_run(project: Project, asked: Request, tox: Optional[Tox], settings: Di
     return run
 
 
+def choose_other_pythons(asked: Request, python: PythonChoice, job: Optional[Job]) -> Sequence[str]:
+    """Returns the versions that wheels may choose: those of the workflow, if the nodes have any of them."""
+    minors = job.pythons if job and "AS_IN_CI" in asked.rules else ()
+    tested = [version for version in (python.version, *python.others) if version and minor_of(version) in minors]
+    return [version for version in python.others if version in tested or not tested]
+
+
 def describe_folder(project: Project, asked: Request, packages: List[str],
                     ini_files: List[Dict[str, Any]]) -> Description:
     """`packages` are the requirements of an instructor's tests, and `ini_files` every testmesh.ini of the upload."""
-    project.ini_files, project.rules = ini_files, asked.rules
+    project.ini_files, project.rules, project.author_rules = ini_files, asked.rules, asked.author_rules
     project.demotes_tests_require = "WEAK_TESTS_REQUIRE" in asked.author_rules and not asked.extras
     project.answers = load_answers(project.top, asked.answers)
     testmesh = read_settings(project)
@@ -71,34 +80,47 @@ def describe_folder(project: Project, asked: Request, packages: List[str],
     candidates, is_cut = find_candidates(project, settings)
 
     job = find_job(project) if "WORKFLOWS" in asked.rules and rules.is_as_author else None
-    lists = choose_lists(project, rules, tox, job)
+    owner = project.enter(project.lender) if project.lender else project  # of the lists of packages
+    lists = choose_lists(owner, rules, tox, job)
+    for each in lists.longest_first() if project.lender else ():
+        each.source, each.why = project.lender + ": " + each.source, "the nearest list above the folder"
     own = own_dependencies(project)
     run = start_run(project, asked, tox, settings, candidates)
     packages, is_installed = expand_self_install(project, packages) if asked.has_real_runners else (packages, False)
-    refusal = add_requested(project, asked, lists.longest_first(), packages) or tox_refusal
+    refusal = add_requested(owner, asked, lists.longest_first(), packages) or tox_refusal
 
     services = find_services(project, testmesh.services, asked, lists.basic.text)
     stated = tox.variables(project, services.env) if tox else services.env
     run["env"].update(find_variables(project, stated, testmesh, asked.given, services.stopped,
                                      tox.passes if tox else None))
     run.update(testmesh.run)
-    parts = keep_own(project, lists)
+    parts = keep_own(owner, lists)
+    for part in parts:
+        part.path = os.path.normpath(project.lender + part.path)
     if "LOCAL_METADATA" in asked.rules and parts:
         run["locals"] = list(filter(None, (own_metadata(part.inner) for part in parts)))
     run["paths"] = [part.path for part in parts] + source_roots(project) + run.get("paths", [])
+    if project.lender:
+        run["paths"] += [project.lender + path for path in ["src"] * has_src_layout(owner) + source_roots(owner)]
+        run["locals"] = list(filter(None, [own_metadata(owner), *run.get("locals", ())]))
+    if (settings["config_file"] or "").startswith("../"):
+        run["inherits_settings"] = True
 
-    python = find_python(project, asked, testmesh, own.python, date.pythons,
+    python = find_python(project, asked, testmesh, own_dependencies(owner).python, date.pythons,
                          job.pythons if job and not find_file(project) else ())
     in_use = python.version or "".join(date.pythons[:1])
     add_versions(project, rules, lists, testmesh, in_use)
-    plain = in_plain_form(project, lists)
+    plain = in_plain_form(owner, lists)
+    unsupported = "PACKAGE_ORIGINS" in asked.author_rules and find_unsupported(owner, plain.full or plain.basic)
+    if unsupported:
+        run["unsupported"] = unsupported
     build = find_build(project, rules.detects_packages, rules.is_as_author)
     if build["is_declared"]:
         run["build"] = name_versions(project)
     if build["is_declared"] and "BUILD_CHANGES" in asked.author_rules:
         run["keeps_changes"] = True
     if rules.is_as_author:
-        run["advice"] = find_advice(project, asked, (plain.full or plain.basic).text, in_use)
+        run["advice"] = find_advice(owner, asked, (plain.full or plain.basic).text, in_use)
     locked = is_locked([plain.basic, plain.full or plain.basic])
     advises_date = rules.is_as_author and "DATE_ADVICE" in asked.rules
     if advises_date and asked.commit_day and date.is_open and not date.day and not locked:
@@ -127,7 +149,7 @@ def describe_folder(project: Project, asked: Request, packages: List[str],
     return Description(
         source=source, tests=tests, lists=plain, is_locked=locked,
         python=python._replace(is_wish=python.is_wish and not (tox and python.version),
-                               others=python.others if follows_wheels else ()),
+                               others=choose_other_pythons(asked, python, job) if follows_wheels else ()),
         date=date, tox=tox.name if tox else None, run=run if any(run.values()) else {}, services=services.wanted,
         settings=quote_settings(project, testmesh, asked.given), questions=list(project.questions.values()),
-        refusal=None if project.questions else refusal, notes=project.notes)
+        refusal=None if project.questions else refusal, notes=project.notes, facts=project.facts)

@@ -112,10 +112,8 @@ class FullList:
 def note_unneeded(project: Project) -> None:
     names = sorted(project.unneeded - {""})
     if names:
-        remedy = project.remedy("add a needed one to the list for tests",
-                                "--with adds one, and --group or --extra a whole list")
-        project.note("the tests do not seem to need these packages for developers, so they are not installed "
-                     "(%s): %s" % (remedy, ", ".join(names)))
+        project.facts.append("the tests do not seem to need these packages for developers, so they are not "
+                             "installed: " + ", ".join(names))
 
 
 def find_full(project: Project, found: PackageList) -> Optional[PackageList]:

@@ -1,17 +1,17 @@
 """Builds the "grouped" requirement list, with all groups and extras that the project's own tool installs for tests.
 
-It is the longest of the three lists of describe_lists.py. A node installs it completely, or else falls back to the
-shorter ones (node/prepare/recipe.c).
+The "extended" list adds the extras of a workflow. A node installs each of the two completely, or else falls back to a
+shorter list (node/prepare/recipe.c).
 """
 import re
 from typing import Dict, Iterator, List, Optional
 
-from describe_ci import list_packages
+from describe_ci import list_extras, list_packages
 from describe_full import package_names
 from describe_developers import select_needed
-from describe_project import INPUT_ERRORS, Project, normalise, strings, table
+from describe_project import INPUT_ERRORS, Project, find_workspace, normalise, strings, table
 from describe_requirements import ListBuilder, PackageList, dependency_groups, expand_group, own_dependencies
-from describe_sources import name_of, with_sources
+from describe_sources import name_of, uv_settings, with_sources
 from describe_tests import find_pytest_settings
 from describe_tools import TEST_NAMES, Group, poetry_extras
 from describe_workflow import Job
@@ -24,7 +24,7 @@ def uv_default_groups(project: Project) -> List[str]:
 
 
 def uses_uv(project: Project) -> bool:
-    return bool(project.nearest("uv.lock")) or "uv" in table(project.pyproject, "tool") or \
+    return bool(project.uv_lock()) or "uv" in table(project.pyproject, "tool") or \
         table(project.pyproject, "build-system").get("build-backend") == "uv_build"
 
 
@@ -51,6 +51,16 @@ def read_hatch(project: Project) -> Iterator[Group]:
         yield from (read_extra(project, normalise(extra)) for extra in strings(found.get("features")))
 
 
+def read_workspace(project: Project) -> Group:
+    """Returns the packages for tests and developers of the workspace above a linked folder, without its members."""
+    lines = []
+    if find_workspace(project):
+        root = project.enter(find_workspace(project))
+        lines = [line for name in (*TEST_NAMES, "dev") for line in read_group(root, name).lines
+                 if name_of(line) not in map(normalise, uv_settings(root)["sources"])]
+    return Group("the groups of the workspace", lines, "dev")
+
+
 def choose_groups(project: Project, found: PackageList, text: str, of_job: Group) -> Iterator[Group]:
     """Yields the groups that are installed whole, and then the needed packages of the extra and the group `dev`, and of
     a workflow's job. `found` is the basic requirement list, and `text` has the lines listed so far."""
@@ -70,9 +80,10 @@ def choose_groups(project: Project, found: PackageList, text: str, of_job: Group
             lines = select_needed(project, lines, listed, str(find_pytest_settings(project)[2]))
         named |= set(map(name_of, lines))
         yield group._replace(lines=lines)
-    lines = [line for line in of_job.lines if name_of(line) not in named]
-    if lines:
-        yield of_job._replace(lines=select_needed(project, lines, named, str(find_pytest_settings(project)[2])))
+    for group in (of_job, read_workspace(project)):
+        lines = [line for line in group.lines if name_of(line) not in named]
+        if lines:
+            yield group._replace(lines=select_needed(project, lines, named, str(find_pytest_settings(project)[2])))
 
 
 def implies(line: str, other: str) -> bool:
@@ -98,6 +109,18 @@ def find_grouped(project: Project, basic: PackageList, fullest: PackageList,
         if not all(any(other == line or implies(other, line) for other in present.get(name_of(line), ()))
                    for line in group.lines):
             lines.put_list(group.lines, group.source)
+    return extend(project, fullest, lines)
+
+
+def find_extended(project: Project, fullest: PackageList, job: Job) -> Optional[PackageList]:
+    """Returns `fullest` with the extras that the job installs, or None if they add nothing."""
+    lines = ListBuilder(project)
+    for name in list_extras(project, job, package_names(fullest.text)):
+        lines.put_list(read_extra(project, name).lines, "extra " + name)
+    return extend(project, fullest, lines)
+
+
+def extend(project: Project, fullest: PackageList, lines: ListBuilder) -> Optional[PackageList]:
     if not lines.files:
         return None
     project.unneeded -= package_names(lines.text())

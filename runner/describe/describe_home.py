@@ -15,18 +15,20 @@ import re
 from collections import Counter
 from typing import Callable, List, Optional
 
-from describe_project import Project, table
+from describe_above import lacks_package
+from describe_places import PYTEST_SETTINGS
+from describe_project import Project, abbreviate_list, table
 from describe_request import Request
+from describe_requirements import find_requirements, own_dependencies
 from describe_result import Description
 from describe_settings import read_settings
 from describe_tests import list_sources
 
-NAMES_SHOWN = 5
 PACKAGE_LISTS = re.compile(
     r"(?i)requirements.*\.txt|requirements|pyproject\.toml|setup\.(py|cfg)|Pipfile|(uv|poetry)\.lock"
     r"|pylock\.toml|environment\.ya?ml")
 # Together with PACKAGE_LISTS, this must cover the names by which runner/intake/ recognises settings files.
-SETTINGS = re.compile(r"(?i)\.?pytest\.ini|tox\.ini|testmesh\.ini|noxfile\.py|manage\.py")
+SETTINGS = re.compile("|".join(map(re.escape, (*PYTEST_SETTINGS, "testmesh.ini", "noxfile.py", "manage.py"))), re.I)
 TESTS = re.compile(r"(?:.*/)?(test_[^/]*|[^/]*_test|tests)\.py")
 INNER_FOLDERS = ("src", "test", "tests")  # These are parts of a project, and never a project themselves.
 
@@ -46,9 +48,20 @@ def describe_upload(top: str, describe: Callable[[Project], Description], asked:
     if asked.folder and any(has_file(upload, os.path.join(asked.folder, inner), PACKAGE_LISTS)
                             for inner in ("", "test", "tests")):
         folder = asked.folder
+
+    def describe_with_list(project: Project, alone: Description) -> Description:
+        lender = find_lender(project, alone)
+        if not lender:
+            return alone
+        borrower = Project(top, project.folder, asked.is_url)
+        borrower.lender = lender
+        return describe(borrower)
+
     if folder:
         project = Project(top, folder, asked.is_url)
-        found = merge_descriptions(project, describe(project), found, asked.given)
+        found = merge_descriptions(project, describe_with_list(project, describe(project)), found, asked.given)
+    else:
+        found = describe_with_list(upload, found)
     read = (found.lists.basic.files or []) + found.run.get("paths", [])
     unread = [home + "/" for home in sorted(test_counts) if home and has_file(upload, home, PACKAGE_LISTS) and
               home != folder and not any((path + "/").startswith(home + "/") for path in read)]
@@ -57,6 +70,24 @@ def describe_upload(top: str, describe: Callable[[Project], Description], asked:
         found.notes.append("any packages listed in %s were not installed; to test such a folder with its own "
                            "packages, %s" % (abbreviate_list(unread), remedy))
     return found
+
+
+def names_packages(project: Project) -> bool:
+    """Whether the folder has a list of packages. Settings that only configure tools are none."""
+    return bool(own_dependencies(project).name or project.setup_py is not None or
+                "poetry" in table(project.pyproject, "tool") or
+                any(PACKAGE_LISTS.fullmatch(name) and name not in ("pyproject.toml", "setup.cfg")
+                    for name in os.listdir(project.root)))
+
+
+def find_lender(project: Project, found: Description) -> str:
+    """Returns the nearest folder with a list of packages above a linked folder that needs one; else "". `found` is its
+    description without that list."""
+    is_guessed = not found.lists.full or found.lists.full.source in ("manage.py", "DJANGO_SETTINGS_MODULE")
+    if not project.above or has_own_packages(project, found) or not is_guessed or not lacks_package(project):
+        return ""
+    owners = {up: Project(os.path.join(project.root, up)) for up in project.above}
+    return next((up for up, owner in owners.items() if names_packages(owner) or find_requirements(owner).files), "")
 
 
 def has_file(upload: Project, folder: str, names: "re.Pattern[str]") -> bool:
@@ -89,11 +120,7 @@ def has_own_packages(upload: Project, found: Description) -> bool:
     members = table(upload.pyproject, "tool", "uv", "workspace").get("members")
     if members and "project" not in upload.pyproject:
         return len(found.run.get("paths", [])) > 1
-    tool = table(upload.pyproject, "tool")
-    return bool(found.source.name or found.lists.basic.files or upload.setup_py is not None or "poetry" in tool or
-                read_settings(upload).names_requirements or
-                any(PACKAGE_LISTS.fullmatch(name) and name not in ("pyproject.toml", "setup.cfg")
-                    for name in os.listdir(upload.root)))
+    return bool(names_packages(upload) or found.lists.basic.files or read_settings(upload).names_requirements)
 
 
 def merge_descriptions(project: Project, inner: Description, outer: Description, has_given_tests: bool) -> Description:
@@ -104,7 +131,8 @@ def merge_descriptions(project: Project, inner: Description, outer: Description,
 
     run, tests, source = inner.run, inner.tests, inner.source
     outside = [path for path in outer.tests.candidates if not path.startswith(project.folder + "/")]
-    runs_there = bool(inner.tox) or bool(tests.candidates) and not outer.tests.settings["section"] and \
+    runs_there = bool(inner.tox) or bool(tests.candidates) and \
+        (not outer.tests.settings["section"] or outer.run.get("inherits_settings", False)) and \
         not project.exists(project.ancestors[-1] + "conftest.py")
     run["home"] = {"folder": project.folder, "runs_there": runs_there, "outside": outside}
     run["paths"] = from_top(["."] + (["src"] if source.has_src_layout else []) + run.get("paths", []))
@@ -124,8 +152,3 @@ def merge_descriptions(project: Project, inner: Description, outer: Description,
         notes.append("tests outside of %s/ run from the top folder: %s" % (project.folder, abbreviate_list(outside)))
     return inner._replace(tests=tests, source=source._replace(manage=source.manage and from_top([source.manage])[0]),
                           notes=notes + inner.notes)
-
-
-def abbreviate_list(names: List[str]) -> str:
-    more = len(names) - NAMES_SHOWN
-    return ", ".join(names[:NAMES_SHOWN]) + (" and %d more" % more if more > 0 else "")

@@ -6,8 +6,9 @@ from dataclasses import replace
 from typing import List, NamedTuple, Optional
 
 from describe_full import find_full, note_unneeded
-from describe_groups import find_grouped
+from describe_groups import find_extended, find_grouped
 from describe_local import LocalPackage, drop_local_lines, find_local_packages, has_module
+from describe_origins import add_origins, yield_torch_index
 from describe_project import Project
 from describe_reader import LEAST, LEAST_OF_RECIPES, read_lines
 from describe_recipe import add_constraints
@@ -39,6 +40,7 @@ class Lists(NamedTuple):
     basic: PackageList
     full: Optional[PackageList] = None
     grouped: Optional[PackageList] = None
+    extended: Optional[PackageList] = None
 
     def longest_first(self) -> List[PackageList]:
         return [each for each in reversed(self) if each]
@@ -50,8 +52,9 @@ def choose_lists(project: Project, rules: Rules, tox: Optional[Tox], job: Option
     basic = find_requirements(project)
     full = find_full(project, basic) if rules.detects_packages else None
     grouped = find_grouped(project, basic, full or basic, job) if rules.is_as_author else None
+    extended = find_extended(project, grouped or full or basic, job) if job and "AS_IN_CI" in project.rules else None
     note_unneeded(project)
-    return Lists(basic, full, grouped)
+    return Lists(basic, full, grouped, extended)
 
 
 def keep_own(project: Project, lists: Lists) -> List[LocalPackage]:
@@ -83,9 +86,14 @@ def in_plain_form(project: Project, lists: Lists) -> Lists:
     least = LEAST_OF_RECIPES if "PACKAGE_DATES" in project.rules else LEAST
 
     def check(found: PackageList, notes: List[str]) -> PackageList:
-        text, rows = read_lines(found.text, notes, least, project.is_url)
-        constraints, more = read_lines(found.constraints, notes, least, project.is_url)
-        return replace(found, text=text, constraints=constraints, rows=rows + more)
+        has_origins = "PACKAGE_ORIGINS" in project.rules
+        (text, rows), (constraints, more) = (
+            read_lines(yield_torch_index(lines) if has_origins else lines, notes, least)
+            for lines in (found.text, found.constraints))
+        plain = replace(found, text=text, constraints=constraints, rows=rows + more)
+        if has_origins:
+            add_origins(project, plain, found.text + found.constraints)
+        return plain
 
     def check_longer(found: PackageList) -> PackageList:
         plain = check(found, [])
@@ -97,4 +105,5 @@ def in_plain_form(project: Project, lists: Lists) -> Lists:
     if full:  # If not all of its lines go together, the first ones have the most weight.
         first = basic.text.splitlines(True)
         full.text = "".join(first + [line for line in full.text.splitlines(True) if line not in first])
-    return Lists(basic, full, lists.grouped and check_longer(lists.grouped))
+    return Lists(basic, full, lists.grouped and check_longer(lists.grouped),
+                 lists.extended and check_longer(lists.extended))

@@ -3,14 +3,13 @@
 describe.py puts their folders on the import path and removes them from the requirements, because the index may have an
 unrelated package of the same name.
 """
-import glob
 import os
 import re
 from typing import Dict, List, Optional
 
-from describe_project import INPUT_ERRORS, Project, normalise, strings, table
-from describe_requirements import own_dependencies
-from describe_sources import read_pipfile, with_sources
+from describe_project import INPUT_ERRORS, Project, find_workspace, list_members, normalise, strings, table
+from describe_requirements import dependency_groups, expand_group, own_dependencies
+from describe_sources import name_of, read_pipfile, with_sources
 
 MEMBERS_MAX = 100
 # `pytest --mesh` sends the dependency ../../lib as OUTSIDE/_/_/lib (python/testmesh/plugin/layout.py).
@@ -37,10 +36,11 @@ def resolve_folder(project: Project, folder: object) -> Optional[str]:
     if not isinstance(folder, str):
         return None
     folder = os.path.normpath(folder)
-    if folder.startswith("../") and not project.folder:
+    if folder.startswith("../") and not project.folder and project.repository == project.top:
         folder = os.path.join(OUTSIDE, folder.replace("../", "_/"))
     path = os.path.realpath(os.path.join(project.root, folder))
-    if not path.startswith(project.top + os.sep) or path == project.root or not os.path.isdir(path):
+    is_inside = path.startswith(project.repository + os.sep) or project.above and path == project.repository
+    if not is_inside or path == project.root or not os.path.isdir(path):
         return None
     return os.path.relpath(path, project.root)
 
@@ -66,20 +66,32 @@ def find_sole_project(project: Project) -> List[str]:
 def member_folders(project: Project) -> List[str]:
     """Returns the unchecked paths of uv's workspace members, and of the path dependencies of uv, Poetry and Pipenv."""
     uv = table(project.pyproject, "tool", "uv")
-    workspace = table(uv, "workspace")
-    left_out = {path for pattern in strings(workspace.get("exclude")) if not os.path.isabs(pattern)
-                for path in glob.iglob(os.path.join(project.root, pattern))}
-    found: List[str] = []
-    for pattern in strings(workspace.get("members")):
-        if not os.path.isabs(pattern) and ".." not in pattern.split("/"):
-            found += sorted(path for path in glob.iglob(os.path.join(project.root, pattern))
-                            if path not in left_out)[:MEMBERS_MAX + 1]
+    found = list_members(project)[:MEMBERS_MAX + 1]
     poetry = table(project.pyproject, "tool", "poetry")
     for sources in (table(uv, "sources"), table(poetry, "dependencies"), table(poetry, "dev-dependencies"),
                     *(table(group, "dependencies") for group in table(poetry, "group").values()),
                     table(read_pipfile(project), "packages"), table(read_pipfile(project), "dev-packages")):
         found += [value["path"] for value in sources.values() if isinstance(value, dict) and
                   isinstance(value.get("path"), str)]
+    return found
+
+
+def sibling_folders(project: Project) -> List[str]:
+    """Returns the members of the workspace above a linked folder on which that depends, directly or not."""
+    if not find_workspace(project):
+        return []
+    workspace = project.enter(find_workspace(project))
+    own, groups = own_dependencies(project), dependency_groups(project)
+    places = filter(None, (resolve_folder(project, path) for path in (workspace.root, *list_members(workspace))))
+    members = {part.name: part for part in (LocalPackage(project, place) for place in places)}
+    lines = own.base + [line for extra in own.extras.values() for line in extra] + \
+        [line for name in groups for line in expand_group(project, groups, name)]
+    found = []
+    for line in lines:  # The loop appends the requirements of each member.
+        part = members.pop(name_of(line), None)
+        if part:
+            found.append(part.inner.root)
+            lines += part.needs
     return found
 
 
@@ -97,7 +109,8 @@ def find_local_packages(project: Project, text: str) -> List[LocalPackage]:
     """Returns the upload's packages other than the project itself, from its settings and the requirement lines
     `text`."""
     parts: Dict[str, LocalPackage] = {}
-    folders = [*member_folders(project), *find_sole_project(project), *map(parse_folder_line, text.splitlines())]
+    folders = [*member_folders(project), *sibling_folders(project), *find_sole_project(project),
+               *map(parse_folder_line, text.splitlines())]
     for folder in folders:  # The loop appends the path dependencies of each package.
         place = resolve_folder(project, folder)
         if place is None or place == "." or place in parts:
@@ -107,7 +120,8 @@ def find_local_packages(project: Project, text: str) -> List[LocalPackage]:
             break
         try:
             part = parts[place] = LocalPackage(project, place)
-            folders += [os.path.join(as_written(place), other) for other in member_folders(part.inner)]
+            if place + "/" != find_workspace(project):
+                folders += [os.path.join(as_written(place), other) for other in member_folders(part.inner)]
         except INPUT_ERRORS:
             continue
     return list(parts.values())

@@ -6,12 +6,14 @@ note for the user, and not an exception. setup.py is parsed, but never run.
 import ast
 import configparser
 import functools
+import glob
 import os
 import re
 import stat
 from typing import Any, Callable, Dict, FrozenSet, List, Optional, Sequence, Set, TypeVar
 
 from describe_document import document_text
+from describe_places import find_repository_top
 
 try:
     import tomllib
@@ -26,6 +28,7 @@ LIST_MAX = 8 << 20  # bytes of a .txt or .lock file, which may list the hash of 
 LINES_MAX = 10000
 NOTES_MAX = 40
 TEXT_MAX = 500
+NAMES_SHOWN = 5
 # A table for str.translate(): Unicode spaces, which installers reject, and zero-width characters.
 INVISIBLE_CHARACTERS = {0xa0: " ", 0x2007: " ", 0x202f: " ", 0x3000: " ", 0x200b: None, 0x200c: None, 0x200d: None,
                         0x2060: None, 0xfeff: None}
@@ -60,9 +63,16 @@ class Project:
         self.root = os.path.join(self.top, folder) if folder else self.top
         # The prefixes "", "../", "../../" and so on, from the project's folder up to the top.
         self.ancestors = ["../" * count for count in range(folder.count("/") + 2 if folder else 1)]
+        # For a link to a folder: the repository's top, and the further prefixes up to there. Otherwise `top` and [].
+        self.repository = find_repository_top(self.top)
+        depth = self.top[len(self.repository):].count("/")
+        self.above = [self.ancestors[-1] + "../" * (count + 1) for count in range(depth)]
+        self.lender = ""  # the prefix in `above` whose list of packages the project takes, if it has none
         self.notes: List[str] = []
+        self.facts: List[str] = []  # like notes, but they cannot explain a result; the recipe shows them
         self.ini_files: List[Dict[str, Any]] = []  # every testmesh.ini of the upload, parsed (describe_settings.py)
         self.rules: FrozenSet[str] = frozenset()  # as in Request; set only for the folder that is described
+        self.author_rules: FrozenSet[str] = frozenset()
         self.demotes_tests_require = False  # see describe_tests_require.py
         # The answers of tox, uv and the build backend, and the questions to them that are still open, by key.
         self.answers: Dict[str, Dict[str, Any]] = {}
@@ -75,6 +85,17 @@ class Project:
         self.pyproject = self.toml("pyproject.toml") or {}
         self.setup_cfg = self.ini("setup.cfg")
         self.setup_py = read_setup_py(self)
+
+    def enter(self, path: str) -> "Project":
+        """Returns another folder of the repository as a project, which shares this one's notes and rules."""
+        other = Project(os.path.join(self.root, path), is_url=self.is_url)
+        other.repository, other.notes, other.facts, other.rules = self.repository, self.notes, self.facts, self.rules
+        return other
+
+    def uv_lock(self) -> Optional[str]:
+        """Returns the path of uv.lock. A workspace has one lock, above its members."""
+        path = find_workspace(self) + "uv.lock"
+        return self.nearest("uv.lock") or (path if self.exists(path) else None)
 
     def note(self, text: str) -> None:
         """Adds a remark for the user, once. A long one loses its middle, because its reason is at the end."""
@@ -108,7 +129,7 @@ class Project:
             path = os.path.realpath(os.path.join(self.root, name))
         except INPUT_ERRORS:
             return None
-        return path if path.startswith(self.top + os.sep) else None
+        return path if path.startswith(self.repository + os.sep) else None
 
     def read(self, name: str) -> Optional[str]:
         """Returns the text of a file, or None if it is missing or cannot be read. The result is cached."""
@@ -198,6 +219,29 @@ class Project:
                 return None
             place = os.path.join(place, found)
         return place if self.exists(place) else None
+
+
+def list_members(project: Project) -> List[str]:
+    """Returns the unchecked, absolute paths of the members of the uv workspace whose root is the project."""
+    def expand(key: str) -> List[str]:
+        patterns = strings(table(project.pyproject, "tool", "uv", "workspace").get(key))
+        return [os.path.normpath(path) for pattern in patterns
+                if not os.path.isabs(pattern) and ".." not in pattern.split("/")
+                for path in sorted(glob.iglob(os.path.join(glob.escape(project.root), pattern)))]
+
+    excluded = set(expand("exclude"))
+    return [path for path in expand("members") if path not in excluded]
+
+
+@read_once
+def find_workspace(project: Project) -> str:
+    """Returns the prefix in `above` of the workspace that lists the project; "" if there is none."""
+    return next((up for up in project.above if project.root in list_members(project.enter(up))), "")
+
+
+def abbreviate_list(names: List[str]) -> str:
+    more = len(names) - NAMES_SHOWN
+    return ", ".join(names[:NAMES_SHOWN]) + (" and %d more" % more if more > 0 else "")
 
 
 def decode(data: bytes) -> str:

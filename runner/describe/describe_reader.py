@@ -32,18 +32,18 @@ PYTEST_NEEDS = {"pluggy": "0.12", "attrs": "19.2"}
 # that cannot start, even if no list names pytest.
 LEAST_OF_RECIPES = {**LEAST, "pluggy": PYTEST_NEEDS["pluggy"]}
 INDEX_MARK = "#index "
+# PyTorch publishes the packages of this index on the public index too, so those may be used instead.
+ALSO_PUBLIC = "https://download.pytorch.org/"
 ITEMS_MAX = 2000
 ROWS_MAX = 100
 BYTES_MAX = 4 << 20
 
 SYNTAX_HINT = '(a line reads: name[extra]>=1.0 ; python_version > "3.8")'
 BAD_SOURCE = "packages are not installed from %s"
-# By the kind of a row: the remedy for a user who can change the file.
-REMEDIES = {"source": ": use a package of the index, or include the code in the project",
-            "url": ": use one from the index"}
 OUTSIDE = "the project does not contain this file"
 INDEX = "only the operator can select the package index"
-ALLOW_HINT = "a node uses another index than its own only if its operator allows that (--allow-index)"
+ALLOW_HINT = "a node uses another index than its own only if its operator allows that " \
+    "(--allow-index, or PIP_EXTRA_INDEX_URL for one with a password)"
 # Installer options that are refused, and options that are ignored, each with the reason for the user.
 REFUSED = {"-r": OUTSIDE, "--requirement": OUTSIDE, "-c": OUTSIDE, "--constraint": OUTSIDE,
            "-f": INDEX, "--find-links": INDEX, "--no-index": INDEX}
@@ -117,7 +117,8 @@ def raise_index_offer(line: str, url: str, changes: List[str]) -> None:
     """Raises RejectedLine with an "offer" row for the index `url`. `line` is a requirement bound to that index, or
     ""."""
     if not line:
-        raise RejectedLine("offer", "requirement-option", "%s is named as an index; %s" % (url[:200], ALLOW_HINT), url)
+        raise RejectedLine("offer", "requirement-option", "the node's index replaces %s, so a package from there gives "
+                           "way to its namesake; %s" % (url[:200], ALLOW_HINT), url)
     item = normalise_requirement(line, changes, {})
     raise RejectedLine("offer", "requirement-source", "%s comes from the index %s; %s" % (
         item[:100], url[:200], ALLOW_HINT), "%s %s" % (url, item))
@@ -198,10 +199,9 @@ def mask_credentials(text: str) -> str:
     return re.sub(r"(?<=://)(?:[^/\s]*@|[^/\s:]*:(?!\d+\b)[^/\s]*(?=:?\s|$))", "***@", text)
 
 
-def read_lines(text: str, notes: List[str], least: Dict[str, str] = LEAST,
-               is_url: bool = False) -> Tuple[str, List[Dict[str, str]]]:
+def read_lines(text: str, notes: List[str], least: Dict[str, str] = LEAST) -> Tuple[str, List[Dict[str, str]]]:
     """Returns the requirements of `text` in plain form, and the rows for rejected lines. Harmless changes are reported
-    in `notes`. `least` has minimum versions by package. With `is_url`, the user cannot change the file."""
+    in `notes`. `least` has minimum versions by package."""
     items, rows, pre = set(), [], ""
     lines = list(logical_lines(text))
     least = least_versions([line for line, _ in lines], least)
@@ -225,7 +225,6 @@ def read_lines(text: str, notes: List[str], least: Dict[str, str] = LEAST,
                 notes.extend("%s: %s" % (place, message) for message in changes)
         except RejectedLine as rejected:
             kind, reason, message, value = rejected.args
-            message += "" if is_url else REMEDIES.get(kind, "")
             row = {"kind": kind, "reason": reason, "place": place, "words": mask_credentials(message),
                    "value": mask_credentials(value)}
             if row not in rows:

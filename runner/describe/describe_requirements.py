@@ -18,7 +18,7 @@ from describe_project import (
 )
 from describe_reader import INDEX_MARK, parse_self_install
 from describe_settings import read_settings
-from describe_sources import NAME, general_indexes, name_of, with_sources
+from describe_sources import NAME, general_indexes, name_of, uv_settings, with_sources
 from describe_tests_require import add_tests_require
 from describe_tools import TEST_NAMES, Group
 
@@ -92,6 +92,7 @@ class PackageList:
     files: Optional[List[str]] = None  # the files and settings that were read; only a basic list has them
     overrides: Optional[str] = None    # these two come from describe_uv.py
     is_resolved: Optional[bool] = None
+    has_torch_builds: Optional[bool] = None  # see describe_origins.py
     rows: Optional[List[Dict[str, str]]] = None  # the rejected lines, see describe_reader.py
 
 
@@ -192,8 +193,8 @@ class ListBuilder:
         return next((variant for variant in variants if self.project.exists(variant)), None)
 
     def put_project(self, extras: List[str], name: str, number: int) -> None:
-        self.project.note("%s line %d installs the project itself: its dependencies are installed, "
-                          "and its root is on the path" % (name, number))
+        self.project.facts.append("%s line %d installs the project itself: its dependencies are installed, "
+                                  "and its root is on the path" % (name, number))
         own = own_dependencies(self.project)
         self.put_list(own.base, own.source)
         for extra in extras:
@@ -203,7 +204,7 @@ class ListBuilder:
         """Adds the indexes and constraints from the settings of the project's tools."""
         for place, line in general_indexes(self.project):
             self.put([line], place)
-        uv = table(self.project.pyproject, "tool", "uv")
+        uv = uv_settings(self.project)
         bounds = [" ".join(line.split()) for line in strings(uv.get("constraint-dependencies"))]
         if bounds:
             self.constraints += [self.mark(1, "[tool.uv] constraint-dependencies")] + bounds
@@ -429,7 +430,7 @@ def from_testmesh_ini(project: Project, lines: ListBuilder) -> Found:
 
 def from_uv_lock(project: Project, lines: ListBuilder) -> Found:
     """Takes the packages from the project's metadata, and their versions from uv.lock."""
-    name = project.nearest("uv.lock")  # a workspace has one lock, above its members
+    name = project.uv_lock()
     lock = project.toml(name) if name else None
     if lock is None or not table(project.pyproject, "project") and \
             "dependency-groups" not in project.pyproject:

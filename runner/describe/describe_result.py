@@ -1,5 +1,5 @@
 """The description of a project, and its JSON, which runner/env/describe.c reads. describe.py documents the keys."""
-from typing import Any, Dict, List, NamedTuple, Optional
+from typing import Any, Dict, List, NamedTuple, Optional, Sequence
 
 from describe_date import Date
 from describe_lists import Lists
@@ -46,6 +46,7 @@ class Description(NamedTuple):
     questions: List[Dict[str, Any]]
     refusal: Optional[str]
     notes: List[str]
+    facts: Sequence[str] = ()
 
 
 def list_as_json(found: Optional[PackageList]) -> Optional[Dict[str, Any]]:
@@ -65,11 +66,12 @@ def as_json(found: Description) -> Dict[str, Any]:
         "independent": tests.is_independent,
 
         "requirements": list_as_json(lists.basic), "full": list_as_json(lists.full),
-        "grouped": list_as_json(lists.grouped), "is_locked": found.is_locked,
+        "grouped": list_as_json(lists.grouped), "extended": list_as_json(lists.extended), "is_locked": found.is_locked,
 
         "requires_python": python.requires, "python": python.version or None, "is_python_wish": python.is_wish,
         "other_pythons": list(python.others), "as_of": found.date.day, "is_date_open": found.date.is_open,
 
         "tox": found.tox, "run": found.run or None, "services": found.services or None, "settings": found.settings,
         "questions": found.questions, "refusal": found.refusal, "notes": found.notes,
+        "facts": "\n".join(dict.fromkeys(found.facts)),
     }

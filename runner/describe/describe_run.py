@@ -10,6 +10,7 @@ from typing import Any, Dict, List, Optional
 
 from describe_project import Project, strings, table, text_or_none
 from describe_tests import (PYTHON_FILES, CONFIG_FILES, TEST_FUNCTION, count_tests, find_candidates,
+                            find_pytest_settings,
                             list_sources, without_imported)
 from describe_workflow import find_test_jobs
 
@@ -27,7 +28,7 @@ def django_settings(project: Project) -> Optional[str]:
     named = next(filter(None, (DJANGO_SETTINGS.search(project.read(path) or "") for path in list_sources(project)
                                if path.count("/") < 2 and path.rpartition("/")[2] == "manage.py")), None)
     if named is None:
-        return None
+        return settings_of_tox_script(project) if "AS_IN_CI" in project.author_rules else None
     workflows = os.path.join(project.root, ".github", "workflows")
     commands = [".github/workflows/" + name for name in sorted(os.listdir(workflows))[:20]] \
         if os.path.isdir(workflows) else []
@@ -36,6 +37,16 @@ def django_settings(project: Project) -> Optional[str]:
         if found and is_module(project, found.group(1)):
             return found.group(1)
     return named.group(1)
+
+
+def settings_of_tox_script(project: Project) -> Optional[str]:
+    """Returns the settings that a script of tox's commands names, such as the runtests.py of many libraries."""
+    sections = [*(project.ini("tox.ini") or {}).values(), table(project.setup_cfg, "testenv")]
+    commands = [section.get("commands") for section in sections] + \
+        [project.toml("tox.toml"), table(project.pyproject, "tool", "tox")]
+    scripts = re.findall(r"(?<![\w-])\w[\w/-]{0,200}\.py\b", " ".join(map(str, commands)))
+    found = (DJANGO_SETTINGS.search(project.read(script) or "") for script in scripts)
+    return next((each[1] for each in found if each and is_module(project, each[1])), None)
 
 
 def is_module(project: Project, name: str) -> bool:
@@ -70,7 +81,8 @@ def django_version(project: Project) -> str:
 
 
 def sets_django_settings(project: Project) -> bool:
-    return any("DJANGO_SETTINGS_MODULE" in (project.read(name) or "") for name in CONFIG_FILES if project.exists(name))
+    names = (*CONFIG_FILES, find_pytest_settings(project)[0] or "")
+    return any("DJANGO_SETTINGS_MODULE" in (project.read(name) or "") for name in names if project.exists(name))
 
 
 def find_nonstandard_tests(project: Project, settings: Dict[str, Any], is_django: bool) -> List[str]:

@@ -48,6 +48,8 @@ def is_simple(project: Project, settings: Dict[str, Any], run: Dict[str, Any], l
     if settings["section"] is not None or run["tests"] or is_plugin or "PYTEST_" in str(run["env"]) or \
             run.get("command") or any(PLUGIN.search(found.text) for found in lists):
         return False
+    if any(project.exists(up + "conftest.py") for up in project.above):
+        return False
     seen = 0
     for folder, folders, files in os.walk(project.root):
         seen += len(folders) + len(files)

@@ -10,12 +10,10 @@ from typing import Any, Dict, List, Tuple
 
 from packaging.markers import Marker
 
-from describe_project import INPUT_ERRORS, Project, normalise, read_once, table
-from describe_reader import INDEX_MARK
+from describe_project import INPUT_ERRORS, Project, find_workspace, normalise, read_once, table
+from describe_reader import ALSO_PUBLIC, INDEX_MARK
 
 PUBLIC_INDEX = re.compile(r"https?://pypi\.(python\.)?org(/|$)")
-# PyTorch publishes the packages of this index on the public index too, so those may be used instead.
-ALSO_PUBLIC = "https://download.pytorch.org/"
 NAME = re.compile(r"\s*([A-Za-z0-9][\w.-]*)\s*(\[[^\]]*\])?")
 
 
@@ -35,12 +33,26 @@ def read_pipfile(project: Project) -> Dict[str, Any]:
     return table(project.toml("Pipfile") if project.exists("Pipfile") else None)
 
 
+@read_once
+def uv_settings(project: Project) -> Dict[str, Any]:
+    """Returns [tool.uv] together with uv.toml, and with the settings of a workspace above a linked folder."""
+    up = find_workspace(project)
+    inherited = uv_settings(project.enter(up)) if up else {}
+    own = table(project.pyproject, "tool", "uv")
+    file = table(project.toml("uv.toml")) if "PACKAGE_ORIGINS" in project.rules else {}
+    sources = {name: dict(source, path=up + str(source["path"])) if "path" in table(source) else source
+               for name, source in table(inherited, "sources").items()}
+    return {**inherited, **own, **file, "sources": {**sources, **table(own, "sources")},
+            "index": [index for each in (file, own, inherited) for index in tables(each.get("index"))]}
+
+
 def declared_indexes(project: Project) -> List[Tuple[str, Dict[str, Any]]]:
     """Returns (name of the setting, table) for each package index that the project declares."""
     tool = table(project.pyproject, "tool")
-    uv = table(tool, "uv")
+    uv = uv_settings(project)
     urls = [uv.get("index-url")] + (uv["extra-index-url"] if isinstance(uv.get("extra-index-url"), list) else [])
-    places = (("[tool.uv.index]", tables(uv.get("index")) + [{"url": url} for url in urls]),
+    places = (("uv.toml" if project.exists("uv.toml") else "[tool.uv.index]",
+               tables(uv.get("index")) + [{"url": url} for url in urls]),
               ("[tool.poetry.source]", table(tool, "poetry").get("source")),
               ("[tool.pdm.source]", table(tool, "pdm").get("source")),
               ("Pipfile [source]", read_pipfile(project).get("source")))
@@ -98,8 +110,8 @@ def is_applicable(source: Dict[str, Any]) -> bool:
 
 def with_sources(project: Project, lines: List[str]) -> List[str]:
     """Returns the requirement lines with the sources that [tool.uv.sources] and Poetry's dependencies give them."""
-    tool = table(project.pyproject, "tool")
-    sources = {normalise(name): value for found in (table(tool, "poetry", "dependencies"), table(tool, "uv", "sources"))
+    poetry = table(project.pyproject, "tool", "poetry", "dependencies")
+    sources = {normalise(name): value for found in (poetry, uv_settings(project)["sources"])
                for name, value in found.items()}
     return [new for line in lines for new in
             apply_source(project, line, next(filter(is_applicable, tables(sources.get(name_of(line)))), {}))]

@@ -13,6 +13,7 @@ import re
 import shlex
 from typing import Any, Dict, Iterator, List, Optional, Sequence, Set, Tuple
 
+from describe_places import PYTEST_SETTINGS
 from describe_project import INPUT_ERRORS, Project, strings, table
 from describe_skip import NOT_COLLECTED, is_searched
 
@@ -20,7 +21,7 @@ WALK_ENTRIES = 200000
 WALK_DEPTH = 64
 CANDIDATES_MAX = 20000
 PYTHON_FILES = ["test_*.py", "*_test.py"]
-CONFIG_FILES = ("pytest.ini", "tox.ini", "setup.cfg", "pyproject.toml", "conftest.py")
+CONFIG_FILES = (*PYTEST_SETTINGS, "conftest.py")
 ASSERTS = r"\bassert|\braises\("
 ASSERTS_OR_IS_PLAIN = ASSERTS + r"|def test\w*\((self)?\)"
 TEST_FUNCTION = re.compile(r"def[ \t]+test")
@@ -60,6 +61,10 @@ def find_pytest_settings(project: Project) -> Tuple[Optional[str], Optional[str]
     settings = (project.setup_cfg or {}).get("tool:pytest")
     if settings is not None:
         return "setup.cfg", "tool:pytest", settings
+    for up in project.above:
+        file, section, above = find_pytest_settings(project.enter(up))
+        if file:  # pytest uses `testpaths` only if it starts beside the file.
+            return up + file, section, {key: value for key, value in above.items() if key != "testpaths"}
     return None, None, {}
 
 

@@ -57,7 +57,7 @@ def put_project_lists(project: Project, tox: Tox, lines: ListBuilder) -> None:
 
 def find_pins(project: Project) -> Tuple[str, List[str]]:
     """Returns the name and the lines of the first lock file, or else of the usual requirement files."""
-    name = project.nearest("uv.lock")
+    name = project.uv_lock()
     if name:
         return "uv.lock", uv_pins(project, project.toml(name) or {})
     if project.exists("pylock.toml"):

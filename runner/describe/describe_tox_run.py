@@ -91,7 +91,7 @@ def read_run(project: Project, values: Dict[str, Any], before: List[List[str]], 
     left_out = list(tests.left_out)
     env = read_variables(cwd, {**set_env, **tests.env}, left_out)
     arguments = choose_arguments(cwd, tests.arguments, request, left_out)
-    directory = cwd.path[len(project.top) + 1:]
+    directory = "" if cwd.path == project.top else os.path.relpath(cwd.path, project.top)
     command = {"args": [word for one in arguments for word in one.words],
                "options": [word for one in arguments if one.name for word in one.words], "directory": directory}
     is_bare = request.has_own_command or not arguments and cwd.path == project.root

@@ -16,7 +16,7 @@ from describe_project import INPUT_ERRORS, Project, normalise, strings, table
 from describe_questions import ask_tool
 from describe_reader import INDEX_MARK, choose_python, read_lines
 from describe_requirements import ListBuilder, PackageList, dependency_groups, expand_group, own_dependencies
-from describe_sources import is_applicable, name_of, tables
+from describe_sources import is_applicable, name_of, tables, uv_settings
 
 PIN = re.compile(r"[\w.-]+==")
 FALLBACK = "uv.lock only constrains the versions, and the packages are resolved again: %s"
@@ -27,16 +27,16 @@ RequirementKey = Tuple[str, FrozenSet[str], SpecifierSet]  # the name, extras an
 def follow_uv(project: Project, lists: List[PackageList], python: str) -> None:
     """Applies uv's overrides and export to the requirement lists in place, before they are normalised. `python` is the
     chosen version, or ""."""
-    if "override-dependencies" in table(project.pyproject, "tool", "uv"):
+    if "override-dependencies" in uv_settings(project):
         add_overrides(project, lists)
     apply_export(project, lists, python)
 
 
 def add_overrides(project: Project, lists: List[PackageList]) -> None:
     lines = ListBuilder(project)
-    lines.put_list(strings(table(project.pyproject, "tool", "uv").get("override-dependencies")),
+    lines.put_list(strings(uv_settings(project).get("override-dependencies")),
                    "[tool.uv] override-dependencies")
-    text, rows = read_lines(lines.text(), project.notes, is_url=project.is_url)
+    text, rows = read_lines(lines.text(), project.notes)
     for row in rows:
         project.note("%(place)s: ignored: %(words)s" % row)
     for found in lists:
@@ -45,7 +45,7 @@ def add_overrides(project: Project, lists: List[PackageList]) -> None:
 
 def apply_export(project: Project, lists: List[PackageList], python: str) -> None:
     lists = [found for found in lists if '#line 1 "uv.lock"' in found.constraints]
-    lock = project.toml(project.nearest("uv.lock") or "") if lists else None
+    lock = project.toml(project.uv_lock() or "") if lists else None
     if not lock:
         return
     platforms = strings(lock.get("supported-markers")) or [""]

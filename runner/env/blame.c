@@ -7,6 +7,7 @@
 
 #define MESSAGE_MAX 1024
 
+#define UV_401    "retry of response HTTP 401"
 #define NO_SPACE  "No space left on device"
 #define NO_QUOTA  "Disk quota exceeded"
 #define TOO_LARGE "File too large"
@@ -95,6 +96,7 @@ static const char *const index_errors[] = {
     /* uv */
     "Indexes search failed because of status code", /* needs RUST_LOG */
     "could not be fetched from the network",        /* the same, if an older version will do */
+    UV_401,                                         /* the same, if another index has the name */
     "returned a 403 Forbidden error",
     "could not be queried due to a lack of valid authentication",
     "Request failed after ",
@@ -217,11 +219,24 @@ static struct diagnosis diagnose(const struct transcript *said)
     return blame;
 }
 
+static void explain_refusal(const char *output, struct buf *message)
+{
+    static const char *const signs[] = {UV_401, "401 Client Error", "403 Client Error", "status code failure: 403"};
+    for (size_t i = 0; i < countof(signs); i++)
+        if (strstr(output, signs[i]) != NULL) {
+            buf_puts(message, "an index refuses the node; the operator can give its URL with a valid "
+                              "password in PIP_EXTRA_INDEX_URL, or PIP_INDEX_URL for the main one\n");
+            return;
+        }
+}
+
 struct diagnosis blame_read(const char *output, struct buf *message)
 {
     owned_transcript said;
     transcript_init(&said, output);
     struct diagnosis blame = diagnose(&said);
+    if (blame.is_cluster)
+        explain_refusal(buf_str(&said.installer), message);
     size_t before = message->len;
     if (said.reason.len > 0 && !blame_is_transient(blame.reason)) {
         owned_mem char *line = mem_printf("a build failed: %s", buf_str(&said.reason));
@@ -230,10 +245,15 @@ struct diagnosis blame_read(const char *output, struct buf *message)
     bool is_log = false; /* uv's log of retries, whose causes would crowd out the error */
     for (const char *at = buf_str(&said.installer); *at != '\0'; at += *at == '\n') {
         size_t line = strcspn(at, "\n");
-        is_log = starts_with(at, "DEBUG ") || (is_log && starts_with(at, "  Caused by:"));
+        is_log = starts_with(at, "DEBUG ") || starts_with(at, "TRACE ") || (is_log && starts_with(at, "  Caused by:"));
         if (!is_log && tells_why(at, line))
             add_line(message, before, at, line);
         at += line;
+    }
+    const char *refused = strstr(buf_str(&said.installer), UV_401);
+    if (message->len == before && refused != NULL) { /* uv has reported no error */
+        refused = strstr(refused, "HTTP");
+        add_line(message, before, refused, strcspn(refused, "\n"));
     }
     if (message->len == before)
         last_lines(output, message, before);

@@ -411,7 +411,8 @@ static enum build_step first_step(struct build *self);
 /* A resolver would lose them. */
 static bool has_hashes(const struct build *self)
 {
-    return strstr(self->spec.requirements, " --hash=") != NULL;
+    return strstr(self->spec.requirements, " --hash=") != NULL ||
+           (self->spec.uv != NULL && strstr(self->spec.constraints, " --hash=") != NULL);
 }
 
 /* What an installer could not reach looks to it as if it were not there. */

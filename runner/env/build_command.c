@@ -33,7 +33,7 @@ extern const unsigned char venv_pkg_resources_py[];
 #define UV_CONFIG "uv.toml"
 /* Without this log uv is silent about a 401 or 403 that it can avoid by choosing other versions,
  * and about requests that it repeats. */
-#define UV_LOG "RUST_LOG=uv_client::registry_client=debug,uv_client::retry=debug,uv_resolver=warn"
+#define UV_LOG "RUST_LOG=uv_client::registry_client=debug,uv_client::retry=trace,uv_resolver=warn"
 
 #define AUTHORITIES "authorities.pem"
 

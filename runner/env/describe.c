@@ -53,6 +53,7 @@ static struct describe_row take_row(const json_t *from)
                                .reason = reasons[0],
                                .place = mem_strndup(json_in_str(from, "place", ""), NOTE_MAX),
                                .words = mem_strndup(json_in_str(from, "words", ""), NOTE_MAX),
+                               .hashes = mem_strdup(json_in_str(from, "hashes", "")),
                                .value = mem_strndup(json_in_str(from, "value", ""), PATH_MAX_)};
     for (size_t i = 0; i < countof(kinds); i++)
         if (strcmp(json_in_str(from, "kind", ""), kinds[i]) == 0)
@@ -81,6 +82,7 @@ static struct describe_list take_list(const json_t *from)
         .constraints = mem_strdup(json_in_str(from, "constraints", "")),
         .overrides = mem_strdup(json_in_str(from, "overrides", "")),
         .is_resolved = json_in_bool(from, "is_resolved", false),
+        .has_torch_builds = json_in_bool(from, "has_torch_builds", false),
         .mirror = take_json(json_object_get(from, "mirror"), JSON_OBJECT),
         .source = mem_strndup(json_in_str(from, "source", "none"), NOTE_MAX),
         .why = mem_strndup(json_in_str(from, "why", ""), NOTE_MAX),
@@ -99,6 +101,7 @@ static void free_list(struct describe_list *self)
         free(self->rows[i].place);
         free(self->rows[i].words);
         free(self->rows[i].value);
+        free(self->rows[i].hashes);
     }
     free(self->rows);
     free(self->requirements);
@@ -175,6 +178,9 @@ int describe_decode(struct describe *self, const char *json, size_t len, struct 
         self->full = take_list(json_object_get(root, "full"));
     if (json_is_object(json_object_get(root, "grouped")))
         self->grouped = take_list(json_object_get(root, "grouped"));
+    if (json_is_object(json_object_get(root, "extended")))
+        self->extended = take_list(json_object_get(root, "extended"));
+    self->facts = dup_or_null(root, "facts");
     self->run = take_json(json_object_get(root, "run"), JSON_OBJECT);
     self->services = take_json(json_object_get(root, "services"), JSON_ARRAY);
     self->settings = take_json(json_object_get(root, "settings"), JSON_OBJECT);
@@ -241,6 +247,8 @@ void describe_fini(struct describe *self)
     free_list(&self->list);
     free_list(&self->full);
     free_list(&self->grouped);
+    free_list(&self->extended);
+    free(self->facts);
     free(self->run);
     free(self->services);
     free(self->settings);

@@ -36,6 +36,7 @@ struct describe_row {
     char *place;        /* "requirements.txt line 3" */
     char *words;        /* why it would be refused */
     char *value;        /* an index's URL, a requirement in plain form, or both; may be "" */
+    char *hashes;       /* of a lock's index: constraints that only its files meet; may be "" */
 };
 
 /* A list of what is needed. */
@@ -44,6 +45,7 @@ struct describe_list {
     char *constraints;  /* the same form, empty mostly; narrows versions and adds nothing */
     char *overrides;    /* this and `is_resolved` are as in struct env_request */
     bool is_resolved;
+    bool has_torch_builds; /* it has versions such as 2.5.1+cpu, which may lose that label */
     char *mirror;       /* likewise; or NULL */
     char *source;       /* "requirements.txt", "pyproject.toml [dependency-groups] test", "none" */
     char *why;          /* one sentence for the report */
@@ -74,6 +76,8 @@ struct describe {
     struct describe_list list; /* what counts in any case */
     struct describe_list full; /* and what else the project says; `requirements` NULL: no more */
     struct describe_list grouped; /* and all its groups for tests; likewise */
+    struct describe_list extended; /* and the extras of its workflow; likewise */
+    char *facts;           /* lines for the recipe; or NULL */
     char *run;             /* JSON for payload.py: what a run of the tests needs besides; or NULL */
     char *services;        /* JSON: the list of describe_services.py; or NULL */
     char *settings;        /* JSON: testmesh.ini, as describe_recipe.py quotes it; or NULL */

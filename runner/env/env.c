@@ -282,6 +282,9 @@ void env_identity(const struct env_store *self, const struct python *python,
                python->executable, python->platform, self->uv != NULL ? "uv" : "pip",
                self->config.runtime_dir != NULL ? ENV_ROOT : self->config.dir);
     buf_printf(out, "index:\n%s%s", self->settings.index, wish->indexes);
+    /* Releases before 0.5.0 may have taken a namesake after one of these had refused them. */
+    if (*wish->indexes != '\0' || strchr(self->settings.index, '@') != NULL)
+        buf_puts(out, "refusals count\n");
     /* Such an environment may lack dependencies, so it must not serve a plain list of its pins. */
     if (wish->is_resolved || *wish->overrides != '\0')
         buf_printf(out, "resolved: %d\noverrides:\n%s", wish->is_resolved, wish->overrides);
@@ -312,15 +315,15 @@ static void make_key(const struct env_store *self, const struct wish *wanted,
 }
 
 int env_store_read(const struct env_store *self, const struct describe_list *list, bool is_strict,
-                   struct buf *requirements, struct buf *notes, struct err *err)
+                   struct list_texts *out, struct err *err)
 {
     const struct list_policy policy = {.settings = &self->settings,
                                        .allowed_indexes = self->config.allowed_indexes,
                                        .is_strict = is_strict};
     if (self->uv == NULL && list->overrides != NULL && *list->overrides != '\0' &&
         !list->is_resolved)
-        buf_puts(notes, "[tool.uv] override-dependencies is ignored: the node does not have uv\n");
-    return list_policy_apply(&policy, list, requirements, notes, err);
+        buf_puts(&out->notes, "[tool.uv] override-dependencies is ignored: the node does not have uv\n");
+    return list_policy_apply(&policy, list, out, err);
 }
 
 static int read_request(const struct env_store *self, const struct env_request *request,

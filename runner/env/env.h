@@ -73,6 +73,7 @@
 #include "proto/base/outcome.h"
 #include "runner/cache/cache.h"
 #include "runner/env/describe.h"
+#include "runner/env/list_policy.h"
 #include "runner/env/python.h"
 
 #include <event2/event.h>
@@ -262,10 +263,9 @@ bool env_must_wait(const struct env_ticket *ticket);
 /* Forgets a request: `done` will not be called. The last one to leave stops the build. */
 void env_cancel(struct env_ticket *ticket_owned);
 
-/* What of a list is asked of env_acquire() here, by list_policy.h: appends to `requirements` and, a
- * line each, to `notes`. Errors: ERR_UNPROCESSABLE. */
+/* What of a list is asked of env_acquire() here, by list_policy.h. Errors: ERR_UNPROCESSABLE. */
 int env_store_read(const struct env_store *self, const struct describe_list *list, bool is_strict,
-                   struct buf *requirements, struct buf *notes, struct err *err) ERR_CHECKED;
+                   struct list_texts *out, struct err *err) ERR_CHECKED;
 
 /* Gives an environment back. It stays on disk until its room is needed. */
 void env_release(struct env_store *self, const struct env *env);

@@ -34,7 +34,7 @@ int indexes_check(const struct opt_list *allowed, struct err *err)
         if (!is_plain_url(allowed->items[i]))
             return err_set(err, ERR_INVALID,
                            "--allow-index takes a URL such as https://HOST/PATH, without a user, "
-                           "a password or a query");
+                           "a password or a query; PIP_EXTRA_INDEX_URL takes a password");
     return 0;
 }
 
@@ -68,6 +68,13 @@ void indexes_split(const struct opt_list *allowed, const char *text, struct buf 
     }
 }
 
+bool indexes_has_user(const char *url)
+{
+    const char *host = url + strcspn(url, "/" SPACES);
+    host += strspn(host, "/");
+    return memchr(host, '@', strcspn(host, "/" SPACES)) != NULL;
+}
+
 /* The indexes go into uv.toml because only that file can make uv try the next index after a 403. */
 void indexes_put_uv(const char *urls, struct buf *out)
 {
@@ -76,9 +83,10 @@ void indexes_put_uv(const char *urls, struct buf *out)
         bool is_flat =
             len > strlen(FLAT_INDEX_EXT) &&
             memcmp(at + len - strlen(FLAT_INDEX_EXT), FLAT_INDEX_EXT, strlen(FLAT_INDEX_EXT)) == 0;
+        const char *absent = indexes_has_user(at) ? "" : "ignore-error-codes = [403]\n";
         buf_puts(out, "[[index]]\nurl = \"");
         for (; len > 0; at++, len--)
             buf_printf(out, "%s%c", *at == '"' || *at == '\\' ? "\\" : "", *at);
-        buf_printf(out, "\"\nignore-error-codes = [403]\n%s", is_flat ? "format = \"flat\"\n" : "");
+        buf_printf(out, "\"\n%s%s", absent, is_flat ? "format = \"flat\"\n" : "");
     }
 }

@@ -12,7 +12,8 @@
 
 #include <stdbool.h>
 
-#define INDEXES_LINE "--index "
+#define INDEXES_LINE   "--index "
+#define INDEXES_PUBLIC "https://pypi.org/simple"
 
 /* In all functions, `allowed` is the operator's list of URLs; NULL is an empty list. */
 
@@ -27,6 +28,10 @@ bool indexes_allow(const struct opt_list *allowed, const char *url);
  * and all other lines to `rest`. */
 void indexes_split(const struct opt_list *allowed, const char *text, struct buf *urls,
                    struct buf *rest);
+
+/* Whether the first URL of a text has a user. A 403 from such an index refuses its password. From
+ * any other additional index it means "not found", as on object stores. */
+bool indexes_has_user(const char *url);
 
 /* Appends the tables of a uv.toml for `urls`, which are separated by whitespace. */
 void indexes_put_uv(const char *urls, struct buf *out);

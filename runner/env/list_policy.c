@@ -8,8 +8,6 @@
 #include <string.h>
 #include <strings.h>
 
-#define PUBLIC_INDEX "https://pypi.org/simple"
-
 /* Host and path of a URL, without its user part and the last slash. */
 static const char *find_host_and_path(const char *url, size_t *len)
 {
@@ -40,7 +38,7 @@ static bool is_same_index(const char *a, const char *b)
 static bool is_public(const char *url)
 {
     static const char *const urls[] = {
-        PUBLIC_INDEX,
+        INDEXES_PUBLIC,
         "https://pypi.python.org/simple",
         "https://pypi.python.org/pypi",
         "https://pypi.tuna.tsinghua.edu.cn/simple",
@@ -66,65 +64,76 @@ static bool is_configured(const struct env_settings *settings, const char *url)
 {
     bool has_index = false;
     for (const char *at = settings->index; *at != '\0'; at += strcspn(at, "\n") + 1) {
-        const char *value = at + strcspn(at, "=") + 1;
+        const char *value = str_starts_with(at, "PIP_") ? at + strcspn(at, "=") + 1 : at;
         if (str_starts_with(at, "PIP_FIND_LINKS") || str_starts_with(at, "PIP_NO_INDEX"))
             continue;
         has_index = has_index || str_starts_with(at, "PIP_INDEX_URL");
-        if (is_same_index(value, url))
-            return true;
+        owned_mem char *urls = mem_strndup(value, strcspn(value, "\n"));
+        for (char *rest = urls; rest != NULL;)
+            if (is_same_index(strsep(&rest, " \t"), url))
+                return true;
     }
     return !has_index && !settings->no_index && is_public(url);
 }
 
-static int refuse_row(const struct describe_row *row, struct err *err)
+static int refuse_row(const struct describe_row *row, struct list_texts *out, struct err *err)
 {
+    out->lacks_source =
+        row->kind == DESCRIBE_ROW_INDEX || strcmp(row->reason, "requirement-source") == 0;
     return err_refuse(err, ERR_UNPROCESSABLE, row->reason, "%.150s: %s", row->place, row->words);
 }
 
 /* Returns whether this index, or an equivalent one, can be used. For an additional index that the
- * operator allows, appends an "--index" line to `text`. */
-static bool use_index(const struct list_policy *self, const char *url, struct buf *text)
+ * operator allows, appends an "--index" line. */
+static bool use_index(const struct list_policy *self, const char *url, struct list_texts *out)
 {
-    if (is_configured(self->settings, url) || is_public(url))
+    if (is_public(url))
         return true;
-    if (!indexes_allow(self->allowed_indexes, url))
-        return false;
-    buf_printf(text, INDEXES_LINE "%s\n", url);
+    if (!is_configured(self->settings, url)) {
+        if (!indexes_allow(self->allowed_indexes, url))
+            return false;
+        buf_printf(&out->requirements, INDEXES_LINE "%s\n", url);
+    }
+    out->has_torch_index |= strstr(url, "torch") != NULL; /* or a mirror of it */
     return true;
 }
 
 /* Handles an index from a tool's settings, given as "URL" or "URL REQUIREMENT". Returns false if
  * there is a requirement and its index cannot be used. */
 static bool apply_offer(const struct list_policy *self, const struct describe_row *row,
-                        struct buf *text, struct buf *notes)
+                        struct list_texts *out)
 {
     const char *space = strchr(row->value, ' ');
     owned_mem char *url = mem_strndup(row->value, strcspn(row->value, " "));
-    bool is_usable = use_index(self, url, text);
+    bool is_usable = use_index(self, url, out);
     if (is_usable && space != NULL)
-        buf_printf(text, "%s\n", space + 1);
+        buf_printf(&out->requirements, "%s\n", space + 1);
     if (!is_usable && space == NULL)
-        buf_printf(notes, "%s: %s\n", row->place, row->words);
+        buf_printf(&out->notes, "%s: %s\n", row->place, row->words);
+    if (!is_usable && self->is_strict && row->hashes != NULL && *row->hashes != '\0') {
+        buf_puts(&out->constraints, row->hashes);
+        out->lacks_source = true;
+    }
     return is_usable || space == NULL;
 }
 
 static int apply_row(const struct list_policy *self, const struct describe_row *row,
-                     struct buf *text, struct buf *notes, struct err *err)
+                     struct list_texts *out, struct err *err)
 {
     switch (row->kind) {
     case DESCRIBE_ROW_INDEX:
-        if (!use_index(self, row->value, text))
-            return refuse_row(row, err);
+        if (!use_index(self, row->value, out))
+            return refuse_row(row, out, err);
         if (is_public(row->value) && !is_configured(self->settings, row->value))
-            buf_printf(notes, "%s: the public index is left out: this node has its own\n",
+            buf_printf(&out->notes, "%s: the public index is left out: this node has its own\n",
                        row->place);
         return 0;
     case DESCRIBE_ROW_OFFER:
-        if (apply_offer(self, row, text, notes))
+        if (apply_offer(self, row, out))
             return 0;
         break;
     case DESCRIBE_ROW_SPARE:
-        if (indexes_allow(self->allowed_indexes, row->value) && use_index(self, row->value, text))
+        if (indexes_allow(self->allowed_indexes, row->value) && use_index(self, row->value, out))
             return 0;
         break;
     case DESCRIBE_ROW_URL:
@@ -132,21 +141,69 @@ static int apply_row(const struct list_policy *self, const struct describe_row *
     case DESCRIBE_ROW_SYNTAX:
         break;
     case DESCRIBE_ROW_WRONG:
-        return refuse_row(row, err);
+        return refuse_row(row, out, err);
     }
     if (self->is_strict)
-        return refuse_row(row, err);
-    buf_printf(notes, "%s: left out: %s\n", row->place, row->words);
+        return refuse_row(row, out, err);
+    buf_printf(&out->notes, "%s: left out: %s\n", row->place, row->words);
     return 0;
 }
 
-int list_policy_apply(const struct list_policy *self, const struct describe_list *list,
-                      struct buf *text, struct buf *notes, struct err *err)
+/* Returns the label in a line such as "torch==2.5.1+cpu", or NULL. */
+static const char *find_torch_build(const char *line)
 {
-    buf_puts(text, list->requirements);
+    static const char *const labels[] = {"+cpu", "+cu1", "+cu9", "+rocm", "+xpu"};
+    const char *plus = line + strcspn(line, "+ ");
+    for (size_t i = 0; i < countof(labels); i++)
+        if (str_starts_with(plus, labels[i]))
+            return plus;
+    return NULL;
+}
+
+/* The public index has the same releases without a label, and with other hashes. */
+static void drop_torch_builds(struct buf *lines, struct buf *notes)
+{
+    owned_mem char *text = mem_strdup(buf_str(lines));
+    buf_clear(lines);
+    for (char *rest = text; rest != NULL && *rest != '\0';) {
+        char *line = strsep(&rest, "\n"), *hashes = strstr(line, " --hash=");
+        const char *label = find_torch_build(line);
+        if (label == NULL) {
+            buf_printf(lines, "%s\n", line);
+            continue;
+        }
+        if (hashes != NULL)
+            *hashes = '\0';
+        int len = (int)(label - line), label_len = (int)strcspn(label, ", ");
+        buf_printf(lines, "%.*s%s\n", len, line, label + label_len);
+        owned_mem char *note =
+            mem_printf("%.*s is taken without %.*s, because PyTorch's index is not used\n", len,
+                       line, label_len, label);
+        if (strstr(buf_str(notes), note) == NULL)
+            buf_puts(notes, note);
+    }
+}
+
+void list_texts_fini(struct list_texts *self)
+{
+    buf_fini(&self->requirements);
+    buf_fini(&self->constraints);
+    buf_fini(&self->notes);
+}
+
+int list_policy_apply(const struct list_policy *self, const struct describe_list *list,
+                      struct list_texts *out, struct err *err)
+{
+    buf_puts(&out->requirements, list->requirements);
+    buf_puts(&out->constraints, list->constraints != NULL ? list->constraints : "");
     for (size_t i = 0; i < list->row_count; i++) {
-        if (apply_row(self, &list->rows[i], text, notes, err) != 0)
+        if (apply_row(self, &list->rows[i], out, err) != 0)
             return (int)err->code;
+    }
+    if (list->has_torch_builds && !out->has_torch_index &&
+        strstr(self->settings->index, "torch") == NULL) {
+        drop_torch_builds(&out->requirements, &out->notes);
+        drop_torch_builds(&out->constraints, &out->notes);
     }
     return 0;
 }

@@ -6,6 +6,7 @@
  *           if it is PyPI or a mirror, used if the operator allows it, and otherwise refused.
  *   offer   "URL" or "URL REQUIREMENT": an index in a tool's settings. Accepted in the same cases.
  *           Otherwise a URL alone gets a note, and a requirement is treated like `source`.
+ *           In strict mode, a namesake replaces a package of a lock only if it has its hash.
  *   source  git+…, file:, ./x or x.whl. Left out with a note, or refused in strict mode.
  *   url     name @ https://…. Treated like `source`.
  *   syntax  A line that cannot be parsed. Treated like `source`.
@@ -28,9 +29,19 @@ struct list_policy {
     bool is_strict;
 };
 
-/* Appends the list's requirements to `text`, and a line for each dropped row to `notes`. Errors:
- * ERR_UNPROCESSABLE for a refused row, with its reason, file and line. */
+/* What a node makes of a list. It starts zeroed. */
+struct list_texts {
+    struct buf requirements, constraints;
+    struct buf notes;     /* a line for each thing that is dropped or replaced */
+    bool lacks_source;    /* a row was refused, or must meet its hashes, because of its origin */
+    bool has_torch_index; /* the project names PyTorch's index, and may use it */
+};
+
+void list_texts_fini(struct list_texts *self);
+#define owned_list_texts __attribute__((cleanup(list_texts_fini))) struct list_texts
+
+/* Fills `out`. Errors: ERR_UNPROCESSABLE for a refused row, with its reason, file and line. */
 int list_policy_apply(const struct list_policy *self, const struct describe_list *list,
-                      struct buf *text, struct buf *notes, struct err *err) ERR_CHECKED;
+                      struct list_texts *out, struct err *err) ERR_CHECKED;
 
 #endif

@@ -77,8 +77,7 @@ static const char *find(const char *const *environ_, const char *name)
     return NULL;
 }
 
-/* The value of a variable as it stands now, or NULL. */
-static const char *value_of(const struct env_settings *self, const char *name)
+const char *env_settings_get(const struct env_settings *self, const char *name)
 {
     return find((const char *const *)self->vars, name);
 }
@@ -150,7 +149,7 @@ static void take(struct env_settings *self, const struct setting *setting, const
                  bool for_uv, size_t *count)
 {
     const char *name = for_uv ? setting->uv : setting->pip;
-    const char *earlier = name != NULL ? value_of(self, name) : NULL;
+    const char *earlier = name != NULL ? env_settings_get(self, name) : NULL;
     if (setting->is_index && earlier != NULL && strcmp(earlier, value) != 0)
         buf_printf(&self->ignored, "%s: another variable names the main index\n", setting->name);
     if (name == NULL || earlier != NULL || *count == ENV_SETTINGS_MAX)

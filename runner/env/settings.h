@@ -34,6 +34,9 @@ struct env_settings {
 void env_settings_init(struct env_settings *self, const char *const *environ_, bool for_uv);
 void env_settings_fini(struct env_settings *self);
 
+/* The value of one of `vars`, borrowed; or NULL. */
+const char *env_settings_get(const struct env_settings *self, const char *name);
+
 /* Adds the operator's certificates to `authorities`. `add` reads them, as authorities_add(). */
 typedef bool env_authorities_fn(struct buf *bundle, const char *path);
 void env_settings_add_authorities(struct env_settings *self, const char *const *environ_,

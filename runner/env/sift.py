@@ -120,7 +120,7 @@ def expand_rows(error: str, rows: List[str]) -> str:
 
 def without_log(error: str) -> str:
     """Removes uv's log, which names packages that have nothing to do with the failure."""
-    return re.sub(r"(?m)^(?:DEBUG|WARN) .*\n(?:  Caused by: .*\n)*", "", error)
+    return re.sub(r"(?m)^(?:TRACE|DEBUG|WARN) .*\n(?:  Caused by: .*\n)*", "", error)
 
 
 def script_reason(block: str) -> str:
@@ -280,7 +280,7 @@ def sift(inputs: str, folder: str, command: List[str]) -> Dict[str, object]:
                                if line.is_constraint or strip_version(line) in kept else "left out", explain(line))
              for line in dropped]
     requirements, constraints = to_lists(kept)
-    pins = "" if " --hash=" in requirements else installer.chosen.get((requirements, constraints), "")
+    pins = "" if " --hash=" in requirements + constraints else installer.chosen.get((requirements, constraints), "")
     return {"requirements": requirements, "constraints": constraints, "pins": pins, "no_build": no_build,
             "from_index": from_index, "left_out": sorted(notes)}
 

@@ -24,7 +24,7 @@ KNOWN_PACKAGES = {
     "pylab": "matplotlib", "skimage": "scikit-image", "sklearn": "scikit-learn", "yaml": "pyyaml"}
 IMPORT = re.compile(r"(?m)(?:^|;|>>>)[ \t]*(?:from[ \t]+(\w+)[\w.]*[ \t]+import\b|import[ \t]+(\w[\w., \t]*)"
                     r"|%(matplotlib|pylab)\b)")
-SETTINGS = ("testmesh.ini", "requirements.txt", "conftest.py", "pytest.ini")
+SETTINGS = ("testmesh.ini", "requirements.txt", "conftest.py", "pytest.ini", "pytest.toml")
 
 
 class Cell(NamedTuple):

@@ -1,5 +1,6 @@
 #include "runner/git/export.h"
 
+#include "proto/base/folders.h"
 #include "proto/base/mem.h"
 #include "proto/base/path.h"
 #include "runner/git/attributes.h"
@@ -15,10 +16,15 @@
 #define REFUSED(r, ...) err_refuse(err, ERR_UNPROCESSABLE, (r), __VA_ARGS__)
 #define TEMPORARY       "bundle.tmp"
 #define LFS_POINTER_MAX 1024 /* bytes */
+#define SLASH           "%2F"
+/* Each job gets a copy of the repository, in pages of memory. This is half of its default room. */
+#define REPOSITORY_MIB  128
+#define PAGE_BYTES      4096
 
 static void remark(struct export *self, const char *path, const char *why)
 {
-    layout_note_add(&self->remarks, path, strlen(path), why);
+    if (!path_is_in(path, FOLDERS_REPOSITORY))
+        layout_note_add(&self->remarks, path, strlen(path), why);
 }
 
 /* Remarks on the attributes in `tree`, if they convert files. `folder` is its path in the project,
@@ -53,6 +59,8 @@ struct walk {
     uint32_t depth;      /* of its items, from 1 */
     uint64_t item_count; /* so far, including those that are left out */
     size_t skipped_count; /* of the archive's entries */
+    const char *folder;   /* the project, if the rest of the repository is kept; else NULL */
+    size_t rest_len;      /* during the walk of that rest: the start of its own paths in `path` */
 };
 
 static int add_entry(struct walk *self, size_t len, enum archive_kind kind, const git_oid *oid,
@@ -85,7 +93,25 @@ static void leave_out_last(struct walk *self, const char *why)
 {
     self->to->archive.entries[self->to->archive.count - 1].skipped = true;
     self->skipped_count++;
-    remark(self->to, self->path, why);
+    if (why)
+        remark(self->to, self->path, why);
+}
+
+/* Returns the current path within the project, during the walk of the rest; NULL outside of it. */
+static const char *find_in_project(const struct walk *self)
+{
+    const char *path = self->path + self->rest_len;
+    size_t len = self->rest_len ? strlen(self->folder) : 0;
+    return len && path_is_in(path, self->folder) && path[len] ? path + len + 1 : NULL;
+}
+
+/* A link from the project to the rest is stored with the rest, where it does not lead outside. */
+static bool is_for_other_walk(const struct walk *self, const char *target)
+{
+    if (self->rest_len)
+        return find_in_project(self) && layout_link_stays(find_in_project(self), target);
+    owned_mem char *path = self->folder ? mem_printf("%s/%s", self->folder, self->path) : NULL;
+    return path && layout_link_stays(path, target) && !layout_link_stays(self->path, target);
 }
 
 static int check_link(struct walk *self, const git_oid *oid, size_t size, struct err *err)
@@ -99,7 +125,9 @@ static int check_link(struct walk *self, const git_oid *oid, size_t size, struct
         return objects_error(self->path, err);
     owned_mem char *target = mem_strndup(git_odb_object_data(content), git_odb_object_size(content));
     git_odb_object_free(content);
-    if (strlen(target) != size || !layout_link_stays(self->path, target))
+    if (is_for_other_walk(self, target))
+        leave_out_last(self, NULL);
+    else if (strlen(target) != size || !layout_link_stays(self->path + self->rest_len, target))
         leave_out_last(self, "left out: this link may lead out of the project");
     return 0;
 }
@@ -133,6 +161,7 @@ static int add_item(struct walk *self, size_t len, const git_tree_entry *from, s
     int rc;
     switch ((unsigned)git_tree_entry_filemode_raw(from) & 0170000) {
     case 0100000:
+        return find_in_project(self) ? 0 : add_blob(self, len, from, err);
     case 0120000:
         return add_blob(self, len, from, err);
     case 0040000:
@@ -167,7 +196,7 @@ static int walk_item(struct walk *self, const git_tree_entry *item, size_t len, 
         return REFUSED("archive-bad-name",
                        "the repository has \"%.200s\", which git would mistake for its own folder",
                        shown.data);
-    self->to->has_submodule |= git_tree_entry_type(item) == GIT_OBJECT_COMMIT;
+    self->to->has_submodule |= !self->rest_len && git_tree_entry_type(item) == GIT_OBJECT_COMMIT;
     if (!git_treename_is_acceptable(self->path, name)) {
         remark(self->to, shown.data, "left out: its name is not allowed");
         return 0;
@@ -238,6 +267,33 @@ static int find_root(struct export *self, const struct objects *objects, const c
                          "%.200s is another repository (a submodule); use its own URL", folder);
 }
 
+static int add_folder(struct walk *self, const char *path, const git_oid *oid, struct err *err)
+{
+    strcpy(self->path, path);
+    self->depth++;
+    return add_entry(self, strlen(path), ARCHIVE_FOLDER, oid, err);
+}
+
+static int walk_rest(struct walk *self, const git_oid *top, struct err *err)
+{
+    owned_buf path = BUF_INIT;
+    buf_puts(&path, FOLDERS_REPOSITORY "/");
+    for (const char *at = self->folder; *at; at++)
+        buf_puts(&path, *at == '/' ? SLASH : (char[]){*at, '\0'});
+    if (path.len > ARCHIVE_PART_MAX || strstr(self->folder, SLASH))
+        return REFUSED("archive-bad-name", "the folder's path is too long, or contains %s", SLASH);
+    self->rest_len = path.len + 1;
+    if (add_folder(self, FOLDERS_RESERVED, top, err) || add_folder(self, FOLDERS_REPOSITORY, top, err) ||
+        add_folder(self, path.data, top, err) || walk_tree(self, top, path.len, err))
+        return (int)err->code;
+    uint64_t pages = 0;
+    for (size_t i = 0; i < self->to->archive.count; i++)
+        pages += self->to->archive.entries[i].size_bytes / PAGE_BYTES + 1;
+    return pages * PAGE_BYTES >> 20 < REPOSITORY_MIB
+               ? 0
+               : REFUSED("archive-too-large", "the repository takes more than %d MiB", REPOSITORY_MIB);
+}
+
 static int by_path(const void *a, const void *b)
 {
     return archive_path_compare(((const struct archive_entry *)a)->path,
@@ -253,10 +309,12 @@ static int walk_commit(struct export *self, const struct objects *objects,
     *walk = (struct walk){.to = self, .objects = objects, .limits = &spec->limits};
     if (git_oid_fromstr(&oid, spec->commit) || git_commit_lookup(&commit, objects->view, &oid))
         return REFUSED("repo-commit", "the received data does not contain commit %s", spec->commit);
-    git_oid tree = *git_commit_tree_id(commit);
+    const git_oid top = *git_commit_tree_id(commit);
+    git_oid tree = top;
     self->committed_s = git_commit_time(commit) > 0 ? (uint64_t)git_commit_time(commit) : 0;
     git_commit_free(commit);
     int rc = find_root(self, objects, spec->folder, &tree, err);
+    walk->folder = spec->keeps_repository && spec->folder[0] && !self->is_all ? spec->folder : NULL;
     if (!rc)
         rc = walk_tree(walk, &tree, 0, err);
     if (rc)
@@ -264,6 +322,8 @@ static int walk_commit(struct export *self, const struct objects *objects,
     struct archive *archive = &self->archive;
     if (walk->item_count == 0)
         return REFUSED("repo-empty", "the repository has no files");
+    if (walk->folder && walk_rest(walk, &top, err))
+        return (int)err->code;
     if (archive->count == walk->skipped_count)
         return REFUSED("repo-empty", "the repository has no usable files; %.200s is %s",
                        self->remarks.rows[self->remarks.count - 1].path,
@@ -379,8 +439,8 @@ static void publish_remarks(struct export *self)
     layout->remarks.more += self->remarks.more;
 }
 
-int export_run(struct export *self, const struct objects *objects, const struct export_spec *spec,
-               struct err *err)
+static int list_files(struct export *self, const struct objects *objects, const struct export_spec *spec,
+                      struct err *err)
 {
     *self = (struct export){0};
     int rc = walk_commit(self, objects, spec, err);
@@ -388,6 +448,29 @@ int export_run(struct export *self, const struct objects *objects, const struct 
         rc = layout_find(
             &self->layout, &self->archive,
             &(struct layout_spec){.name = spec->name, .whole = true, .limits = spec->limits}, err);
+    return rc;
+}
+
+/* Lists the folder alone, after the whole repository has failed for the reason `why`. */
+static int list_alone(struct export *self, const struct objects *objects, struct export_spec spec,
+                      const char *why, struct err *err)
+{
+    owned_mem char *text = mem_printf("is tested without the rest of its repository: %s", why);
+    export_fini(self);
+    *err = (struct err)ERR_INIT;
+    spec.keeps_repository = false;
+    int rc = list_files(self, objects, &spec, err);
+    remark(self, spec.folder, text);
+    return rc;
+}
+
+int export_run(struct export *self, const struct objects *objects, const struct export_spec *spec,
+               struct err *err)
+{
+    int rc = list_files(self, objects, spec, err);
+    const char *why = rc ? err->text : self->layout.projects[0].failure;
+    if (why && spec->keeps_repository && spec->folder[0])
+        rc = list_alone(self, objects, *spec, why, err);
     if (rc || self->layout.projects[0].failure)
         return rc;
     if (self->is_all)

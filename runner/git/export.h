@@ -24,6 +24,9 @@ struct export
 struct export_spec {
     const char *commit; /* 40 hex digits */
     const char *folder; /* "": all */
+    /* The bundle of the folder libs/app has all other files in FOLDERS_REPOSITORY/libs%2Fapp, where
+     * runner/harness/repository.py finds them. If they exceed a limit, it has a remark instead. */
+    bool keeps_repository;
     const char *name;   /* of the project, unclean */
     struct archive_limits limits;
     int out_fd; /* a folder: "<hash>.zst" is made in it */

@@ -179,6 +179,7 @@ static int fill_pipe(const struct fetch_spec *spec, struct err *err)
     const struct request request = {.url = buf_str(&url),
                                     .host = host,
                                     .token = spec->token,
+                                    .keeps_repository = spec->keeps_repository,
                                     .out_dir = spec->out_dir,
                                     .ca_file = policy->ca_file,
                                     .ca_dir = policy->ca_dir,

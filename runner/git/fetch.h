@@ -58,6 +58,7 @@ struct fetch_spec {
     const char *token;                           /* NULL: none; copied into the pipe only */
     const char *out_dir;                         /* as of intake_spec */
     uint64_t timeout_ms;                         /* in all, at least 1 */
+    bool keeps_repository;                       /* as in struct export_spec */
     void (*remove)(void *arg, const char *path); /* takes away a tree, later; NULL: it blocks */
     void *remove_arg;
     fetch_progress_fn *on_progress; /* with the `arg` of fetch_start(); NULL: nobody wants it */

@@ -99,6 +99,7 @@ static int export_commit(struct task *self, const struct objects *objects, struc
 {
     const struct export_spec spec = {.commit = self->facts.commit,
                                      .folder = self->facts.folder,
+                                     .keeps_repository = self->request.keeps_repository,
                                      .name = git_url_name(&self->url),
                                      .limits = self->request.limits,
                                      .out_fd = self->out_fd};

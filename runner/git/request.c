@@ -43,6 +43,7 @@ void request_write(const struct request *self, struct buf *out)
     json_out_key_uint(&json, "objects_max", self->objects_max);
     json_out_key_uint(&json, "timeout_ms", self->timeout_ms);
     json_out_key_uint(&json, "silence_ms", self->silence_ms);
+    json_out_key_bool(&json, "keeps_repository", self->keeps_repository);
     if (self->token)
         json_out_key_str(&json, "token", self->token);
     if (self->ca_file)
@@ -85,6 +86,7 @@ int request_read(struct request *self, const char *text, size_t len, struct err 
     self->url = json_in_str(root, "url", NULL);
     self->host = json_in_str(root, "host", NULL);
     self->out_dir = json_in_str(root, "out_dir", NULL);
+    self->keeps_repository = json_in_bool(root, "keeps_repository", false);
     self->token = json_in_str(root, "token", NULL);
     self->ca_file = json_in_str(root, "ca_file", NULL);
     self->ca_dir = json_in_str(root, "ca_dir", NULL);

@@ -24,6 +24,7 @@ struct request {
     uint64_t objects_max;
     uint64_t timeout_ms; /* from the start of the child */
     uint64_t silence_ms;
+    bool keeps_repository; /* as in struct export_spec */
     struct git_network *networks;
     size_t network_count;
     json_t *root; /* owns the texts of a request that was read */

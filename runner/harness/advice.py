@@ -43,6 +43,9 @@ OPTION_PLUGINS = (
 )
 NO_ASYNC = r"async def function(s are not natively supported| and no async plugin)|requested an async fixture"
 FRAME = r"(?m)^(\S+\.py):\d+:|^ *File \"(.+?)\", line \d"  # in pytest's tracebacks, and in Python's
+LACKING_MODULE = r"module '(\w+)[\w.]*' has no attribute|No module named '(\w+)\."
+CHANGED = r"unexpected keyword argument|(positional|keyword-only) argument|(was|been) (re)?moved|" \
+          r"'(?!NoneType)[A-Z]\w*'( object)? has no attribute"
 IN_PACKAGE = r"/site-packages/(?!_pytest/|pluggy/)(\w+)"
 IMPORTED = r"""(?m)(?:^[ \t]*(?:try: *)?(?:import|from) +|(?:importorskip|find_spec|import_module)\(\s*["'])(\w+)"""
 
@@ -78,12 +81,12 @@ class Adviser:
         for plugin in filter(is_missing, find_plugins_of_options(text)):
             self._send_note("tests failed, and %s is missing: %s" % (plugin, self._plugin_remedy(plugin)))
         self._suggest_async_plugin(text)
-        for fixture in re.findall(NO_FIXTURE, text)[:1]:
-            self._send_note("the fixture %s is missing; if a plugin provides it, --with %s installs that" % (
-                fixture, PLUGINS.get(fixture, "PACKAGE")))
-        package = self.commit_day and find_failing_package(text)
+        for fixture in filter(PLUGINS.__contains__, re.findall(NO_FIXTURE, text)[:1]):
+            if is_missing(PLUGINS[fixture]):
+                self._send_note("the fixture %s is missing: %s" % (fixture, self._plugin_remedy(PLUGINS[fixture])))
+        package = self.commit_day and find_changed_package(text)
         if package:
-            self._send_note("an error arose inside the package %s, and no lock file fixes the versions; --as-of %s "
+            self._send_note("the package %s may have changed, and no lock file fixes the versions; --as-of %s "
                             "takes those of the commit's day" % (package, self.commit_day))
         if re.search(GIT_ERROR, text):
             self._send_note(NO_GIT)
@@ -116,7 +119,11 @@ class Adviser:
         return bool(missing)
 
     def _send_note(self, text: str) -> None:
-        self.stream.send(records.WARNED, "", CATEGORY, records.cut(text, records.MESSAGE_MAX), "", 0)
+        send_note(self.stream, text)
+
+
+def send_note(stream: Any, text: str) -> None:
+    stream.send(records.WARNED, "", CATEGORY, records.cut(text, records.MESSAGE_MAX), "", 0)
 
 
 def find_plugins_of_options(text: str) -> list[str]:
@@ -126,12 +133,19 @@ def find_plugins_of_options(text: str) -> list[str]:
     return list({plugin: None for word in words for start, plugin in OPTION_PLUGINS if word.startswith(start)})
 
 
-def find_failing_package(text: str) -> str:
-    """Returns the installed package that has raised the error of a traceback, or that lacks an imported name. A failed
-    assertion does not count: helpers such as numpy.testing raise it for the test."""
-    places = re.findall(r"cannot import name .*", text)[-1:] or ["".join(each) for each in re.findall(FRAME, text)[-1:]]
-    found = re.search(IN_PACKAGE, "".join(places))
-    return found[1] if found and not re.match(r"AssertionError|assert |Failed", text) else ""
+def find_changed_package(text: str) -> str:
+    """Returns the installed package behind an error about a removed name or a changed signature; else "". The first
+    line of `text` has the error, and the rest its traceback."""
+    error = text.partition("\n")[0]
+    module = re.search(LACKING_MODULE, error)
+    if module:
+        place = str(getattr(sys.modules.get(module[1] or module[2]), "__file__", ""))
+    elif "cannot import name " in error:
+        place = error
+    else:
+        place = "".join("".join(each) for each in re.findall(FRAME, text)[-1:]) if re.search(CHANGED, error) else ""
+    found = re.search(IN_PACKAGE, place)
+    return found[1] if found else ""
 
 
 def is_missing(name: str) -> bool:

@@ -17,15 +17,14 @@ from resource import RLIM_INFINITY, RLIMIT_DATA, RLIMIT_FSIZE, RLIMIT_NOFILE, ge
 from types import TracebackType
 from typing import Any, Dict, Iterable, Iterator, List, Optional, Tuple
 
+import describe_places as places
 import describe_skip as skip
 
-from . import advice, interpreter, records, services
+from . import advice, installed, interpreter, records, services
 
 CODE_SHOWN = 80
 PAYLOAD_PID = 2  # the pid of the tests' process if it is in a sandbox (runner/jail/confine.h)
 STDLIB = os.path.dirname(os.__file__)
-SETTINGS = ("pytest.toml", ".pytest.toml", "pytest.ini", ".pytest.ini", "pyproject.toml", "tox.ini",
-            "setup.cfg")
 UTF16_MARKS = ((b"\xff\xfe", "UTF-16"), (b"\xfe\xff", "UTF-16"))
 BYTE_ORDER_MARK = b"\xef\xbb\xbf"
 # The exceptions that pytest wraps around the real error.
@@ -66,6 +65,11 @@ adviser: Optional[advice.Adviser] = None
 class Known(str):
     """A hint, or a message with such a hint, on a cause that older packages cannot cure."""
     code = "known-cause"
+
+
+class Unsupported(Known):
+    """The same, if the cause is something that no node can install."""
+    code = "unsupported"
 
 
 class MaybeNewer(str):
@@ -127,6 +131,9 @@ class Causes:
         python_hint = interpreter.explain_import(chain(error)) or interpreter.explain_syntax(error, self.is_given)
         if python_hint:
             return python_hint
+        unsupported = self._hint_for_unsupported(error)
+        if unsupported:
+            return unsupported
         if isinstance(error, ModuleNotFoundError):
             return hint_for_option(error) or self._hint_for_left_out(error) or self._hint_for_unlisted(error)
         path = error.filename if isinstance(error, FileNotFoundError) else None
@@ -177,11 +184,31 @@ class Causes:
         if frame and frame[2] and is_waiting_for_input(error):
             return Known("%s%s waits for input, but there is none" % (frame[2], location))
         first = text.split("\n")[0]
-        hint = Known(interpreter.explain_import(chain(error))) or self._hint_for_module(error) or \
+        hint = Known(interpreter.explain_import(chain(error))) or self._hint_for_unsupported(error) or \
+            self._hint_for_module(error) or \
             Known(hint_for_limit(error) or hint_for_service(error)) or self._hint_for_file(error) or \
             Known(self._hint_for_variables(error)) or ""
         return type(hint)("".join((self._explain_shadowing(error), name, ": " + first if first else "", location,
                                    hint)))
+
+    def _hint_for_unsupported(self, error: BaseException) -> str:
+        """Names the things that the node could not install, if one of them may have what an import misses."""
+        if not isinstance(error, ImportError) or not error.name or hint_for_option(error):
+            return ""
+        name = error.name.partition(".")[0]
+        try:
+            run = installed.read_run(self.root)
+            facts = run.get("unsupported", {})
+            is_own = facts and any(name in re.split(r"/|\.py$", path) for path in walk_files(self.root))
+            is_absent = isinstance(error, ModuleNotFoundError) and not is_own
+            missing = facts.get("sources", []) + ["%s from %s" % row for row in facts.get("bound", {}).items()
+                                                  if advice.is_missing(row[0])] if is_absent else []
+            if facts.get("rust") and (is_own or is_absent) and not installed.is_built(self.root):
+                return Unsupported("; the mesh cannot build Rust: upload the project with its compiled extension")
+        except Exception:  # a test may have replaced the functions for files
+            return ""
+        return Unsupported("; the mesh cannot install %s: `pytest --mesh` uses the packages of your own environment" %
+                           " or ".join(missing[:3])) if missing else ""
 
     def _hint_for_module(self, error: BaseException) -> str:
         """Says whether a missing module is in another folder, has a similar file name, or must be installed."""
@@ -234,6 +261,8 @@ class Causes:
             how = "with --setup" if is_url() else \
                 "as `setup = COMMAND` in %stestmesh.ini" % ("the instructor's " if self.is_given else "")
             return Known("; %s seems to be generated (see %s): name the command %s" % (name, path, how))
+        if re.sub(r"[-.]", "_", installed.read_run(self.root).get("own", {}).get("name", "")).lower() == name.lower():
+            return "; that is the project's own package, which is not among its files"
         path = self._find_sign(LISTED, re.escape(name).replace("_", "[-_.]"))
         if path:
             remedy = ": --with PACKAGE adds it" if is_url() else \
@@ -367,7 +396,7 @@ class Causes:
     def _settings_files(self) -> Iterator[Tuple[str, bytes]]:
         for folder, folders, names in os.walk(self.root):
             folders[:] = [name for name in folders if name[:1] != "."]
-            for name in SETTINGS:
+            for name in places.PYTEST_SETTINGS:
                 if name in names:
                     path = os.path.join(folder, name)
                     with open(path, "rb") as file:

@@ -21,9 +21,10 @@ import subprocess
 import traceback
 from typing import Any, Callable, Iterator
 
+import describe_places as places
 import describe_skip as skip
 
-from . import installed, migration, payload
+from . import installed, migration, payload, repository
 
 TASK = ".testmesh-task"
 RESERVED_FOLDER = ".testmesh"
@@ -33,7 +34,7 @@ FOLDER_BYTES_MAX = 2048
 ENTRY_BYTES = 1024  # each file or folder counts at least this much against bytes_max
 PR_SET_DUMPABLE = 4
 NODE_ERRNOS = (errno.ENOSPC, errno.EDQUOT, errno.EIO, errno.EROFS, errno.ENFILE)
-SETTINGS = re.compile(r"conftest\.py|\.?pytest\.(ini|toml)|pyproject\.toml|tox\.ini|setup\.cfg")
+SETTINGS = ("conftest.py", *places.PYTEST_SETTINGS)
 # Matches a package or a compiled module, which Python imports in preference to NAME.py. The first group is NAME.
 IMPORTED_FIRST = re.compile(r"(.*?)(/__init__\.pyc?|(/__init__)?(\.[\w-]+)?\.so)")
 TESTS = re.compile(r"(?i)(.*[-_ ]|unit|py)?(test|prueba).*")  # a folder of tests
@@ -65,7 +66,7 @@ def set_up(root: str, job: dict[str, Any], task: dict[str, Any], record_fd: int)
         return path.split("/")[0] in (RESERVED_FOLDER, payload.VAULT) or path in given or \
             overrides(root, path, given, folders)
 
-    copy = TreeCopier(task["bytes_max"])
+    copy, linked = TreeCopier(task["bytes_max"]), places.find_linked_folder(root)
     with opened(root, os.O_DIRECTORY) as top:
         copy.folder(top, output, "", lambda path: path in folders or is_protected(path))
         shutil.rmtree(os.path.join(root, payload.VAULT), ignore_errors=True)
@@ -77,6 +78,10 @@ def set_up(root: str, job: dict[str, Any], task: dict[str, Any], record_fd: int)
         if error:
             return {"error": error}
         copy.folder(top, output, "", lambda path: not is_protected(path))
+    if linked:
+        with opened(places.find_repository_top(root), os.O_DIRECTORY) as top, \
+                opened(repository.stored_path(linked), os.O_DIRECTORY, output) as stored:
+            copy.folder(top, stored, "", lambda path: path != linked)
     if settings and not given:
         update_lists(root, settings, list_modules(root) - modules, output)
     return {}
@@ -104,7 +109,7 @@ def overrides(root: str, path: str, given: set[str], folders: set[str]) -> bool:
     """Whether pytest would take the entry as settings for the instructor's tests, or Python would import it in place
     of a file of the instructor."""
     folder, name = os.path.split(path)
-    if SETTINGS.fullmatch(name):
+    if name in SETTINGS:
         return bool(given) and (not folder or folder in folders)
     code = IMPORTED_FIRST.fullmatch(path)
     if code:

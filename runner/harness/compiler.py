@@ -20,6 +20,7 @@ import warnings
 from _blake2 import blake2b
 from importlib.util import MAGIC_NUMBER, source_hash
 
+import describe_places as places
 import describe_skip as skip
 
 SOURCE_MAX = 8 << 20
@@ -198,8 +199,7 @@ def _find_rewrite(root):
     """None where pytest is absent or unknown, or where the project asks for another rewriting."""
     if "pytest" not in sys.modules:
         return None
-    for name in ("pytest.ini", ".pytest.ini", "pytest.toml", ".pytest.toml", "pyproject.toml",
-                 "tox.ini", "setup.cfg"):
+    for name in places.PYTEST_SETTINGS:
         try:
             with open(os.path.join(root, name), "rb") as file:
                 if b"enable_assertion_pass_hook" in file.read(1 << 20):

@@ -24,9 +24,13 @@ def begin_anew(job: Dict[str, Any], fds: Tuple[int, ...], root: str, folders: Li
     from the start."""
     # locales.py has put the adopted variables into effect without a restart.
     pending = set(job["variables"]).difference(job.get("adopted", ()))
-    if not warm.has_plugins or not (any(name.startswith(READ_AT_START) for name in pending) or
-                                    has_shadowing_module(root, folders)):
-        return
+    if warm.has_plugins and (any(name.startswith(READ_AT_START) for name in pending) or
+                             has_shadowing_module(root, folders)):
+        restart(job, fds, root)
+
+
+def restart(job: Dict[str, Any], fds: Tuple[int, ...], root: str) -> None:
+    """Does not return."""
     if warm.preloaded:
         from . import preload
 

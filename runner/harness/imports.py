@@ -14,7 +14,7 @@ from . import records as r
 
 class Importer(plugin.Discoverer):
     """A pytest plugin. Its report counts all `modules`, the `imported` and the `failed` ones, and has the most frequent
-    `error`."""
+    `error`, and `has_syntax_error`."""
 
     def __init__(self, stream: Any, root: str, job: Dict[str, Any]) -> None:
         super().__init__(stream, root, job)
@@ -46,6 +46,7 @@ class Importer(plugin.Discoverer):
         if self.errors:
             error = max(self.errors, key=self.errors.count)
             cause.send_code(self.stream, error)
+            report["has_syntax_error"] = any(each.startswith("SyntaxError: ") for each in self.errors)
             report["error"] = r.cut(error, r.MESSAGE_MAX)
         self.stream.send_blob(json.dumps(report).encode())
         self.stream.send(r.END, int(status), 0, 0, 0)

@@ -57,7 +57,7 @@ def put_metadata(root: str, run: dict[str, Any]) -> str:
     if not packages:
         return ""
     try:
-        os.makedirs(commands)
+        os.makedirs(commands, exist_ok=True)
         for package in packages:
             folder = os.path.join(site,
                                   "%s-%s.dist-info" % (re.sub(r"[^\w.]+", "_", package["name"]), package["version"]))
@@ -77,21 +77,22 @@ def put_metadata(root: str, run: dict[str, Any]) -> str:
     return site
 
 
-def find_commands(root: str) -> dict[str, str]:
+def find_commands(root: str, final_root: str) -> dict[str, str]:
     """Returns the path that each of the project's commands will have, by name."""
     scripts = list_scripts(list_packages(root, read_run(root)))
-    found = {name: os.path.join(root, PLACE, "own-bin", name) for name, _ in scripts}
+    found = {name: os.path.join(final_root, PLACE, "own-bin", name) for name, _ in scripts}
     for source, target in COMMAND_FOLDERS.items():
         if os.path.isdir(os.path.join(root, source)):
-            found.update((name, os.path.normpath(os.path.join(root, target, name)))
+            found.update((name, os.path.normpath(os.path.join(final_root, target, name)))
                          for name in os.listdir(os.path.join(root, source)))
     return found
 
 
-def link_commands(root: str, confine: Any) -> None:
-    """Call it in a sandbox's first process, while that may still mount. `confine` is server.Confine."""
+def link_commands(root: str, final_root: str, confine: Any) -> None:
+    """Call it in a sandbox's first process, while that may still mount. `confine` is server.Confine. The
+    project will move from `root` to `final_root` (repository.py)."""
     try:
-        links = find_commands(root)
+        links = find_commands(root, final_root)
     except Exception:  # An upload may have files of these names. An error here would count as the node's fault.
         return
     folder = os.path.dirname(sys.executable)

@@ -7,8 +7,10 @@ import gc
 import os
 import sys
 
+import describe_places as places
+
 from . import advice, archives, cause, compiler, fresh, installed, interpreter, mismatch, records, script, source
-from . import syntax, warm
+from . import repository, syntax, warm
 from .installed import read_run
 
 SITE = "/work/.site"  # the testmesh.pth of every environment reads this folder (runner/env/build_command.c)
@@ -21,6 +23,9 @@ callers_path = None  # in mirror mode, the ImportPath of this process's job (imp
 def run(job, fds, root):
     """Runs one job and ends the process. `fds`: (record socket, stdout, stderr)."""
     global callers_path
+    if not job.get("sent") and not job["given"] and not job["script"]:
+        top, root = root, repository.final_root(root)
+        repository.arrange(top)
     become_clean(job, fds, root)
     loaded = frozenset(sys.modules).difference(warm.preloaded.modules if warm.preloaded else ())
     if job["script"]:
@@ -45,6 +50,8 @@ def run(job, fds, root):
         options = read_run(root).get("advice") if job["kind"] in NEED_PYTEST and not job["given"] else None
         if options:
             cause.adviser = advice.Adviser(options, stream)
+        if job["kind"] in NEED_PYTEST and places.find_repository_top(root) != root:
+            prepare_retreat(job, fds, root, stream)
         if job["given"]:
             read_given(job, root, stream, trees)
         if not warm.has_plugins and job["kind"] in NEED_PYTEST:
@@ -79,6 +86,21 @@ def run(job, fds, root):
 
         ending.leave(int(status) & 255, job["asked"]["is_strict"], loaded, job.get("is_worker", False))
     os._exit(int(status) & 255)
+
+
+def prepare_retreat(job, fds, root, stream):
+    """Lets a linked folder start again without the settings above it, if they keep pytest from starting."""
+    def retreat(error):
+        if repository.is_caused_above(root, error, read_run(root).get("inherits_settings", False)):
+            why = cause.Causes(places.find_repository_top(root)).of(error)[0]
+            repository.remove_settings_above(root)
+            os.chdir(root)
+            fresh.restart(dict(job, sent=stream.number, retreat=repository.RETREAT % why), fds, root)
+
+    if "retreat" in job:
+        advice.send_note(stream, job["retreat"])
+    elif not job["asked"]["is_strict"]:
+        repository.on_failed_start = retreat
 
 
 def modules_of(job):
@@ -260,7 +282,11 @@ def start_children_with(line):
 def use_run(root):
     """Packages that the upload holds in folders of their own come before those of the index."""
     run = read_run(root)
-    folders = [os.path.join(root, folder) for folder in run.get("paths", ())]
+    folders = [os.path.normpath(os.path.join(root, folder)) for folder in run.get("paths", ())]
+    top = places.find_repository_top(root)
+    if top != root:
+        sys.path.append(top)
+        start_children_with("import sys; sys.path.append(%a)" % top)
     if folders:
         sys.path[1:1] = folders
         tell_children(*folders)

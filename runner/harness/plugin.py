@@ -18,6 +18,7 @@ from _pytest.reports import CollectReport  # pytest's own since version 7
 from . import cause as causes
 from . import advice, ending, mismatch, services, warm
 from . import records as r
+from . import repository
 
 MAJOR = int(pytest.__version__.split(".")[0])
 
@@ -175,14 +176,19 @@ class _Ids:
         self.root = root
         self.folder = folder and folder + "/"  # of the instructor's files; no id has it
         self.prefix = ""
+        self.surplus = ""  # the project's path, if the rootdir is above it
         self.names = {}  # of the caller's tests, see selection.py
 
     def configure(self, config):
         base = os.path.relpath(str(getattr(config, "rootpath", None) or config.rootdir), self.root)
         if base != "." and not base.startswith(".."):
             self.prefix = base.replace(os.sep, "/") + "/"
+        elif base != ".":
+            self.surplus = os.path.relpath(self.root, os.path.join(self.root, base)) + "/"
 
     def of(self, nodeid, fallback):
+        if self.surplus and nodeid not in self.names and (nodeid + "/").startswith(self.surplus):
+            nodeid = nodeid[len(self.surplus):]
         text = self.names.get(nodeid) or (self.prefix + nodeid if nodeid else fallback)
         return text[len(self.folder):] if text.startswith(self.folder) else text
 
@@ -257,6 +263,8 @@ class Watcher:
     def pytest_cmdline_parse(self):
         """Before version 8, pytest's own wrapper raises the error, and pluggy then skips the outer ones."""
         result = yield
+        if result.excinfo and repository.on_failed_start:
+            repository.on_failed_start(result.excinfo[1])
         if result.excinfo:
             self.tell(result.excinfo[1])
 
@@ -598,6 +606,8 @@ class Recorder:
         if excinfo:
             self.missing[item.nodeid, call.when] = causes.hint_for_limit(excinfo[1]) or \
                 causes.hint_for_service(excinfo[1]) or self.causes.hint_for_missing(excinfo[1])
+            if isinstance(self.missing[item.nodeid, call.when], causes.Unsupported):
+                causes.send_code(self.stream, self.missing[item.nodeid, call.when])
 
     def _is_harmful(self, excinfo):
         """An exception that neither skips nor xfails."""

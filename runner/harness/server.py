@@ -187,7 +187,7 @@ class Server:
 
     def init(self, job, fds):
         """The job's first process; does not return."""
-        from . import installed, script, services
+        from . import installed, repository, script, services
 
         status = fds[3]
         try:
@@ -212,7 +212,7 @@ class Server:
                     self.confine.set_hosts(hosts)
                 root = os.getcwd()
                 if job["kind"] in installed.KINDS:
-                    installed.link_commands(root, self.confine)
+                    installed.link_commands(root, repository.final_root(root), self.confine)
             else:
                 from . import plain
 

@@ -17,7 +17,8 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "runner" / "describe"))
 
 RULES = re.findall(r"^RULE\((\w+), +(\w+),", (ROOT / "node/doc/rules.tbl").read_text(), re.M)
-RELEASES = {"--recipes": "V0_2B", "--fitting": "V0_4"}  # in tests, each word stands for the rules that a release added
+# In tests, each word stands for the rules that a release added.
+RELEASES = {"--recipes": "V0_2B", "--fitting": "V0_4", "--origins": "V0_5"}
 
 
 def name_rules(args: Sequence[str]) -> list[str]:

@@ -9,6 +9,7 @@
 #include "proto/base/folders.h"
 #include "proto/base/mem.h"
 #include "proto/base/path.h"
+#include "proto/base/pytest_files.h"
 #include "proto/base/saved.h"
 #include "proto/base/str.h"
 #include "runner/intake/archive/name.h"
@@ -110,25 +111,9 @@ void given_patterns(const char *text, struct buf *out)
     }
 }
 
-/* A file configures pytest if it has one of these names and contains the section header. With "",
- * the name is enough. */
-static const struct {
-    const char *name;
-    const char *section;
-} pytest_files[] = {{"pytest.toml", ""},
-                    {".pytest.toml", ""},
-                    {"pytest.ini", ""},
-                    {".pytest.ini", ""},
-                    {"pyproject.toml", "[tool.pytest"},
-                    {"tox.ini", "[pytest]"},
-                    {"setup.cfg", "[tool:pytest]"}};
-
 static const char *find_pytest_section(const char *base)
 {
-    for (size_t i = 0; i < countof(pytest_files); i++)
-        if (strcmp(pytest_files[i].name, base) == 0)
-            return pytest_files[i].section;
-    return NULL;
+    return pytest_files_section(base, strlen(base));
 }
 
 bool given_is_settings(const char *path)

@@ -1,6 +1,7 @@
 /* Classifies files and folders by their names, in several languages and any letter case. The search
  * for the projects in an upload uses this to tell a student's folder from a folder of tests, data
  * or code. */
+#include "proto/base/pytest_files.h"
 #include "runner/intake/layout/layout_internal.h"
 
 #include <string.h>
@@ -31,14 +32,12 @@ static bool has_suffix(const char *base, size_t len, const char *with)
 
 bool layout_is_settings(const char *base, size_t len)
 {
-    static const char *const names[] = {
-        "pyproject.toml", "setup.py",   "setup.cfg", "tox.ini",     "pytest.ini",
-        ".pytest.ini",    "Pipfile",    "uv.lock",   "pylock.toml", "poetry.lock",
-        "testmesh.ini",   "noxfile.py", "manage.py"};
+    static const char *const names[] = {"setup.py",    "Pipfile",      "uv.lock",    "pylock.toml",
+                                        "poetry.lock", "testmesh.ini", "noxfile.py", "manage.py"};
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
         if (is_named(base, len, names[i]))
             return true;
-    return false;
+    return pytest_files_section(base, len) != NULL;
 }
 
 bool layout_is_requirements(const char *base, size_t len)

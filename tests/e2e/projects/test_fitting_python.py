@@ -92,6 +92,46 @@ def test_an_older_python_stays_only_if_as_many_modules_import(node: Node) -> Non
     assert minor(project) == OLDER and "--python 3.11 did not help" in str(project["notes"])
 
 
+def workflow(versions: str, install: str = "pytest") -> Files:
+    return {".github/workflows/ci.yml": f"""on: push
+jobs:
+  test:
+    runs-on: ubuntu-latest
+    strategy:
+      matrix:
+        python-version: [{versions}]
+    steps:
+      - uses: actions/setup-python@v5
+        with:
+          python-version: ${{{{ matrix.python-version }}}}
+      - run: pip install {install}
+      - run: pytest
+"""}
+
+
+@pytest.mark.parametrize("versions, wanted", [('"3.11"', FIRST), ('"3.9", "3.11"', OLDER), ('"3.7"', OLDER)])
+def test_wheels_choose_among_the_versions_of_a_workflow(node: Node, versions: str, wanted: int) -> None:
+    assert minor(run(node, "oldlib==1.0\n", {**PASSES, **workflow(versions)})) == wanted
+
+
+def test_one_syntax_error_is_enough_for_a_newer_python(node: Node) -> None:
+    files = {**PASSES, "test_b.py": zips.passing(1), "test_new.py": "type Price = int\n" + zips.passing(1)}
+    project = run(node, "", files)
+    assert (minor(project), project["passed"]) == (NEWER, 3)
+    assert minor(run(node, "", {**files, "test_new.py": "print 'old'\n"})) == FIRST
+
+
+@pytest.mark.parametrize("package", ["sourcelib", "absentlib"])
+def test_the_extras_of_a_workflow_are_tried_beside_the_groups(node: Node, package: str) -> None:
+    files = {**workflow('"3.11"', ".[fast]"),
+             "pyproject.toml": '[project]\nname = "shop"\nversion = "1"\n[project.optional-dependencies]\n'
+                               f'fast = ["{package}"]\ntest = ["six"]\ntests = ["idna"]\n',
+             "test_it.py": f"def test_groups(): import six, idna\ndef test_extra(): import {package}\n"}
+    project = run(node, "", files, strict=True)
+    assert project["passed"] == 1 + (package == "sourcelib")
+    assert ("extra fast could not be installed" in str(project["notes"])) == (package == "absentlib")
+
+
 def test_a_rerun_keeps_the_python(node: Node) -> None:
     answer = node.request("POST", f"/evaluation/{run(node, 'oldlib==1.0')['id']}/rerun")
     assert minor(node.wait_done(answer.json()["id"])["projects"]["shop"]) == OLDER

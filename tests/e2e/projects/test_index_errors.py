@@ -53,14 +53,14 @@ def fill(main: Index, extra: Index) -> Projects:
         index.faults[path] = itertools.repeat(status, times) if times else itertools.repeat(status)
         projects[name] = (also + name, "passed" if times else "no mark")
 
-    extra.absent = 403
     add("once", main, page("once"), 503, times=1, also="gone\n")
     add("denied", main, page("denied"), 403)
+    add("locked", extra, page("locked"), 403)  # It has a password, so that does not mean "not found".
     add("broken", main, file("broken"), 500)
     main.add_wheel("older")  # an installer could avoid the error with this version
     main.add_wheel("older", "2.0", requires=["denied"])
     projects["older"] = ("older", "no mark")
-    extra.add_wheel("newer", "0.5")  # the same, where a 403 for a page is no error
+    extra.add_wheel("newer", "0.5")  # the same for a file
     extra.add_wheel("newer")
     extra.faults[file("newer")] = extra.faults[file("newer") + ".metadata"] = itertools.repeat(403)
     projects["newer"] = ("newer", "no mark")
@@ -70,8 +70,7 @@ def fill(main: Index, extra: Index) -> Projects:
         add(f"page{status}", main, page(f"page{status}"), status)
         add(f"file{status}", main, file(f"file{status}"), status)
         add(f"healed{status}", main, page(f"healed{status}"), status, times=3)
-        if status != 403:
-            add(f"extra{status}", extra, page(f"extra{status}"), status)
+        add(f"extra{status}", extra, page(f"extra{status}"), status)
     return projects
 
 
@@ -94,10 +93,11 @@ def results(node: Node, projects: Projects) -> Dict[str, str]:
 
 
 def check(installer: str, folder: pathlib.Path, wheels: pathlib.Path) -> None:
-    with Index() as main, Index() as extra:
+    with Index() as main, Index() as extra, Index() as bucket:
         projects = fill(main, extra)
+        bucket.absent = 403
         env = {**INSTALLERS[installer], "PIP_INDEX_URL": main.url, "PIP_FIND_LINKS": str(wheels), "PIP_RETRIES": "0",
-               "PIP_EXTRA_INDEX_URL": extra.url.replace("://", "://me:secret77@"),
+               "PIP_EXTRA_INDEX_URL": bucket.url + " " + extra.url.replace("://", "://me:secret77@"),
                "PIP_DEFAULT_TIMEOUT": "3" if FULL else "60"}  # only then an index is silent
         with Node(folder, env=env) as node:
             assert f"installer  {installer}" in pathlib.Path(node.log).read_text()

@@ -15,18 +15,18 @@ static void check_list(const struct describe_list *list, bool is_open)
     const struct opt_list allowed = {(char *[]){(char[]){"https://x.example/t"}}, 1};
     const struct list_policy policy = {
         .settings = &settings, .allowed_indexes = is_open ? &allowed : NULL, .is_strict = !is_open};
-    owned_buf text = BUF_INIT;
-    owned_buf notes = BUF_INIT;
+    owned_list_texts texts = {0};
     struct err err = ERR_INIT;
-    int rc = list_policy_apply(&policy, list, &text, &notes, &err);
+    int rc = list_policy_apply(&policy, list, &texts, &err);
     assert(rc == 0 || (err.code == rc && err.reason != NULL && err.text[0] != '\0'));
     bool has_offer = false;
     for (size_t i = 0; i < list->row_count; i++)
         has_offer |= list->rows[i].kind == DESCRIBE_ROW_OFFER;
-    assert(rc != 0 || is_open || has_offer || strcmp(buf_str(&text), list->requirements) == 0);
+    assert(rc != 0 || is_open || has_offer || list->has_torch_builds ||
+           strcmp(buf_str(&texts.requirements), list->requirements) == 0);
     owned_buf urls = BUF_INIT;
     owned_buf rest = BUF_INIT;
-    indexes_split(&allowed, buf_str(&text), &urls, &rest);
+    indexes_split(&allowed, buf_str(&texts.requirements), &urls, &rest);
     assert(strpbrk(buf_str(&urls), " \"\\@%?#") == NULL && strstr(buf_str(&urls), "/.") == NULL);
 }
 

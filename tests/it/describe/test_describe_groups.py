@@ -38,7 +38,7 @@ def test_groups(tmp_path: Path, tables: str, packages: str | None) -> None:
 
 def test_no_note_calls_an_installed_package_unneeded(tmp_path: Path) -> None:
     tables, files = GROUPS + 'dev = ["sphinx"]\n', {"requirements.txt": "pytest\n"}
-    assert "sphinx" in str(read(tmp_path, tables, "--as-author", files=files)["notes"])
+    assert "sphinx" in str(read(tmp_path, tables, "--as-author", files=files)["facts"])
     assert read(tmp_path, tables + "[tool.uv]\n", "--as-author")["notes"] == []
 
 
@@ -67,8 +67,6 @@ def test_the_smallest_list_that_would_install_a_module_is_named(tmp_path: Path) 
     ({"pixi.lock": ""}, "requirements-test.txt"),
     ({"setup.py": "setup(install_requires=compute())\n"}, "requirements-test.txt"),
     ({"requirements.txt": "%PDF-"}, "save it"),
-    ({"requirements.txt": "git+https://localhost/a\n"}, "include the code"),
-    ({"requirements.txt": "pytest\n", "Pipfile": '[dev-packages]\nsphinx = "*"\n'}, "add a needed one"),
     ({".env.example": "KEY=1\n", "test_a.py": "@pytest.mark.skipif(os.getenv('KEY'))\ndef test_a(): pass\n"},
      "testmesh.ini"),
 ])

@@ -231,7 +231,7 @@ def test_packages_for_developers_only_if_tests_need_them(read: Read, files: Dict
                                                          more: List[str]) -> None:
     got = read({**files, "app.py": "", "tests/test_a.py": test, "docs/make.py": "import mkdocs"})
     assert got["lines"] == sorted(["pytest"] + more)
-    assert ("mkdocs" in str(got["notes"])) == ("mkdocs" not in more)
+    assert ("mkdocs" in got["facts"]) == ("mkdocs" not in more)
 
 
 def test_packages_that_no_test_names(read: Read) -> None:

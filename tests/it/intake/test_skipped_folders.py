@@ -29,3 +29,10 @@ def test_given_tests_differ_from_that_default_only_as_documented():
     given = names_in_c("proto/base/folders.c", "not_collected") | {".*"}
     default = {*SANDBOX["NOT_COLLECTED"], "__pycache__"}  # which pytest skips whatever its settings
     assert given == default - {"*.egg", "_darcs", "CVS", "{arch}"}
+
+
+def test_all_parts_know_the_same_settings_files():
+    names = runpy.run_path(str(ROOT / "runner/describe/describe_places.py"))["PYTEST_SETTINGS"]
+    in_c = re.findall(r'\{"(.+?)", "(.*?)"\}', (ROOT / "proto/base/pytest_files.c").read_text())
+    assert tuple(dict(in_c)) == names
+    assert re.findall(r'"([\w.]+)": b"(.*?)"', (ROOT / "runner/harness/own_plugins.py").read_text()) == in_c

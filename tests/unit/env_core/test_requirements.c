@@ -151,7 +151,7 @@ static int apply(enum describe_row_kind kind, const char *value, const char *ind
     const char *const environ_[] = {index, NULL};
     struct env_settings settings;
     struct err err = ERR_INIT;
-    owned_buf notes = BUF_INIT;
+    owned_list_texts texts = {0};
     struct describe_row row = {.kind = kind,
                                .reason = "requirement-option",
                                .place = "r.txt line 3",
@@ -162,8 +162,9 @@ static int apply(enum describe_row_kind kind, const char *value, const char *ind
     const struct opt_list allowed = {(char *[]){(char[]){"https://t.example/whl/"}}, 1};
     const struct list_policy policy = {
         .settings = &settings, .allowed_indexes = &allowed, .is_strict = is_strict};
-    int rc = list_policy_apply(&policy, &list, out, &notes, &err);
-    buf_puts(out, rc == 0 ? buf_str(&notes) : err.text);
+    int rc = list_policy_apply(&policy, &list, &texts, &err);
+    buf_puts(out, buf_str(&texts.requirements));
+    buf_puts(out, rc == 0 ? buf_str(&texts.notes) : err.text);
     env_settings_fini(&settings);
     free(row.value);
     return rc;

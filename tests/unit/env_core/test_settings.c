@@ -77,7 +77,7 @@ static void uv_gets_additional_indexes_in_a_file(void **unused)
     struct env_settings got;
     env_settings_init(&got, extra, true);
     assert_string_equal(got.uv_config,
-                        "[[index]]\nurl = \"http://u:hunter22@a/\"\nignore-error-codes = [403]\n"
+                        "[[index]]\nurl = \"http://u:hunter22@a/\"\n"
                         "[[index]]\nurl = \"/b\\\"c\"\nignore-error-codes = [403]\n");
     assert_null(got.vars[0]);
     assert_string_equal(got.secrets[0], "u:hunter22");

@@ -111,10 +111,10 @@ bool env_store_has_jails(const struct env_store *self)
 void env_store_expect(struct env_store *self) { (void)self; }
 
 int env_store_read(const struct env_store *self, const struct describe_list *list, bool is_strict,
-                   struct buf *requirements, struct buf *notes, struct err *err)
+                   struct list_texts *out, struct err *err)
 {
-    (void)self, (void)is_strict, (void)notes, (void)err;
-    buf_puts(requirements, list->requirements);
+    (void)self, (void)is_strict, (void)err;
+    buf_puts(&out->requirements, list->requirements);
     return 0;
 }
 

@@ -67,6 +67,28 @@ static void a_date_that_helps_is_kept(void **unused)
     assert_string_equal(aged.todays_error, "ImportError: x");
 }
 
+static void another_python_leaves_the_retry_by_date(void **unused)
+{
+    (void)unused;
+    struct doc_req req = a_year_later;
+    req.switches.rules = DOC_RULES_ORIGINS;
+    for (size_t gained = 0; gained < 2; gained++) {
+        struct package_date aged = begin(req, AUGUST_2020_S);
+        struct package_date_imports imports = {
+            .modules = 4, .failed = 4, .error = "ImportError: x", .replaced_python = 11};
+        assert_true(package_date_take_imports(&aged, &imports));
+        assert_string_equal(package_date_python(&aged), "3.11");
+        imports.imported = gained;
+        assert_true(package_date_take_imports(&aged, &imports));
+        assert_true(package_date_take_imports(&aged, &imports));
+        assert_string_equal(package_date_current(&aged), "2020-08-07");
+        assert_null(package_date_python(&aged));
+        assert_true(package_date_take_imports(&aged, &imports));
+        assert_int_equal(aged.state, PACKAGE_DATE_TODAY);
+        assert_int_equal(package_date_python(&aged) != NULL, gained);
+    }
+}
+
 static void skips_are_no_help(void **unused)
 {
     (void)unused;
@@ -157,6 +179,7 @@ int main(void)
         cmocka_unit_test(half_is_not_most),
         cmocka_unit_test(a_lock_gets_a_date_only_if_another_python_could_help),
         cmocka_unit_test(a_date_that_helps_is_kept),
+        cmocka_unit_test(another_python_leaves_the_retry_by_date),
         cmocka_unit_test(skips_are_no_help),
         cmocka_unit_test(a_plan_decides)};
     return cmocka_run_group_tests_name("aged", tests, NULL, NULL);

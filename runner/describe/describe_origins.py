@@ -1,0 +1,115 @@
+"""Says which packages of a list do not come from the node's index, so that none is replaced in silence.
+
+Only the node knows which indexes it may use. So this module adds facts to the lists in plain form, and
+runner/env/list_policy.c decides.
+"""
+import json
+import re
+from typing import Dict, Iterator, List, NamedTuple
+
+from describe_locks import valid_packages
+from describe_project import INPUT_ERRORS, Project, abbreviate_list, normalise, read_once, strings, table
+from describe_reader import ALLOW_HINT, ALSO_PUBLIC, mask_credentials
+from describe_requirements import PackageList
+from describe_sources import PUBLIC_INDEX, name_of, tables
+
+TORCH_BUILD = re.compile(r"==[\w.!]+\+(cpu|cu\d|rocm|xpu)")  # as in runner/env/list_policy.c
+SHA256 = re.compile(r"sha256:[0-9a-f]{64}")
+NO_HASH = "sha256:" + "0" * 64  # No file matches it.
+RUST_BACKEND = re.compile(r"maturin|setuptools[-_]rust")
+
+
+class Locked(NamedTuple):
+    lock: str
+    name: str
+    index: object
+    hashes: List[str]
+
+
+def read_toml_locks(project: Project) -> Iterator[Locked]:
+    for lock, path in ("uv.lock", project.uv_lock()), ("pylock.toml", "pylock.toml"), ("poetry.lock", "poetry.lock"):
+        indexes = re.findall(r'(?m)(?:registry|^index|^url) = "([^"]*)', project.read(path) or "") if path else []
+        if not path or all(map(PUBLIC_INDEX.match, indexes)):  # Parsing a lock takes long.
+            continue
+        parsed = table(project.toml(path))
+        for package in valid_packages(parsed.get("package") or parsed.get("packages")):
+            source = table(package, "source")
+            files = [file for key in ("sdist", "wheels", "files") for file in tables(package.get(key))]
+            yield Locked(lock, normalise(package["name"]),
+                         source.get("url") if source.get("type") == "legacy" else
+                         source.get("registry") or package.get("index"),
+                         [str(file.get("hash") or "sha256:%s" % table(file, "hashes").get("sha256")) for file in files])
+
+
+def read_pipfile_lock(project: Project) -> Iterator[Locked]:
+    try:
+        lock = json.loads(project.read("Pipfile.lock") or "{}")
+    except INPUT_ERRORS:
+        return
+    urls = {str(source.get("name")): source.get("url") for source in tables(table(lock, "_meta").get("sources"))}
+    for name, value in {**table(lock, "develop"), **table(lock, "default")}.items():
+        yield Locked("Pipfile.lock", normalise(name), urls.get(str(table(value).get("index"))),
+                     strings(table(value).get("hashes")))
+
+
+@read_once
+def read_bound(project: Project) -> List[Locked]:
+    """Returns the packages that a lock takes from another index than the public one."""
+    return [package for package in (*read_toml_locks(project), *read_pipfile_lock(project))
+            if isinstance(package.index, str) and re.fullmatch(r"https?://\S+", package.index)
+            and not PUBLIC_INDEX.match(package.index)]
+
+
+def bind_to_lock(project: Project, found: PackageList, marked: str) -> List[Dict[str, str]]:
+    """Returns a row for each index of the lock that the list follows. `marked` has its lines with their places."""
+    by_index: Dict[str, List[Locked]] = {}
+    for package in read_bound(project):
+        if '%s"' % package.lock in marked:
+            by_index.setdefault(mask_credentials(str(package.index)), []).append(package)
+    rows = []
+    pins = sorted({line for line in (found.text + found.constraints).splitlines() if re.match(r"[\w-]+==", line)})
+    for url, packages in by_index.items():
+        hashes: Dict[str, List[str]] = {}
+        for package in packages:
+            hashes.setdefault(package.name, []).extend(filter(SHA256.fullmatch, package.hashes))
+        words = "the node's index replaces %s for %s; %s" % (url[:200], abbreviate_list(sorted(hashes)), ALLOW_HINT)
+        checked = "".join(" --hash=".join([pin, *(hashes[name_of(pin)] or [NO_HASH])]) + "\n"
+                          for pin in pins if name_of(pin) in hashes and not url.startswith(ALSO_PUBLIC))
+        rows.append({"kind": "offer", "reason": "requirement-source", "place": packages[0].lock, "words": words,
+                     "value": url, "hashes": checked})
+    return rows
+
+
+def add_origins(project: Project, found: PackageList, marked: str) -> None:
+    """Completes the list `found`, which is in plain form. `marked` is as for bind_to_lock()."""
+    locked = bind_to_lock(project, found, marked)
+    urls = {row["value"].rstrip("/") for row in locked}
+    found.rows = [row for row in found.rows or () if row["kind"] != "offer" or row["value"].rstrip("/") not in urls]
+    found.rows += locked
+    found.has_torch_builds = bool(TORCH_BUILD.search(found.text + found.constraints)) or None
+
+
+def yield_torch_index(text: str) -> str:
+    """Rewrites the options and wheel addresses that name PyTorch's index, so that a node may use its own instead."""
+    site = r"https?://download(?:-r2)?\.pytorch\.org/"
+    text = re.sub(r"(?m)^[ \t]*(?:-[if]|--(?:extra-)?index-url|--find-links)[ =]*[\"']?(%s[^\s\"']*).*" % site,
+                  r"#index \1", text)
+    return re.sub(r"(?m)^(?:[\w.-]+ ?@ ?)?%swhl/(?:\S+/)?(\w+)-([\d.]+)(?:(?:%%2B|\+)([\w.]+))?-\S+\.whl[^\s;]*" % site,
+                  lambda wheel: "%s==%s+%s" % (wheel[1], wheel[2], wheel[3] or "cpu"), text)
+
+
+def find_unsupported(project: Project, found: PackageList) -> Dict[str, object]:
+    """Returns run["unsupported"], by which the harness explains a failed import:
+
+        {"sources": [str],      what no node installs, in words
+         "bound": {name: URL},  packages that a node installs only if it may use their index
+         "rust": true}          the project has a part in Rust
+    """
+    rows = [row for row in found.rows or () if row["reason"] == "requirement-source"]
+    sources = ["the requirement in " + row["place"] for row in rows if row["kind"] != "offer"]
+    if project.exists("pixi.toml") or project.exists("pixi.lock") or table(project.pyproject, "tool", "pixi"):
+        sources.append("the packages of pixi")
+    offers = (row["value"].partition(" ") for row in rows if row["kind"] == "offer")
+    facts = {"sources": sources[:3], "bound": {name_of(line): url for url, _, line in offers if line},
+             "rust": bool(RUST_BACKEND.search(str(table(project.pyproject, "build-system"))))}
+    return {key: value for key, value in facts.items() if value}

@@ -1,0 +1,23 @@
+"""Places in a project that both describe.py and the harness must know."""
+import os
+
+# In pytest's order. The C code has them in proto/base/pytest_files.c.
+PYTEST_SETTINGS = ("pytest.toml", ".pytest.toml", "pytest.ini", ".pytest.ini", "pyproject.toml", "tox.ini", "setup.cfg")
+# A link to libs/app has the rest of its repository in REPOSITORY/libs%2Fapp (runner/git/export.h).
+REPOSITORY = ".testmesh/repository"
+SLASH = "%2F"
+
+
+def find_linked_folder(root: str) -> str:
+    """Returns the path of the project `root` in its repository; "" unless it has brought the rest along."""
+    try:
+        name, = os.listdir(os.path.join(root, REPOSITORY))
+    except (OSError, ValueError):
+        return ""
+    return "" if {"", ".", ".."} & set(name.split(SLASH)) else name.replace(SLASH, "/")
+
+
+def find_repository_top(root: str) -> str:
+    """Returns the top of the repository that a job has put around the project `root`; else `root`."""
+    end = "/" + find_linked_folder(root)
+    return root[:-len(end)] if end != "/" and root.endswith(end) else root
