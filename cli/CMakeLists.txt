@@ -33,6 +33,7 @@ testmesh_room(cli
         assignment_text.c
         backup.c
         cancel.c
+        changed_marks.c
         check.c
         child_nodes.c
         cli.c

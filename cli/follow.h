@@ -13,6 +13,7 @@ struct follow_options {
     uint64_t timeout_ms; /* 0: none */
     double fail_under;   /* percent, below 0: all tests must pass */
     const char *token_hint; /* shown if a clone may have failed for lack of a token; or NULL */
+    bool lists_changes; /* for run_upload(): a rerun ends with the marks that it has changed */
     bool is_accepted; /* the node has just accepted it, so the address is right */
     bool json;           /* the last document on standard output, progress on a terminal only */
 };

@@ -1,6 +1,7 @@
 /* The command `testmesh rerun`, which starts a new evaluation from the files of an earlier one. It
- * uploads only the late or corrected submissions, and then follows the evaluation as `testmesh run`
- * does. */
+ * uploads only the late or corrected submissions and tests, and then follows the evaluation as
+ * `testmesh run` does. */
+#include "cli/instructor.h"
 #include "cli/resolve.h"
 #include "cli/run.h"
 #include "cli/secrets.h"
@@ -15,6 +16,9 @@ struct rerun_options {
     bool failed;
     struct opt_list projects;
     char *changed;
+    char *tests;
+    struct opt_list solution;
+    bool trusts_tests;
     struct opt_list included;
     char *by;
     struct opt_list env;
@@ -41,6 +45,13 @@ static const struct opt_row rows[] = {
      .help = "Late and corrected submissions: they replace those of the same students, or "
              "are added; only changed projects run",
      .offset = offsetof(struct rerun_options, changed)},
+    {.flag = "tests",
+     .type = OPT_STRING,
+     .metavar = "PATH",
+     .help = "Corrected tests, which mark the whole class again; adjusted marks stay",
+     .offset = offsetof(struct rerun_options, tests)},
+    INSTRUCTOR_SOLUTION_ROW(struct rerun_options),
+    INSTRUCTOR_TRUST_ROW(struct rerun_options),
     WITHHELD_INCLUDE_ROW(struct rerun_options),
     {.flag = "by",
      .type = OPT_STRING,
@@ -64,8 +75,9 @@ static const struct opt_table table = {
     .program = "testmesh rerun",
     .usage = "[options] ID | NAME",
     .examples = "week-3 --changed late.zip\n"
+                "week-3 --tests fixed\n"
                 "week-3 --failed\n",
-    .about = "Runs an evaluation again, as a new one with the same options and instructor's tests. "
+    .about = "Runs an evaluation again, as a new one with the same options. "
              "Modules that do not run again keep their results, so the marks are those of the "
              "whole class. The "
              "exit codes are those of `testmesh run`.",
@@ -80,6 +92,8 @@ static void put_request(const struct rerun_options *self, struct buf *out)
     json_out_open_object(&json);
     if (self->failed)
         json_out_key_str(&json, "only", "failed");
+    if (self->trusts_tests)
+        json_out_key_bool(&json, "trust_tests", true);
     if (self->by != NULL)
         json_out_key_str(&json, "by", self->by);
     if (self->projects.count > 0) {
@@ -120,15 +134,26 @@ static int run(const void *options, const struct opt_list *operands, const struc
         self->wait ? verb_connect(&self->shared, &err) : http_open(self->shared.node, &err);
     owned_mem char *id = resolve_evaluation(http, &self->shared, operands->items[0], &err);
     struct client_upload upload = {.rerun_of = id, .options = buf_str(&request)};
+    char *changed = self->changed;
+    const struct opt_list submissions = {.items = &changed, .count = changed != NULL};
+    owned_instructor instructor = {0};
+    pack.omit = &instructor.solution_paths;
     if (id == NULL ||
+        instructor_pack(&instructor, self->tests, &self->solution, &submissions, &upload, &err) !=
+            0 ||
         (self->changed != NULL && pack_changed(self, http, &pack, &upload, &err) != 0))
         return verb_fail(&err);
     owned_buf env = BUF_INIT;
     if (secrets_put(&self->env, http, &env, &err) != 0)
         return verb_fail(&err);
     upload.env = env.len > 0 ? buf_str(&env) : NULL;
-    struct follow_options follow = {
-        .timeout_ms = self->shared.timeout_ms, .fail_under = -1, .json = self->shared.json};
+    if (self->wait && !self->shared.json)
+        instructor_announce_solution(&instructor);
+    struct follow_options follow = {.lists_changes = upload.tests != NULL ||
+                                                     upload.solution != NULL || self->trusts_tests,
+                                    .timeout_ms = self->shared.timeout_ms,
+                                    .fail_under = -1,
+                                    .json = self->shared.json};
     return run_upload(http, &upload, &follow, self->wait);
 }
 

@@ -1,5 +1,6 @@
 #include "cli/run.h"
 
+#include "cli/changed_marks.h"
 #include "cli/instructor.h"
 #include "cli/pack.h"
 #include "cli/repositories.h"
@@ -262,7 +263,10 @@ int run_upload(struct http_client *http, const struct client_upload *upload,
         fflush(stdout);
         follow->id = id;
         follow->is_accepted = true;
-        return follow_evaluation(http, follow);
+        int code = follow_evaluation(http, follow);
+        if (follow->lists_changes && !follow->json && !follow_interrupted())
+            changed_marks_print(http, upload->rerun_of, id);
+        return code;
     }
     if (!follow->json) {
         buf_clear(&body);

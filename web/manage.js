@@ -3,11 +3,12 @@
 import { address, button, fill, isolated, make, quiet } from './text.js';
 import { ask } from './data.js';
 import { may } from './account.js';
-import { dialog, explain, input } from './form.js';
+import { dialog, explain, input, sides } from './form.js';
 import { deleteAndLeave, openRun } from './edit.js';
-import { submissionsDrop } from './drop.js';
+import { solutionDrop, submissionsDrop, testsDrop } from './drop.js';
 import { gradebook, menu } from './gradebook.js';
 import { finished } from './attention.js';
+import { trustField } from './submit.js';
 import { runName } from './overview.js';
 
 function addLate(base) {
@@ -23,6 +24,29 @@ function addLate(base) {
     ],
     'Add and run',
     async form => openRun(await form.send(base + '/rerun', { file: await drop.required() })),
+  );
+}
+
+function markAgain(base) {
+  const [tests, solution] = [testsDrop(), solutionDrop()];
+  dialog(
+    'Mark again',
+    [
+      quiet(
+        'Send only what you have corrected. Late submissions and adjusted marks stay, and so does this evaluation.',
+      ),
+      sides(tests.element, solution.element),
+      trustField(),
+    ],
+    'Mark the class',
+    async form =>
+      openRun(
+        await form.send(base + '/rerun', {
+          tests: await tests.file,
+          solution: await solution.file,
+          options: { trust_tests: !!form.values.trust_tests },
+        }),
+      ),
   );
 }
 
@@ -65,6 +89,7 @@ export function commands(id, changed, ...grading) {
     });
   const stop = command('Stop', () => ask(base, { method: 'DELETE' }));
   const late = button('Add late submissions …', () => addLate(base));
+  const marking = button('Mark again …', () => markAgain(base));
   const again = command('Rerun the failed tests', () =>
     ask(base + '/rerun', { method: 'POST', json: { only: 'failed' } }).then(openRun),
   );
@@ -81,6 +106,7 @@ export function commands(id, changed, ...grading) {
               news.options && button('Test again …', () => location.assign('/?like=' + id)),
               menu('Manage', [
                 late,
+                ...('marking_rules' in news ? [marking] : []),
                 again,
                 button('Rename …', async () => (await rename(base, doc)) && changed()),
                 button('Delete …', () => remove(base, doc)),
@@ -91,7 +117,7 @@ export function commands(id, changed, ...grading) {
         );
       doc = news;
       stop.hidden = finished(doc);
-      late.disabled = !finished(doc);
+      late.disabled = marking.disabled = !finished(doc);
       again.disabled =
         !finished(doc) || Object.values(doc.projects).every(project => project.outcome === 'passed' && !project.faults);
     },

@@ -138,6 +138,7 @@ export const quoted = text => (/^[\w./:=@%+,-]+$/.test(text) ? text : `'${text.r
 export const controls = {
   '--trust-tests': 'Give marks even if the tests seem faulty',
   '--solution': 'Your solution',
+  '`testmesh rerun NAME --tests FIXED`': 'Mark again',
   '`testmesh show`': 'Results of each test',
   '`testmesh assignment retry`': 'Run the stopped attempts again',
 };

@@ -54,7 +54,8 @@ struct rules rules_of_tests(const struct doc_grading *grading)
     return (struct rules){{[SWITCH_SEED] = grading->switches.seed != 0,
                            [SWITCH_MARKING] = clamp(grading->switches.rules),
                            [SWITCH_EVIDENCE] = grading->switches.has_evidence,
-                           [SWITCH_SOLUTION] = grading->switches.solution_decides}};
+                           [SWITCH_SOLUTION] = grading->switches.solution_decides,
+                           [SWITCH_FILES] = grading->switches.has_file_rules}};
 }
 
 struct rules rules_of_request(const struct doc_req *req)
@@ -176,7 +177,8 @@ struct rules rules_choose(enum rules_occasion occasion, struct rules offered, st
             self = rules_with(self, rule);
     }
     if (!rules_have(self, RULE_REAL_RUNNERS)) /* the imitations collect no evidence */
-        self.switches[SWITCH_EVIDENCE] = self.switches[SWITCH_SOLUTION] = 0;
+        self.switches[SWITCH_EVIDENCE] = self.switches[SWITCH_SOLUTION] =
+            self.switches[SWITCH_FILES] = 0;
     return self;
 }
 
@@ -195,5 +197,6 @@ void rules_store_in_tests(struct rules self, uint64_t seed, struct doc_grading *
         (struct grading_switches){.seed = seed,
                                   .rules = self.switches[SWITCH_MARKING],
                                   .has_evidence = self.switches[SWITCH_EVIDENCE],
-                                  .solution_decides = self.switches[SWITCH_SOLUTION]};
+                                  .solution_decides = self.switches[SWITCH_SOLUTION],
+                                  .has_file_rules = self.switches[SWITCH_FILES]};
 }

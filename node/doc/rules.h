@@ -34,6 +34,7 @@ enum rule_switch {
     SWITCH_MARKING,  /* grading.rules */
     SWITCH_EVIDENCE, /* grading.evidence */
     SWITCH_SOLUTION, /* grading.solution_decides */
+    SWITCH_FILES,    /* grading.file_rules */
     SWITCH_COUNT
 };
 
@@ -49,6 +50,7 @@ struct grading_switches {
     uint32_t rules;
     bool has_evidence;
     bool solution_decides;
+    bool has_file_rules;
 };
 
 /* The highest value of SWITCH_MARKING, as a constant: a union has the size of its largest member.

@@ -120,6 +120,8 @@ static const struct field doc_grading_rows[] = {
     {"listed", FIELD_TEXTS(listed, listed_count, DOC_LISTED_MAX), .flags = FIELD_ASSERTED},
     {"solution_decides", FIELD_BOOL(switches.solution_decides)},
     {"folder", FIELD_TEXT(folder, DOC_PATH_MAX)},
+    {"file_rules", FIELD_BOOL(switches.has_file_rules)},
+    {"uses", FIELD_TEXTS(uses, use_count, DOC_LISTED_MAX), .flags = FIELD_ASSERTED},
 };
 FIELD_TABLE(doc_grading, .after_read = check_grading, .after_copy = finish_grading);
 #undef FIELD_STRUCT

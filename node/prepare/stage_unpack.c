@@ -94,18 +94,19 @@ static enum stage_result start(struct prepare_work *work)
     owned_mem char *clashes = make_clashes_path(work);
     owned_mem char *settings = make_settings_path(work);
     stage_name_output(work);
-    struct materialise_spec spec = {.bundle_path = work->bundle_path,
-                                    .bundle = work->bundle,
-                                    .overlay_path = work->overlay_path,
-                                    .overlay = work->overlay,
-                                    .replaces_tests = work->given_count > 0 && !work->keeps_own,
-                                    .reserves = work->given_count > 0 &&
-                                                rules_have(work->rules, RULE_NO_STUDENT_PLUGINS),
-                                    .placement = work->placement,
-                                    .clashes_path = clashes,
-                                    .settings_dir = settings,
-                                    .out_dir = work->output.fresh,
-                                    .program = work->host->program};
+    struct materialise_spec spec = {
+        .bundle_path = work->bundle_path,
+        .bundle = work->bundle,
+        .overlay_path = work->overlay_path,
+        .overlay = work->overlay,
+        .replaces_tests = work->given_count > 0 && !work->keeps_own,
+        .reserves = work->given_count > 0 && rules_have(work->rules, RULE_NO_STUDENT_PLUGINS),
+        .finds_scripts = rules_have(work->rules, RULE_EXECUTABLE_SCRIPTS),
+        .placement = work->placement,
+        .clashes_path = clashes,
+        .settings_dir = settings,
+        .out_dir = work->output.fresh,
+        .program = work->host->program};
     if (is_base(work)) {
         spec.bundle_path = work->base.bundle_path;
         spec.bundle = work->base.bundle;

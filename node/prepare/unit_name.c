@@ -22,6 +22,8 @@ static void add_grading(struct hash_state *state, const struct doc_grading *grad
         add_text(state, grading->placement);
     if (rules_apply_to_tests(grading, RULE_NO_STUDENT_PLUGINS))
         add_text(state, "real runners 2");
+    if (rules_apply_to_tests(grading, RULE_EXECUTABLE_SCRIPTS))
+        add_text(state, "scripts");
 }
 
 struct hash unit_name(const struct hash *tree, const struct hash *overlay,

@@ -52,7 +52,9 @@ static const struct summary_module *find_earlier(const struct comparison *self,
     const struct summary_module *found =
         bsearch(module->path, earlier->modules + project->first_module, project->module_count,
                 sizeof *found, by_path);
-    bool is_same = memcmp(&now.tree, &before.tree, sizeof now.tree) == 0;
+    bool is_same = memcmp(&now.tree, &before.tree, sizeof now.tree) == 0 &&
+                   memcmp(&self->reader.view.doc->req->overlay, &self->earlier_doc->req->overlay,
+                          sizeof(struct hash)) == 0;
     return is_same && found && matrix_has_list(found) ? found : NULL;
 }
 

@@ -46,17 +46,28 @@ void doubts_withhold(struct doubts *self, const char *kind, const char *path, ch
         self->summary->withheld = why_owned;
 }
 
+const char *doubts_rerun_advice(const struct doubts *self)
+{
+    return self->summary->hand_in.assignment || self->summary->project_count == 0
+               ? ""
+               : " Then use `testmesh rerun NAME --tests FIXED`.";
+}
+
 void doubts_distrust(struct doubts *self, const char *kind, const char *path, const char *finding,
                      const char *advice)
 {
+    /* A rerun cannot change `folder`. */
+    const char *rerun = strstr(advice, "`folder = ") ? "" : doubts_rerun_advice(self);
     if (self->summary->grading->trusts_tests)
         doubts_warn(self, kind, path,
                     mem_printf("The marks are given as you asked, although %s.", finding));
     else
-        doubts_withhold(self, kind, path,
-                        mem_printf("Nobody gets a mark, because %s. %s If the marks are right, "
-                                   "send the tests again with --trust-tests.",
-                                   finding, advice));
+        doubts_withhold(
+            self, kind, path,
+            mem_printf("Nobody gets a mark, because %s. %s%s If the marks are right, %s with "
+                       "--trust-tests.",
+                       finding, advice, rerun,
+                       *doubts_rerun_advice(self) ? "rerun it" : "send the tests again"));
 }
 
 /* ---- tests that cannot be used --------------------------------------------------------------- */

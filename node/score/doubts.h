@@ -46,6 +46,18 @@ void doubts_withhold(struct doubts *self, const char *kind, const char *path, ch
 void doubts_distrust(struct doubts *self, const char *kind, const char *path, const char *finding,
                      const char *advice);
 
+/* Returns the static sentence, after a space, with the command that marks a class again; "" for an
+ * assignment or a check. */
+const char *doubts_rerun_advice(const struct doubts *self);
+
+/* Whether the function adds to the maximum, and whether any student passes all of it. */
+bool doubts_counts_for_maximum(const struct weights_function *function);
+bool doubts_is_passed(const struct weights_function *function);
+
+/* Checks whether `file`, which replaces submitted ones, seems to be a starter file. If so, removes
+ * those students' marks, warns and returns true (doubts_starters.c). */
+bool doubts_check_starter(struct doubts *self, const char *file);
+
 /* Checks for packages that the solution or the whole class lacks, and for tests that any project
  * passes (doubts_class.c). */
 void doubts_check_class(struct doubts *self);

@@ -4,8 +4,8 @@
  * The clashes are sorted and tallied by file. Marks are withheld if at least half of the projects
  * are affected and all of those end exactly as an empty project does. Unless the tests are trusted,
  * they are also withheld if the file replaces a module of the solution, or one that the students
- * seem to have written. Any other clash is a warning. `unplanned` counts the projects whose files
- * have not been examined yet. */
+ * seem to have written. Any other clash is a warning, unless doubts_starters.c objects. `unplanned`
+ * counts the projects whose files have not been examined yet. */
 #include "node/score/doubts.h"
 
 #include "proto/base/array.h"
@@ -34,6 +34,7 @@ struct tally {
     size_t most_shared; /* the most students who have the same version of that module */
     bool has_solution;
     bool has_solution_module;
+    size_t like_solution; /* students who have the solution's version of that module */
 };
 
 static int compare_clashes(const void *a, const void *b)
@@ -41,6 +42,14 @@ static int compare_clashes(const void *a, const void *b)
     const struct clash *left = a, *right = b;
     int order = strcmp(left->file, right->file);
     return order ? order : strcmp(left->version, right->version);
+}
+
+/* The solution follows the students who have its version. */
+static int by_clash_and_project(const void *a, const void *b)
+{
+    const struct clash *left = a, *right = b;
+    int order = compare_clashes(a, b);
+    return order ? order : (left->p > right->p) - (left->p < right->p);
 }
 
 /* Hashes a project's results in the instructor's tests, independently of their order. */
@@ -74,6 +83,22 @@ static bool may_be_students_work(const struct summary *summary, const struct tal
            2 * tally->most_shared <= summary->project_count;
 }
 
+static bool does_solution_pass(const struct summary *summary)
+{
+    const struct summary_project *solution = summary_control(summary, DOC_CONTROL_SOLUTION);
+    return summary_has_run(summary, solution) && summary_bad(&solution->tally) == 0;
+}
+
+/* Whether the file is a helper that was updated after it had been handed out, or may yet turn out
+ * to be one. A majority decides, so that a student who has edited it harms nobody. */
+static bool may_be_helper(const struct doubts *self, const struct tally *tally, size_t unplanned)
+{
+    return rules_apply_to_tests(self->summary->grading, RULE_STARTER_FILES) &&
+           !self->summary->hand_in.assignment && tally->has_solution_module &&
+           2 * tally->like_solution + unplanned > tally->students &&
+           (!self->is_over || does_solution_pass(self->summary));
+}
+
 static void report_clash(struct doubts *self, const char *file, const struct tally *tally,
                          size_t unplanned)
 {
@@ -91,20 +116,26 @@ static void report_clash(struct doubts *self, const char *file, const struct tal
     owned_mem char *finding =
         mem_printf("the instructor's file %s replaces or shadows a different file in %s", file,
                    buf_str(&where));
+    if (may_be_helper(self, tally, unplanned)) {
+        summary->is_undecided |= !self->is_over;
+        doubts_warn(self, "replaces", file, mem_printf("T%s.", finding + 1));
+        return;
+    }
     bool is_students_work = may_be_students_work(summary, tally, unplanned);
     if (!self->is_over && (may_hide_all || (is_students_work && !summary->grading->trusts_tests)))
         summary->is_undecided = true;
     if (may_hide_all && self->is_over && (tally->like_empty > 0 || !is_checked))
         doubts_withhold(self, "replaces", file,
-                        mem_printf("%s, because %s, and %s. " ADVICE,
+                        mem_printf("%s, because %s, and %s. " ADVICE "%s",
                                    summary->hand_in.student ? "This attempt gets no mark"
                                                             : "Nobody gets a mark",
                                    finding,
                                    is_checked ? "they all end exactly as an empty project does"
-                                              : "the tests did not run on an empty project"));
+                                              : "the tests did not run on an empty project",
+                                   doubts_rerun_advice(self)));
     else if (tally->has_solution_module || (is_students_work && self->is_over))
         doubts_distrust(self, "replaces", file, finding, ADVICE);
-    else
+    else if (!doubts_check_starter(self, file))
         doubts_warn(self, "replaces", file, mem_printf("T%s.", finding + 1));
 }
 
@@ -124,7 +155,7 @@ static struct clash *list_clashes(const struct doubts *self, size_t *count, size
         }
     }
     if (all)
-        qsort(all, *count, sizeof *all, compare_clashes);
+        qsort(all, *count, sizeof *all, by_clash_and_project);
     return all;
 }
 
@@ -170,6 +201,7 @@ void doubts_check_files(struct doubts *self)
         } else {
             tally.has_solution = true;
             tally.has_solution_module = is_module;
+            tally.like_solution = sharing;
         }
         if (i + 1 == count || strcmp(all[i].file, all[i + 1].file) != 0) {
             report_clash(self, all[i].file, &tally, unplanned);

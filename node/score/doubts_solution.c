@@ -49,10 +49,18 @@ static char *name_test(const struct weights *weights, const struct weights_funct
 }
 
 /* A grader reports a file that it cannot load as one test without points. */
-static bool counts_for_maximum(const struct weights_function *function)
+bool doubts_counts_for_maximum(const struct weights_function *function)
 {
     bool may_hide_points = function->source == WEIGHTS_BY_POOL && function->rule == 0;
     return !function->is_extra && (function->worth > 0 || may_hide_points);
+}
+
+bool doubts_is_passed(const struct weights_function *function)
+{
+    for (size_t i = 0; i < function->row_count; i++)
+        if (function->rows[i].result->bad == 0 && function->rows[i].result->good > 0)
+            return true;
+    return false;
 }
 
 /* ---- with a solution ------------------------------------------------------------------------- */
@@ -104,7 +112,7 @@ static void check_solution(struct doubts *self, const struct summary_project *so
         for (size_t f = known->first; f < known->first + known->count; f++) {
             const struct weights_function *function = &weights->functions[f];
             const struct weights_row *row = function->controls[DOC_CONTROL_SOLUTION];
-            if (!row || !row->result->fails || !counts_for_maximum(function))
+            if (!row || !row->result->fails || !doubts_counts_for_maximum(function))
                 continue;
             owned_mem char *test = name_test(weights, function);
             distrust_solution(self, row->rec, test, row->result);
@@ -126,9 +134,8 @@ static const char *find_shared_sought(const struct weights_function *function, s
 {
     const char *found = NULL;
     *count = 0;
-    for (size_t i = 0; i < function->row_count; i++)
-        if (function->rows[i].result->bad == 0 && function->rows[i].result->good > 0)
-            return NULL;
+    if (doubts_is_passed(function))
+        return NULL;
     for (size_t i = 0; i < function->row_count && *count < SYMPTOMS_CLASS_MIN; i++) {
         const char *sought = function->rows[i].result->sought;
         size_t same = 0;
@@ -147,7 +154,7 @@ static void check_class(struct doubts *self)
     for (size_t f = 0; f < weights->function_count; f++) {
         size_t count;
         const char *sought = find_shared_sought(&weights->functions[f], &count);
-        if (!sought || !counts_for_maximum(&weights->functions[f]))
+        if (!sought || !doubts_counts_for_maximum(&weights->functions[f]))
             continue;
         if (!self->is_over && !summary->hand_in.assignment) {
             summary->is_undecided |= !summary->grading->trusts_tests;

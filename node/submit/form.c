@@ -185,16 +185,21 @@ static int finish_repositories(struct submit_form *self, struct err *err)
 
 static int check_rerun_fields(const struct submit_form *self, struct err *err)
 {
-    static const unsigned inherited[] = {SUBMIT_TESTS, SUBMIT_SOLUTION, FORM_NAME};
+    const struct rerun_request *rerun = &self->input->rerun;
+    const unsigned marking = 1u << SUBMIT_TESTS | 1u << SUBMIT_SOLUTION;
     const unsigned meaningful =
-        1u << SUBMIT_PROJECTS | 1u << FORM_OPTIONS | 1u << FORM_JSON | 1u << FORM_ENV;
-    for (size_t i = 0; i < countof(inherited); i++)
-        if (has_field(self, inherited[i]))
-            return err_refuse(
-                err, ERR_UNPROCESSABLE, "unprocessable",
-                "the field \"%s\" is taken from the earlier evaluation; to change it, send "
-                "a new evaluation",
-                field_name(inherited[i]));
+        marking | 1u << SUBMIT_PROJECTS | 1u << FORM_OPTIONS | 1u << FORM_JSON | 1u << FORM_ENV;
+    if (has_field(self, FORM_NAME))
+        return err_refuse(
+            err, ERR_UNPROCESSABLE, "unprocessable",
+            "the field \"name\" is taken from the earlier evaluation; to change it, send "
+            "a new evaluation");
+    if ((self->seen & marking) &&
+        (rerun->is_failed || rerun->project_count > 0 || rerun->has_changes))
+        return err_refuse(
+            err, ERR_UNPROCESSABLE, "unprocessable",
+            "new tests or a new solution mark the whole class again, so the rerun cannot be "
+            "limited to failures, to some projects or to changed files");
     if (self->input->rerun.has_changes && !has_field(self, SUBMIT_PROJECTS))
         return err_refuse(err, ERR_INVALID, "field-missing",
                           "changes: the form has no field \"file\" with the changed files");
@@ -212,6 +217,8 @@ static int finish_rerun(struct submit_form *self, struct err *err)
     if (rerun_request_read(&input->rerun, buf_str(json), json->len, err) ||
         check_rerun_fields(self, err))
         return err->code;
+    input->rerun.has_tests = has_field(self, SUBMIT_TESTS);
+    input->rerun.has_solution = has_field(self, SUBMIT_SOLUTION);
     hash_update(&self->hashing, &input->rerun_of, sizeof input->rerun_of);
     hash_update(&self->hashing, buf_str(json), json->len);
     hash_final(&self->hashing, &input->digest);

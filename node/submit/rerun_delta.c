@@ -4,7 +4,8 @@
  * Each uploaded project replaces the earlier project of the same student, or is added. For
  * unchanged projects, the plan (the list of modules) and the results that need not run again are
  * copied into the new document. The mesh then runs only the modules without a result. The control
- * projects, which are the empty project and the solution, stay at the end of the list. */
+ * projects, which are the empty project and the solution, stay at the end of the list. After new
+ * tests or a new solution, no result is kept. */
 #include "node/doc/doc_copy.h"
 #include "node/doc/doc_runs.h"
 #include "node/marks/names.h"
@@ -41,9 +42,10 @@ struct entry {
 struct rerun {
     const struct doc *earlier;
     const struct rerun_request *request;
-    const struct doc_req *sent;
-    struct entry *entries; /* sorted by name */
-    size_t count;          /* excludes the control projects, which follow in `entries` */
+    const struct doc_req *sent;                            /* without its controls */
+    const struct doc_project *sent_controls[DOC_CONTROLS]; /* NULL where the earlier one stays */
+    struct entry *entries;                                 /* sorted by name */
+    size_t count; /* excludes the control projects, which follow in `entries` */
 };
 
 /* `pytest --mesh` sends a run as a rerun of the previous one only to upload less, so the result
@@ -52,6 +54,35 @@ static bool is_run_of_checkout(const struct rerun *self)
 {
     return self->request->options && self->sent->options.has_own_command &&
            !doc_hash_is_set(&self->earlier->req->overlay);
+}
+
+static bool has_new_marking(const struct rerun *self)
+{
+    return self->request->has_tests || self->request->has_solution;
+}
+
+/* With new tests, options on marking alone leave those on running as they were. */
+static bool has_new_options(const struct rerun *self)
+{
+    static const char *const marking_options[] = {"scale", "own_tests", "test_timeout_s",
+                                                  "trust_tests", "layout"};
+    if (!self->request->options || !self->request->has_tests)
+        return self->request->options != NULL;
+    owned_json *options = json_loads(self->request->options, 0, NULL);
+    for (size_t i = 0; i < countof(marking_options); i++)
+        json_object_del(options, marking_options[i]);
+    return json_object_size(options) > 0;
+}
+
+/* `folder` has decided which files of the class were kept. */
+static int check_folder(const struct rerun *self, struct err *err)
+{
+    if (!self->request->has_tests ||
+        doc_choice_is_equal(self->sent->grading->folder, self->earlier->req->grading->folder))
+        return 0;
+    return err_refuse(err, ERR_UNPROCESSABLE, "bad-settings",
+                      "a rerun cannot change `folder`, because the upload would have kept other "
+                      "files: send the class again");
 }
 
 /* ---- the list of projects -------------------------------------------------------------------- */
@@ -262,8 +293,8 @@ static void keep_plan_and_results(const struct rerun *self, uint32_t p, struct d
     /* A control project runs again only if its setup failed. */
     bool wanted =
         p < self->count ? is_wanted(self, entry) : plan && plan->setup.outcome != OUTCOME_NONE;
-    if (!plan || plan->lacks_tools || self->request->options || entry->is_changed ||
-        (wanted && (!self->request->is_failed || plan->fault.text)))
+    if (!plan || plan->lacks_tools || self->request->options || has_new_marking(self) ||
+        entry->is_changed || (wanted && (!self->request->is_failed || plan->fault.text)))
         return;
     size_t before = out->res_count;
     bool is_broken = plan->setup.outcome != OUTCOME_NONE;
@@ -308,6 +339,10 @@ static bool is_outdated(const struct rerun *self, const struct doc_ignored *row)
     enum message message = message_identify(row->code, row->why);
     if (message == MESSAGE_VERSIONS_LOST || message == MESSAGE_NO_EFFECT)
         return true;
+    if (self->request->has_tests &&
+        (strcmp(row->path, SUBMIT_TESTS_PATH) == 0 ||
+         doc_choice_is_equal(row->path, self->earlier->req->grading->settings_path)))
+        return true;
     if (self->sent->project_count == 0 && !is_run_of_checkout(self))
         return false;
     owned_mem char *path = mem_strdup(row->path);
@@ -321,7 +356,7 @@ static void add_rows(const struct rerun *self, struct rows *to, const struct doc
                      size_t earlier_count, const struct doc_ignored *sent, size_t sent_count)
 {
     for (size_t i = 0; i < sent_count; i++)
-        if (sent[i].path[0] != '\0')
+        if (sent[i].path[0] != '\0' || (self->request->has_tests && self->sent->project_count == 0))
             add_row(to, sent[i]);
     for (size_t i = 0; i < earlier_count; i++)
         if (!is_outdated(self, &earlier[i]))
@@ -335,12 +370,13 @@ static char *describe_sent(const struct rerun *self, const struct entry *entry)
     const char *folder = self->request->folder;
     const char *as = folder && strchr(folder, '/') ? folder : entry->sent->name;
     bool is_renamed = strcmp(entry->sent->name, entry->project.name) != 0;
-    const char *what = entry->earlier < 0 && is_renamed
-                           ? "new: the earlier evaluation has another student of this name"
-                       : entry->earlier < 0
-                           ? "new: the earlier evaluation has no project of this name"
-                       : entry->is_changed ? "replaces the earlier submission"
-                                           : "has the same files as before and keeps its results";
+    const char *what =
+        entry->earlier < 0 && is_renamed
+            ? "new: the earlier evaluation has another student of this name"
+        : entry->earlier < 0    ? "new: the earlier evaluation has no project of this name"
+        : entry->is_changed     ? "replaces the earlier submission"
+        : has_new_marking(self) ? "has the same files as before"
+                                : "has the same files as before and keeps its results";
     return entry->sent->student.platform || strcmp(as, entry->project.name) == 0
                ? mem_strdup(what)
                : mem_printf("%s (sent as %s)", what, as);
@@ -367,8 +403,10 @@ static void remark_on_ignored_options(const struct rerun *self, struct rows *to)
                                 : kept->keeps_own ? SUBMIT_OWN_KEEP
                                                   : SUBMIT_OWN_SKIP;
     const char *code = message_code(MESSAGE_NO_EFFECT);
-    if (!options)
+    if (!options || self->request->has_tests)
         return;
+    if (self->request->trusts_tests && !rules_apply_to_tests(kept, RULE_CLASS_SYMPTOMS))
+        add_row(to, (struct doc_ignored){"", "trust_tests" NO_EFFECT, code});
     if (options->scale && options->scale != (kept->scale ? kept->scale : DOC_SCALE_DEFAULT))
         add_row(to, (struct doc_ignored){"", "the option scale" NO_EFFECT, code});
     if (options->own_tests != SUBMIT_OWN_UNSET && options->own_tests != own_tests)
@@ -385,7 +423,7 @@ static void remark_on_ignored_options(const struct rerun *self, struct rows *to)
 static uint32_t keep_recipe(const struct rerun *self, const struct entry *entry,
                             size_t kept_results, struct rerun_kept *kept, struct rows *new_remarks)
 {
-    if (entry->is_changed || self->request->options)
+    if (entry->is_changed || self->request->options || self->request->has_tests)
         return 0;
     const struct doc_plan *plan = doc_plan(self->earlier, (uint32_t)entry->earlier);
     if (!rerun_can_keep(plan) || (kept_results > 0 && kept_results == plan->module_count))
@@ -401,7 +439,7 @@ static uint32_t keep_recipe(const struct rerun *self, const struct entry *entry,
  * recipes, new options replace them when the options need recipes, or come with changed files. */
 static bool has_new_setup(const struct rerun *self)
 {
-    if (is_run_of_checkout(self))
+    if (is_run_of_checkout(self) || self->request->has_tests)
         return true;
     if (!self->request->options || !rules_apply(self->sent, RULE_RECIPES))
         return false;
@@ -426,8 +464,16 @@ static void set_rules(const struct rerun *self, bool keeps_results, struct doc_r
 static struct doc_req renew_request(const struct rerun *self)
 {
     struct doc_req req = *self->earlier->req;
-    if (self->request->options)
+    if (has_new_options(self))
         req.options = self->sent->options;
+    if (self->request->has_tests) {
+        req.overlay = self->sent->overlay;
+        req.given_variables = self->sent->given_variables;
+        req.given_python = self->sent->given_python;
+        req.given_services = self->sent->given_services;
+        req.given_setup = self->sent->given_setup;
+        req.given_as_of = self->sent->given_as_of;
+    }
     req.created_ms = self->sent->created_ms;
     req.body = self->sent->body;
     req.key = self->sent->key;
@@ -440,6 +486,36 @@ static struct doc_req renew_request(const struct rerun *self)
     req.secret = (struct hash){0};
     req.statuses = false;
     return req;
+}
+
+/* Appends the controls to `entries`, and returns their number. */
+static uint32_t add_controls(const struct rerun *self)
+{
+    const struct doc_req *before = self->earlier->req;
+    uint32_t count = 0;
+    for (size_t p = doc_student_count(before); count < DOC_CONTROLS; count++, p++) {
+        const struct doc_project *sent = self->sent_controls[count];
+        if (!sent && p >= before->project_count)
+            break;
+        self->entries[self->count + count] =
+            sent ? (struct entry){.project = *sent, .earlier = -1, .is_changed = true}
+                 : (struct entry){.project = before->projects[p], .earlier = (int64_t)p};
+    }
+    return count;
+}
+
+/* Returns the new grading, which borrows from `weights`; or NULL. */
+static const struct doc_grading *choose_grading(const struct rerun *self, bool keeps_results,
+                                                struct kept_weights *weights)
+{
+    const struct submit_options *options = self->request->asked;
+    const struct doc_grading *grading = kept_weights_init(weights, self->earlier, keeps_results);
+    if (self->request->has_tests)
+        weights->grading = *self->sent->grading;
+    if ((self->request->trusts_tests || (options && options->trusts_tests)) &&
+        rules_apply_to_tests(grading, RULE_CLASS_SYMPTOMS))
+        weights->grading.trusts_tests = true;
+    return grading;
 }
 
 /* Assembles the document from borrowed pieces, and makes a deep copy of it in `out`. */
@@ -459,11 +535,8 @@ static void build_delta(const struct rerun *self, struct delta *out)
     struct rows left_out = {.list = ignored};
     struct rows new_remarks = {.list = remarks};
     struct delta delta = {.id = self->earlier->id, .plans = plans, .res = recs};
-    size_t total = self->count;
+    size_t total = self->count + add_controls(self);
     remark_on_ignored_options(self, &new_remarks);
-    for (size_t p = doc_student_count(before); p < before->project_count; p++)
-        self->entries[total++] =
-            (struct entry){.project = before->projects[p], .earlier = (int64_t)p};
     for (uint32_t p = 0; p < total; p++) {
         size_t first = delta.res_count;
         keep_plan_and_results(self, p, plans, recs, &delta);
@@ -489,10 +562,8 @@ static void build_delta(const struct rerun *self, struct delta *out)
     req.kept_count = kept.count;
     __attribute__((cleanup(kept_weights_fini))) struct kept_weights weights;
     bool keeps_results = delta.res_count > 0 && recs[0].p < self->count;
-    req.grading = kept_weights_init(&weights, self->earlier, keeps_results);
-    const struct submit_options *options = self->request->asked;
-    if (options && options->trusts_tests && rules_apply(&req, RULE_CLASS_SYMPTOMS))
-        weights.grading.trusts_tests = true;
+    req.grading = choose_grading(self, keeps_results, &weights);
+    weights.grading.control_count = (uint32_t)(total - self->count);
     req.ignored = ignored;
     req.ignored_count = left_out.count;
     req.remarks = remarks;
@@ -506,9 +577,16 @@ int rerun_delta(const struct doc *earlier, const struct rerun_request *request,
 {
     size_t most = earlier->req->project_count + sent->project_count;
     owned_mem struct entry *entries = mem_new_array(most + 1, sizeof *entries);
-    struct rerun self = {.earlier = earlier, .request = request, .sent = sent, .entries = entries};
+    struct doc_req students = *sent;
+    struct rerun self = {
+        .earlier = earlier, .request = request, .sent = &students, .entries = entries};
+    if (request->has_tests ? sent->grading->control_count == DOC_CONTROLS : request->has_solution)
+        self.sent_controls[DOC_CONTROL_SOLUTION] = &sent->projects[--students.project_count];
+    if (request->has_tests && sent->grading->control_count > 0)
+        self.sent_controls[DOC_CONTROL_EMPTY] = &sent->projects[--students.project_count];
     *out = (struct delta){0};
-    int rc = check_env(&self, err) || merge_projects(&self, err) || find_named(&self, err)
+    int rc = check_folder(&self, err) || check_env(&self, err) || merge_projects(&self, err) ||
+                     find_named(&self, err)
                  ? err->code
                  : 0;
     for (size_t i = 0; !rc && i < self.count; i++)

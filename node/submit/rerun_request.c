@@ -68,14 +68,19 @@ static int read_field(struct rerun_request *self, const char *key, const json_t 
         return read_changes(self, value, err);
     if (strcmp(key, "options") == 0)
         return read_options(self, value, err);
+    if (strcmp(key, "trust_tests") == 0) {
+        self->trusts_tests = json_is_true(value);
+        return json_is_boolean(value) ? 0 : refuse_body(err, "trust_tests must be true or false");
+    }
     if (strcmp(key, "only") == 0) {
         self->is_failed = text && strcmp(text, "failed") == 0;
         return self->is_failed ? 0 : refuse_body(err, "only must be \"failed\"");
     }
     if (strcmp(key, "by") != 0)
-        return err_refuse(
-            err, ERR_UNPROCESSABLE, "unprocessable",
-            "unknown field \"%.40s\"; known are only, projects, changes, options and by", key);
+        return err_refuse(err, ERR_UNPROCESSABLE, "unprocessable",
+                          "unknown field \"%.40s\"; known are only, projects, changes, options, "
+                          "trust_tests and by",
+                          key);
     if (!text)
         return refuse_body(err, "by must be a string");
     if (submit_check_by(text, err))

@@ -15,7 +15,9 @@
 struct submit_options;
 
 struct rerun_request {
-    bool is_failed; /* repeat only the modules that did not pass */
+    bool is_failed;               /* repeat only the modules that did not pass */
+    bool trusts_tests;            /* as the option, but the other options stay */
+    bool has_tests, has_solution; /* the form has these archives */
     char **projects;
     size_t project_count; /* 0 if the request names no projects */
     char *by;             /* the name that the sender gives for themselves, or NULL */

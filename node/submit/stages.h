@@ -52,6 +52,15 @@ extern const struct submit_stage submit_stage_fetch_base;
 extern const struct submit_stage submit_stage_find_earlier;
 extern const struct submit_stage submit_stage_merge_earlier;
 extern const struct submit_stage submit_stage_fetch_kept;
+extern const struct submit_stage submit_stage_read_marking;
+extern const struct submit_stage submit_stage_take_solution;
+
+/* stages_inherit.c */
+extern const struct submit_stage submit_stage_fetch_previous;
+extern const struct submit_stage submit_stage_inherit;
+
+/* Refuses new tests because the previous ones cannot be had. Returns ERR_UNAVAILABLE. */
+int submit_refuse_inheriting(const struct submit *self, struct err *err) ERR_CHECKED;
 
 /* submit_request.c: builds the request with which the new document begins. `out` needs delta_fini()
  * even after an error. Errors: ERR_UNAVAILABLE "mesh-upgrading", ERR_UNPROCESSABLE

@@ -19,7 +19,8 @@ static const struct intake_project *tests_of(const struct submit *self)
 
 static int check_controls(const struct submit *self, const struct given *given, struct err *err)
 {
-    bool needs_tests = self->input.kind == SUBMIT_CHECK || self->input.options.has_solution ||
+    bool needs_tests = self->input.kind == SUBMIT_CHECK || self->input.rerun.has_tests ||
+                       self->input.options.has_solution ||
                        (given && doc_hash_is_set(&given->solution.bundle));
     if (self->grading.doc.module_count > 0 || !needs_tests)
         return 0;
@@ -68,19 +69,24 @@ static int check_settings(struct submit *self, const struct submit_facts *facts,
         grading->doc.listed = doc_words_of(&grading->listed).items;
         grading->doc.listed_count = grading->doc.hidden_count > 0 ? grading->listed.count : 0;
     }
+    if (rules_apply_to_tests(&grading->doc, RULE_STARTER_FILES) && !input->assignment) {
+        grading->doc.uses = doc_words_of(&grading->uses).items;
+        grading->doc.use_count = grading->uses.count;
+    }
     if (grading->doc.folder && !rules_apply_to_tests(&grading->doc, RULE_TESTS_FOLDER))
         return err_refuse(err, ERR_UNPROCESSABLE, "bad-settings",
                           "%.200s: folder needs test modules, the current rules of marking, and "
                           "release 0.4.0 on all nodes",
                           grading->path);
-    size_t projects = self->unpacked[SUBMIT_PROJECTS].project_count + DOC_CONTROLS;
+    size_t projects = self->unpacked[SUBMIT_PROJECTS].project_count +
+                      input->options.earlier.student_count + DOC_CONTROLS;
     if (projects * grading->doc.module_count > SUBMIT_RESULTS_MAX)
         return err_refuse(
             err, ERR_UNPROCESSABLE, "tests-refused",
             "%zu projects and %zu test modules give more than %d results, which is the "
             "limit of an evaluation; send the class in parts",
             projects - DOC_CONTROLS, grading->doc.module_count, SUBMIT_RESULTS_MAX);
-    submit_grading_note_rules(grading, input->seed != 0);
+    submit_grading_note_rules(grading, input->seed != 0 && input->assignment);
     if (submit_run_check(&(struct doc_req){.options = input->options.doc, .grading = &grading->doc},
                          err))
         return err->code;
@@ -94,6 +100,9 @@ static int check_settings(struct submit *self, const struct submit_facts *facts,
 const struct submit_stage submit_stage_check = {.begin = check_settings};
 
 /* ---- controls -------------------------------------------------------------------------------- */
+
+/* These names cannot clash, because layout_name_clean() allows no brackets in project names. */
+static const char *const control_names[DOC_CONTROLS] = {"[empty]", "[solution]"};
 
 static int pack_empty(struct submit *self, const struct submit_facts *facts,
                       struct submit_effect *out, struct err *err)
@@ -138,8 +147,6 @@ static bool find_solution(struct submit *self, struct intake_project *out)
 static int add_controls(struct submit *self, const struct submit_event *event,
                         const struct submit_facts *facts, struct err *err)
 {
-    /* These names cannot clash, because layout_name_clean() allows no brackets in project names. */
-    static const char *const names[DOC_CONTROLS] = {"[empty]", "[solution]"};
     struct intake_result *controls = &self->controls;
     (void)facts;
     if (event->err)
@@ -150,9 +157,28 @@ static int add_controls(struct submit *self, const struct submit_event *event,
     self->grading.doc.control_count = (uint32_t)controls->project_count;
     for (size_t i = 0; i < DOC_CONTROLS && i < controls->project_count; i++) {
         free(controls->projects[i].name);
-        controls->projects[i].name = mem_strdup(names[i]);
+        controls->projects[i].name = mem_strdup(control_names[i]);
     }
+    if (controls->project_count < DOC_CONTROLS && self->input.options.earlier.has_solution)
+        submit_grading_note(&self->grading, "they are checked on the earlier solution");
     return 0;
 }
 
 const struct submit_stage submit_stage_add_controls = {pack_empty, add_controls};
+
+/* In a rerun without new tests, a new solution is the only new control. */
+static int take_solution(struct submit *self, const struct submit_facts *facts,
+                         struct submit_effect *out, struct err *err)
+{
+    (void)facts, (void)out, (void)err;
+    if (!self->input.rerun.has_solution)
+        return 0;
+    struct intake_project solution = take_project(&self->unpacked[SUBMIT_SOLUTION]);
+    free(solution.name);
+    solution.name = mem_strdup(control_names[DOC_CONTROL_SOLUTION]);
+    self->controls =
+        (struct intake_result){.projects = mem_dup(&solution, sizeof solution), .project_count = 1};
+    return 0;
+}
+
+const struct submit_stage submit_stage_take_solution = {.begin = take_solution};

@@ -8,6 +8,7 @@
 
 #include "node/store/ext.h"
 #include "node/submit/submit_run.h"
+#include "proto/base/ini.h"
 #include "proto/base/mem.h"
 #include "proto/base/str.h"
 
@@ -54,7 +55,7 @@ static int look_up_earlier(struct submit *self, const struct submit_facts *facts
     self->input.rerun.asked = &self->input.options;
     /* The first lookup is skipped if there is neither an archive to unpack nor a log to read. */
     if (*self->stage == &submit_stage_find_earlier || self->input.has_archive[SUBMIT_PROJECTS] ||
-        !self->input.rerun.options)
+        self->input.rerun.has_solution || !self->input.rerun.options)
         *out = (struct submit_effect){.kind = SUBMIT_ASK, .id = self->input.rerun_of};
     return 0;
 }
@@ -122,6 +123,65 @@ static int read_earlier(struct submit *self, const struct submit_event *event,
 }
 
 const struct submit_stage submit_stage_read_earlier = {look_up_earlier, read_earlier};
+
+static int look_up_marking(struct submit *self, const struct submit_facts *facts,
+                           struct submit_effect *out, struct err *err)
+{
+    if (!self->input.rerun.has_tests && !self->input.rerun.has_solution)
+        return 0;
+    if (facts->version < DOC_VERSION_RECIPES)
+        return err_refuse(err, ERR_UNAVAILABLE, "mesh-upgrading",
+                          "%s runs an earlier release, which cannot mark a class again",
+                          facts->oldest);
+    *out = (struct submit_effect){.kind = SUBMIT_ASK, .id = self->input.rerun_of};
+    return 0;
+}
+
+static const char *why_not_marked_again(const struct rerun_request *rerun,
+                                        const struct doc_req *earlier)
+{
+    if (earlier->hand_in.assignment)
+        return "this evaluation belongs to an assignment: replace the assignment's tests instead";
+    if (!earlier->grading || earlier->grading->module_count == 0)
+        return "the earlier evaluation had no instructor's tests, so its upload has kept other "
+               "files: send the class again";
+    return !rerun->has_tests && earlier->grading->control_count == 0
+               ? "the rules of the earlier evaluation have no solution: send the tests too"
+               : NULL;
+}
+
+/* Takes what new tests keep of the earlier ones. */
+static int read_marking(struct submit *self, const struct submit_event *event,
+                        const struct submit_facts *facts, struct err *err)
+{
+    struct submit_input *input = &self->input;
+    if (check_earlier(self, event, err))
+        return err->code;
+    const struct doc_req *req = event->doc->req;
+    const char *why = why_not_marked_again(&input->rerun, req);
+    if (why || !input->rerun.has_tests)
+        return why ? err_refuse(err, ERR_UNPROCESSABLE, "unprocessable", "%s", why) : 0;
+    const struct doc_grading *grading = req->grading;
+    const struct given *given = self->unpacked[SUBMIT_TESTS].projects[0].given;
+    input->seed = rules_seed(grading);
+    input->rules = rules_of_mesh(facts->version);
+    input->options.trusts_tests |= grading->trusts_tests;
+    input->options.earlier =
+        (struct submit_earlier){.is_set = true,
+                                .has_solution = grading->control_count > DOC_CONTROL_SOLUTION,
+                                .counts_own = grading->counts_own,
+                                .keeps_own = grading->keeps_own,
+                                .test_timeout_ms = grading->test_timeout_ms,
+                                .scale = doc_scale(grading),
+                                .student_count = doc_student_count(req)};
+    self->base_id = input->rerun_of;
+    if (grading->settings_path && given &&
+        !(given->settings && ini_has_section(given->settings, "hidden")))
+        self->base = req->overlay;
+    return 0;
+}
+
+const struct submit_stage submit_stage_read_marking = {look_up_marking, read_marking};
 
 static int read_log(struct submit *self, const struct submit_facts *facts,
                     struct submit_effect *out, struct err *err)
@@ -230,13 +290,20 @@ static int on_merged(struct submit *self, const struct submit_event *event,
 
 const struct submit_stage submit_stage_merge_earlier = {merge_earlier, on_merged};
 
-static bool was_sent(const struct submit *self, const struct hash *bundle)
+static bool has_bundle(const struct intake_result *sent, const struct hash *bundle)
 {
-    const struct intake_result *sent = &self->unpacked[SUBMIT_PROJECTS];
     for (size_t i = 0; i < sent->project_count; i++)
         if (sent->projects[i].path &&
             memcmp(&sent->projects[i].bundle, bundle, sizeof *bundle) == 0)
             return true;
+    return false;
+}
+
+static bool was_sent(const struct submit *self, const struct hash *bundle)
+{
+    if (has_bundle(&self->unpacked[SUBMIT_PROJECTS], bundle) ||
+        has_bundle(&self->unpacked[SUBMIT_TESTS], bundle) || has_bundle(&self->controls, bundle))
+        return true;
     return self->input.draft_bundle &&
            memcmp(&self->input.draft.req->projects[0].bundle, bundle, sizeof *bundle) == 0;
 }

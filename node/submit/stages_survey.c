@@ -48,7 +48,8 @@ static void put_question(const struct submit *self, const struct given *given, s
     json_out_init(json, out);
     json_out_open_object(json);
     json_out_key_bool(json, "has_real_runners", rules_have(self->rules, RULE_REAL_RUNNERS));
-    json_out_key_bool(json, "has_solution", has_own_solution(self, given));
+    json_out_key_bool(json, "has_solution",
+                      has_own_solution(self, given) || self->input.options.earlier.has_solution);
     json_out_key_array(json, "modules");
     for (size_t i = 0; i < given->module_count; i++)
         json_out_str(json, given->modules[i]);

@@ -16,6 +16,9 @@
 #define CHECK                                                                                      \
     &submit_stage_survey, &submit_stage_check, &submit_stage_derive_solution,                      \
         &submit_stage_add_controls, &submit_stage_conceal
+#define MERGE                                                                                      \
+    &submit_stage_find_earlier, &submit_stage_merge_earlier, &submit_stage_fetch_kept,             \
+        &submit_stage_store, &submit_stage_announce
 #define ACCEPT &submit_stage_store, &submit_stage_build_request, &submit_stage_announce
 
 /* The last stage of each row decides the outcome. A stage skips an archive that was not sent. */
@@ -29,9 +32,26 @@ static const struct submit_stage *const stages_by_kind[SUBMIT_KINDS][STAGES_MAX]
                         &submit_stage_preview},
     [SUBMIT_RERUN] = {BEGIN, &submit_stage_read_earlier, &submit_stage_read_logs,
                       &submit_stage_fetch_base, &submit_stage_unpack_projects,
-                      &submit_stage_find_earlier, &submit_stage_merge_earlier,
-                      &submit_stage_fetch_kept, &submit_stage_store, &submit_stage_announce},
+                      &submit_stage_read_marking, &submit_stage_unpack_solution,
+                      &submit_stage_take_solution, MERGE},
 };
+
+static const struct submit_stage *const rerun_with_tests[STAGES_MAX] = {
+    BEGIN,
+    &submit_stage_read_earlier,
+    UNPACK,
+    &submit_stage_read_marking,
+    &submit_stage_fetch_previous,
+    &submit_stage_inherit,
+    CHECK,
+    MERGE};
+
+static const struct submit_stage *const *choose_stages(const struct submit_input *input)
+{
+    if (input->stages)
+        return input->stages;
+    return input->rerun.has_tests ? rerun_with_tests : stages_by_kind[input->kind];
+}
 
 static void advance_stage(struct submit *self, int rc)
 {
@@ -60,7 +80,7 @@ struct submit_effect submit_step(struct submit *self, const struct submit_event 
     assert((event->kind == SUBMIT_START) == (self->outstanding == SUBMIT_WAIT));
     switch (event->kind) {
     case SUBMIT_START:
-        self->stage = self->input.stages ? self->input.stages : stages_by_kind[self->input.kind];
+        self->stage = choose_stages(&self->input);
         break;
     case SUBMIT_RETURN:
         finish_stage(self, event, facts);

@@ -18,8 +18,6 @@
 
 #define FIELDS         "file tests solution name by options layout projects env"
 #define TIMEOUT_MAX_MS 86400000u
-/* The path for notes about the tests. They need one, since a rerun drops notes without a path. */
-#define SURVEY_PATH "tests"
 
 static_assert(PLACEMENT_MAX <= DOC_PLACEMENT_MAX, "a document holds the rules");
 
@@ -46,7 +44,7 @@ static void add_note(struct submit_grading *self, const char *path, char *why_ow
 
 void submit_grading_note(struct submit_grading *self, const char *text)
 {
-    add_note(self, SURVEY_PATH, mem_strdup(text));
+    add_note(self, SUBMIT_TESTS_PATH, mem_strdup(text));
 }
 
 bool submit_read_points(const char *text, uint32_t *milli)
@@ -252,6 +250,10 @@ static int take_row(void *arg, const struct ini_row *row, struct err *err)
     struct submit_grading *self = arg;
     const char *why = NULL;
     assert(row->kind != INI_MISTAKE);
+    bool is_option =
+        row->kind == INI_TEST_TIMEOUT || row->kind == INI_OWN_TESTS || row->kind == INI_SCALE;
+    if (is_option && self->earlier.is_set && submit_grading_inherits(self, row->line))
+        return 0; /* an option of the earlier evaluation may have overridden it */
     switch (row->kind) {
     case INI_POINTS:
         return take_points(self, row, err);
@@ -363,15 +365,17 @@ static int take_survey(struct submit_grading *self, const json_t *survey, struct
         buf_printf(&titles, "%s%s", i > 0 ? "; " : "format: ", text);
     }
     if (titles.len > 0)
-        add_note(self, SURVEY_PATH, buf_steal(&titles));
+        add_note(self, SUBMIT_TESTS_PATH, buf_steal(&titles));
     self->doc.formats = doc_words_of(&self->formats).items;
     self->doc.format_count = self->formats.count;
     for (size_t i = 0; i < DOC_LISTED_MAX && (text = text_at(survey, "functions", i)); i++)
         opt_list_add(&self->listed, text);
+    for (size_t i = 0; i < DOC_LISTED_MAX && (text = text_at(survey, "uses", i)); i++)
+        opt_list_add(&self->uses, text);
     for (size_t i = 0; (text = text_at(survey, "keys", i)); i++)
         buf_printf(&self->keys, " %s", text);
     for (size_t i = 0; (text = text_at(survey, "warnings", i)); i++)
-        add_note(self, SURVEY_PATH, mem_strdup(text));
+        add_note(self, SUBMIT_TESTS_PATH, mem_strdup(text));
     if (timeout_ms > 0)
         self->doc.test_timeout_ms =
             timeout_ms < TIMEOUT_MAX_MS ? (uint32_t)timeout_ms : TIMEOUT_MAX_MS;
@@ -396,7 +400,11 @@ static int take_given(struct submit_grading *self, const struct given *given, st
     self->doc.files = modules.out;
     self->doc.file_count = given->file_count;
     self->doc.has_settings = given->has_pytest;
-    self->doc.test_timeout_ms = SUBMIT_TEST_TIMEOUT_MS;
+    self->doc.test_timeout_ms =
+        self->earlier.is_set ? self->earlier.test_timeout_ms : SUBMIT_TEST_TIMEOUT_MS;
+    self->doc.scale = self->earlier.scale;
+    self->doc.counts_own = self->earlier.counts_own;
+    self->doc.keeps_own = self->earlier.keeps_own;
     size_t python_count = given->file_count;
     for (size_t i = 0; i < given->module_count; i++)
         python_count += str_ends_with(given->modules[i], ".py");
@@ -431,11 +439,28 @@ static int take_given(struct submit_grading *self, const struct given *given, st
     return rc;
 }
 
+static void note_changes(struct submit_grading *self)
+{
+    const struct submit_earlier *earlier = &self->earlier;
+    const struct {
+        const char *key;
+        bool differs;
+    } rows[] = {{"scale", doc_scale(&self->doc) != earlier->scale},
+                {"test_timeout", self->doc.test_timeout_ms != earlier->test_timeout_ms},
+                {"own_tests", self->doc.counts_own != earlier->counts_own ||
+                                  self->doc.keeps_own != earlier->keeps_own}};
+    for (size_t i = 0; earlier->is_set && i < countof(rows); i++)
+        if (rows[i].differs)
+            add_note(self, SUBMIT_TESTS_PATH,
+                     mem_printf("%s differs from that of the earlier evaluation", rows[i].key));
+}
+
 int submit_grading_read(struct submit_grading *self, const struct given *given,
                         const struct submit_options *options, struct err *err)
 {
-    *self = (struct submit_grading){0};
-    self->solution_problem = given && !options->has_solution ? given->solution.problem : NULL;
+    *self = (struct submit_grading){.earlier = options->earlier};
+    bool has_solution = options->has_solution || options->earlier.has_solution;
+    self->solution_problem = given && !has_solution ? given->solution.problem : NULL;
     int rc = given ? take_given(self, given, err) : 0;
     if (rc)
         return rc;
@@ -448,6 +473,7 @@ int submit_grading_read(struct submit_grading *self, const struct given *given,
         self->doc.test_timeout_ms = options->test_timeout_s * 1000;
     if (options->scale > 0)
         self->doc.scale = options->scale;
+    note_changes(self);
     self->is_stated = given || self->doc.scale > 0;
     return 0;
 }
@@ -491,7 +517,7 @@ void submit_grading_note_limit(struct submit_grading *self, uint32_t timeout_s, 
 void submit_grading_note_rules(struct submit_grading *self, bool is_inherited)
 {
     if (self->doc.module_count > 0 && !rules_apply_to_tests(&self->doc, RULE_REAL_RUNNERS))
-        add_note(self, SURVEY_PATH,
+        add_note(self, SUBMIT_TESTS_PATH,
                  mem_printf("the earlier rules of marking apply, because %s: the runners of other "
                             "graders are imitated, and a student's conftest.py is loaded",
                             is_inherited
@@ -509,6 +535,7 @@ void submit_grading_fini(struct submit_grading *self)
     opt_list_fini(&self->variables);
     opt_list_fini(&self->formats);
     opt_list_fini(&self->listed);
+    opt_list_fini(&self->uses);
     buf_fini(&self->placement);
     buf_fini(&self->keys);
     for (size_t i = 0; i < self->doc.point_count; i++)

@@ -28,6 +28,8 @@ struct submit_grading {
     bool is_stated;            /* `doc` has settings, so the document must store it */
     struct opt_list formats;
     struct opt_list listed; /* the test functions that the survey found */
+    struct opt_list uses;   /* as in struct doc_grading */
+    struct submit_earlier earlier;
     struct buf placement;
     struct buf keys; /* further ini keys that the formats read, each after a space */
     struct doc_points *points;

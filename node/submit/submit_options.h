@@ -9,9 +9,22 @@
 
 #define SUBMIT_OPTIONS_MAX 65536 /* bytes of JSON */
 
+/* The path for notes about the tests. They need one, since a rerun drops notes without a path. */
+#define SUBMIT_TESTS_PATH "tests"
+
 enum submit_own { SUBMIT_OWN_UNSET, SUBMIT_OWN_SKIP, SUBMIT_OWN_COUNT, SUBMIT_OWN_KEEP };
 
+/* The marking of an evaluation that gets new tests. It stays unless they or the options change it.
+ */
+struct submit_earlier {
+    bool is_set;
+    bool has_solution, counts_own, keeps_own;
+    uint32_t test_timeout_ms, scale;
+    size_t student_count;
+};
+
 struct submit_options {
+    struct submit_earlier earlier;
     struct doc_options doc; /* the options for running tests; borrows from `arena` */
     enum submit_own own_tests;
     uint32_t test_timeout_s; /* this field and the next three are 0 if not given */

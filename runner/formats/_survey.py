@@ -27,6 +27,7 @@ from typing import Any, Iterable, Mapping, Sequence
 
 from . import AFTER_PUBLISHED, HIDDEN, NO_MESSAGES, PACKAGE, TWIN, VAULT, VISIBLE, Found, Module, Refusal, Tree, _job
 from ._python import Suite
+from ._signs import list_used_files, warn_of_decorators
 
 POINTS_MAX = 1000  # the most points of one test or module; DOC_POINTS_MAX in C
 FUNCTIONS_MAX = 4096  # of one module; DOC_FUNCTIONS_MAX in C
@@ -131,9 +132,8 @@ def list_hidden(path: str, module: Module) -> Iterable[dict[str, Any]]:
             for what, visibility in rows if visibility != VISIBLE)
 
 
-def list_functions(tree: Tree, modules: Sequence[str], named: Mapping[str, Mapping[str, Module]]) -> list[str]:
+def list_functions(suite: Suite, modules: Sequence[str], named: Mapping[str, Mapping[str, Module]]) -> list[str]:
     """Returns the ids of the test functions as they will appear in the results, as far as the source shows them."""
-    suite = Suite(tree)
     known = {path: [test.name for part in parts.values() for test in part.tests] for path, parts in named.items()}
     ids = []
     for path in modules:
@@ -285,7 +285,12 @@ def survey(root: str, question: Mapping[str, Any], out: int) -> dict[str, Any]:
             warnings.append("pytest would not find the tests by their names, so these files run: " +
                             ", ".join(report["modules"][:10]))
         with contextlib.suppress(RecursionError):  # pytest may still run such a file
-            report["functions"] = list_functions(tree, report.get("modules", tree.modules), name_modules(found))
+            suite, modules = Suite(tree), report.get("modules", tree.modules)
+            report["functions"] = list_functions(suite, modules, name_modules(found))
+            report["uses"] = [each for each in list_used_files(suite, modules)
+                              if len(ascii(each)) <= LISTED_BYTES][:LISTED_MAX]
+            if not found and not any(row[0] == "points" for row in question.get("rows", ())):
+                warnings += warn_of_decorators(suite, modules)
     except Exception as error:
         return report_error(tree, error)
     warnings += ["%s, line %d: %s has no effect on these tests" % (tree.settings_path, tree.lines[key], key)

@@ -38,6 +38,7 @@ GETENV = r"""(?:\b(\w+)["'\]]*(?:: ?\w+)? ?[=:] ?(?:\w+\()?(?:os\.)?)?""" \
 NAMES_SHOWN = 10
 # How the start of a file without the permission fails. 126 is the shell's exit code for it.
 NOT_EXECUTABLE = r"\b126 [=!]= 0\b|\b0 [=!]= 126\b|exit status 126\b|Permission denied: '\./|: Permission denied"
+NOT_STARTED = r"\b12[67]\b|No such file|not found|bad interpreter"
 
 # Signs that a module is generated, as patterns for a file's path and for its text. NAME stands for the module.
 GENERATED = (
@@ -103,6 +104,7 @@ class Causes:
         self.root = root
         self.is_given = is_given
         self.getenvs: Optional[Dict[str, List[Tuple[str, str]]]] = None
+        self.scripts: Optional[Dict[str, bytes]] = None
         self.advice: Dict[str, str] = {}  # by missing module
 
     def of(self, error: BaseException) -> Tuple[str, str]:
@@ -142,18 +144,36 @@ class Causes:
         return self._hint_for_file(error) or \
             "; the project does not contain it, and a file of tests that runs alone starts with a fresh copy"
 
+    def _read_scripts(self) -> Dict[str, bytes]:
+        """The first line of each file that begins with "#!", by path."""
+        if self.scripts is None:
+            self.scripts = {}
+            for path in walk_files(self.root):
+                if os.path.isfile(os.path.join(self.root, path)):
+                    with open(os.path.join(self.root, path), "rb") as file:
+                        line = file.readline(256)
+                    self.scripts.update({path: line} if line.startswith(b"#!") else {})
+        return self.scripts
+
+    def note_line_ends(self, error: BaseException) -> str:
+        """Names a student's script that the failed test may have started, and whose interpreter ends with a CR."""
+        try:
+            frame = self._last_project_frame(error)
+            source = "".join(linecache.getlines(os.path.join(self.root, frame[0]))) if frame else ""
+            has_failed_start = re.search(NOT_STARTED, str(error))
+            found = [path for path, line in self._read_scripts().items() if line.endswith(b"\r\n") and (
+                "./" + path in source or has_failed_start and os.path.basename(path) in source + str(error))] \
+                if frame and (has_failed_start or "./" in source) else []
+        except Exception:  # a test may have replaced the functions for files
+            return ""
+        return "%s has Windows line ends (CRLF), so it cannot start as a program" % found[0] if found else ""
+
     def _hint_for_script(self, error: BaseException) -> str:
         """Names the project's scripts that lack the permission to run, if the error looks like an attempt at that."""
-        found = []
         try:
             if not re.search(NOT_EXECUTABLE, str(error)):
                 return ""
-            for path in walk_files(self.root):
-                whole = os.path.join(self.root, path)
-                if os.path.isfile(whole) and not os.access(whole, os.X_OK):
-                    with open(whole, "rb") as file:
-                        if file.read(2) == b"#!":
-                            found.append(path)
+            found = [path for path in self._read_scripts() if not os.access(os.path.join(self.root, path), os.X_OK)]
         except Exception:  # a test may have replaced the functions for files
             return ""
         return "; not executable: %s (a setup command can run chmod +x)" % ", ".join(found[:3]) if found else ""

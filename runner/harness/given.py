@@ -15,6 +15,7 @@ from typing import Any, Generator, Iterable, Iterator, Sequence
 import pytest
 
 # Import no module here whose name a file of the project could have.
+from . import copies
 from . import late, missing, own_plugins, payload, plugin, seeds, source, standard_names, tampering, titles, together
 from . import records as r
 
@@ -48,6 +49,8 @@ def run(job: dict[str, Any], root: str, stream: Any) -> int:
         trees = trees_of(root, job["sources"])
         imported = {name for tree in trees for name in source.list_imports(tree)}
         sys.path.extend(source.find_code(root, imported, recorder.owner.is_given))
+        if job["given"]["compares_folders"]:
+            sys.path.extend(copies.choose(root, imported, recorder.owner.is_given, recorder.notes.append))
         if job["given"]["finds_standard_names"]:
             recorder.helpers.append(standard_names.Finder(root, trees, imported, recorder))
         if job["given"]["blocks_plugins"]:

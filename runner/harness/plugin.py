@@ -608,6 +608,9 @@ class Recorder:
                 causes.hint_for_service(excinfo[1]) or self.causes.hint_for_missing(excinfo[1])
             if isinstance(self.missing[item.nodeid, call.when], causes.Unsupported):
                 causes.send_code(self.stream, self.missing[item.nodeid, call.when])
+            note = self.causes.is_given and self.causes.note_line_ends(excinfo[1])
+            if note:
+                self.stream.send(r.WARNED, "", "Note", r.cut(note, r.MESSAGE_MAX), "", 0)
 
     def _is_harmful(self, excinfo):
         """An exception that neither skips nor xfails."""

@@ -171,13 +171,15 @@ static int make_file(struct extract *self, const struct tar_item *item, const ch
                      struct bundle_reader *reader, struct err *err)
 {
     owned_fd int fd =
-        openat(self->folder_fd, base, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
+        openat(self->folder_fd, base, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (fd < 0)
         return failed(err, "create", item->path);
     int rc = copy_content(reader, fd, item->size_bytes, err);
     if (rc)
         return rc;
-    if (fchmod(fd, item->executable ? 0755 : 0644) || futimens(fd, times))
+    char start[2];
+    bool is_script = self->finds_scripts && pread(fd, start, 2, 0) == 2 && memcmp(start, "#!", 2) == 0;
+    if (fchmod(fd, item->executable || is_script ? 0755 : 0644) || futimens(fd, times))
         return failed(err, "finish", item->path);
     return 0;
 }

@@ -13,6 +13,7 @@ struct extract {
     int root_fd;
     bool replace;        /* what is in the way goes: an overlay */
     bool replaces_tests; /* and a whole folder of tests for one of the overlay's */
+    bool finds_scripts;  /* a file that begins with "#!" becomes executable */
     const struct placement *placement; /* borrowed; NULL for none */
     struct archive_limits limits;
     uint64_t item_count;

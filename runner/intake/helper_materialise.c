@@ -36,6 +36,7 @@ struct task {
     bool replaces_tests;
     bool compares;
     bool reserves;
+    bool finds_scripts;
     struct opt_list notes;
     struct placement *placement; /* or NULL */
     const char *settings_dir;    /* or NULL */
@@ -141,6 +142,7 @@ static int write_tree(struct task *self, struct err *err)
     extract.placement = self->placement;
     for (size_t i = 0; !rc && i < self->layer_count; i++) {
         extract.replace = i > 0;
+        extract.finds_scripts = i == 0 && self->finds_scripts;
         extract.replaces_tests = i > 0 && self->replaces_tests;
         extract.size_bytes = extract.item_count = 0;
         const struct layer *layer = &self->layers[i];
@@ -224,6 +226,8 @@ static bool parse_arguments(struct task *self, int argc, char **argv)
     at += self->compares || (argc > at && strcmp(argv[at], "--no-compare") == 0);
     self->reserves = argc > at && strcmp(argv[at], "--reserve") == 0;
     at += self->reserves || (argc > at && strcmp(argv[at], "--no-reserve") == 0);
+    self->finds_scripts = argc > at && strcmp(argv[at], "--scripts") == 0;
+    at += self->finds_scripts || (argc > at && strcmp(argv[at], "--no-scripts") == 0);
     self->replaces_tests = argc > at && strcmp(argv[at], "--replace-tests") == 0;
     at += self->replaces_tests || (argc > at && strcmp(argv[at], "--") == 0);
     if (argc - at != 3 && argc - at != 1 + 2 * LAYERS_MAX)
@@ -242,7 +246,7 @@ int helper_materialise_main(int argc, char **argv)
 {
     struct task task = {.limits = ARCHIVE_LIMITS_DEFAULT, .base_fd = -1};
     if (!parse_arguments(&task, argc, argv)) {
-        fputs("usage: materialise [--limits N,...] [--placement RULES] [--settings DIR] [--base BUNDLE DIR] [--compare] [--reserve] [--replace-tests] OUT_DIR BUNDLE HASH [OVERLAY HASH]\n", stderr);
+        fputs("usage: materialise [--limits N,...] [--placement RULES] [--settings DIR] [--base BUNDLE DIR] [--compare] [--reserve] [--scripts] [--replace-tests] OUT_DIR BUNDLE HASH [OVERLAY HASH]\n", stderr);
         return 2;
     }
     umask(022);

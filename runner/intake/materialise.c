@@ -70,6 +70,7 @@ struct materialise *materialise_start(struct event_base *base, const struct mate
                           spec->base_path ? spec->base_dir : "",
                           spec->clashes_path ? "--compare" : "--no-compare",
                           spec->reserves ? "--reserve" : "--no-reserve",
+                          spec->finds_scripts ? "--scripts" : "--no-scripts",
                           spec->replaces_tests ? "--replace-tests" : "--",
                           spec->out_dir,
                           spec->bundle_path,

@@ -18,7 +18,8 @@ struct materialise_spec {
     /* A test folder at the top of the overlay replaces the project's whole folder of that name, in
      * any letter case. */
     bool replaces_tests;
-    bool reserves; /* clear the folders that testmesh trusts (reserved.h); needs an overlay */
+    bool finds_scripts; /* the project's files that begin with "#!" become executable */
+    bool reserves;      /* clear the folders that testmesh trusts (reserved.h); needs an overlay */
     const char *placement; /* rules that move the project's files (placement.h); or NULL */
     /* If not NULL, this file gets a JSON report when the overlay replaces or shadows files of the
      * project (clashes.h). Its key "notes" has the notes on renamed files and reserved folders. */

@@ -104,7 +104,8 @@ static void put_given(msgpack_packer *packer, const struct wire_job *job)
         msgpack_pack_nil(packer);
         return;
     }
-    msgpack_pack_map(packer, 14);
+    msgpack_pack_map(packer, 15);
+    put_key_flag(packer, "compares_folders", given->compares_folders);
     put_key_text(packer, "folder", given->folder ? given->folder : "");
     put_key_flag(packer, "keeps_ids", given->keeps_ids);
     put_key_flag(packer, "loads_own_plugins", given->loads_own_plugins);

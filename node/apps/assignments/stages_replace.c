@@ -15,13 +15,6 @@ static const struct given *get_uploaded_tests(const struct submit *self)
     return tests->project_count > 0 ? tests->projects[0].given : NULL;
 }
 
-static int refuse_unknown(struct err *err)
-{
-    return err_refuse(err, ERR_UNAVAILABLE, "assignment-on-its-way",
-                      "this node cannot get the previous tests, whose settings the new ones would "
-                      "inherit; try again, or " GIVEN_SEND_HIDDEN);
-}
-
 /* ---- the previous tests ---------------------------------------------------------------------- */
 
 /* Asks for the assignment until its check is known, and then for the check. */
@@ -44,71 +37,18 @@ static int find_previous(struct submit *self, const struct submit_event *event,
     (void)facts;
     if (!self->base_id && event->doc && assignment_read(&assignment, event->doc)) {
         self->base_id = assignment.tests.id;
-        return self->base_id ? SUBMIT_STAGE_AGAIN : refuse_unknown(err);
+        return self->base_id ? SUBMIT_STAGE_AGAIN : submit_refuse_inheriting(self, err);
     }
     if (settings && ini_has_section(settings, "hidden"))
         return 0;
     if (!event->doc || !derived_doc_is_check(event->doc, self->input.assignment))
-        return refuse_unknown(err);
+        return submit_refuse_inheriting(self, err);
     if (event->doc->req->grading->settings_path)
         self->base = event->doc->req->overlay;
     return 0;
 }
 
 static const struct submit_stage stage_find_previous = {request_previous_doc, find_previous};
-
-static int fetch_previous(struct submit *self, const struct submit_facts *facts,
-                          struct submit_effect *out, struct err *err)
-{
-    (void)facts;
-    (void)err;
-    if (!doc_hash_is_set(&self->base))
-        return 0;
-    self->bundles = mem_resize(self->bundles, 1, sizeof *self->bundles);
-    self->bundles[0] = (struct submit_bundle){.hash = self->base};
-    *out = (struct submit_effect){
-        .kind = SUBMIT_FETCH, .id = self->base_id, .bundles = self->bundles, .bundle_count = 1};
-    return 0;
-}
-
-static int on_fetched(struct submit *self, const struct submit_event *event,
-                      const struct submit_facts *facts, struct err *err)
-{
-    (void)self;
-    (void)facts;
-    return event->err || event->missing ? refuse_unknown(err) : 0;
-}
-
-static const struct submit_stage stage_fetch_previous = {fetch_previous, on_fetched};
-
-/* ---- inheriting ------------------------------------------------------------------------------ */
-
-static int unpack_again(struct submit *self, const struct submit_facts *facts,
-                        struct submit_effect *out, struct err *err)
-{
-    (void)facts;
-    (void)err;
-    if (doc_hash_is_set(&self->base))
-        *out = (struct submit_effect){.kind = SUBMIT_UNPACK,
-                                      .archive = SUBMIT_TESTS,
-                                      .base = &self->base,
-                                      .intake = {.overlay = true}};
-    return 0;
-}
-
-static int on_unpacked(struct submit *self, const struct submit_event *event,
-                       const struct submit_facts *facts, struct err *err)
-{
-    (void)facts;
-    if (event->err)
-        return (*err = *event->err).code;
-    intake_result_fini(&self->unpacked[SUBMIT_TESTS]);
-    self->unpacked[SUBMIT_TESTS] = *event->unpacked;
-    *event->unpacked = (struct intake_result){0};
-    return 0;
-}
-
-static const struct submit_stage stage_inherit = {unpack_again, on_unpacked};
 
 /* ---- after the check ------------------------------------------------------------------------- */
 
@@ -151,15 +91,12 @@ static int compare_with_previous(struct submit *self, const struct submit_event 
 static const struct submit_stage stage_compare_previous = {request_previous_doc,
                                                            compare_with_previous};
 
-/* The stages of SUBMIT_CHECK in node/submit/submit.c, with the four stages above among them. */
+/* The stages of SUBMIT_CHECK in node/submit/submit.c, with four more among them. */
 const struct submit_stage *const replace_tests_stages[] = {
-    &submit_stage_admit,           &submit_stage_look_up_key,
-    &submit_stage_unpack_tests,    &submit_stage_unpack_projects,
-    &submit_stage_unpack_solution, &stage_find_previous,
-    &stage_fetch_previous,         &stage_inherit,
-    &submit_stage_survey,          &submit_stage_check,
-    &stage_compare_previous,       &submit_stage_derive_solution,
-    &submit_stage_add_controls,    &submit_stage_conceal,
-    &submit_stage_store,           &submit_stage_build_request,
-    &submit_stage_announce,        NULL,
+    &submit_stage_admit,           &submit_stage_look_up_key,     &submit_stage_unpack_tests,
+    &submit_stage_unpack_projects, &submit_stage_unpack_solution, &stage_find_previous,
+    &submit_stage_fetch_previous,  &submit_stage_inherit,         &submit_stage_survey,
+    &submit_stage_check,           &stage_compare_previous,       &submit_stage_derive_solution,
+    &submit_stage_add_controls,    &submit_stage_conceal,         &submit_stage_store,
+    &submit_stage_build_request,   &submit_stage_announce,        NULL,
 };

@@ -148,8 +148,7 @@ def test_what_is_wrong_is_said(node: Node) -> None:
         assert (answer.status, answer.json()["code"]) == (status, code), (body, answer)
     assert post(node, "123456789").json()["code"] == "evaluation-not-found"
     assert post(node, "x").json()["code"] == "evaluation-not-found"
-    tests = ("tests", "tests.zip", "application/zip", zips.of_files(TESTS))
-    assert "earlier evaluation" in post_zip(node, first, {"max": GOOD}, tests).json()["detail"]
+    assert "earlier evaluation" in post_zip(node, first, {"max": GOOD}, ("name", None, None, b"other")).json()["detail"]
 
 
 def test_a_repeated_request_is_one(node: Node) -> None:

@@ -51,7 +51,8 @@ def node(company: Index, locked: Index, tmp_path_factory: pytest.TempPathFactory
 def run(node: Node, files: Files, **options: Any) -> Any:
     upload = zips.of_files({f"shop/{path}": text for path, text in files.items()})
     document = node.wait_done(node.submit(upload, fields=[("options", None, None, json.dumps(options).encode())]))
-    return {**document["projects"]["shop"], "id": document["id"], "text": str((document, [*node.tests(document["id"])]))}
+    text = str([document, *node.tests(document["id"])])
+    return {**document["projects"]["shop"], "id": document["id"], "text": text}
 
 
 def lock(name: str, url: str, digest: str) -> Files:

@@ -113,6 +113,22 @@ def test_tests_are_picked_by_path(chromium: Browser, own_node: Node, tmp_path: p
     chromium.check_quiet(422)
 
 
+def test_a_class_is_marked_again(chromium: Browser, node: Node, tmp_path: pathlib.Path) -> None:
+    write(tmp_path, {"test_calc.py": calculators.TESTS})
+    wrong = ("tests", "tests.zip", "application/zip", zips.of_files({"test_calc.py": "def test_it(): assert 0\n"}))
+    id = node.submit(zips.of_files({f"{name}/calc.py": calculators.GOOD for name in "abc"}), fields=[wrong])
+    node.wait_done(id)
+    page = chromium.open(f"http://{node.address}/run/{id}")
+    page.get_by_text("Then use “Mark again”").wait_for()
+    page.get_by_text("Manage").click()
+    press(page, "Mark again …")
+    choose(page, "Your tests", tmp_path / "test_calc.py")
+    check_accessible(page)
+    press(page, "Mark the class")
+    page.get_by_text("mean 20.00").wait_for()
+    page.get_by_text("what has changed").wait_for()
+
+
 def test_the_whole_job_without_the_client(chromium: Browser, node: Node, tmp_path: pathlib.Path) -> None:
     """Folders and a single test file, another scale, a late submission, the worksheet, and deletion."""
     write(tmp_path, {"class/Ana Silva/calc.py": calculators.GOOD, "class/Inês Reis/calc.py": calculators.SUM,

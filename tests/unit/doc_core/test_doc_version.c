@@ -155,6 +155,8 @@ static const struct {
     {"ignored", "code", 7},
     {"remarks", "code", 7},
     {"options", "independent", 8},
+    {"grading", "file_rules", 8},
+    {"grading", "uses", 8},
     {"res", "repeats", 8},
     {"res", "repeat_changed", 8},
 };
