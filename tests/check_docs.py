@@ -132,3 +132,20 @@ def test_the_manual_uses_the_chosen_words(page: str) -> None:
     text = " ".join(re.sub(r"`[^`]*`|\]\([^)]*\)", "", prose(page)).split())
     assert not [f"{found[0]}: write {better}" for phrase, better in BANNED.items()
                 for found in re.finditer(rf"\b({phrase})\b", text, re.I)]
+
+
+def ratios(page: str, name_at: int, ratio_at: int) -> Dict[str, List[str]]:
+    """The ratios in a page's tables by benchmark. A row without a name continues the one before it."""
+    found: Dict[str, List[str]] = {}
+    name = ""
+    for line in re.findall(r"^\|(.*\|.*)\|$", read(page), re.M):
+        cells = [cell.strip() for cell in line.split("|")]
+        name = re.split("[` ]", cells[name_at].lstrip("`"))[0] or name
+        if re.fullmatch(r"\d+\.\d+", cells[ratio_at]):
+            found.setdefault(name, []).append(cells[ratio_at])
+    return found
+
+
+def test_each_figure_of_the_readme_is_that_of_its_benchmark() -> None:
+    headlines, measured = ratios("README.md", -1, -2), ratios("docs/operators/performance.md", 0, -1)
+    assert headlines and headlines == {name: measured.get(name) for name in headlines}

@@ -45,10 +45,19 @@ def env(tmp_path: Path) -> dict[str, str]:
     return {**environment(), "PATH": f"{folder}:{os.environ['PATH']}", "COLUMNS": "80", "NO_COLOR": "1"}
 
 
-@pytest.mark.parametrize("page, start", [("README.md", "## Grade a class"), ("docs/teams/tutorial.md", "# Tutorial")])
-def test_with_a_node(page: str, start: str, node: Node, clone: Path, env: dict[str, str]) -> None:
-    text = Path(ROOT, page).read_text("utf-8")
-    transcript.check(text[text.index(start):], clone, {**env, "TESTMESH_NODE": f"http://{node.address}"})
+def test_the_readme_installs_what_it_uses(node: Node, clone: Path) -> None:
+    shutil.copytree(Path(ROOT, "python"), clone / "python")
+    for name in "README.md", "LICENSE", "CMakeLists.txt", ".gitignore":
+        shutil.copy(Path(ROOT, name), clone)
+    (clone / "build/release").mkdir(parents=True)
+    (clone / "build/release/testmesh").symlink_to(os.path.abspath(PROGRAM))
+    text = Path(ROOT, "README.md").read_text("utf-8")
+    transcript.check(text[text.index("## Grade a class"):], clone, {**environment(), "URL": f"http://{node.address}"})
+
+
+def test_the_tutorial_for_teams(node: Node, clone: Path, env: dict[str, str]) -> None:
+    text = Path(ROOT, "docs/teams/tutorial.md").read_text("utf-8")
+    transcript.check(text, clone, {**env, "TESTMESH_NODE": f"http://{node.address}"})
 
 
 def test_instructors_need_no_node(tmp_path: Path, clone: Path, env: dict[str, str]) -> None:
