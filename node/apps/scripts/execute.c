@@ -252,6 +252,6 @@ void execute_refuse(const struct http_exchange *x, const struct err *err, struct
         buf_clear(&out->body);
         problem_write(&out->body, &missing, http_path(x), NULL, 0);
     }
-    out->body.len--; /* remove the closing brace */
-    buf_puts(&out->body, ",\"output\":\"\",\"files\":[]}");
+    out->body.len -= strlen("}\n"); /* the object continues */
+    buf_puts(&out->body, ",\"output\":\"\",\"files\":[]}\n");
 }
