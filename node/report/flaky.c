@@ -41,7 +41,7 @@ static const struct summary_module *find_earlier(const struct comparison *self,
 {
     const struct summary *earlier = &self->earlier;
     struct doc_project now, before;
-    if (module->cached || earlier->module_count == 0)
+    if (module->cached || !self->earlier_doc || earlier->module_count == 0)
         return NULL;
     doc_project(self->reader.view.doc, module->p, &now);
     const struct summary_project *project =

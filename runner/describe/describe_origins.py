@@ -22,7 +22,7 @@ RUST_BACKEND = re.compile(r"maturin|setuptools[-_]rust")
 class Locked(NamedTuple):
     lock: str
     name: str
-    index: object
+    url: object  # of its index, unchecked
     hashes: List[str]
 
 
@@ -56,8 +56,8 @@ def read_pipfile_lock(project: Project) -> Iterator[Locked]:
 def read_bound(project: Project) -> List[Locked]:
     """Returns the packages that a lock takes from another index than the public one."""
     return [package for package in (*read_toml_locks(project), *read_pipfile_lock(project))
-            if isinstance(package.index, str) and re.fullmatch(r"https?://\S+", package.index)
-            and not PUBLIC_INDEX.match(package.index)]
+            if isinstance(package.url, str) and re.fullmatch(r"https?://\S+", package.url)
+            and not PUBLIC_INDEX.match(package.url)]
 
 
 def bind_to_lock(project: Project, found: PackageList, marked: str) -> List[Dict[str, str]]:
@@ -65,7 +65,7 @@ def bind_to_lock(project: Project, found: PackageList, marked: str) -> List[Dict
     by_index: Dict[str, List[Locked]] = {}
     for package in read_bound(project):
         if '%s"' % package.lock in marked:
-            by_index.setdefault(mask_credentials(str(package.index)), []).append(package)
+            by_index.setdefault(mask_credentials(str(package.url)), []).append(package)
     rows = []
     pins = sorted({line for line in (found.text + found.constraints).splitlines() if re.match(r"[\w-]+==", line)})
     for url, packages in by_index.items():

@@ -43,7 +43,7 @@ def settings_of_tox_script(project: Project) -> Optional[str]:
     """Returns the settings that a script of tox's commands names, such as the runtests.py of many libraries."""
     sections = [*(project.ini("tox.ini") or {}).values(), table(project.setup_cfg, "testenv")]
     commands = [section.get("commands") for section in sections] + \
-        [project.toml("tox.toml"), table(project.pyproject, "tool", "tox")]
+        [project.read("tox.toml"), table(project.pyproject, "tool", "tox")]
     scripts = re.findall(r"(?<![\w-])\w[\w/-]{0,200}\.py\b", " ".join(map(str, commands)))
     found = (DJANGO_SETTINGS.search(project.read(script) or "") for script in scripts)
     return next((each[1] for each in found if each and is_module(project, each[1])), None)

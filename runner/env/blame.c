@@ -219,15 +219,13 @@ static struct diagnosis diagnose(const struct transcript *said)
     return blame;
 }
 
-static void explain_refusal(const char *output, struct buf *message)
+static bool names_refusal(const char *output)
 {
     static const char *const signs[] = {UV_401, "401 Client Error", "403 Client Error", "status code failure: 403"};
     for (size_t i = 0; i < countof(signs); i++)
-        if (strstr(output, signs[i]) != NULL) {
-            buf_puts(message, "an index refuses the node; the operator can give its URL with a valid "
-                              "password in PIP_EXTRA_INDEX_URL, or PIP_INDEX_URL for the main one\n");
-            return;
-        }
+        if (strstr(output, signs[i]) != NULL)
+            return true;
+    return false;
 }
 
 struct diagnosis blame_read(const char *output, struct buf *message)
@@ -235,9 +233,10 @@ struct diagnosis blame_read(const char *output, struct buf *message)
     owned_transcript said;
     transcript_init(&said, output);
     struct diagnosis blame = diagnose(&said);
-    if (blame.is_cluster)
-        explain_refusal(buf_str(&said.installer), message);
     size_t before = message->len;
+    if (blame.is_cluster && names_refusal(buf_str(&said.installer)))
+        buf_puts(message, "an index refuses the node; the operator can give its URL with a valid "
+                          "password in PIP_EXTRA_INDEX_URL, or PIP_INDEX_URL for the main one");
     if (said.reason.len > 0 && !blame_is_transient(blame.reason)) {
         owned_mem char *line = mem_printf("a build failed: %s", buf_str(&said.reason));
         add_line(message, before, line, strlen(line));
@@ -251,7 +250,7 @@ struct diagnosis blame_read(const char *output, struct buf *message)
         at += line;
     }
     const char *refused = strstr(buf_str(&said.installer), UV_401);
-    if (message->len == before && refused != NULL) { /* uv has reported no error */
+    if (refused != NULL) { /* only uv's log has the index's URL */
         refused = strstr(refused, "HTTP");
         add_line(message, before, refused, strcspn(refused, "\n"));
     }

@@ -220,7 +220,8 @@ class Causes:
             run = installed.read_run(self.root)
             facts = run.get("unsupported", {})
             is_own = facts and any(name in re.split(r"/|\.py$", path) for path in walk_files(self.root))
-            is_absent = isinstance(error, ModuleNotFoundError) and not is_own
+            is_absent = isinstance(error, ModuleNotFoundError) and not is_own and \
+                not getattr(sys.modules.get(name), "__file__", None)
             missing = facts.get("sources", []) + ["%s from %s" % row for row in facts.get("bound", {}).items()
                                                   if advice.is_missing(row[0])] if is_absent else []
             if facts.get("rust") and (is_own or is_absent) and not installed.is_built(self.root):

@@ -22,8 +22,9 @@ def client(tmp_path_factory: pytest.TempPathFactory) -> str:
     """Repeats the build's last step. With LD_PRELOAD, the loader would print a warning at each start."""
     program, build = str(tmp_path_factory.mktemp("client") / "testmesh"), os.path.dirname(PROGRAM)
     link = subprocess.check_output(["ninja", "-C", build, "-t", "commands", "-s", "testmesh"], text=True)
-    link = re.sub(r"\S*libcurl\.so", shlex.join([str(LIBRARY), f"-Wl,-rpath,{LIBRARY.parent}"]), link)
-    link = re.sub(r"-Wl,--dependency-file=\S+", "", link).replace("-o testmesh ", f"-o {shlex.quote(program)} ")
+    # It is the first library, or libgit2 would load Debian's libssh2, which is too old for it.
+    words = ["-o", program, "-Wl,--no-as-needed", str(LIBRARY), "-Wl,--as-needed", f"-Wl,-rpath,{LIBRARY.parent}"]
+    link = re.sub(r"\S*libcurl\.so|-Wl,--dependency-file=\S+", "", link).replace("-o testmesh", shlex.join(words))
     subprocess.run(link, shell=True, cwd=build, check=True)
     assert str(LIBRARY) in subprocess.check_output(["ldd", program], text=True)
     return program

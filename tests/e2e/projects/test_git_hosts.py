@@ -121,7 +121,7 @@ def test_odd_files_are_left_out_and_named(node: Node, server: GitServer) -> None
     tree = gitserver.run("git", "hash-object", "-t", "tree", "--literally", "-w", "--stdin", cwd=path, data=data)
     server.commit_tree("-o/-odd", tree.decode().strip())
     server.repository("o/-", {"README.md": "", "a/.gitattributes": "* ident", "a/pkg/test_a.py": zips.passing(1)},
-                      {"a/pkg/README.md": "../../README.md", "a/pkg/inside": "test_a.py"})
+                      {"a/pkg/README.md": "../../../README.md", "a/pkg/inside": "test_a.py"})
     document = run(node, server.url("-o/-odd"), server.url("o/-", "/tree/main/a/pkg"))
     assert [project["nota"] for project in document["projects"].values()] == [20, 20], document
     assert set(remarks(document)) == {

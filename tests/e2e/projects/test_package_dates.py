@@ -41,6 +41,8 @@ REPOSITORIES = {
     "unused-lock": {**LOCKED, **OLD},
     "refusing": {**OLD, "testmesh.ini": "as_of = none\n"},
     "broken": {**OLD, "test_it.py": "from oldlib import never\n"},
+    "mistaken": {"test_it.py": "from packaging.version import Version\n"
+                               "def test_a(): Version('x')\ndef test_b(baskte): pass\n"},
     "undated": {**OLD, "requirements.txt": "oldlib\nundatedlib\n"},
 }
 
@@ -130,7 +132,7 @@ def test_todays_packages_stay(node: Node, server: gitserver.GitServer, name: str
                               note: Optional[str]) -> None:
     row = clone(node, server, name, options=options)
     assert "as_of" not in row and row["failed"] + row["errors"] == 1 and row["nota"] is not None, row
-    assert [bool(note) and note in text for text in row["notes"] if "as-of" in text and "inside the" not in text] == \
+    assert [bool(note) and note in text for text in row["notes"] if "as-of" in text and "may have" not in text] == \
         [True] * bool(note), row
 
 
@@ -206,8 +208,13 @@ def test_the_plan_binds_the_date_and_its_python(tmp_path: Path, server: gitserve
 
 @pytest.mark.parametrize("name, is_suggested",
                          [("recent", True), ("failing", True), ("locked", False), ("refusing", False)])
-def test_an_error_inside_a_package_suggests_the_commits_day(node: Node, server: gitserver.GitServer, name: str,
+def test_a_removed_name_in_a_package_suggests_a_commits_day(node: Node, server: gitserver.GitServer, name: str,
                                                             is_suggested: bool) -> None:
     day = datetime.date.today() - datetime.timedelta(300) if name == "recent" else DAY
-    note = f"inside the package oldlib, and no lock file fixes the versions; --as-of {day} "
+    note = f"the package oldlib may have changed, and no lock file fixes the versions; --as-of {day} "
     assert (note in str(clone(node, server, name)["notes"])) == is_suggested
+
+
+def test_mistakes_in_a_test_get_no_advice(node: Node, server: gitserver.GitServer) -> None:
+    row = clone(node, server, "mistaken")
+    assert (row["failed"], row["errors"], row["notes"]) == (1, 1, [])

@@ -137,7 +137,7 @@ def test_a_refused_connection_and_a_missing_table_get_hints(serving: Node) -> No
     test = "def test_a():\n    raise ConnectionError('Error 111 connecting to localhost:6379. Connection refused.')\n"
     test += "def test_b():\n    raise RuntimeError('relation \"users\" does not exist')\n"
     failures = " ".join(run(serving, {"p/test_a.py": test}, services=["postgresql"], strict=True)["p"]["failures"])
-    assert "services = redis" in failures and "no migration runs" in failures
+    assert "services = redis" in failures and "`migrate` in testmesh.ini" in failures
 
 
 def test_only_the_instructor_chooses_the_services_of_a_class(serving: Node) -> None:

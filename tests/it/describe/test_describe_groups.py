@@ -82,3 +82,11 @@ def test_the_environment_of_hatch(tmp_path: Path, has_own_file: bool) -> None:
     tables = EXTRAS + 'fast = ["b"]\n' + ("" if has_own_file else "[tool.hatch." + environment)
     found = read(tmp_path, tables, "--as-author", files={"hatch.toml": "[" + environment} if has_own_file else {})
     assert found["grouped"]["text"].split() == ["a", "b"]
+
+
+def test_the_script_of_tox_names_the_settings_of_django(tmp_path: Path) -> None:
+    files = {"tox.ini": "[testenv]\ncommands = python {toxinidir}/runtests.py\n", "for_tests.py": "",
+             "runtests.py": "os.environ['DJANGO_SETTINGS_MODULE'] = 'for_tests'\n"}
+    found = read(tmp_path, "", "--as-author", "--origins", files=files)
+    assert found["run"]["env"] == {"DJANGO_SETTINGS_MODULE": "for_tests"} and "pytest-django" in found["full"]["text"]
+    assert read(tmp_path, "", "--as-author")["run"]["env"] == {}  # a rerun keeps its rules
