@@ -1,6 +1,6 @@
 /* Applies RULE_STARTER_FILES. A starter file among the tests replaces the work of those students
- * who have filled it in, so nobody passes its tests. Only they lose their mark: a student's file
- * never affects a classmate. */
+ * who have filled it in, so nobody passes its tests. Only those students get no mark: a student's
+ * file never affects a classmate. */
 #include "node/score/doubts.h"
 
 #include "proto/base/mem.h"

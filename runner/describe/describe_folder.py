@@ -54,7 +54,7 @@ def start_run(project: Project, asked: Request, tox: Optional[Tox], settings: Di
 
 
 def choose_other_pythons(asked: Request, python: PythonChoice, job: Optional[Job]) -> Sequence[str]:
-    """Returns the versions that wheels may choose: those of the workflow, if the nodes have any of them."""
+    """Returns the Python versions to try for wheels: only the workflow's versions, if a node has one."""
     minors = job.pythons if job and "AS_IN_CI" in asked.rules else ()
     tested = [version for version in (python.version, *python.others) if version and minor_of(version) in minors]
     return [version for version in python.others if version in tested or not tested]

@@ -263,7 +263,7 @@ bool env_must_wait(const struct env_ticket *ticket);
 /* Forgets a request: `done` will not be called. The last one to leave stops the build. */
 void env_cancel(struct env_ticket *ticket_owned);
 
-/* What of a list is asked of env_acquire() here, by list_policy.h. Errors: ERR_UNPROCESSABLE. */
+/* Applies this node's list policy to `list`, for env_acquire(). Errors: ERR_UNPROCESSABLE. */
 int env_store_read(const struct env_store *self, const struct describe_list *list, bool is_strict,
                    struct list_texts *out, struct err *err) ERR_CHECKED;
 

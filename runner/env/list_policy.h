@@ -29,7 +29,7 @@ struct list_policy {
     bool is_strict;
 };
 
-/* What a node makes of a list. It starts zeroed. */
+/* A requirements list after the node's policy is applied. Zero the struct before use. */
 struct list_texts {
     struct buf requirements, constraints;
     struct buf notes;     /* a line for each thing that is dropped or replaced */

@@ -18,7 +18,7 @@ def strip_url(url: str) -> str:
 
 
 def means_absent(url: str, reason: str) -> bool:
-    """Indexes on object stores answer 403 for a package that they do not have. Those with a password refuse it."""
+    """Object stores answer 403 for a missing package. From an index with a password, 403 is a refusal."""
     additional = [strip_url(index) for index in os.environ.get("PIP_EXTRA_INDEX_URL", "").split()
                   if not re.search(r"://[^/]*@", index)]
     return reason.startswith("404 ") or (reason.startswith("403 ") and strip_url(url).rpartition("/")[0] in additional)
