@@ -397,10 +397,12 @@ end_launched() {
 }
 
 # launch NAME OPTION…: starts a node in the background, or leaves the same one that runs alone.
+# The options from --machine-nodes on change with `./boot.sh add`, which is no reason for a restart.
 launch() {
     local name=$1 start_mark
     shift
     start_mark="$(program_mark) $(echo "$pythons"/bin/*) $*" # a node finds Pythons only at its start
+    start_mark="${start_mark% --machine-nodes *} ${TESTMESH_NODES:-}"
     if running "$name" >/dev/null; then
         [[ -f $state/$name.start && $(<"$state/$name.start") == "$start_mark" ]] && return 0
         say "    stopping $name, which has an older build or other options"
@@ -460,8 +462,9 @@ launch_node() {
     local i=$1 other
     local -a options=(--listen "$(address_of "$i")" --name "node-$i" --key-file "$key_file"
         --uid-base "$((uid_base + (i - 1) * 1024))" --upload-max "$upload_max"
-        --machine-nodes "$node_count" --shared-envs "$state/envs" --trusted-proxy 127.0.0.1 "${demo_options[@]}")
+        --shared-envs "$state/envs" --trusted-proxy 127.0.0.1 "${demo_options[@]}")
     [[ ! -s $own_tokens ]] || options+=(--token-file "$own_tokens")
+    options+=(--machine-nodes "$node_count")
     for ((other = 1; other <= node_count; other++)); do
         ((other == i)) || options+=(--join "$(address_of "$other")")
     done
@@ -918,18 +921,18 @@ END
 }
 
 verb_restart() {
-    verb_stop
+    verb_stop "$@"
     verb_start
 }
 
-# Nodes end side by side: each may wait for a module that runs.
+# verb_stop [NODE…]: nodes end side by side, since each may wait for a module that runs.
 verb_stop() {
-    local name outcome=stopped
+    local name outcome="${*:+$* }stopped"
     if [[ -z $(all_running) ]] && ! running front >/dev/null; then
         outcome="nothing is running from this folder"
     fi
-    end front QUIT
-    for name in $(all_started); do
+    [[ $# -gt 0 ]] || end front QUIT
+    for name in ${*:-$(all_started)}; do
         end "$name" TERM &
     done
     wait
@@ -997,8 +1000,9 @@ print_help() {
 ./boot.sh package       build a Debian package and two wheels in build/dist
 ./boot.sh start         set up, build, start the nodes and nginx
 ./boot.sh add           add a node to the running mesh; later starts include it
-./boot.sh stop          stop all nodes and nginx after the running modules have finished
-./boot.sh restart       stop and start
+./boot.sh stop [NODE…]  stop all nodes and nginx, or only some nodes, such as node-2; running modules finish
+./boot.sh restart [NODE…]
+                        stop in the same way, and then start everything that is not running
 ./boot.sh status        show the nodes and the last evaluations
 ./boot.sh logs          show the logs of the nodes
 ./boot.sh join HOST:PORT [--key FILE] [--open | --token-file FILE]
@@ -1063,8 +1067,13 @@ check_words() {
         fi
     done
     case $verb in
-    boot | assignment | build | package | start | add | stop | restart | status | logs | clean)
+    boot | assignment | build | package | start | add | status | logs | clean)
         [[ $# -eq 0 ]] || refuse_word "$1"
+        ;;
+    stop | restart)
+        for word in "$@"; do
+            [[ $word =~ ^node-[0-9]+$ && -f $state/$word.log ]] || refuse_word "$word"
+        done
         ;;
     esac
 }

@@ -102,6 +102,17 @@ def test_a_killed_node_is_started_again_and_the_rest_left_alone(boot):
 
 
 @needs_nginx
+def test_one_node_is_stopped_or_restarted(boot):
+    before = boot.pids()
+    assert "node-2 stopped" in boot.must("stop", "node-2")
+    assert not is_alive(before.pop("node-2")) and boot.pids() == before
+    assert boot.run("restart", "node-3", "node-9")[0] == 4 and boot.pids() == before
+    boot.must("restart", "node-2", "node-3")
+    after = boot.pids()
+    assert after.pop("node-2") and after.pop("node-3") != before.pop("node-3") and after == before
+
+
+@needs_nginx
 def test_a_pid_that_is_somebody_elses_by_now(boot):
     """A file with a pid is not enough: a stranger's process is neither ours nor ours to end."""
     pids = boot.pids()
@@ -134,11 +145,15 @@ def test_a_node_is_added_and_the_rest_left_alone(tmp_path):
     boot = Boot(tmp_path)
     try:
         assert "nothing is running" in boot.run("add")[1]
-        boot.must("start", TESTMESH_NODES="2")
+        os.makedirs(boot.state, exist_ok=True)
+        with open(os.path.join(boot.state, "node-count"), "w") as file:
+            file.write("2\n")
+        boot.must("start", TESTMESH_NODES="")
         before = boot.pids()
         assert "other ports or limits" in boot.run("add", TESTMESH_UPLOAD_MAX="2M")[1]
-        assert "it sees 3 nodes" in boot.must("add")
+        assert "it sees 3 nodes" in boot.must("add", TESTMESH_NODES="")
         after = boot.pids()
+        assert "(3 already running)" in boot.must("start", TESTMESH_NODES="") and boot.pids() == after
         assert after.pop("node-3") and after == before
         wait_for(lambda: boot.get("/ping")["address"].endswith(f":{boot.first + 2}"), "nginx uses it", 60, str)
         assert "starting 3 nodes" in boot.must("restart", TESTMESH_NODES="")
