@@ -27,6 +27,7 @@ class Case(NamedTuple):
     loss: str = ""  # the mesh always prints this
     with_xdist: tuple[str, ...] = ()  # the things in which -n 2 differs from plain pytest
     is_like_xdist: bool = False  # the mesh differs in the same way
+    local: int = 0  # tests that skip themselves, and so run on the caller's machine
 
 
 def read_html(folder: Path, output: str) -> Any:
@@ -128,7 +129,7 @@ CASES = {
         @pytest.mark.dependency(depends=["test_a"])
         def test_after():
             pass
-        """, "1 failed, 1 passed, 1 skipped", read=lines(r"test_after depends on .*")),
+        """, "1 failed, 1 passed, 1 skipped", read=lines(r"test_after depends on .*"), local=1),
     "django": Case("pytest-django==4.14.0 django==5.2.20", "django", """
         from django.contrib.auth.models import Group
         def test_a(db):

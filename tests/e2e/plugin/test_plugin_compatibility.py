@@ -75,7 +75,7 @@ def test_a_plugin(run: Run, node: Node, tmp_path: Path, name: str) -> None:
     xdist, output = observe(run, name, tmp_path, "-n", "2", "--dist=loadfile")
     assert {key for key in plain if xdist[key] != plain[key]} == set(case.with_xdist), output
     meshed, output = observe(run, name, tmp_path, *mesh)
-    assert " 0 here;" in output and "lack subtests" not in output and case.loss in output, output
+    assert f" {case.local} here;" in output and "lack subtests" not in output and case.loss in output, output
     if case.note and case.note in output:
         assert meshed == {**plain, "report": []}, output
         meshed, output = observe(run, name, tmp_path, *mesh, "--mesh-dist=no")
