@@ -83,7 +83,7 @@ def test_faults_are_visible_and_only_faults(chromium: Browser, tmp_path: pathlib
         page.get_by_text("preparing and waiting").wait_for()
         wait_for_two_nodes(page)
         page.get_by_text("of 24 modules ·").wait_for()
-        assert set(page.locator(".lanes bdi").all_inner_texts()) <= set(names.values())
+        assert set() < set(page.locator(".lanes > bdi").all_inner_texts()) <= set(names.values())
         assert "takeover" not in reader.wait_done(id)
         page.locator(".legend .running").wait_for(state="detached")
         assert (count_bars(page, "good"), count_bars(page, "again")) == (24, 0)
@@ -91,7 +91,7 @@ def test_faults_are_visible_and_only_faults(chromium: Browser, tmp_path: pathlib
 
         page = watch(first.submit(zips.of_files(files)))
         wait_for_two_nodes(page)
-        busy = page.locator(".lanes bdi:has(+ svg .running[d^=M])").all_inner_texts()
+        busy = page.locator(".lanes > bdi:has(+ * .running[d^=M])").all_inner_texts()
         next(node for node in mesh.nodes[1:] if names[node.address] in busy).kill()
         page.get_by_text("run again after a fault").wait_for()
         page.locator(".big .state.passed").wait_for()
