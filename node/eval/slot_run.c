@@ -255,8 +255,6 @@ static void on_over(void *arg, size_t module, struct job_result *result)
     struct slot_run *self = arg;
     struct attempt *attempt = self->modules[self->first + module];
     uint32_t failures = result->verdict.counts.failed + result->verdict.counts.errors;
-    if (attempt->project->owner->config.counts_disturbed)
-        result->disturbed[0] = '\0';
     if (result->disturbed[0] && !attempt->is_repeat) {
         if (result->verdict.disturbance.kind == DISTURBANCE_PLAIN)
             attempt->plain_failures = failures;
@@ -369,6 +367,16 @@ static enum session_order choose_order(const struct slot_run *self, const struct
     }
 }
 
+/* A deferred module of a long suite runs again only if no node has its result. Unless that was
+ * disturbed or lost, there was none because the module failed among others. */
+static uint32_t find_repeat_causes(const struct work *work)
+{
+    if (work->order != WORK_ALONE)
+        return 0;
+    uint32_t known = work->repeats.kinds & (REPEAT_LOAD | REPEAT_LOST);
+    return known ? known : REPEAT_ALONE;
+}
+
 /* Sets the members of `spec` that decide on repeats. */
 static void set_repeat_rules(const struct slot_run *self, const struct doc_req *req,
                              struct session_spec *spec)
@@ -376,6 +384,7 @@ static void set_repeat_rules(const struct slot_run *self, const struct doc_req *
     bool lasts = doc_own_tests_have(req, RULE_LASTING_PROCESSES);
     spec->order = choose_order(self, req);
     spec->is_independent = project_is_independent(self->project, req);
+    spec->counts_disturbed = self->project->owner->config.counts_disturbed;
     spec->outlasts_failures = lasts && !early_failures_may_stop(&req->options);
     spec->counts_wall_start = lasts;
     spec->unknown_ms = lasts && req->project_count == 1 ? LONE_UNKNOWN_MS : 0;
@@ -411,15 +420,15 @@ static void run_suite(struct slot_run *self, const struct doc *doc)
     job.given = suite_rules_init(&rules, doc->req->grading, suite_id);
     self->is_whole = rules.given.is_whole;
     job.asked.is_undivided |= self->is_whole;
-    owned_mem bool *has_failed = mem_new_array(self->next - self->first, sizeof *has_failed);
+    owned_mem uint32_t *causes = mem_new_array(self->next - self->first, sizeof *causes);
     for (size_t i = self->first; i < self->next; i++)
-        has_failed[i - self->first] = self->modules[i]->work.order == WORK_ALONE;
+        causes[i - self->first] = find_repeat_causes(&self->modules[i]->work);
     struct session_spec spec = {.job = &job,
                                 .suite = suite,
                                 .known_ms = known_ms,
                                 .slices = slices,
                                 .modules = modules,
-                                .has_failed = has_failed};
+                                .repeat_causes = causes};
     set_repeat_rules(self, doc->req, &spec);
     for (uint32_t m = 0; m < plan->module_count; m++) {
         const char *path = plan->modules[m].path;

@@ -42,7 +42,7 @@ enum work_order {
     WORK_MAY_DEFER,  /* the session gives the module back (WORK_DEFERRED) */
     WORK_FROM_START, /* this attempt is part of the ordered run */
     WORK_LONG,       /* the suite is too long for an ordered run */
-    WORK_ALONE,      /* likewise, and the module has failed among others before that was known */
+    WORK_ALONE,      /* likewise, and the module was deferred, but no node has its result */
 };
 
 /* The step of a preparation, as users see it. */

@@ -34,7 +34,7 @@ struct ending {
 struct member {
     size_t suite_index;
     bool is_unwanted;
-    bool has_failed;             /* among others, in an earlier session */
+    uint32_t repeat_causes;      /* as in struct session_spec */
     bool lacks_predecessors;     /* some earlier module of the suite did not run in its process */
     bool saw_end;                /* its shared process reached the end of pytest */
     struct verdict before;       /* the results of its earlier runs, if `before.begun` */
@@ -52,8 +52,9 @@ struct session {
     uint32_t *known_ms; /* their durations, including those measured here; 0 if unknown */
     struct slices *slices;
     size_t suite_count;
-    enum session_order order; /* as in struct session_spec, like the next four */
+    enum session_order order; /* as in struct session_spec, like the next five */
     bool is_independent;
+    bool counts_disturbed;
     bool outlasts_failures;
     bool counts_wall_start;
     uint32_t unknown_ms;
@@ -248,8 +249,8 @@ static bool is_reported_by(const struct verdict_fault *fault, const struct verdi
 static void add_disturbance(const struct session *self, size_t at, struct job_result *result)
 {
     const struct verdict_result *verdict = &result->verdict;
-    if (self->members[at].is_unwanted || verdict->tampered || verdict->outcome == OUTCOME_LOST ||
-        verdict->outcome == OUTCOME_CANCELLED)
+    if (self->counts_disturbed || self->members[at].is_unwanted || verdict->tampered ||
+        verdict->outcome == OUTCOME_LOST || verdict->outcome == OUTCOME_CANCELLED)
         return;
     disturbance_describe(verdict->disturbance, is_never_alone(self), result->disturbed,
                          sizeof result->disturbed);
@@ -294,8 +295,10 @@ static void report_or_retry(struct session *self, size_t at, struct job_result *
     }
     report_run(self, at, result->wall_ms + 1,
                (struct repeats){.failures = result->verdict.failures});
-    bool is_repeated = result->verdict.disturbance.kind != DISTURBANCE_NONE && !runs_once(self, at);
+    bool is_repeated = result->verdict.disturbance.kind != DISTURBANCE_NONE &&
+                       !self->counts_disturbed && !runs_once(self, at);
     if (defers_at_once(self, at) && (self->order == SESSION_DEFERS || is_repeated)) {
+        report_run(self, at, 0, (struct repeats){.kinds = is_repeated ? REPEAT_LOAD : 0});
         return_module(self, at, true);
         return;
     }
@@ -396,8 +399,8 @@ static void run_alone(struct session *self, size_t at)
         schedule_step(self);
         return;
     }
-    if (self->members[at].has_failed)
-        report_run(self, at, 0, (struct repeats){.kinds = REPEAT_ALONE});
+    if (self->members[at].repeat_causes)
+        report_run(self, at, 0, (struct repeats){.kinds = self->members[at].repeat_causes});
     self->callbacks->turn(self->arg, at);
 }
 
@@ -795,6 +798,7 @@ struct session *session_start(struct event_base *base, struct engine *engine,
         .suite_count = suite,
         .order = choose_order(spec),
         .is_independent = spec->is_independent,
+        .counts_disturbed = spec->counts_disturbed,
         .outlasts_failures = spec->outlasts_failures,
         .counts_wall_start = spec->counts_wall_start,
         .unknown_ms = spec->unknown_ms,
@@ -823,8 +827,9 @@ struct session *session_start(struct event_base *base, struct engine *engine,
                                   .lacks_predecessors = spec->modules[i] > 0};
         verdict_init(&member->before, JOB_RUN, module_path(self, i));
         member->before.given = self->spec.given;
-        member->has_failed = spec->has_failed && spec->has_failed[i] && !runs_once(self, i);
-        if (member->has_failed)
+        if (spec->repeat_causes && !runs_once(self, i))
+            member->repeat_causes = spec->repeat_causes[i];
+        if (member->repeat_causes)
             self->plan.modules[i] = SESSION_ALONE;
     }
     self->step_event = event_new(base, -1, 0, on_step, self);

@@ -49,10 +49,12 @@ struct session_spec {
     size_t suite_count;
     const size_t *modules; /* the modules to run, as ascending indexes into `suite` */
     size_t module_count;
-    const bool
-        *has_failed; /* for each of `modules`: among others, in an earlier session; or NULL */
+    /* For each of `modules`, a set of enum repeat: why its failure in an earlier session does not
+     * count. A module with a cause runs alone. May be NULL. */
+    const uint32_t *repeat_causes;
     enum session_order order;
     bool is_independent;    /* each module has its full time and one run */
+    bool counts_disturbed;  /* load is no reason for a repeat */
     bool outlasts_failures; /* a failure that gets no run alone is no reason to end its process */
     bool counts_wall_start; /* the wall time of its start extends the session, not the job's own */
     uint32_t unknown_ms;    /* the least limit among others for a module without `known_ms` */
@@ -63,7 +65,7 @@ struct session_callbacks {
     /* The module's tests have started. A quick module may finish without this call. */
     void (*turn)(void *arg, size_t module);
     /* A run has ended after `took_ms`, or was cut short (0). `repeats` has its failures, and the
-     * reason if this session runs the module again. It may be called twice for one run, and may be
+     * reason for a repeat, if that is known. It may be called twice for one run, and may be
      * NULL. */
     void (*ran)(void *arg, size_t module, uint64_t took_ms, struct repeats repeats);
     /* The module has run, and waits for another run or for the end of its process. */

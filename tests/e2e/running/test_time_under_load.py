@@ -128,6 +128,20 @@ def test_a_pause_is_forgiven_and_a_test_that_noticed_it_runs_again(tmp_path: Pat
         assert re.fullmatch(r"the node was paused for \d+% of the time of a failed test", read_repeats(node))
 
 
+@pytest.mark.parametrize("options, repeats", [([], ["load"]), (["--no-repeat"], [])], ids=["default", "no-repeat"])
+def test_a_disturbed_failure_in_a_long_suite(tmp_path: Path, options: list[str], repeats: list[str]) -> None:
+    """When test_1.py fails, the suite still seems short. Modules of this size get a slot each."""
+    bodies = ["pass", "work.doze(40); assert False", *["time.sleep(11)"] * 6]
+    files = {f"long/test_{number}.py": f"import time, work\ndef test_it(): {body}\n" + "#" * 600_000
+             for number, body in enumerate(bodies)}
+    with start_node(tmp_path, CORES, "--slots", "8", *options) as node:
+        id = node.submit(zips.of_files({**files, "long/work.py": TOOLS + "    pass\n"}))
+        pause(node, 1, 2)
+        result = node.wait_done(id)["module_results"]["long"]["test_1.py"]
+        assert (result["outcome"], list(result.get("repeats", ()))) == ("failed", repeats)
+        assert repeats or result["attempts"] == 1
+
+
 @pytest.mark.soak
 @pytest.mark.alone
 def test_tests_that_crowd_one_core_pass_and_endless_loops_fail(tmp_path: Path) -> None:
