@@ -367,8 +367,8 @@ static enum session_order choose_order(const struct slot_run *self, const struct
     }
 }
 
-/* A deferred module of a long suite runs again only if no node has its result. Unless that was
- * disturbed or lost, there was none because the module failed among others. */
+/* Returns why a deferred module of a long suite runs again, or 0 for other work. Load and loss are
+ * recorded when they happen. If neither is recorded, the module failed among others. */
 static uint32_t find_repeat_causes(const struct work *work)
 {
     if (work->order != WORK_ALONE)
