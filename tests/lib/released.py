@@ -14,8 +14,10 @@ ASSIGNMENTS = "3fc932f707e5a7375ee983cf9b6604f1ab076130"  # the first one with a
 RECIPES = "cb011e49beca099683087b7c7132c4ca39a19f9b"  # the first one with recipes, and the last 0.2.0
 LATEST = "130d947043e7f46e428973723e258436ff897216"  # 0.3.0
 V0_4 = "8458bf612c4f212807411268d1d3d22f9c54ab9f"
-ALL = [COMMIT, PREVIOUS, ASSIGNMENTS, RECIPES, LATEST, V0_4]  # of the data formats 1, 2, …
-IN_CI = ALL[-1]  # the older programs run only with --full
+V0_5 = "18eea87a59ab79d28971dff21e162d1cfe1c4a2d"
+ALL = [COMMIT, PREVIOUS, ASSIGNMENTS, RECIPES, LATEST, V0_4, V0_5]  # of the data formats 1, 2, …
+IN_CI = ALL[-1]  # the older programs run only with --full, apart from one test of the first
+BUILT_IN_CI = [COMMIT, IN_CI]
 FOLDER = os.path.join(ROOT, "build", "released")
 BUILD_S = 600
 
@@ -32,7 +34,7 @@ def cases(*older: str) -> list:
 
 def program(commit: str = COMMIT) -> str:
     """Its path. What is built already is not built again; who comes while another one builds it waits."""
-    assert commit == IN_CI or FULL or not os.environ.get("TESTMESH_TEST_KINDS"), "this test needs the marker soak"
+    assert commit in BUILT_IN_CI or FULL or not os.environ.get("TESTMESH_TEST_KINDS"), "this test needs the marker soak"
     path = os.path.join(FOLDER, commit, "build", "testmesh")
     os.makedirs(FOLDER, exist_ok=True)
     with open(os.path.join(FOLDER, "lock"), "w") as lock:
@@ -72,5 +74,5 @@ def compile_tree(folder: str) -> None:
 
 if __name__ == "__main__":
     with contextlib.suppress(NoHistory):  # the tests are skipped with that reason
-        for release in ALL if FULL else [IN_CI]:
+        for release in ALL if FULL else BUILT_IN_CI:
             program(release)

@@ -141,8 +141,9 @@ def test_a_script_is_executable(desk: Desk) -> None:
     assert desk.marks == [20, 0]
 
 
+@pytest.mark.soak
 def test_only_new_tests_bring_new_rules_to_a_class_of_an_earlier_release(tmp_path: Path) -> None:
-    with Node(tmp_path / "node", program=released.program(released.IN_CI)) as old:
+    with Node(tmp_path / "node", program=released.program(released.V0_4)) as old:
         desk = Desk(old, tmp_path)
         desk.write({"class/sven/a/plot.py": GOOD, "class/sven/b/plot.py": GOOD})
         desk.type("run class --tests first")

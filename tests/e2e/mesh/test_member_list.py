@@ -128,10 +128,11 @@ def test_the_operator_retires_dead_nodes(tmp_path: Path) -> None:
         assert upload(alone).status == 202 and not is_stale(alone)
 
 
-def test_a_node_of_the_last_release_is_a_member(tmp_path: Path) -> None:
+@pytest.mark.parametrize("release", released.cases(released.V0_4))
+def test_a_node_of_an_earlier_release_is_a_member(tmp_path: Path, release: str) -> None:
     with mesh_with_tokens(tmp_path, 4) as mesh:
         try:
-            mesh[0].program = released.program(released.IN_CI)
+            mesh[0].program = released.program(release)
         except released.NoHistory as why:
             pytest.skip(str(why))
         client(mesh.start()[1], "drain")

@@ -13,6 +13,7 @@ from node import PROGRAM, Node
 
 pytestmark = pytest.mark.ci
 
+SINCE_0_3 = released.ALL[released.ALL.index(released.LATEST):]
 MODULES, TESTS = 16, 2
 GRADED = {"ana/calc.py": "def add(a, b):\n    return a + b\n"}
 GIVEN = {"tests/test_calc.py": "import calc\n\n\ndef test_add():\n    assert calc.add(2, 3) == 5\n"}
@@ -25,7 +26,7 @@ MIXED = {
 }
 
 
-@pytest.fixture(scope="module", params=released.cases(released.COMMIT, released.PREVIOUS, released.LATEST))
+@pytest.fixture(scope="module", params=released.cases(released.COMMIT, released.PREVIOUS, *SINCE_0_3[:-1]))
 def release(request: pytest.FixtureRequest) -> str:
     return request.param
 
@@ -84,7 +85,7 @@ def test_a_data_folder_opens_whole(release: str, past: Past) -> None:
         assert_kept({**past.said, "stats": {}}, read_all(node, past.done))
         assert [row["verdict"] for row in node.get_json("/evaluation")["items"] if row["id"] == past.done] == ["failed"]
         timeline = node.get_json(f"/evaluation/{past.done}/timeline")
-        assert timeline["knows_redone"] == (release in (released.LATEST, released.V0_4))
+        assert timeline["knows_redone"] == (release in SINCE_0_3)
         assert sum(map(len, timeline["nodes"].values())) + timeline["untimed"] == 4
         assert node.submit(past.body, headers={"Idempotency-Key": "half"}) == past.half
         document = node.wait_done(past.half)
@@ -131,6 +132,8 @@ def lead_and_die(mesh: Mesh, node: Member, number: int) -> str:
     return id
 
 
+@pytest.mark.parametrize("release", [pytest.param(released.COMMIT, id="first"),
+                                     *released.cases(released.PREVIOUS, *SINCE_0_3[:-1])], indirect=True)
 def test_an_old_leader_gives_work_to_a_new_node(old_program: str, past: Past, tmp_path: str) -> None:
     """The leader's only slot is held, so the other node has to run the other modules."""
     gate = Gate()
@@ -171,7 +174,7 @@ def test_a_mesh_is_upgraded_node_by_node(release: str, old_program: str, past: P
         for id in ids:
             check_steady(mesh, id)
         mesh.wait_agree()
-        if release in (released.LATEST, released.V0_4):
+        if release in SINCE_0_3:
             of_class = graded(new[0])
             assert [node.wait_done(of_class)["projects"]["ana"]["nota"] for node in new] == [20, 20]
             mesh.wait(lambda: all(results(node.try_json(f"/evaluation/{of_class}")) for node in old), "the class", 60)
