@@ -4,7 +4,7 @@
 #include "node/report/search.h"
 
 #include "node/request/pending.h"
-#include "node/score/caveats.h"
+#include "node/score/disclaimers.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 
@@ -116,7 +116,7 @@ void search_put(const struct store *store, struct buf *text, const struct doc *d
     json_out_key_str(&out, "id", id_eval_format(doc->id, id));
     json_out_key_str(&out, "status", summary_status_name(summary_status_of(doc)));
     put_result(&out, doc, &state, texts);
-    caveats_put(caveats_of(doc), &out);
+    disclaimers_put(disclaimers_of(doc), &out);
     json_out_key_real(&out, "elapsed_time",
                       end_ms > begin_ms ? (double)(end_ms - begin_ms) / 1e3 : 0, 3);
     json_out_close_object(&out);

@@ -13,7 +13,7 @@
 #include "node/marks/mark.h"
 #include "node/marks/result.h"
 #include "node/marks/second_run.h"
-#include "node/score/caveats.h"
+#include "node/score/disclaimers.h"
 #include "node/score/doubts.h"
 #include "proto/base/mem.h"
 
@@ -255,9 +255,9 @@ void view_init(struct view *out, const struct doc *doc, const struct doc *review
     if (!out->is_student)
         return;
     shown->control_count = shown->control_module_count = 0;
-    /* Students get only the caveats among the warnings, since other warnings may name hidden
+    /* Students get only the disclaimers among the warnings, since other warnings may name hidden
      * tests. */
-    shown->warnings = caveats_find(&out->full, &shown->warning_count);
+    shown->warnings = disclaimers_find(&out->full, &shown->warning_count);
     shown->late_count = 0;
     shown->withheld = shown->withheld ? RESULT_WITHHELD : NULL;
     shown->grading = NULL;

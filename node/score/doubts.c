@@ -10,7 +10,7 @@
  * (`of`) in one project. A pool is a module's tests that report their own points as they run. */
 #include "node/score/doubts.h"
 
-#include "node/score/caveats.h"
+#include "node/score/disclaimers.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/str.h"
@@ -449,13 +449,14 @@ void doubts_find_disturbed(struct summary *summary)
     }
 }
 
-void doubts_find_caveats(struct summary *summary, const struct doc *doc)
+void doubts_find_disclaimers(struct summary *summary, const struct doc *doc)
 {
     struct doubts self = {.summary = summary, .capacity = summary->warning_count};
-    unsigned set = caveats_of(doc);
-    for (enum caveat caveat = 0; caveat < CAVEAT_COUNT; caveat++)
-        if (set & CAVEAT_BIT(caveat))
-            append_warning(&self, caveat_kind(caveat), "", mem_strdup(caveat_why(caveat)));
+    unsigned set = disclaimers_of(doc);
+    for (enum disclaimer disclaimer = 0; disclaimer < DISCLAIMER_COUNT; disclaimer++)
+        if (set & DISCLAIMER_BIT(disclaimer))
+            append_warning(&self, disclaimer_kind(disclaimer), "",
+                           mem_strdup(disclaimer_why(disclaimer)));
 }
 
 void doubts_find(struct summary *summary, const struct doc *doc, const struct weights *weights)

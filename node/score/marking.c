@@ -6,7 +6,7 @@
 
 #include "node/doc/put.h"
 #include "node/doc/take.h"
-#include "node/score/caveats.h"
+#include "node/score/disclaimers.h"
 
 #include <string.h>
 
@@ -62,7 +62,7 @@ struct marking marking_of(const struct doc *doc, const struct summary *summary)
     self.scale = summary->scale;
     self.rules.switches[SWITCH_VERSION] = (uint8_t)doc->req->switches.version;
     self.request = doc->req->key_hash ? marking_request(doc->req->key, &doc->req->body) : 0;
-    self.caveats = caveats_of(doc) & ~CAVEAT_BIT(CAVEAT_NO_SANDBOX);
+    self.disclaimers = disclaimers_of(doc) & ~DISCLAIMER_BIT(DISCLAIMER_NO_SANDBOX);
     self.tree = project.tree;
     if (self.state == MARKING_MARKED && summary->grading && !summary->grading->trusts_tests)
         self.symptoms = symptoms_of(summary, &summary->projects[0]);
@@ -104,7 +104,7 @@ void marking_encode(const struct marking *self, struct json_out *json)
     put_count(json, "scale", self->scale);
     put_count(json, "version", self->rules.switches[SWITCH_VERSION]);
     put_count(json, "request", self->request);
-    put_count(json, "caveats", self->caveats);
+    put_count(json, "caveats", self->disclaimers);
     put_flag(json, "hidden", self->has_hidden);
     put_hash(json, "tree", &self->tree);
     put_symptoms(json, &self->symptoms);
@@ -124,7 +124,8 @@ struct marking marking_decode(const json_t *entry)
         .scale = (uint32_t)take_uint(&in, from, "scale", DOC_SCALE_MAX),
         .rules.switches[SWITCH_VERSION] = (uint8_t)take_uint(&in, from, "version", UINT8_MAX),
         .request = take_uint(&in, from, "request", ID_EVAL_MAX),
-        .caveats = (unsigned)take_uint(&in, from, "caveats", CAVEAT_BIT(CAVEAT_COUNT) - 1),
+        .disclaimers =
+            (unsigned)take_uint(&in, from, "caveats", DISCLAIMER_BIT(DISCLAIMER_COUNT) - 1),
         .has_hidden = take_flag(&in, from, "hidden"),
         .symptoms = take_symptoms(&in, from),
         .tree = take_hash(&in, from, "tree")};

@@ -31,7 +31,8 @@ struct marking {
         state;        /* this and the following fields are set only if `hand_in.student` is */
     uint32_t nota_e5; /* the mark times 100,000, before any deduction; 0 unless marked */
     uint32_t scale;   /* the maximum mark, such as 20 */
-    unsigned caveats; /* warnings on the result (CAVEAT_BIT), without CAVEAT_NO_SANDBOX */
+    unsigned
+        disclaimers;  /* warnings on the result (DISCLAIMER_BIT), without DISCLAIMER_NO_SANDBOX */
     uint64_t request; /* marking_request(), if the evaluation has `doc_req.key_hash`; else 0 */
     struct hash tree; /* the hash of the student's files; zero until they are cloned */
     /* Signs of faulty tests. Set only if the run is marked, and not with --trust-tests. */

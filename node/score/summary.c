@@ -599,7 +599,7 @@ void summary_init(struct summary *out, const struct doc *doc, const struct summa
         doubts_find(out, doc, &weights);
     }
     doubts_find_disturbed(out);
-    doubts_find_caveats(out, doc);
+    doubts_find_disclaimers(out, doc);
     take_standings(out);
     fill_whole(out);
     out->status = status_of(out, doc, live);

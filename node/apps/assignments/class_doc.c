@@ -83,7 +83,7 @@ void class_draft_init(struct class_draft *out, const struct ledger *ledger,
         out->signature = mix_signature(out->signature, out->sources[p], attempt->state);
         if (attempt->run) /* its result may be replaced */
             out->signature =
-                mix_signature(out->signature, attempt->run->nota_e5, attempt->run->caveats);
+                mix_signature(out->signature, attempt->run->nota_e5, attempt->run->disclaimers);
     }
     out->sources[out->source_count++] = assignment->tests.id;
 }

@@ -4,7 +4,7 @@
  * id, so the result does not depend on the order in which a node received the runs. */
 #include "node/apps/assignments/ledger.h"
 
-#include "node/score/caveats.h"
+#include "node/score/disclaimers.h"
 #include "proto/base/mem.h"
 #include "proto/base/u64.h"
 
@@ -59,7 +59,7 @@ static bool has_verdict(const struct marking *run) { return run->state <= MARKIN
 
 static bool is_provisional(const struct marking *run)
 {
-    return run && has_verdict(run) && (run->caveats & CAVEAT_BIT(CAVEAT_PROVISIONAL));
+    return run && has_verdict(run) && (run->disclaimers & DISCLAIMER_BIT(DISCLAIMER_PROVISIONAL));
 }
 
 /* Prefers the run with the lowest state. Among equals the first wins, except among faults: the last
@@ -238,7 +238,7 @@ bool ledger_takes_run(const struct assignment *assignment, const struct marking 
 static void find_twins(struct ledger *self, const struct marking *runs, size_t count)
 {
     for (const struct marking *run = runs; run < runs + count; run++) {
-        if (!(run->caveats & CAVEAT_BIT(CAVEAT_TWO_REQUESTS)) ||
+        if (!(run->disclaimers & DISCLAIMER_BIT(DISCLAIMER_TWO_REQUESTS)) ||
             run->hand_in.assignment != self->assignment->id)
             continue;
         const struct ledger_row *row = ledger_find(self, run->hand_in.student);

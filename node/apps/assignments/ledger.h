@@ -51,7 +51,7 @@ struct ledger_row {
     bool has_previous;
     uint32_t previous_e5; /* the mark under the previous tests */
     bool has_hidden;      /* there are hidden tests, whose results a mark would reveal */
-    bool has_twin;        /* a run has CAVEAT_TWO_REQUESTS, so other nodes may differ */
+    bool has_twin;        /* a run has DISCLAIMER_TWO_REQUESTS, so other nodes may differ */
 };
 
 struct ledger {

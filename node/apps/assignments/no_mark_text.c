@@ -2,7 +2,7 @@
  * and list the students who are affected. */
 #include "node/apps/assignments/no_mark_text.h"
 
-#include "node/score/caveats.h"
+#include "node/score/disclaimers.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 
@@ -72,17 +72,19 @@ static void add_students(const struct ledger *ledger, enum marking_state state, 
     opt_list_fini(&names);
 }
 
-static void add_caveat(const struct ledger *ledger, enum caveat caveat, struct opt_list *out)
+static void add_disclaimer(const struct ledger *ledger, enum disclaimer disclaimer,
+                           struct opt_list *out)
 {
     struct opt_list names = {0};
     for (size_t i = 0; i < ledger->assignment->student_count; i++) {
         const struct ledger_attempt *attempt = ledger->rows[i].counted;
-        if (caveat == CAVEAT_TWO_REQUESTS
+        if (disclaimer == DISCLAIMER_TWO_REQUESTS
                 ? ledger->rows[i].has_twin
-                : attempt && attempt->run && (attempt->run->caveats & CAVEAT_BIT(caveat)))
+                : attempt && attempt->run &&
+                      (attempt->run->disclaimers & DISCLAIMER_BIT(disclaimer)))
             opt_list_add(&names, ledger->rows[i].student->label);
     }
-    owned_mem char *lead = mem_printf("%s This concerns the marks of", caveat_why(caveat));
+    owned_mem char *lead = mem_printf("%s This concerns the marks of", disclaimer_why(disclaimer));
     add_list(lead, &names, out);
     opt_list_fini(&names);
 }
@@ -175,8 +177,8 @@ void no_mark_text_of_class(const struct ledger *ledger, struct opt_list *out)
                  "Attempts of these students have no mark after repeated faults of the mesh; "
                  "remove the cause, then run them again with `testmesh assignment retry`",
                  out);
-    for (enum caveat caveat = 0; caveat < CAVEAT_COUNT; caveat++)
-        add_caveat(ledger, caveat, out);
+    for (enum disclaimer disclaimer = 0; disclaimer < DISCLAIMER_COUNT; disclaimer++)
+        add_disclaimer(ledger, disclaimer, out);
     if (!ledger->assignment->settings.has_new_rules)
         add_old_rules(ledger, out);
     add_list("This node cannot read these stored parts of the assignment, and ignores them",

@@ -4,7 +4,7 @@
 
 #include "node/marks/mark.h"
 #include "node/marks/result.h"
-#include "node/score/caveats.h"
+#include "node/score/disclaimers.h"
 #include "proto/base/grade.h"
 
 #include <assert.h>
@@ -15,7 +15,7 @@ struct doc_standing standing_of_attempt(const struct ledger_attempt *attempt, bo
                                 .is_pending = attempt && attempt->state >= MARKING_RUNNING,
                                 .late_days = attempt ? attempt->late_days : 0};
     if (attempt && attempt->run)
-        self.is_provisional = attempt->run->caveats & CAVEAT_BIT(CAVEAT_PROVISIONAL);
+        self.is_provisional = attempt->run->disclaimers & DISCLAIMER_BIT(DISCLAIMER_PROVISIONAL);
     if (attempt && attempt->run && attempt->state == MARKING_MARKED && !is_withheld) {
         self.has_nota = true;
         self.nota_e5 = attempt->mark_e5;

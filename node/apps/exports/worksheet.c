@@ -7,7 +7,7 @@
 #include "node/marks/mark.h"
 #include "node/marks/result.h"
 #include "node/marks/review.h"
-#include "node/score/caveats.h"
+#include "node/score/disclaimers.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 
@@ -214,10 +214,10 @@ void worksheet_fill(struct sheet *sheet, const struct columns *columns,
     for (enum gap gap = 0; gap < GAP_KINDS; gap++)
         if (spec->gaps.has[gap])
             add_warning(&self, gap_why(gap));
-    size_t caveat_count;
-    const struct summary_warning *caveats = caveats_find(summary, &caveat_count);
-    for (size_t i = 0; i < caveat_count; i++)
-        add_warning(&self, caveats[i].why);
+    size_t disclaimer_count;
+    const struct summary_warning *disclaimers = disclaimers_find(summary, &disclaimer_count);
+    for (size_t i = 0; i < disclaimer_count; i++)
+        add_warning(&self, disclaimers[i].why);
     for (size_t i = 0; i < summary->warning_count; i++)
         if (strcmp(summary->warnings[i].kind, REVIEW_OUTDATED) == 0)
             add_warning(&self, summary->warnings[i].why);

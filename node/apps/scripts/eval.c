@@ -5,7 +5,7 @@
 #include "node/apps/scripts/request.h"
 #include "node/apps/scripts/state.h"
 #include "node/request/auth.h"
-#include "node/score/caveats.h"
+#include "node/score/disclaimers.h"
 #include "proto/base/mem.h"
 
 #include <string.h>
@@ -36,7 +36,7 @@ static void on_done(void *arg, const struct err *err, struct call_result *result
     json_out_key(&out, "output");
     json_out_strn(&out, buf_str(&result->output), len);
     if (result->is_unsandboxed)
-        caveats_put(CAVEAT_BIT(CAVEAT_NO_SANDBOX), &out);
+        disclaimers_put(DISCLAIMER_BIT(DISCLAIMER_NO_SANDBOX), &out);
     json_out_close_object(&out);
     http_reply_json(self->x, 200, &text);
 }

@@ -5,7 +5,7 @@
 #include "node/apps/scripts/request.h"
 #include "node/apps/scripts/state.h"
 #include "node/request/auth.h"
-#include "node/score/caveats.h"
+#include "node/score/disclaimers.h"
 #include "proto/base/mem.h"
 #include "proto/base/utf8.h"
 
@@ -180,7 +180,7 @@ static void put_result(struct json_out *out, const struct call_result *result)
     json_out_key_real(out, "time", result->took_ms / 1000.0, 3);
     json_out_key_str(out, "outcome", outcome_name(result->outcome));
     if (result->is_unsandboxed)
-        caveats_put(CAVEAT_BIT(CAVEAT_NO_SANDBOX), out);
+        disclaimers_put(DISCLAIMER_BIT(DISCLAIMER_NO_SANDBOX), out);
     json_out_close_object(out);
 }
 

@@ -3,7 +3,7 @@
 #include "node/apps/assignments/ledger.h"
 #include "node/apps/assignments/no_mark_text.h"
 #include "node/apps/assignments/repeats.h"
-#include "node/score/caveats.h"
+#include "node/score/disclaimers.h"
 #include "proto/base/rand.h"
 
 #include <ctype.h>
@@ -476,7 +476,7 @@ static void a_late_retry_waits_while_its_first_copy_may_be_refused(void **unused
 static struct marking of_version(unsigned version, bool is_provisional, struct marking run)
 {
     run.rules = rules_of_mesh(version);
-    run.caveats = is_provisional ? CAVEAT_BIT(CAVEAT_PROVISIONAL) : 0;
+    run.disclaimers = is_provisional ? DISCLAIMER_BIT(DISCLAIMER_PROVISIONAL) : 0;
     return run;
 }
 

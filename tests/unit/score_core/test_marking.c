@@ -2,7 +2,7 @@
 #include "node/score/marking.h"
 
 #include "graded.h"
-#include "node/score/caveats.h"
+#include "node/score/disclaimers.h"
 
 static void hand_in(void)
 {
@@ -56,7 +56,7 @@ static void an_attempt_has_one_state(void **unused)
     assert_true(stored().id == 7 && stored().hand_in.student == 0 && stored().scale == 0);
 }
 
-static void it_keeps_hidden_tests_caveats_and_files(void **unused)
+static void it_keeps_hidden_tests_disclaimers_and_files(void **unused)
 {
     (void)unused;
     CLASS("!", NULL, ".");
@@ -72,7 +72,8 @@ static void it_keeps_hidden_tests_caveats_and_files(void **unused)
     course.last.degraded = true;
     course.projects[0].tree = hash_of("tree", 4);
     const struct marking marking = stored();
-    assert_true(marking.has_hidden && marking.caveats == CAVEAT_BIT(CAVEAT_PROVISIONAL));
+    assert_true(marking.has_hidden &&
+                marking.disclaimers == DISCLAIMER_BIT(DISCLAIMER_PROVISIONAL));
     assert_memory_equal(&marking.tree, &course.projects[0].tree, sizeof marking.tree);
 }
 
@@ -111,7 +112,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_attempt_has_one_state),
-        cmocka_unit_test(it_keeps_hidden_tests_caveats_and_files),
+        cmocka_unit_test(it_keeps_hidden_tests_disclaimers_and_files),
         cmocka_unit_test(it_keeps_symptoms_unless_the_tests_are_trusted),
         cmocka_unit_test(a_damaged_entry_is_no_attempt),
     };

@@ -1,6 +1,6 @@
 /* The warnings that leave the marks as they are. */
 #include "graded.h"
-#include "node/score/caveats.h"
+#include "node/score/disclaimers.h"
 
 static void warnings_name_their_tests_in_order(void **unused)
 {
@@ -229,7 +229,7 @@ static void disturbed_failures_warn_if_they_count(void **unused)
     expect_warning("The failures of p0 in a.py count, although it was paused.\n");
 }
 
-static void caveats_follow_the_other_warnings(void **unused)
+static void disclaimers_follow_the_other_warnings(void **unused)
 {
     (void)unused;
     size_t count;
@@ -237,14 +237,14 @@ static void caveats_follow_the_other_warnings(void **unused)
     course.works[1].recs[0].tier = 0;
     course.works[1].recs[0].real = false;
     expect("10 20");
-    assert_null(caveats_find(&sum, &count));
+    assert_null(disclaimers_find(&sum, &count));
     course.works[0].recs[0].tier = 0;
     expect("10 20 no-sandbox");
-    assert_ptr_equal(caveats_find(&sum, &count), sum.warnings);
+    assert_ptr_equal(disclaimers_find(&sum, &count), sum.warnings);
     course.works[0].recs[0].disturbed = "it was paused";
     course.last = (struct delta){.degraded = true, .conflicts = DOC_TWO_REQUESTS};
     expect("10 20 disturbed no-sandbox provisional two-requests");
-    assert_ptr_equal(caveats_find(&sum, &count), &sum.warnings[1]);
+    assert_ptr_equal(disclaimers_find(&sum, &count), &sum.warnings[1]);
     assert_int_equal(count, 3);
     course.last = (struct delta){.conflicts = DOC_TWO_RESULTS};
     expect("10 20 disturbed no-sandbox two-results");
@@ -253,8 +253,8 @@ static void caveats_follow_the_other_warnings(void **unused)
     struct json_out out;
     json_out_init(&out, &text);
     json_out_open_object(&out);
-    caveats_put(0, &out);
-    caveats_put(caveats_of(doc), &out);
+    disclaimers_put(0, &out);
+    disclaimers_put(disclaimers_of(doc), &out);
     json_out_close_object(&out);
     owned_mem char *wanted =
         mem_printf("{\"warnings\":[{\"kind\":\"no-sandbox\",\"path\":\"\",\"why\":\"%s\"},"
@@ -275,7 +275,7 @@ int main(void)
         cmocka_unit_test(runs_that_disagree_name_their_tests_and_projects),
         cmocka_unit_test(a_selection_within_a_complete_run_warns),
         cmocka_unit_test(disturbed_failures_warn_if_they_count),
-        cmocka_unit_test(caveats_follow_the_other_warnings),
+        cmocka_unit_test(disclaimers_follow_the_other_warnings),
     };
     return cmocka_run_group_tests(tests, NULL, tear_down);
 }
