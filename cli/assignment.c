@@ -73,7 +73,7 @@ static const struct opt_row rows[] = {
     INSTRUCTOR_SOLUTION_ROW(struct assignment_options),
     INSTRUCTOR_SCALE_ROW(struct assignment_options),
     INSTRUCTOR_TRUST_ROW(struct assignment_options),
-    INSTRUCTOR_TEST_TIMEOUT_ROW(struct assignment_options, "Time limit of one test"),
+    INSTRUCTOR_TEST_TIMEOUT_ROW(struct assignment_options, ""),
     INSTRUCTOR_PYTHON_ROW(struct assignment_options),
     TEXT_ROW("name", name, "TEXT", "With set: a new name"),
     TEXT_ROW("deadline", deadline, "TIME", "The deadline, such as \"2027-03-01 23:59\", or none"),

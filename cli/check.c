@@ -29,7 +29,7 @@ struct check_options {
 static const struct opt_row rows[] = {
     VERB_NODE_ROW(struct check_options),
     INSTRUCTOR_SOLUTION_ROW(struct check_options),
-    INSTRUCTOR_TEST_TIMEOUT_ROW(struct check_options, "Time limit of one test"),
+    INSTRUCTOR_TEST_TIMEOUT_ROW(struct check_options, ""),
     INSTRUCTOR_SCALE_ROW(struct check_options),
     INSTRUCTOR_TRUST_ROW(struct check_options),
     INSTRUCTOR_PYTHON_ROW(struct check_options),

@@ -16,11 +16,11 @@
         .offset = offsetof(type_, solution)                                                        \
     }
 
-#define INSTRUCTOR_TEST_TIMEOUT_ROW(type_, help_)                                                  \
+#define INSTRUCTOR_TEST_TIMEOUT_ROW(type_, condition_)                                             \
     {                                                                                              \
         .flag = "test-timeout", .type = OPT_DURATION, .fallback = "0",                             \
-        .zero_word = "from testmesh.ini, else 30s", .min = 1000, .max = 86400000, .help = (help_), \
-        .offset = offsetof(type_, test_timeout_ms)                                                 \
+        .zero_word = condition_ "from testmesh.ini, else 30s", .min = 1000, .max = 86400000,       \
+        .help = "Time limit of one test", .offset = offsetof(type_, test_timeout_ms)               \
     }
 
 #define INSTRUCTOR_SCALE_ROW(type_)                                                                \

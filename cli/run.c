@@ -106,7 +106,7 @@ static const struct opt_row rows[] = {
      .help = "With --tests: whether the projects' own tests are skipped, count too, or are kept in "
              "the project without counting",
      .offset = offsetof(struct run_options, own_tests)},
-    INSTRUCTOR_TEST_TIMEOUT_ROW(struct run_options, "With --tests: time limit of one test"),
+    INSTRUCTOR_TEST_TIMEOUT_ROW(struct run_options, "none; with --tests "),
     INSTRUCTOR_SCALE_ROW(struct run_options),
     INSTRUCTOR_TRUST_ROW(struct run_options),
     {.section = "How the tests run",

@@ -125,6 +125,7 @@ struct doc_options {
     uint32_t services;               /* to start; a set as in runner/services/services.h */
     struct doc_words with; /* further requirements. Needs DOC_VERSION_WITH */
     bool is_independent;   /* each module can run by itself. Needs DOC_VERSION_INDEPENDENT */
+    uint32_t test_timeout_s; /* without an instructor's tests; 0: none. Needs DOC_VERSION_TEST_TIMEOUT */
     /* The rest needs RULE_RECIPES. Each text replaces that key of testmesh.ini, or is NULL. */
     bool has_own_command; /* tox adds nothing to `pytest_args` and `directory` */
     bool is_mirror;       /* the upload describes the caller's environment: describe_mirror.py */
@@ -647,6 +648,7 @@ void delta_each_blob(const struct delta *self, doc_blob_fn *fn, void *arg);
 #define DOC_VERSION_KEYS    7 /* the first that knows `doc_req.key_hash` */
 #define DOC_VERSION_WITH    7 /* and `doc_options.with` */
 #define DOC_VERSION_INDEPENDENT 8 /* the first that knows `doc_options.is_independent` */
+#define DOC_VERSION_TEST_TIMEOUT 9 /* the first that knows `doc_options.test_timeout_s` */
 
 static inline bool doc_has_given_tests(const struct doc_req *req)
 {

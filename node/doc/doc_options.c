@@ -83,6 +83,8 @@ const struct doc_option doc_options_rows[] = {
      .version = DOC_VERSION_WITH, .fits = is_requirement,
      .why = "must be a list of requirements, such as \"pytest-mock>=3\""},
     {{"independent", FIELD_BOOL(is_independent)}, .version = DOC_VERSION_INDEPENDENT},
+    {{"test_timeout_s", FIELD_UINT(test_timeout_s, UINT32_MAX / 1000)},
+     .version = DOC_VERSION_TEST_TIMEOUT, .form = DOC_FORM_DERIVED},
 };
 /* clang-format on */
 #undef FIELD_STRUCT

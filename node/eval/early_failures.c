@@ -41,17 +41,19 @@ static void record_failure(void *arg, const char *module, size_t modules_before,
 }
 
 /* Half of the room is kept for failures. */
-static void record_turn(void *arg, const char *test, bool is_running)
+static void record_turn(void *arg, const char *module, const char *test, struct job_turn state)
 {
     struct project *project = arg;
     owned_buf turn = BUF_INIT;
     struct json_out out;
-    if (project->early.len > (is_running ? LINES_MAX / 4 : LINES_MAX / 2))
+    if (project->early.len > (state.is_running ? LINES_MAX / 4 : LINES_MAX / 2))
         return;
     json_out_init(&out, &turn);
     json_out_open_object(&out);
     json_out_key_str(&out, "test", test);
-    json_out_key_bool(&out, "is_running", is_running);
+    json_out_key_bool(&out, "is_running", state.is_running);
+    json_out_key_bool(&out, "is_long", state.is_long);
+    json_out_key_str(&out, "module", module);
     json_out_close_object(&out);
     buf_putc(&turn, '\n');
     variables_mask_cases(&project->secrets, &turn);

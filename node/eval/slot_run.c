@@ -133,6 +133,8 @@ static struct job_spec make_job_spec(const struct slot_run *self, const struct d
     prepare_fill(prepared, &spec);
     recipe_fill_job(&prepared->recipe, options, &self->project->secrets, &spec);
     spec.asked.is_undivided = doc_plan(doc, self->project->p)->is_undivided;
+    spec.asked.wants_stacks = !doc_has_given_tests(doc->req);
+    spec.asked.test_timeout_ms = options->test_timeout_s * 1000;
     /* A request may shorten what the operator allows, never lengthen it. */
     uint64_t wanted_ms = (uint64_t)options->timeout_s * 1000;
     if (wanted_ms && wanted_ms < spec.limits.wall_ms)

@@ -57,7 +57,7 @@ static size_t measure_location(const char *line, const char *end, size_t *path)
 }
 
 /* pytest's long traceback style prints the code above its location, marked with ">". The short
- * style prints it below. */
+ * style prints it below, indented. The stacks of a timeout have no code. */
 static void find_locations(const char *text, const char *module, const struct doc_grading *grading,
                            struct explanation *out)
 {
@@ -71,7 +71,7 @@ static void find_locations(const char *text, const char *module, const struct do
         if (len == 0)
             continue;
         const char *next = *end ? end + 1 : end;
-        struct text_span below = strncmp(line + len, ": in ", 5) == 0
+        struct text_span below = strncmp(line + len, ": in ", 5) == 0 && *next == ' '
                                      ? trim_span(next, next + strcspn(next, "\n"))
                                      : (struct text_span){0};
         struct text_span code = below.len > 0 ? below : marked;
@@ -202,7 +202,9 @@ static void parse_comparison(const char *message, struct explanation *out)
     static const char error[] = "AssertionError: ";
     if (!shown.at && first.len > strlen(error) && memcmp(first.at, error, strlen(error)) == 0)
         shown = strip_assert(trim_span(first.at + strlen(error), first.at + first.len));
-    if (!shown.at || !split_comparison(shown, &left, &right))
+    /* pytest shortens long values, and may cut out their difference. */
+    if (!shown.at || !split_comparison(shown, &left, &right) ||
+        is_equal(strip_brackets(left), strip_brackets(right)))
         return;
     bool is_left = expects_left(strip_assert(out->check), left, right);
     out->expected = strip_brackets(is_left ? left : right);

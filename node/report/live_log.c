@@ -3,6 +3,7 @@
  * polls, so it notices the result and switches from the first source to the second. */
 #include "node/report/live_log.h"
 
+#include "node/doc/put.h"
 #include "node/marks/names.h"
 #include "node/report/viewing.h"
 #include "proto/base/clock.h"
@@ -22,7 +23,8 @@ struct live_log {
     uint64_t plan;
     struct pending_blob outputs[SLICES]; /* after the module's end: one for each part */
     size_t output_count;
-    bool is_plain; /* the response is the whole text, not JSON */
+    const char *note; /* static: why output is missing; or NULL */
+    bool is_plain;    /* the response is the whole text, not JSON */
 };
 
 const struct summary_project *log_find_project(const struct http_exchange *x,
@@ -50,6 +52,11 @@ const struct summary_module *log_find_module(const struct http_exchange *x, cons
     return NULL;
 }
 
+bool log_is_discarded(const struct view *view, const struct summary_module *module)
+{
+    return module->outcome == OUTCOME_CANCELLED && !view->is_student;
+}
+
 /* Writes the output with each zero byte replaced by U+FFFD, because many JSON parsers reject a zero
  * byte or stop at it. */
 static void put_text(struct json_out *out, const struct capture_piece *piece)
@@ -64,7 +71,8 @@ static void put_text(struct json_out *out, const struct capture_piece *piece)
     json_out_key_str(out, "text", buf_str(&text));
 }
 
-static void send_piece(struct http_exchange *x, bool is_running, const struct capture_piece *piece)
+static void send_piece(struct http_exchange *x, bool is_running, const struct capture_piece *piece,
+                       const char *note)
 {
     owned_buf text = BUF_INIT;
     struct json_out out;
@@ -74,6 +82,7 @@ static void send_piece(struct http_exchange *x, bool is_running, const struct ca
     json_out_key_uint(&out, "next", piece->next);
     json_out_key_uint(&out, "left_out", piece->left_out);
     json_out_key_bool(&out, "running", is_running);
+    put_optional(&out, "note", note);
     put_text(&out, piece);
     json_out_close_object(&out);
     buf_putc(&text, '\n');
@@ -102,7 +111,7 @@ static bool send_stored(struct pending *pending)
     else if (self->is_plain)
         http_reply_take(pending->request.x, 200, "text/plain; charset=utf-8", &text);
     else
-        send_piece(pending->request.x, false, &piece);
+        send_piece(pending->request.x, false, &piece, self->note);
     return false;
 }
 
@@ -159,7 +168,7 @@ static void on_output(void *arg, bool is_running, const struct capture_piece *pi
         pending_sleep(&self->viewing.pending, POLL_MS, refresh_doc);
     else
         send_piece(pending_end(&self->viewing.pending).x, true,
-                   piece->len > 0 || piece->next > 0 ? piece : &nothing);
+                   piece->len > 0 || piece->next > 0 ? piece : &nothing, NULL);
 }
 
 static void fetch_live_output(struct live_log *self)
@@ -196,6 +205,7 @@ static void on_view(struct viewing *viewing, const struct view *view)
         self->plan = plan ? plan->hash : 0;
         fetch_live_output(self);
     } else if (module) {
+        self->note = log_is_discarded(view, module) ? LOG_DISCARDED : NULL;
         fetch_stored(self, module);
     } else if (project && names_awaits_modules(&view->summary, project)) {
         on_output(self, false, &(struct capture_piece){0});

@@ -6,6 +6,9 @@
 #include "node/report/view.h"
 #include "node/request/request.h"
 
+#define LOG_DISCARDED                                                                              \
+    "the module was cancelled, so its output was not kept; --test-timeout ends a test that "       \
+    "hangs, and shows where"
 #define LOG_NOT_FOUND "log-not-found"
 
 /* With ?wait=, the response is held until there is more output. */
@@ -24,5 +27,8 @@ const struct summary_module *log_find_module(const struct http_exchange *x, cons
  */
 void live_log_show_parts(const struct request *request, uint64_t eval,
                          const struct summary_module *module);
+
+/* Whether LOG_DISCARDED explains to this viewer why a module has no output. */
+bool log_is_discarded(const struct view *view, const struct summary_module *module);
 
 #endif

@@ -34,6 +34,8 @@ static void send_output(const struct request *request, const struct view *view)
         live_log_show_parts(request, view->doc->id, module);
     else if (module && module->rec && doc_hash_is_set(&module->rec->out))
         download_blob(request, view->doc->id, &module->rec->out, module->rec->node, &kind);
+    else if (module && log_is_discarded(view, module))
+        request_refuse(request, ERR_NOT_FOUND, LOG_NOT_FOUND, LOG_DISCARDED);
     else if (module)
         request_refuse(request, ERR_NOT_FOUND, LOG_NOT_FOUND,
                        module->phase == SUMMARY_FINISHED ? "the module printed nothing"

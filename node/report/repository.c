@@ -130,6 +130,7 @@ void repository_put_options(struct json_out *out, const struct doc_req *req)
             put_option(out, &doc_options_rows[i], &req->options);
     if (req->options.is_undivided && req->options.dist == DOC_DIST_AS_SET)
         json_out_key_str(out, "dist", "no");
+    put_count(out, "test_timeout_s", req->options.test_timeout_s);
     put_count(out, "scale", req->grading ? req->grading->scale : 0);
     json_out_close_object(out);
 }

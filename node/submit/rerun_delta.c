@@ -411,7 +411,8 @@ static void remark_on_ignored_options(const struct rerun *self, struct rows *to)
         add_row(to, (struct doc_ignored){"", "the option scale" NO_EFFECT, code});
     if (options->own_tests != SUBMIT_OWN_UNSET && options->own_tests != own_tests)
         add_row(to, (struct doc_ignored){"", "the option own_tests" NO_EFFECT, code});
-    if (options->test_timeout_s && options->test_timeout_s * 1000 != kept->test_timeout_ms)
+    if (kept->module_count > 0 && options->test_timeout_s &&
+        options->test_timeout_s * 1000 != kept->test_timeout_ms)
         add_row(to, (struct doc_ignored){"", "the option test_timeout_s" NO_EFFECT, code});
 }
 

@@ -176,15 +176,30 @@ const struct submit_stage submit_stage_store = {store_blobs, on_stored};
 
 #define OLD_ORDER " runs a release before 0.3.0, so a network partition may change this result"
 
+/* Returns the requested limit of one of the projects' own tests, or 0. An instructor's tests have
+ * their limit in `grading`. */
+static uint32_t find_own_test_timeout_s(const struct submit *self)
+{
+    const struct doc_req *req = &self->announced_req;
+    return doc_has_given_tests(req) || req->search ? 0 : self->input.options.test_timeout_s;
+}
+
 /* Adapts the remarks, which a rerun has inherited, to the request's rules. */
 static void renew_remarks(struct submit *self, const struct submit_facts *facts)
 {
     struct doc_req *req = &self->announced_req;
     size_t count = 0;
-    self->remarks = mem_resize(self->remarks, req->remark_count + 1, sizeof *self->remarks);
+    self->remarks = mem_resize(self->remarks, req->remark_count + 2, sizeof *self->remarks);
     for (size_t i = 0; i < req->remark_count; i++)
         if (message_identify(req->remarks[i].code, req->remarks[i].why) != MESSAGE_OLD_ORDER)
             self->remarks[count++] = req->remarks[i];
+    if (find_own_test_timeout_s(self) > 0 && req->options.test_timeout_s == 0) {
+        count -= count == DOC_IGNORED_MAX;
+        self->remarks[count++] = (struct doc_ignored){"",
+                                                      "--test-timeout (test_timeout_s) is ignored, "
+                                                      "because a node runs a release before 0.6.0",
+                                                      message_code(MESSAGE_NO_EFFECT)};
+    }
     if (!rules_apply(req, RULE_LASTING_RESULTS)) {
         free(self->old_order);
         self->old_order = mem_printf("%s" OLD_ORDER, facts->oldest ? facts->oldest : "a node");
@@ -223,6 +238,8 @@ static int announce_evaluation(struct submit *self, const struct submit_facts *f
     bool has_key = self->input.key || facts->is_draining;
     self->announced_req.key_hash =
         has_key && facts->version >= DOC_VERSION_KEYS ? self->outcome.id : 0;
+    if (find_own_test_timeout_s(self) > 0 && facts->version >= DOC_VERSION_TEST_TIMEOUT)
+        self->announced_req.options.test_timeout_s = find_own_test_timeout_s(self);
     renew_remarks(self, facts);
     self->announced_req.order_ms = place_in_lists(&self->announced_req, facts);
     self->announced = self->delta;

@@ -118,27 +118,34 @@ static void finish(struct supervise *self, enum supervise_verdict_kind kind,
     out->done = true;
 }
 
-static void climb(struct supervise *self, uint64_t now_ms, struct supervise_out *out)
+static void reach(struct supervise *self, struct supervise_rung rung, uint64_t now_ms,
+                  struct supervise_out *out)
 {
-    if (self->next_rung == self->spec.ladder_count) {
-        finish(self, SUPERVISE_STUCK, out);
-        return;
-    }
-    const struct supervise_rung *rung = &self->spec.ladder[self->next_rung++];
     self->state = SUPERVISE_STOPPING;
-    self->deadline_ms = now_ms + rung->grace_ms;
-    out->signal = rung->signal;
+    self->deadline_ms = now_ms + rung.grace_ms;
+    out->signal = rung.signal;
 }
 
-static void end_early(struct supervise *self, enum supervise_verdict_kind cause, uint64_t now_ms,
-                      struct supervise_out *out)
+static void climb(struct supervise *self, uint64_t now_ms, struct supervise_out *out)
+{
+    if (self->next_rung == self->spec.ladder_count)
+        finish(self, SUPERVISE_STUCK, out);
+    else
+        reach(self, self->spec.ladder[self->next_rung++], now_ms, out);
+}
+
+static void end_early(struct supervise *self, enum supervise_verdict_kind cause,
+                      const struct supervise_event *event, struct supervise_out *out)
 {
     if (self->state == SUPERVISE_WAITING) {
         finish(self, cause, out);
     } else if (self->state == SUPERVISE_RUNNING) {
         self->cause = cause;
         self->wall_deadline_ms = UINT64_MAX;
-        climb(self, now_ms, out);
+        if (event->first_rung.signal)
+            reach(self, event->first_rung, event->now_ms, out);
+        else
+            climb(self, event->now_ms, out);
     }
 }
 
@@ -150,7 +157,7 @@ static void limit_hit(struct supervise *self, const struct supervise_event *even
     self->verdict.limit = event->limit;
     self->verdict.used = event->value;
     self->verdict.allowed = event->allowed;
-    end_early(self, SUPERVISE_LIMITED, event->now_ms, out);
+    end_early(self, SUPERVISE_LIMITED, event, out);
 }
 
 static void output(struct supervise *self, const struct supervise_event *event,
@@ -257,7 +264,7 @@ void supervise_step(struct supervise *self, const struct supervise_event *event,
         limit_hit(self, event, out);
         break;
     case SUPERVISE_STOP:
-        end_early(self, SUPERVISE_CANCELLED, event->now_ms, out);
+        end_early(self, SUPERVISE_CANCELLED, event, out);
         break;
     case SUPERVISE_TICK:
         tick(self, event->now_ms, out);

@@ -100,6 +100,7 @@ struct supervise_event {
     uint64_t value;
     uint64_t allowed;
     enum supervise_limit limit;
+    struct supervise_rung first_rung; /* of a LIMIT: precedes the ladder, unless its signal is 0 */
     int status;
 };
 

@@ -2,11 +2,11 @@
 testmesh_room(job_core
     SOURCES record.c verdict.c verdict_case.c verdict_judge.c verdict_function.c verdict_next.c
             verdict_join.c verdict_fault.c together.c outputs.c own_time.c disturbance.c cores.c
-            session_plan.c wire.c args.c
-    USES base child_core PkgConfig::MSGPACK)
+            session_plan.c stacks.c wire.c args.c
+    USES base child_core PkgConfig::MSGPACK PkgConfig::UTF8PROC)
 testmesh_room(job
     SOURCES engine.c load.c job.c job_prepare.c job_result.c job_next.c job_script.c job_together.c session.c server.c environment.c spec.c
-            runtime.c engine_cores.c job_time.c job_early.c job_preload.c
+            runtime.c engine_cores.c job_time.c job_early.c job_preload.c job_stacks.c
     USES job_core child jail PkgConfig::EVENT)
 
 # The files that runtime.c writes to disk: the harness, the modules that it shares (SHARED in its loader.py), the byte

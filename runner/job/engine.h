@@ -182,6 +182,8 @@ struct job_asked {
     bool is_command;       /* `args` are a whole command line, which names what is collected */
     bool is_mirror;        /* .testmesh-mirror in the tree describes the caller's run */
     bool imports;          /* discover: counts the modules that can be imported (imports.py) */
+    bool wants_stacks;     /* a test that a time limit ends gets the stacks of its threads */
+    uint32_t test_timeout_ms; /* as in struct job_given, for the project's own tests */
     const char *directory; /* where pytest starts, relative to the tree; NULL: at its top */
     enum job_coverage coverage;
     const char *const *fetch; /* patterns of files that are returned if the tests wrote them */
@@ -217,6 +219,7 @@ struct job_spec {
     struct verdict
         *before; /* run: … what the module came to among others; or NULL (verdict_join) */
     bool resumes; /* run: `before` is continued, not joined (verdict_next) */
+    const struct buf *printed; /* with `resumes`: its output so far, borrowed for the call; or NULL */
     bool is_part; /* run, together: the project has more modules */
     bool is_quiet; /* run, together: it waits for a core that no other job uses (cores.h) */
     bool is_cold;  /* it starts without a warm server */
@@ -230,6 +233,12 @@ struct job_spec {
 static inline struct slices job_slices(const struct job_spec *spec, size_t module)
 {
     return spec->together && spec->together->slices ? spec->together->slices[module] : spec->slices;
+}
+
+/* Returns the time limit of one test, or 0 for none. */
+static inline uint32_t job_test_timeout_ms(const struct job_spec *spec)
+{
+    return spec->given ? spec->given->test_timeout_ms : spec->asked.test_timeout_ms;
 }
 
 static inline bool job_is_seeded(const struct job_spec *spec)

@@ -34,7 +34,9 @@ static void close_theirs(struct job *self)
 
 static void send_signal(struct job *self, int number)
 {
-    if (self->pidfd >= 0)
+    if (number == SIGABRT) /* for pytest's process, not for its init (job_stacks.c) */
+        (void)kill(self->payload, number);
+    else if (self->pidfd >= 0)
         (void)pidfd_send_signal(self->pidfd, number, NULL, 0);
     else
         self->owed_signal = number;
@@ -47,10 +49,12 @@ static void finish(struct job *self)
     if (self->supervise.verdict.kind == SUPERVISE_STUCK && !self->lost)
         snprintf(self->lost_text, sizeof(self->lost_text), "a process of the job cannot be killed");
     struct job_end end = job_end_of(self);
+    job_keep_last_output(self);
+    job_end_dump(self);
     if (job_preload_moves(self, &end) || job_drops_neighbours(self, &end))
         return;
-    job_keep_last_output(self);
     job_tell_turn(self, false);
+    job_tell_death(self, &end);
     end.cancelled |= self->is_unwanted && self->preload.is_moving;
     if (end.struck != JOB_LIMIT_NONE)
         self->timed = NULL; /* the limit is the cause, not the time of the test that ran */
@@ -70,6 +74,14 @@ static void finish(struct job *self)
     job_free(self);
 }
 
+void job_add_output(struct job *self, const char *bytes, size_t len)
+{
+    if (self->outputs.count > 0)
+        outputs_add(&self->outputs, bytes, len);
+    else
+        capture_add(&self->capture, bytes, len);
+}
+
 /* Reads what is there without waiting. Returns false at the end of the stream. */
 static bool drain_output(struct job *self, int from, unsigned reads, uint64_t *bytes)
 {
@@ -81,12 +93,12 @@ static bool drain_output(struct job *self, int from, unsigned reads, uint64_t *b
             return false;
         if (got < 0)
             return errno == EAGAIN || errno == EINTR;
-        if (self->outputs.count > 0)
-            outputs_add(&self->outputs, chunk, (size_t)got);
+        if (self->is_dumping)
+            capture_add(&self->dump, chunk, (size_t)got);
         else if (from == self->errors)
             capture_add(&self->error_capture, chunk, (size_t)got);
         else
-            capture_add(&self->capture, chunk, (size_t)got);
+            job_add_output(self, chunk, (size_t)got);
         *bytes += (uint64_t)got;
     }
     return true;
@@ -124,6 +136,8 @@ static void take_gifts(struct job *self, struct msghdr *message)
 
 static void take_packet(struct job *self, const void *packet, size_t len, pid_t sender)
 {
+    if (self->is_dumping)
+        return;
     if (self->payload == 0) {
         self->payload = sender;
         self->is_nice = priority_set_session(sender, JOB_NICE);
@@ -302,7 +316,7 @@ void job_exited(struct job *self, const struct wire_answer *answer)
         self->max_rss_bytes = answer->max_rss_bytes;
     self->cpu_known = true;
     read_status(self, &status);
-    self->wait_status = status.wait_status;
+    self->wait_status = self->is_dumping ? W_EXITCODE(0, SIGKILL) : status.wait_status;
     self->confined = status.end;
     if (status.kind == WIRE_STATUS_REFUSED) {
         self->lost = true;
@@ -391,15 +405,16 @@ void job_step(struct job *self, const struct supervise_event *event)
         finish_soon(self);
 }
 
-static void strike_limit(struct job *self, enum supervise_limit limit, uint64_t used,
-                         uint64_t allowed)
+void job_strike(struct job *self, enum supervise_limit limit, uint64_t used, uint64_t allowed)
 {
+    struct supervise_rung first_rung = job_begin_dump(self, limit);
     struct supervise_event event = {
         .kind = SUPERVISE_LIMIT,
         .now_ms = job_now_ms(self),
         .limit = limit,
         .value = used,
         .allowed = allowed,
+        .first_rung = first_rung,
     };
     job_step(self, &event);
 }
@@ -418,7 +433,7 @@ static void check_memory(struct job *self, uint64_t rss_bytes)
         if (state != PSS_RUNNING)
             pss_drop(&self->memory);
         if (bytes > self->limits.memory_bytes) {
-            strike_limit(self, SUPERVISE_LIMIT_MEMORY, bytes, self->limits.memory_bytes);
+            job_strike(self, SUPERVISE_LIMIT_MEMORY, bytes, self->limits.memory_bytes);
             return;
         }
     }
@@ -432,7 +447,7 @@ static void watch_usage(struct job *self, const struct tree_usage *used)
     if (!self->cpu_known && cpu_ms * 1000 > self->cpu_us)
         self->cpu_us = cpu_ms * 1000;
     if (self->limits.cpu_ms && cpu_ms > self->limits.cpu_ms)
-        strike_limit(self, SUPERVISE_LIMIT_CPU, cpu_ms, self->limits.cpu_ms);
+        job_strike(self, SUPERVISE_LIMIT_CPU, cpu_ms, self->limits.cpu_ms);
     if (used->thread_count > self->process_peak)
         self->process_peak = used->thread_count;
     if (!self->has_cgroup && self->limits.memory_bytes)
@@ -449,11 +464,11 @@ void job_tick(struct job *self, uint64_t now_ms, const struct tree_usage *used)
     if (self->payload && !self->is_nice)
         self->is_nice = priority_set_session(self->payload, JOB_NICE);
     show_progress(self, now_ms);
-    if (!used)
-        return;
-    job_watch_time(self);
-    watch_usage(self, used);
-    if (job_now_ms(self) >= supervise_deadline(&self->supervise))
+    if (used) {
+        job_watch_time(self);
+        watch_usage(self, used);
+    }
+    if ((used || self->is_dumping) && job_now_ms(self) >= supervise_deadline(&self->supervise))
         note(self, SUPERVISE_TICK, 0);
 }
 

@@ -3,13 +3,15 @@
  * The test process sends packets of records. After a packet has updated the verdict, which holds a
  * module's results so far, it is decoded again here to see which tests have just failed or ended.
  * `current` is the 1-based number of the running module in a shared process, or 0. */
+#include "proto/base/mem.h"
+#include "proto/base/str.h"
 #include "runner/job/job_inner.h"
 #include "runner/job/verdict_case.h"
 #include "runner/job/verdict_problem.h"
 
 #include <string.h>
 
-#define LONG_TURN_US 500000
+#define NOTABLE_TURN_MS 500
 
 /* Counts the finished modules that precede `current`. For an error during collection, all preceding
  * modules count. */
@@ -68,16 +70,39 @@ static void report_problem(const struct job *self, size_t current, const struct 
     }
 }
 
+/* With `has_all`, the client would stop the run and count this report instead of the result. */
+void job_tell_death(struct job *self, const struct job_end *end)
+{
+    const struct verdict_case *running = job_running_test(self);
+    if (!running || !self->spec.early.take || self->spec.early.has_all || end->cancelled ||
+        end->lost || self->verdict.tampered ||
+        job_only_moves_module(self, self->supervise.verdict.limit))
+        return;
+    char message[VERDICT_MESSAGE];
+    struct verdict_case test = {.id = mem_strdup(running->id),
+                                .stacks = str_dup_or_null(running->stacks),
+                                .duration_us = running->duration_us};
+    verdict_explain_end(&self->verdict, end, message, sizeof message);
+    verdict_case_fail(&test, message);
+    test.worst = end->late_ms > 0 ? CASE_FAILED : CASE_ERROR;
+    report_case(self, self->together.now, job_current_verdict(self), &test);
+    verdict_case_fini(&test);
+}
+
 void job_tell_turn(struct job *self, bool is_running)
 {
     const struct verdict *verdict = self->timed;
-    if (!self->spec.early.turn || is_running == self->has_told_turn ||
-        (is_running && (!verdict || job_since(self, &self->turn_mark).wall_us < LONG_TURN_US)))
+    struct job_turn told = self->told_turn;
+    uint64_t ms = is_running && verdict ? job_since(self, &self->turn_mark).wall_us / 1000 : 0;
+    struct job_turn turn = {.is_running = ms >= NOTABLE_TURN_MS, .is_long = ms >= JOB_LONG_TURN_MS};
+    if (!self->spec.early.turn ||
+        (turn.is_running == told.is_running && turn.is_long == told.is_long))
         return;
-    self->has_told_turn = is_running;
+    self->told_turn = turn;
+    turn.is_long |= told.is_long;
     if (verdict && self->timed_case < verdict->case_count)
-        self->spec.early.turn(self->spec.early.arg, verdict->cases[self->timed_case].id,
-                              is_running);
+        self->spec.early.turn(self->spec.early.arg, verdict->module,
+                              verdict->cases[self->timed_case].id, turn);
 }
 
 void job_tell_early(const struct job *self, size_t current, const void *packet, size_t len)

@@ -109,6 +109,9 @@ struct job {
     struct pss *memory; /* without a cgroup: the measurement in progress; or NULL */
     struct capture capture;
     struct capture error_capture;
+    bool is_dumping;     /* the process has been asked for its stacks (job_stacks.c) */
+    struct capture dump; /* its output since then */
+    uint64_t earlier_output_bytes; /* in `capture`, from earlier processes */
     uint64_t made_ms;
     uint64_t started_ms;
     uint64_t ended_ms;
@@ -141,7 +144,7 @@ struct job {
     unsigned turn;             /* which one that is */
     struct verdict *timed;     /* that has it, until its time is judged; else NULL */
     size_t timed_case;
-    bool has_told_turn;        /* `spec.early` knows that this test is running */
+    struct job_turn told_turn; /* the state of this test that `spec.early` knows */
     bool has_dropped_neighbours;
     bool late;        /* it was over its time, and the process is ended for that */
     uint64_t late_ms; /* what such tests took, in all processes */
@@ -255,7 +258,31 @@ void job_watch_time(struct job *self);
 /* Called after each packet of records: times the test that began, and judges the one that ended. */
 void job_follow_turn(struct job *self);
 
-/* Tells `spec.early` once that the timed test has run for a while, or that such a test has ended. */
+/* Returns the results of the running module, or those of the whole process between modules. */
+struct verdict *job_current_verdict(struct job *self);
+
+/* Returns the test that has begun and not ended, borrowed; or NULL. */
+struct verdict_case *job_running_test(struct job *self);
+
+/* Appends to the output of the running module. */
+void job_add_output(struct job *self, const char *bytes, size_t len);
+
+/* Ends the process for a limit, unless it is being ended already. */
+void job_strike(struct job *self, enum supervise_limit limit, uint64_t used, uint64_t allowed);
+
+/* Whether a stop for `limit` only makes a slow module begin again alone. */
+bool job_only_moves_module(const struct job *self, enum supervise_limit limit);
+
+/* Call the first just before `limit` strikes. It returns the signal that makes the process print
+ * its stacks, or zeros if none are wanted. Call the second when the process has ended. It adds the
+ * stacks to the running test and to the output. */
+struct supervise_rung job_begin_dump(struct job *self, enum supervise_limit limit);
+void job_end_dump(struct job *self);
+
+/* Tells `spec.early` of a test that has failed because its process has ended as `end` says. */
+void job_tell_death(struct job *self, const struct job_end *end);
+
+/* Tells `spec.early` that the timed test has run for a while, or that such a test has ended. */
 void job_tell_turn(struct job *self, bool is_running);
 
 /* Called when a process has ended. If that was in a neighbour's import, starts the job over

@@ -5,6 +5,7 @@
  * and that time does not count. job_start_over() instead discards all results and begins again. */
 #include "runner/job/job_inner.h"
 
+#include "proto/base/u64.h"
 #include "runner/job/verdict_case.h"
 
 #include <stdio.h>
@@ -111,15 +112,18 @@ bool job_drops_neighbours(struct job *self, const struct job_end *end)
 
 void job_keep_last_output(struct job *self)
 {
-    struct verdict *verdict = self->timed;
+    struct verdict_case *test = job_running_test(self);
     owned_buf text = BUF_INIT;
-    if (!verdict || verdict->running == 0 || self->spec.given) /* it could reveal a hidden test */
+    if (!test || self->spec.given) /* it could reveal a hidden test */
         return;
-    capture_text(job_printed(self, self->together.now > 0 ? self->together.now - 1 : 0), &text);
+    const struct capture *printed =
+        job_printed(self, self->together.now > 0 ? self->together.now - 1 : 0);
+    capture_text(printed, &text);
     const char *last = buf_str(&text);
-    if (text.len > LAST_OUTPUT_BYTES) /* A part of a line could hide a secret from the mask. */
-        last = strchrnul(last + text.len - LAST_OUTPUT_BYTES, '\n');
-    verdict_case_add_output(&verdict->cases[verdict->running - 1], last);
+    uint64_t bytes = u64_min(printed->total_bytes - self->earlier_output_bytes, LAST_OUTPUT_BYTES);
+    if (text.len > bytes) /* A part of a line could hide a secret from the mask. */
+        last = strchrnul(last + text.len - bytes, '\n');
+    verdict_case_add_output(test, last);
 }
 
 static bool has_next(struct job *self, struct job_end *end)

@@ -156,6 +156,8 @@ static int build_sandbox(const struct job *self, struct buf *out, struct err *er
     wanted.flags = self->has_cgroup ? 0 : CONFINE_RLIMIT_AS;
     wanted.memory_bytes = limits->memory_bytes;
     wanted.cpu_seconds = (limits->cpu_ms + 999) / 1000;
+    if (wanted.cpu_seconds && self->spec.asked.wants_stacks)
+        wanted.cpu_seconds++; /* the node must come before the kernel, whose signal leaves no stack */
     wanted.file_bytes = limits->file_bytes;
     /* The group's limit says when it was met; the other one, a little further, holds as well. */
     wanted.processes = limits->processes;
@@ -264,6 +266,8 @@ int job_take_spec(struct job *self, const struct job_spec *spec, struct err *err
     job_preload_begin(self);
     if (spec->resumes)
         verdict_move(&self->verdict, steal_ptr(&self->spec.before));
+    if (spec->resumes && spec->printed)
+        job_add_output(self, buf_str(spec->printed), spec->printed->len);
     return 0;
 }
 
@@ -271,6 +275,8 @@ void job_free(struct job *self)
 {
     job_close(self);
     own_time_fini(&self->own_time);
+    if (self->is_dumping)
+        capture_fini(&self->dump);
     fini_records(self);
     job_preload_end(self);
     buf_fini(&self->left_out);
@@ -286,6 +292,7 @@ int job_prepare(struct job *self, struct err *err)
     owned_buf known = BUF_INIT;
     int code;
     self->id = ++self->engine->next_id;
+    self->earlier_output_bytes = self->capture.total_bytes;
     if ((code = open_record_socket(self, err)) != 0 || (code = open_pipes(self, err)) != 0 ||
         (code = open_folders(self, spec, err)) != 0 ||
         (spec->script && (code = job_open_script(self, err)) != 0) ||

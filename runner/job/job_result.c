@@ -139,7 +139,7 @@ struct job_end job_end_of(const struct job *self)
         end.cancelled = true;
     else if (self->late && verdict->kind == SUPERVISE_LIMITED) {
         end.late_ms = self->late_limit_ms;
-        end.is_marker = end.late_ms != self->spec.given->test_timeout_ms;
+        end.is_marker = end.late_ms != job_test_timeout_ms(&self->spec);
         end.lost = false;
     } else if (verdict->kind == SUPERVISE_LIMITED) {
         strike(&end, limit_of(verdict->limit), verdict->used, verdict->allowed);

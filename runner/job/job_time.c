@@ -42,28 +42,24 @@ struct own_span job_since(const struct job *self, const struct own_span *mark)
     return own_time_since(&self->own_time, mark, clock_mono_ms());
 }
 
-/* Returns the results of the running module, or those of the whole process between modules. */
-static struct verdict *current_verdict(struct job *self)
+struct verdict *job_current_verdict(struct job *self)
 {
     size_t now = self->together.now;
     return now > 0 ? &self->together.modules[now - 1].verdict : &self->verdict;
 }
 
-static void report_wall_limit(struct job *self, uint64_t used_ms, uint64_t limit_ms)
+struct verdict_case *job_running_test(struct job *self)
 {
-    struct supervise_event event = {.kind = SUPERVISE_LIMIT,
-                                    .now_ms = job_now_ms(self),
-                                    .limit = SUPERVISE_LIMIT_WALL,
-                                    .value = used_ms,
-                                    .allowed = limit_ms};
-    job_step(self, &event);
+    struct verdict *verdict = job_current_verdict(self);
+    bool has_test = verdict->running > 0 && verdict->running <= verdict->case_count;
+    return has_test ? &verdict->cases[verdict->running - 1] : NULL;
 }
 
 void job_end_module(struct job *self, const struct own_span *span, uint64_t limit_ms)
 {
     if (!self->spec.together || self->spec.together->is_patient)
-        disturbance_add(&current_verdict(self)->disturbance, own_span_judge(span, limit_ms));
-    report_wall_limit(self, own_span_counted_ms(span, OWN_TIME_SLOWEST), limit_ms);
+        disturbance_add(&job_current_verdict(self)->disturbance, own_span_judge(span, limit_ms));
+    job_strike(self, SUPERVISE_LIMIT_WALL, own_span_counted_ms(span, OWN_TIME_SLOWEST), limit_ms);
 }
 
 /* ---- tests ----------------------------------------------------------------------------------- */
@@ -87,7 +83,7 @@ void job_end_turn(struct job *self, uint64_t limit_ms)
 
 void job_follow_turn(struct job *self)
 {
-    struct verdict *verdict = current_verdict(self);
+    struct verdict *verdict = job_current_verdict(self);
     if (self->turn == self->verdict.turns && (verdict->running > 0 || !self->timed))
         return;
     engine_measure_job(self->engine, self);
@@ -100,14 +96,12 @@ void job_follow_turn(struct job *self)
     }
 }
 
-/* Returns the limit of the running test, or 0 for none. Only an instructor's tests have one. A
+/* Returns the limit of the running test, or 0 for none. In an instructor's tests, a
  * timeout marker can shorten the setting test_timeout, but not extend it. */
 static uint32_t test_limit_ms(const struct job *self)
 {
-    if (!self->spec.given)
-        return 0;
-    uint32_t max_ms = self->spec.given->test_timeout_ms;
-    uint32_t marker_ms = self->verdict.marker_ms;
+    uint32_t max_ms = job_test_timeout_ms(&self->spec);
+    uint32_t marker_ms = self->spec.given ? self->verdict.marker_ms : 0;
     return marker_ms > 0 && (max_ms == 0 || marker_ms < max_ms) ? marker_ms : max_ms;
 }
 
@@ -137,7 +131,7 @@ static void check_test_limit(struct job *self)
     self->late_limit_ms = limit_ms;
     self->late_ms += used_ms;
     job_end_turn(self, limit_ms);
-    report_wall_limit(self, used_ms, limit_ms);
+    job_strike(self, SUPERVISE_LIMIT_WALL, used_ms, limit_ms);
 }
 
 /* ---- imports and the whole process ----------------------------------------------------------- */
@@ -158,7 +152,7 @@ static void check_import_limit(struct job *self)
     struct own_span span = job_since(self, &self->import_mark);
     if (limit_ms == 0 || !is_importing(self) || !own_span_is_over(&span, limit_ms))
         return;
-    disturbance_add(&current_verdict(self)->disturbance, own_span_judge(&span, limit_ms));
+    disturbance_add(&job_current_verdict(self)->disturbance, own_span_judge(&span, limit_ms));
     self->has_late_import = true;
     (void)kill(self->payload, SIGURG);
 }
@@ -172,7 +166,8 @@ static void check_process_limit(struct job *self)
     if (job_runs_tests(self) && own_span_is_over(&span, limit_ms))
         job_end_module(self, &span, limit_ms);
     else if (!job_runs_tests(self) && own_span_counted_ms(&span, NON_TEST_SLOWEST) >= limit_ms)
-        report_wall_limit(self, own_span_counted_ms(&span, NON_TEST_SLOWEST), limit_ms);
+        job_strike(self, SUPERVISE_LIMIT_WALL, own_span_counted_ms(&span, NON_TEST_SLOWEST),
+                   limit_ms);
 }
 
 void job_watch_time(struct job *self)

@@ -146,7 +146,7 @@ void job_repeat_left_out(struct job *self)
 }
 
 /* Returns the limit of the current turn. Fixtures that outlive the module extend it, but not beyond
- * the module's full limit. */
+ * the module's full limit. So does the limit of one test, which is to end a hang without a move. */
 static uint64_t turn_limit_ms(const struct job *self)
 {
     size_t now = self->together.now;
@@ -157,7 +157,7 @@ static uint64_t turn_limit_ms(const struct job *self)
         return PYTEST_MS;
     uint64_t known_ms = (uint64_t)JOB_MODULE_FACTOR * self->spec.together->known_ms[now - 1];
     uint64_t wanted_ms = known_ms > JOB_MODULE_MS ? known_ms : JOB_MODULE_MS;
-    wanted_ms += self->together.shared_now_us / 1000;
+    wanted_ms += self->together.shared_now_us / 1000 + self->spec.asked.test_timeout_ms;
     if (self->together.is_sharing)
         return max_ms > 0 ? max_ms : wanted_ms + PYTEST_MS;
     return max_ms > 0 && max_ms < wanted_ms ? max_ms : wanted_ms;

@@ -152,7 +152,6 @@ static void on_hello_due(evutil_socket_t unused, short what, void *arg)
     server_stop(self);
 }
 
-#define JAIL_RUNTIME  "/opt/harness"
 #define ARGUMENTS_MAX 10
 
 static void fill_arguments(const struct server *self, const char *python, const char *runtime,

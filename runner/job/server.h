@@ -7,6 +7,8 @@
 
 #include <sys/types.h>
 
+#define JAIL_RUNTIME "/opt/harness" /* the folder of the harness in a sandbox */
+
 #define JOB_NICE 7 /* the node answers others however busy tests are; more would starve them */
 
 struct server;

@@ -37,6 +37,8 @@ struct member {
     uint32_t repeat_causes;      /* as in struct session_spec */
     bool lacks_predecessors;     /* some earlier module of the suite did not run in its process */
     bool saw_end;                /* its shared process reached the end of pytest */
+    bool has_timed_out;          /* a test has met `job_asked.test_timeout_ms` */
+    struct buf printed;          /* its output in the shared process in which that happened */
     struct verdict before;       /* the results of its earlier runs, if `before.begun` */
     struct job_result *held;     /* its result so far, in SESSION_AGAIN; owned, borrows `before` */
     struct ending *fault_ending; /* from its first process that had a fault; or NULL */
@@ -108,7 +110,8 @@ static bool is_never_alone(const struct session *self)
  * tests. */
 static bool runs_once(const struct session *self, size_t at)
 {
-    return is_never_alone(self) || is_complete_run(self) || is_divided(self, at);
+    return is_never_alone(self) || is_complete_run(self) || is_divided(self, at) ||
+           self->members[at].has_timed_out;
 }
 
 static void record_duration(struct session *self, size_t at, uint64_t took_ms)
@@ -142,7 +145,7 @@ static bool is_short_suite(const struct session *self)
 static bool needs_predecessors(const struct session *self, size_t at)
 {
     return self->members[at].lacks_predecessors && self->order < SESSION_FROM_START &&
-           !is_divided(self, at) && !is_complete_run(self) &&
+           !is_divided(self, at) && !is_complete_run(self) && !self->members[at].has_timed_out &&
            !neighbours_suffice(self->spec.neighbours);
 }
 
@@ -286,6 +289,8 @@ static void report_or_retry(struct session *self, size_t at, struct job_result *
     struct member *member = &self->members[at];
     enum outcome outcome = result->verdict.outcome;
     bool is_cut_off = result->verdict.blame == BLAME_CLUSTER || outcome == OUTCOME_CANCELLED;
+    member->has_timed_out |= result->verdict.late_ms > 0;
+    result->wall_ms = u64_max(result->wall_ms, result->verdict.late_ms); /* of an earlier job */
     if (!is_cut_off)
         record_duration(self, at, result->wall_ms);
     if (is_cut_off || is_good(outcome) || result->verdict.tampered ||
@@ -391,6 +396,7 @@ static void run_alone(struct session *self, size_t at)
     struct verdict *before = &self->members[at].before;
     spec.resumes = runs_once(self, at) && before->processes > 0;
     spec.before = spec.resumes || before->begun ? before : NULL;
+    spec.printed = &self->members[at].printed;
     spec.is_part = self->suite_count > 1 || spec.before;
     self->current = at;
     self->job = engine_start(self->engine, &spec, &callbacks, self, &err);
@@ -475,6 +481,10 @@ static void judge_shared_module(struct session *self, size_t module, const struc
     struct verdict *verdict = &shared->verdict;
     struct job_end end = {0};
     bool is_final = shared->state == TOGETHER_OVER && verdict_is_good(verdict);
+    if (!self->spec.given && process->end.late_ms > 0 && process->together->now == module + 1) {
+        self->members[at].has_timed_out = true;
+        capture_text(job_printed(job, module), &self->members[at].printed);
+    }
     if (runs_once(self, at)) {
         end = together_end(process->together, module, process->records, &process->end);
         is_final = shared->state == TOGETHER_OVER || !verdict_next(verdict, &end);
@@ -884,6 +894,7 @@ void session_free(struct session *self)
 {
     for (size_t i = 0; i < self->count; i++) {
         verdict_fini(&self->members[i].before);
+        buf_fini(&self->members[i].printed);
         if (self->members[i].held)
             job_result_fini(self->members[i].held);
         free(self->members[i].held);

@@ -12,7 +12,7 @@
  * An *undivided* session runs the whole suite, whichever modules it was asked for. Only the first
  * run counts for a part of a divided file (slices.h), and in a complete run (`job_given.is_whole`).
  * The latter must be undivided; if a test ends its process, the modules continue together in a new
- * one.
+ * one. A module in which a test has met `job_asked.test_timeout_ms` gets no further run either.
  *
  * The session may defer a module that needs the third run to the caller, if possible before the
  * second. One session with SESSION_FROM_START then serves such modules of all sessions.

@@ -231,6 +231,10 @@ bool verdict_next(struct verdict *self, struct job_end *end);
  * false, and changes nothing. */
 bool verdict_next_together(struct verdict *self, const struct job_end *end);
 
+/* Writes the message for the test that was running when its process ended as `end` says. */
+void verdict_explain_end(const struct verdict *self, const struct job_end *end, char *text,
+                         size_t size);
+
 /* Appends what the next process is told of each test so far: the first 8 bytes of its id's
  * BLAKE2b-128 and a byte, 1 where it is done. */
 void verdict_write_known(const struct verdict *self, struct buf *out);
@@ -271,6 +275,7 @@ struct verdict_result {
     uint32_t failures;      /* verdict_digest_failures() */
     uint32_t only_alone;    /* tests that failed among other modules and passed alone */
     uint32_t only_together; /* the reverse */
+    uint64_t late_ms;       /* of the project's own tests that met the limit of one test, in all */
     uint32_t coverage;      /* hundredths of a percent, plus 1; 0: not measured */
     struct slices_report slices;
     struct disturbance disturbance; /* the gravest among the failures */

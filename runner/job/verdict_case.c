@@ -185,6 +185,13 @@ bool verdict_case_is_complete(const struct verdict_case *self)
     return self->called && self->finished;
 }
 
+void verdict_case_set_stacks(struct verdict_case *self, const char *stacks)
+{
+    const char *earlier = self->texts[CASE_LONGREPR];
+    free(self->stacks);
+    self->stacks = earlier ? mem_printf("%s\n\n%s", earlier, stacks) : mem_strdup(stacks);
+}
+
 void verdict_case_fail(struct verdict_case *self, const char *message)
 {
     self->only = CASE_ANYWHERE;
@@ -193,6 +200,10 @@ void verdict_case_fail(struct verdict_case *self, const char *message)
     self->worst_when = RECORD_CALL;
     free(self->texts[CASE_MESSAGE]);
     self->texts[CASE_MESSAGE] = mem_strdup(message);
+    if (!self->stacks)
+        return;
+    free(self->texts[CASE_LONGREPR]);
+    self->texts[CASE_LONGREPR] = mem_printf("%s\n\n%s", message, self->stacks);
 }
 
 void verdict_case_count(enum case_outcome outcome, struct job_counts *counts)
@@ -297,6 +308,7 @@ void verdict_case_fini(struct verdict_case *self)
     buf_fini(&self->reports);
     free(self->id);
     free(self->sought);
+    free(self->stacks);
     for (unsigned i = 0; i < CASE_TEXTS; i++)
         free(self->texts[i]);
 }

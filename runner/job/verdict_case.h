@@ -39,6 +39,7 @@ struct verdict_case {
     char *id;                /* owned; NULL until announced */
     char *texts[CASE_TEXTS]; /* owned; NULL for none */
     char *sought; /* owned; as in struct doc_function, or NULL */
+    char *stacks; /* owned; the traceback of a test that a time limit has ended, or NULL */
     enum message message;    /* of texts[CASE_MESSAGE] */
     struct buf reports;      /* owned; of harness/reporter.py, and opaque to the node */
     uint64_t duration_us;
@@ -55,8 +56,8 @@ struct verdict_case {
     bool finished; /* its teardown was reported */
     bool removed;  /* deselected after it had been collected */
     bool begun;    /* its turn came */
-    bool late;     /* of a given module: it was ended for its time */
-    bool is_missed;   /* likewise: stands for a function of which no test was collected */
+    bool late;     /* it was ended for its time */
+    bool is_missed;   /* of a given module: stands for a function of which no test was collected */
     bool has_crashed; /* of the project's own: it ended its process by a signal */
     bool is_void;     /* its outcome is not the one that it reported, so its score does not count */
     struct record_credit told;
@@ -87,6 +88,10 @@ size_t verdict_case_bytes(const struct verdict_case *self);
 
 /* True when nothing more is needed to know its outcome: its teardown is over. */
 bool verdict_case_is_complete(const struct verdict_case *self);
+
+/* Keeps a copy of the stacks of its threads. verdict_case_fail() then makes a traceback of its
+ * message, an earlier failure and these stacks. */
+void verdict_case_set_stacks(struct verdict_case *self, const char *stacks);
 
 /* Replaces the outcome by an error that nothing better is known about. */
 void verdict_case_fail(struct verdict_case *self, const char *message);

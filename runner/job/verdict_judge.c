@@ -351,6 +351,7 @@ static void conclude_cases(struct verdict *self, const struct job_end *end,
             disturbance_add(&out->disturbance, disturbance_of(test));
         out->only_alone += test->only == CASE_ONLY_ALONE;
         out->only_together += test->only == CASE_ONLY_TOGETHER;
+        out->late_ms += test->late && !self->given ? test->duration_us / 1000 : 0;
         write_case(writer, test);
     }
 }

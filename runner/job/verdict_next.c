@@ -28,20 +28,22 @@ static bool has_remaining_tests(const struct verdict *self)
     return false;
 }
 
-/* Writes the message for the test that was running when the process ended. `why` is the message for
- * the whole module, and is used if a limit was reached. */
-static void explain_end(const struct verdict *self, const struct job_end *end, const char *why,
-                        char *text, size_t size)
+void verdict_explain_end(const struct verdict *self, const struct job_end *end, char *text,
+                         size_t size)
 {
+    struct verdict_result of_module = {0};
+    (void)verdict_judge_end(self, end, &of_module);
     int status = end->wait_status;
     const char *name = WIFSIGNALED(status) ? sigabbrev_np(WTERMSIG(status)) : NULL;
     if (end->late_ms)
         snprintf(text, size, "did not finish within %g s (%s)", end->late_ms / 1000.0,
-                 end->is_marker ? "@pytest.mark.timeout" : "test_timeout");
+                 end->is_marker ? "@pytest.mark.timeout"
+                 : self->given  ? "test_timeout"
+                                : "--test-timeout");
     else if (self->ended)
         snprintf(text, size, "it ended the whole run");
     else if (end->struck != JOB_LIMIT_NONE)
-        snprintf(text, size, "%s", why);
+        snprintf(text, size, "%s", of_module.message);
     else if (WIFSIGNALED(status))
         snprintf(text, size, "it ended the process by SIG%s", name ? name : "?");
     else
@@ -50,22 +52,24 @@ static void explain_end(const struct verdict *self, const struct job_end *end, c
 
 /* Gives the running test an error with the cause of the end. A test that timed out counts as
  * failed, whatever its outcome so far. */
-static void blame_running_test(struct verdict *self, const struct job_end *end, const char *why)
+static void blame_running_test(struct verdict *self, const struct job_end *end)
 {
     struct verdict_case *test = &self->cases[self->running - 1];
     char text[VERDICT_MESSAGE];
     bool was_finished = test->finished;
     bool is_in_teardown = test->has_phase[RECORD_CALL] && test->worst < CASE_FAILED;
-    explain_end(self, end, why, text, sizeof(text));
+    verdict_explain_end(self, end, text, sizeof(text));
     verdict_case_fail(test, text);
     if (is_in_teardown && !end->late_ms)
         test->worst_when = RECORD_TEARDOWN;
     if (end->late_ms) {
         test->worst = CASE_FAILED;
-        test->duration_us = (uint64_t)end->late_ms * 1000;
+        if (!test->stacks) /* else it has been measured */
+            test->duration_us = (uint64_t)end->late_ms * 1000;
     }
     test->late = end->late_ms > 0 && !end->is_marker;
-    test->has_crashed = !self->given && !self->ended && WIFSIGNALED(end->wait_status);
+    test->has_crashed =
+        !self->given && !self->ended && !end->late_ms && WIFSIGNALED(end->wait_status);
     test->called = test->finished = true;
     test->removed = false;
     if (!was_finished) {
@@ -133,7 +137,7 @@ bool verdict_next(struct verdict *self, struct job_end *end)
     bool has_died = verdict_judge_end(self, end, &why);
     bool has_blamed = self->running > 0;
     if (has_blamed)
-        blame_running_test(self, end, why.message);
+        blame_running_test(self, end);
     else if (!has_died)
         return false;
     if (has_remaining_tests(self) && self->processes + 1 < VERDICT_PROCESSES_MAX &&
@@ -165,7 +169,6 @@ static void carry_module_over(struct together_module *module)
 bool verdict_next_together(struct verdict *self, const struct job_end *end)
 {
     struct together *together = self->together;
-    struct verdict_result why = {0};
     size_t tests = 0;
     for (size_t i = 0; i < together->count; i++)
         tests += together->modules[i].verdict.case_count;
@@ -176,8 +179,7 @@ bool verdict_next_together(struct verdict *self, const struct job_end *end)
     if (module->running == 0 || ends_module(module, end))
         return false;
     module->ended = self->ended;
-    (void)verdict_judge_end(module, end, &why);
-    blame_running_test(module, end, why.message);
+    blame_running_test(module, end);
     for (size_t i = 0; i < together->count; i++)
         if (together->modules[i].state != TOGETHER_OVER)
             carry_module_over(&together->modules[i]);

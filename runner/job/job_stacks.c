@@ -1,0 +1,70 @@
+/* Finds out where a job's process was when a time limit ended it.
+ *
+ * The limit is recorded first. The process then gets SIGABRT, on which pytest's faulthandler prints
+ * the stacks of all threads. From that moment its records are ignored and its output goes to
+ * `dump`, so a test that handles the signal cannot change its result. */
+#include "proto/base/mem.h"
+#include "runner/job/job_inner.h"
+#include "runner/job/stacks.h"
+#include "runner/job/verdict_case.h"
+
+#include <signal.h>
+#include <string.h>
+
+#define KILL_AFTER_MS 300
+#define DUMP_BYTES    ((size_t)256 << 10) /* of its end, which has the main thread */
+
+bool job_only_moves_module(const struct job *self, enum supervise_limit limit)
+{
+    return limit == SUPERVISE_LIMIT_WALL && !self->late && self->spec.together &&
+           !self->spec.together->is_patient;
+}
+
+struct supervise_rung job_begin_dump(struct job *self, enum supervise_limit limit)
+{
+    bool is_of_time = limit == SUPERVISE_LIMIT_WALL || limit == SUPERVISE_LIMIT_CPU;
+    if (!is_of_time || !self->spec.asked.wants_stacks || self->payload <= 0 ||
+        self->supervise.state != SUPERVISE_RUNNING || job_only_moves_module(self, limit))
+        return (struct supervise_rung){0};
+    if (!self->late) /* else they have just been read, and later ones would shift the blame */
+        job_read_records(self);
+    job_read_output(self);
+    struct verdict_case *test = job_running_test(self);
+    if (test)
+        test->duration_us = job_since(self, &self->turn_mark).wall_us;
+    self->is_dumping = true;
+    capture_init(&self->dump, 0, DUMP_BYTES);
+    return (struct supervise_rung){SIGABRT, KILL_AFTER_MS - ENGINE_TICK_MS};
+}
+
+static void put_stacks(struct job *self, struct buf *out)
+{
+    const struct engine_config *config = &self->engine->config;
+    const char *module = job_current_verdict(self)->module;
+    bool in_jail = config->isolation == ENGINE_JAILED;
+    const struct stacks_paths paths = {.jobs = in_jail ? "/work" : config->temp_dir,
+                                       .project = self->spec.project,
+                                       .module = module ? module : "",
+                                       .harness = in_jail ? JAIL_RUNTIME : config->runtime_dir};
+    owned_buf dump = BUF_INIT;
+    capture_text(&self->dump, &dump);
+    stacks_put(buf_str(&dump), &paths, out);
+}
+
+void job_end_dump(struct job *self)
+{
+    owned_buf stacks = BUF_INIT;
+    if (!self->is_dumping)
+        return;
+    put_stacks(self, &stacks);
+    capture_fini(&self->dump);
+    self->is_dumping = false;
+    struct verdict_case *test = job_running_test(self);
+    if (test)
+        verdict_case_set_stacks(test, stacks.len > 0 ? buf_str(&stacks)
+                                                     : "pytest's faulthandler gave no stack.\n");
+    if (stacks.len == 0)
+        return;
+    owned_mem char *text = mem_printf("\n\nStopped at a time limit.\n\n%s\n", buf_str(&stacks));
+    job_add_output(self, text, strlen(text));
+}
