@@ -44,3 +44,15 @@ void flaky_put(const json_t *items, size_t max_items, struct buf *out)
     if (count > max_items)
         buf_printf(out, "  … and %zu more\n", count - max_items);
 }
+
+void flaky_put_modules(const json_t *modules, struct buf *out)
+{
+    for (size_t i = 0; i < json_array_size(modules); i++) {
+        const json_t *row = json_array_get(modules, i);
+        owned_mem char *line =
+            mem_printf("  %s  %s %s", json_in_str(row, "project", ""),
+                       json_in_str(row, "module", ""), json_in_str(row, "why", ""));
+        text_safe(line, 3 * NAME_SHOWN, out);
+        buf_putc(out, '\n');
+    }
+}

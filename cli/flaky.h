@@ -13,4 +13,7 @@ json_t *flaky_get(struct http_client *http, const char *id, struct err *err) ERR
 /* Appends a line for each of the first `max_items` tests, then the number of the others. */
 void flaky_put(const json_t *items, size_t max_items, struct buf *out);
 
+/* Appends a line for each of the response's "passed_in_repeat". */
+void flaky_put_modules(const json_t *modules, struct buf *out);
+
 #endif

@@ -199,6 +199,39 @@ static void put_skips(const struct result *result, bool all, struct buf *out)
     free(list.items);
 }
 
+size_t notes_count_caveats(const json_t *subject)
+{
+    if (strcmp(json_in_str(subject, "verdict", ""), "passed") != 0)
+        return 0;
+    size_t listed = json_array_size(json_object_get(subject, "caveats"));
+    return (size_t)json_in_int(subject, "caveat_count", (int64_t)listed);
+}
+
+/* Returns the caveats of a project that has passed with some, or NULL. */
+static const json_t *find_caveats(const struct result *result, const struct result_project *project)
+{
+    const json_t *json = json_object_get(json_object_get(result->json, "projects"), project->name);
+    return notes_count_caveats(json) > 0 ? json_object_get(json, "caveats") : NULL;
+}
+
+static void put_caveats(const struct result *result, bool all, struct buf *out)
+{
+    struct list list = {0};
+    for (size_t i = 0; i < result->project_count; i++) {
+        const json_t *rows = find_caveats(result, &result->projects[i]);
+        for (size_t j = 0; j < json_array_size(rows); j++)
+            add_note(&list, json_in_str(json_array_get(rows, j), "why", ""),
+                     result->projects[i].label);
+    }
+    if (notes_count_caveats(result->json) > 0)
+        buf_printf(out, "\nThe tests " NOTES_PASSED_WITH ":\n", list.count,
+                   list.count > 1 ? "s" : "");
+    else if (list.count > 0)
+        buf_puts(out, "\nCaveats of the projects that passed:\n");
+    put_lines(&list, result->id, all, out);
+    free(list.items);
+}
+
 /* Returns whether most projects have no tests, as in a class that was sent without --tests. */
 static bool lacks_tests(const struct result *result)
 {
@@ -219,6 +252,8 @@ void notes_put(const struct result *result, bool all, struct buf *out)
         const struct result_project *project = &result->projects[i];
         for (size_t j = 0; j < project->note_count; j++) {
             enum message message = project->note_messages[j];
+            if (message_is_caveat(message) && find_caveats(result, project) != NULL)
+                continue;
             if (all || (message != MESSAGE_NO_TESTS && message != MESSAGE_AS_OF))
                 add_note(&projects, project->notes[j], project->label);
         }
@@ -234,6 +269,7 @@ void notes_put(const struct result *result, bool all, struct buf *out)
     put_lines(&projects, result->id, all, &lines);
     put_lines(&remarks, result->id, all, &lines);
     put_ignored(&ignored, all, &lines);
+    put_caveats(result, all, out);
     put_skips(result, all, out);
     if (lines.len > 0)
         buf_printf(out, "\nNotes:\n%s", buf_str(&lines));

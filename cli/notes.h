@@ -22,4 +22,9 @@ char *notes_replace_quoted(const struct result *result, const char *message);
  * abbreviated, and rare notes and notes that the table of marks shows are omitted. */
 void notes_put(const struct result *result, bool all, struct buf *out);
 
+/* Returns the number of caveats of a project, an evaluation or an entry of a list that has passed.
+ * Any other verdict gives 0. */
+size_t notes_count_caveats(const json_t *subject);
+#define NOTES_PASSED_WITH "passed, with %zu caveat%s"
+
 #endif

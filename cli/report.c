@@ -277,8 +277,11 @@ static void put_note(const struct result *result, size_t index, struct buf *out)
 void report_add_verdict(struct tabular *table, const json_t *subject)
 {
     const char *verdict = json_in_str(subject, "verdict", NULL);
+    size_t caveats = notes_count_caveats(subject);
     if (verdict == NULL)
         tabular_add(table, TEXT_PLAIN, "-");
+    else if (caveats > 0)
+        tabular_add(table, TEXT_ODD, NOTES_PASSED_WITH, caveats, caveats > 1 ? "s" : "");
     else
         tabular_add(table, style_of(verdict), "%s", verdict);
 }

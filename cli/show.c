@@ -10,6 +10,8 @@
 #include "cli/resolve.h"
 #include "proto/base/mem.h"
 
+#include <string.h>
+
 struct show_options {
     struct verb_shared shared;
     bool modules;
@@ -50,7 +52,7 @@ static const struct opt_table table = {
                 "week-3 --modules\n"
                 "week-3 --recipe --project ana\n",
     .about = "Shows the current marks of an evaluation, or of the latest. Exit codes are those of "
-             "`run`.",
+             "`run`, but an unfinished evaluation gives 0: use `watch` to wait for its result.",
     .rows = rows,
     .row_count = countof(rows),
 };
@@ -151,7 +153,13 @@ static int run(const void *options, const struct opt_list *operands, const struc
     } else {
         show(http, &result, self);
     }
-    return result.final ? result_exit_code(&result, -1) : CLI_PASSED;
+    if (result.final)
+        return result_exit_code(&result, -1);
+    fflush(stdout);
+    if (strcmp(json_in_str(result.json, "assignment", ""), id) != 0) /* its class has no end */
+        fprintf(stderr, "testmesh: the evaluation has not ended, so the exit code is 0; "
+                        "`testmesh watch %s` waits for its result\n", id);
+    return CLI_PASSED;
 }
 
 const struct cli_verb show_verb = {.name = "show",

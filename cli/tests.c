@@ -219,9 +219,8 @@ static char *find_project(struct http_client *http, const char *id, const char *
 }
 
 /* Returns the items of a project, or for NULL all of them; owned. */
-static json_t *items_of(const json_t *answer, const char *project)
+static json_t *items_of(const json_t *items, const char *project)
 {
-    const json_t *items = json_object_get(answer, "items");
     json_t *kept = json_array();
     for (size_t i = 0; i < json_array_size(items); i++) {
         json_t *item = json_array_get(items, i);
@@ -238,7 +237,8 @@ static int list_flaky(struct listing *self, struct http_client *http, const char
     owned_json *answer = flaky_get(http, id, &err);
     if (answer == NULL)
         return verb_fail(&err);
-    owned_json *items = items_of(answer, project);
+    owned_json *items = items_of(json_object_get(answer, "items"), project);
+    owned_json *modules = items_of(json_object_get(answer, "passed_in_repeat"), project);
     bool is_for_programs = self->options->shared.json || self->options->shared.csv;
     for (size_t i = 0; is_for_programs && i < json_array_size(items); i++)
         (void)take_item(self, json_array_get(items, i));
@@ -246,6 +246,7 @@ static int list_flaky(struct listing *self, struct http_client *http, const char
         return CLI_PASSED;
     owned_buf lines = BUF_INIT;
     flaky_put(items, SIZE_MAX, &lines);
+    flaky_put_modules(modules, &lines);
     if (lines.len == 0)
         buf_puts(&lines, "no test is flaky\n");
     verb_say(&lines);

@@ -234,7 +234,7 @@ def codes() -> Blocks:
     _, *groups = re.split(r"/\* ---- (.+) ---- \*/", (ROOT / "proto/base/messages.tbl").read_text("utf-8"))
     for title, text in zip(groups[::2], groups[1::2]):
         yield "## " + title[0].upper() + title[1:]
-        rows = re.findall(rf'^MESSAGE\(\w+, "(.+?)", ({STRING})', text, re.M)
+        rows = re.findall(rf'^(?:MESSAGE|CAVEAT)\(\w+, "(.+?)", ({STRING})', text, re.M)
         yield table("Code Meaning", ([f"`{code}`", unquote(meaning)] for code, meaning in rows))
 
 

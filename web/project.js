@@ -26,7 +26,7 @@ import { doubted, finished, reasons } from './attention.js';
 import { adjustment } from './adjust.js';
 import { commands } from './manage.js';
 import { menu } from './gradebook.js';
-import { isSuite, isUnnamed, moduleProgress, runName, faultNotes, verdict } from './overview.js';
+import { caveatNotes, isSuite, isUnnamed, moduleProgress, runName, faultNotes, verdict } from './overview.js';
 import { fullName, isSameRepository, version } from './repository.js';
 import { results } from './results.js';
 import { timeline } from './timeline.js';
@@ -137,7 +137,7 @@ export function project(main, id, name) {
     const run = runName(doc);
     const isWholeRun = names.length === 1 && !doc.assignment; // such a run has no other page
     if (isWholeRun) offerCommands(doc);
-    fill(progress, isWholeRun && [moduleProgress(doc), faultNotes(doc)]);
+    fill(progress, isWholeRun && [moduleProgress(doc), faultNotes(doc)], caveatNotes(own));
     document.title = `${label(name)} · ${run} · testmesh`;
     const above = doc.assignment ? address('assignment', doc.assignment) : names.length > 1 && address('run', id);
     fill(

@@ -227,7 +227,7 @@ export function results(id, name, { chosen, isStudent } = {}) {
           !own.recipe?.includes(own.requirements) &&
           'Packages from ' + own.requirements,
         ...(own.skip_reasons ?? []).map(({ count, reason }) => `${count} skipped: ${reason ?? 'other reasons'}`),
-        ...(own.notes ?? []),
+        ...(own.notes ?? []).filter(note => !own.caveats?.some(({ why }) => why === note)),
       ];
       takeAdvice(own.message);
       showNotes();

@@ -34,10 +34,11 @@ import { doubted, finished, hasNoTests, reasons } from './attention.js';
 import { compared } from './compare.js';
 import { commands } from './manage.js';
 import { isBad, markCell, Matrix, nameCell, shareTests, whoFails } from './matrix.js';
-import { elapsed, isSuite, progressBar, runName, faultNotes, verdict } from './overview.js';
+import { caveatNotes, elapsed, isSuite, progressBar, runName, faultNotes, verdict } from './overview.js';
 import { timeline } from './timeline.js';
 
 const FAILURES_SHOWN = 5; // in a row of the list
+const CAVEATS_OPEN = 5;
 let scale, unusual; // of the run; see reasons()
 const kinds = {
   all: ['All', () => true],
@@ -368,7 +369,9 @@ export function run(main, id) {
         doc.rerun_of && link(address('run', id) + '?with=' + doc.rerun_of, 'what has changed'),
       ]),
     );
-    fill(headline, isSuite(doc) && totals(doc, rows), faultNotes(doc));
+    const caveats = doc.caveats?.length > 0 && folded('Caveats', caveatNotes(doc, matrix.label));
+    if (caveats) caveats.open = doc.caveats.length <= CAVEATS_OPEN;
+    fill(headline, isSuite(doc) && totals(doc, rows), caveats, faultNotes(doc));
     now.replaceChildren(...progress(doc, rows));
     marked.replaceChildren(...marks(doc, rows));
     const said = [...doc.remarks, ...doc.ignored];

@@ -91,7 +91,7 @@ function otherOptions(text) {
 
 /** The values of the fields that repeat a run of repositories. An option that no field holds exactly stays JSON. */
 function valuesLike(doc) {
-  const { scale, ...other } = doc.options;
+  const { scale, strict, independent, ...other } = doc.options;
   const take = (key, text, read) => {
     if (!text || JSON.stringify(read(text)) !== JSON.stringify(other[key])) return '';
     delete other[key];
@@ -104,6 +104,8 @@ function valuesLike(doc) {
       .join('\n'),
     name: !isUnnamed(doc) && doc.name,
     scale,
+    strict,
+    independent,
     with: take('with', other.with?.join(' '), requirements),
     paths: take('paths', other.paths?.join(', '), text => words(text, ',')),
     pytest_args: take('pytest_args', other.pytest_args?.[0].slice(2), text => ['-k' + text]),
@@ -114,7 +116,8 @@ function valuesLike(doc) {
 async function fillLike(form, id) {
   const doc = await ask(address('evaluation', id));
   if (!doc.options) throw new Error('This form cannot repeat that evaluation.');
-  for (const [name, value] of Object.entries(valuesLike(doc))) if (value) form.elements[name].value = value;
+  for (const [name, value] of Object.entries(valuesLike(doc)))
+    if (value) form.elements[name][value === true ? 'checked' : 'value'] = value;
   for (const control of [form.elements.with, doc.options.scale && form.elements.scale])
     if (control) control.closest('details').open = true;
 }
@@ -166,6 +169,8 @@ export function submission(like) {
             field('layout', 'Folder layout', layout),
             field('paths', 'Run only these modules or folders', paths),
             input('pytest_args', 'Run only matching tests (pytest -k)', { placeholder: 'deposit or withdraw' }),
+            input('strict', 'Strict: replace no package, and repeat no failure alone', { type: 'checkbox' }),
+            input('independent', 'Independent: the order of the modules does not matter', { type: 'checkbox' }),
             input('options', 'Other options, as JSON', { spellcheck: false, placeholder: '{"python": "3.12"}' }),
           ),
           list,
@@ -193,6 +198,8 @@ export function submission(like) {
       options: {
         layout: values.layout,
         scale: +values.scale || undefined,
+        strict: values.strict || undefined,
+        independent: values.independent || undefined,
         trust_tests: values.trust_tests || undefined,
         paths: values.paths ? words(values.paths, ',') : undefined,
         pytest_args: values.pytest_args ? ['-k' + values.pytest_args] : undefined,

@@ -226,13 +226,19 @@ static bool has_rule(const struct project *project, enum rule rule)
 }
 
 /* Sets the plan's `note_codes`. Returns the array that they borrow, owned. */
-static const char **add_note_codes(const struct describe *describe, struct doc_plan *plan)
+static const char **add_note_codes(const struct project *project, const struct describe *describe,
+                                   struct doc_plan *plan)
 {
+    const struct doc *doc = executor_doc(project->owner, project->eval);
+    if (!doc || !rules_apply(doc->req, RULE_MESSAGE_CODES))
+        return NULL;
+    bool has_caveats = doc_own_tests_have(doc->req, RULE_CAVEATS);
     const char **codes = mem_new_array(plan->note_count + 1, sizeof *codes);
     for (size_t i = 0; i < plan->note_count; i++) {
         codes[i] = "";
         for (size_t j = 0; j < describe->note_count; j++) {
-            if (plan->notes[i] != describe->notes[j] || describe->note_messages[j] == MESSAGE_NONE)
+            if (plan->notes[i] != describe->notes[j] || describe->note_messages[j] == MESSAGE_NONE ||
+                (!has_caveats && message_is_caveat(describe->note_messages[j])))
                 continue;
             codes[i] = message_code(describe->note_messages[j]);
             plan->note_codes = (struct doc_words){codes, plan->note_count};
@@ -316,8 +322,7 @@ static void tell_plan(struct project *project, const struct prepared *prepared, 
     owned_buf recipe = BUF_INIT;
     owned_buf unset = BUF_INIT;
     add_recipe(project, prepared, &recipe, &unset, &plan);
-    owned_mem const char **codes =
-        has_rule(project, RULE_MESSAGE_CODES) ? add_note_codes(&prepared->describe, &plan) : NULL;
+    owned_mem const char **codes = add_note_codes(project, &prepared->describe, &plan);
     owned_buf log = BUF_INIT;
     put_set_up(prepared, &log);
     keep_log(self->config.store, &log, &plan.setup.log);

@@ -34,9 +34,9 @@ static enum stage_result fail(struct prepare_work *work, enum blame blame, const
         owned_mem char *text = mem_printf("installing the project: %s", words);
         return stage_fail_modules(work, blame, text);
     }
-    stage_note(
-        work, mem_printf("the project could not be built, and its tests are run without %s: %.600s",
-                         makes ? makes : "the build", words));
+    stage_note_as(work, MESSAGE_FAILED_BUILD,
+                  mem_printf("the project could not be built, and its tests are run without %s: %.600s",
+                             makes ? makes : "the build", words));
     return STAGE_DONE;
 }
 
@@ -82,10 +82,12 @@ static enum stage_result start_packages(struct prepare_work *work)
     if (work->plan.is_built)
         return fail(work, BLAME_CLUSTER, "this node has no sandbox");
     if (work->self.recipe.build.is_explicit)
-        stage_note(work, mem_strdup("install = editable needs a sandbox; the project "
-                                    "is on the path, but not installed"));
+        stage_note_as(work, MESSAGE_FAILED_BUILD,
+                      mem_strdup("install = editable needs a sandbox; the project "
+                                 "is on the path, but not installed"));
     else if (work->self.recipe.build.is_declared)
-        stage_note(work, mem_strdup("the project is not built, because that needs a sandbox"));
+        stage_note_as(work, MESSAGE_FAILED_BUILD,
+                      mem_strdup("the project is not built, because that needs a sandbox"));
     return STAGE_DONE;
 }
 

@@ -21,10 +21,10 @@
 static_assert(ENV_MISSING_MAX <= DOC_LEFT_OUT_MAX, "a plan names all that is left out");
 
 /* Adds each line of `text` as a note for the user. */
-static void note_lines(struct prepare_work *work, const char *text)
+static void note_lines(struct prepare_work *work, enum message message, const char *text)
 {
     for (; *text != '\0'; text += strcspn(text, "\n") + 1)
-        stage_note(work, mem_strndup(text, strcspn(text, "\n")));
+        stage_note_as(work, message, mem_strndup(text, strcspn(text, "\n")));
 }
 
 static size_t count_lines(const char *text)
@@ -64,9 +64,10 @@ static size_t count_lists(const struct prepare_work *work)
 static void note_fallback(struct prepare_work *work, const char *failed, const char *next)
 {
     assert(work->failure.message);
-    stage_note(work,
-               mem_printf("%s could not be installed, so the tests get %s: %.400s", failed,
-                          strcmp(next, "none") == 0 ? "no packages" : next, work->failure.message));
+    stage_note_as(work, MESSAGE_CHANGED_REQUIREMENT,
+                  mem_printf("%s could not be installed, so the tests get %s: %.400s", failed,
+                             strcmp(next, "none") == 0 ? "no packages" : next,
+                             work->failure.message));
 }
 
 /* Says whether the current list is a trial: it is installed completely, or else passed over. */
@@ -137,7 +138,8 @@ static enum stage_result start(struct prepare_work *work)
         work->self.is_over_limit = strcmp(err_name(&err), "requirement-limit") == 0;
         return stage_fail_modules(work, BLAME_PROJECT, err.text);
     }
-    note_lines(work, buf_str(&wanted.notes));
+    note_lines(work, MESSAGE_NONE, buf_str(&wanted.notes));
+    note_lines(work, MESSAGE_CHANGED_REQUIREMENT, buf_str(&wanted.changes));
     owned_buf others = BUF_INIT;
     if (wanted.requirements.len > 0)
         put_other_pythons(work, &others);
@@ -199,11 +201,11 @@ static enum stage_result use_env(struct prepare_work *work, const struct env *en
         stage_warm(work, env); /* during the build */
     stage_name_python(work, env->python_version);
     if (unmet)
-        stage_note(work,
-                   mem_printf("the project asks for Python %s, which %s; %s is used", unmet,
-                              work->self.python[0] ? "no node has" : "this node does not have",
-                              env->python_version));
-    note_lines(work, env->left_out);
+        stage_note_as(work, MESSAGE_OTHER_PYTHON,
+                      mem_printf("the project asks for Python %s, which %s; %s is used", unmet,
+                                 work->self.python[0] ? "no node has" : "this node does not have",
+                                 env->python_version));
+    note_lines(work, MESSAGE_CHANGED_REQUIREMENT, env->left_out);
     write_job_file(work, "left-out", env->left_out);
     write_job_file(work, "omitted", env->missing);
     return work->req->options.is_mirror ? read_mirror_comparison(work) : STAGE_DONE;

@@ -12,6 +12,7 @@
 #include "node/report/repository.h"
 #include "node/score/as_of.h"
 #include "node/score/attention.h"
+#include "node/score/caveats.h"
 #include "node/score/skips.h"
 #include "node/score/suite_verdict.h"
 #include "proto/base/clock.h"
@@ -144,7 +145,8 @@ static void put_repeats(struct json_out *out, uint32_t kinds)
     json_out_close_object(out);
 }
 
-static void put_module(struct json_out *out, const struct summary_module *module)
+static void put_module(struct json_out *out, const struct summary *summary,
+                       const struct summary_module *module)
 {
     json_out_open_object(out);
     put_percentages(out, &module->marks);
@@ -167,6 +169,7 @@ static void put_module(struct json_out *out, const struct summary_module *module
     put_flag(out, "hidden", module->is_masked);
     put_count(out, "parts", module->parts);
     put_repeats(out, module->rec ? module->rec->repeats : module->repeats);
+    put_optional(out, "passed_in_repeat", caveats_explain_repeat(summary, module));
     if (module->rec && !module->is_masked) {
         char tier[2] = {module->rec->tier, '\0'};
         json_out_key_str(out, "message", module->rec->message);
@@ -261,8 +264,10 @@ static void put_project(struct json_out *out, const struct view *view,
     json_out_open_object(out);
     put_percentages(out, &project->marks);
     document_put_mark(out, "nota", mark_has_nota(project), project->marks.nota_e5);
-    if (!view->is_student)
+    if (!view->is_student) {
         suite_verdict_put(out, suite_verdict_of_project(view->doc->req, project));
+        caveats_put(summary, project, out);
+    }
     if (project->adjustment)
         adjustment_put(project->adjustment, project->is_outdated, view->is_student, out);
     if (project->has_score && mark_has_nota(project))
@@ -347,7 +352,7 @@ static void put_module_results(struct json_out *out, const struct summary *summa
             if (only && !only->modules[project->first_module + m])
                 continue;
             json_out_key(out, module->path);
-            put_module(out, module);
+            put_module(out, summary, module);
         }
         json_out_close_object(out);
     }
@@ -558,6 +563,7 @@ static void put_overview(struct json_out *out, const struct view *view,
     };
     const struct doc_seal *seal = view->doc->seal;
     suite_verdict_put(out, suite_verdict_of(view->doc->req, &view->summary));
+    caveats_put(&view->summary, NULL, out);
     attention_put(attention_of(&view->summary), out);
     put_optional(out, "repository", view->summary.repository);
     put_lost_work(out, &view->summary);
@@ -665,6 +671,7 @@ static uint64_t hash_module(const struct summary_module *module)
         module->cached,
         module->is_given,
         module->parts,
+        module->repeats,
         module->rec ? module->rec->dig : 0,
     };
     return hash_u64(content, sizeof content);

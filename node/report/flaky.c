@@ -8,6 +8,7 @@
 #include "node/marks/matrix.h"
 #include "node/report/reader.h"
 #include "node/report/report.h"
+#include "node/score/caveats.h"
 #include "proto/base/mem.h"
 
 #include <string.h>
@@ -130,11 +131,31 @@ static void end(struct reader *reader, const struct summary_module *module, bool
     ((struct comparison *)reader)->missing += !is_whole;
 }
 
+/* These modules may depend on their order instead of being flaky, so they are no items. */
+static void put_repeated_modules(const struct summary *summary, struct json_out *out)
+{
+    json_out_key_array(out, "passed_in_repeat");
+    for (size_t i = 0; i < summary->module_count; i++) {
+        const struct summary_module *module = &summary->modules[i];
+        const char *why = caveats_explain_repeat(summary, module);
+        if (!why)
+            continue;
+        json_out_open_object(out);
+        json_out_key_str(out, "project", summary->projects[module->p].name);
+        json_out_key_str(out, "module", module->path);
+        json_out_key_str(out, "why", why);
+        json_out_close_object(out);
+    }
+    json_out_close_array(out);
+}
+
 static void respond(struct reader *reader, struct http_exchange *x)
 {
     struct comparison *self = (struct comparison *)reader;
     end_module(self);
     json_out_close_array(&self->out);
+    if (reader->view.summary.knows_caveats)
+        put_repeated_modules(&reader->view.summary, &self->out);
     json_out_key_uint(&self->out, "missing", self->missing);
     json_out_close_object(&self->out);
     buf_putc(&self->text, '\n');

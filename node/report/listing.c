@@ -31,6 +31,8 @@ struct listing {
 static void put_verdict(struct json_out *out, const struct store_entry *entry)
 {
     suite_verdict_put(out, entry->verdict);
+    if (entry->knows_caveats)
+        json_out_key_uint(out, "caveat_count", entry->caveat_count);
     json_out_key_uint(out, "passed", summary_good(&entry->tally));
     json_out_key_uint(out, "failed", entry->tally.failed);
     json_out_key_uint(out, "errors", entry->tally.errors);

@@ -2,6 +2,7 @@
 
 #include "node/doc/doc_runs.h"
 #include "node/score/as_of.h"
+#include "node/score/caveats.h"
 #include "node/score/doubts.h"
 #include "node/score/marks.h"
 #include "node/score/parts.h"
@@ -440,6 +441,7 @@ static void fill_project(struct summary *self, const struct doc *doc, uint32_t p
     check_limits(project, &self->modules[project->first_module], plan);
     check_unsupported(project, &self->modules[project->first_module]);
     as_of_fill(project, &self->modules[project->first_module], doc);
+    project->caveat_count = caveats_count(self, project);
     project->marks = summary_marks_of(&project->tally, self->scale);
     project->tests_passed = summary_good(&project->tally);
     project->tests_total = project->tests_passed + summary_bad(&project->tally);
@@ -470,6 +472,7 @@ static void fill_whole(struct summary *self)
         self->executed += project->executed;
         self->executing += project->executing;
         self->pending += project->pending;
+        self->caveat_count += project->caveat_count;
         if (project->has_nota) {
             notas += project->marks.nota_e5;
             marked++;
@@ -587,6 +590,7 @@ void summary_init(struct summary *out, const struct doc *doc, const struct summa
             out->repository = doc->req->projects[0].name;
     }
     out->projects = mem_new_array(count_with_controls(out) + 1, sizeof *out->projects);
+    out->knows_caveats = doc_own_tests_have(doc->req, RULE_CAVEATS);
     fill_modules(out, doc);
     if (live)
         fill_running(out, doc, live);

@@ -153,6 +153,7 @@ struct summary_project {
     const char *const *notes; /* for the user */
     size_t note_count;
     struct doc_words note_codes; /* as in struct doc_plan */
+    size_t caveat_count;         /* see caveats.h */
     const char *unset;           /* as in struct doc_recipe */
     enum summary_phase phase; /* finished: planned and every module is */
     enum outcome outcome;     /* of the whole, when finished: the worst of its modules' */
@@ -221,6 +222,8 @@ struct summary {
     uint32_t mean_nota_e5;
     uint32_t scale;     /* the best mark */
     bool has_mean_nota; /* false: no project has a mark */
+    bool knows_caveats; /* RULE_CAVEATS applies */
+    size_t caveat_count; /* of all projects */
     bool incomplete;
     bool degraded; /* doc_is_provisional() */
     uint64_t executed, executing, pending; /* modules */

@@ -86,6 +86,8 @@ static void show(struct entry *self, const struct summary *summary)
     self->shown.repository = self->repository = str_dup_or_null(summary->repository);
     self->shown.url = self->url = self->repository ? mem_strdup(summary->projects[0].source) : NULL;
     self->shown.verdict = suite_verdict_of(self->doc->req, summary);
+    self->shown.knows_caveats = summary->knows_caveats;
+    self->shown.caveat_count = summary->caveat_count;
     list_unmarked(self, summary);
 }
 
@@ -278,6 +280,8 @@ void entry_encode(const struct entry *self, struct buf *out)
         json_out_key_uint(&json, "scale", shown.marks.scale);
     json_out_key_bool(&json, "has_mean_nota", shown.has_mean_nota);
     json_out_key_uint(&json, "verdict", shown.verdict);
+    if (shown.knows_caveats)
+        json_out_key_uint(&json, "caveat_count", shown.caveat_count);
     put_optional(&json, "repository", shown.repository);
     put_optional(&json, "url", shown.url);
     json_out_key_bool(&json, "incomplete", shown.incomplete);
@@ -360,6 +364,8 @@ static void take_shown(struct entry *self, const json_t *json)
     shown->url = self->url = str_dup_or_null(json_in_str(json, "url", NULL));
     uint64_t verdict = take(json, "verdict");
     shown->verdict = verdict < SUITE_VERDICTS ? (enum suite_verdict)verdict : SUITE_NO_VERDICT;
+    shown->knows_caveats = json_object_get(json, "caveat_count") != NULL;
+    shown->caveat_count = take(json, "caveat_count");
     bool lacks_keys = !json_is_array(unmarked) || (self->repository && !self->url);
     self->is_outdated = lacks_keys && !self->is_gone &&
                         !shown->is_search && !shown->marking.hand_in.assignment;

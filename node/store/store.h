@@ -128,6 +128,8 @@ struct store_entry {
     uint32_t mean_nota_e5;
     bool has_mean_nota;
     enum suite_verdict verdict;
+    bool knows_caveats; /* as in struct summary, like the next */
+    size_t caveat_count;
     const char *repository; /* as in struct summary */
     const char *url;        /* of that repository, with the commit once it is known; or NULL */
     bool incomplete;

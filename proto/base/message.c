@@ -3,11 +3,17 @@
 #include "proto/base/mem.h"
 
 #include <assert.h>
-#include <stdbool.h>
 #include <string.h>
 
 static const char *const codes[] = {
 #define MESSAGE(name, code, meaning) [MESSAGE_##name] = (code),
+#include "proto/base/messages.tbl"
+#undef MESSAGE
+};
+
+static const bool is_caveat[countof(codes)] = {
+#define MESSAGE(name, code, meaning)
+#define CAVEAT(name, code, meaning) [MESSAGE_##name] = true,
 #include "proto/base/messages.tbl"
 #undef MESSAGE
 };
@@ -51,6 +57,12 @@ const char *message_code(enum message message)
 {
     assert(message < countof(codes));
     return codes[message];
+}
+
+bool message_is_caveat(enum message message)
+{
+    assert(message < countof(is_caveat));
+    return is_caveat[message];
 }
 
 enum message message_identify(const char *code, const char *text)

@@ -6,6 +6,8 @@
 #ifndef PROTO_BASE_MESSAGE_H
 #define PROTO_BASE_MESSAGE_H
 
+#include <stdbool.h>
+
 enum message {
     MESSAGE_NONE,
 #define MESSAGE(name, code, meaning) MESSAGE_##name,
@@ -15,6 +17,8 @@ enum message {
 
 /* Returns the static code, or NULL for MESSAGE_NONE. */
 const char *message_code(enum message message);
+
+bool message_is_caveat(enum message message);
 
 /* Returns the message of `code`, or MESSAGE_NONE for an unknown one. If `code` is NULL or empty,
  * returns the message for which a release before 0.4.0 wrote `text`, which may be NULL too. */

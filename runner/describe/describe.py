@@ -50,7 +50,7 @@
      "settings": {…},               of testmesh.ini, see describe_recipe.py
      "refusal": str|null,           why the request cannot be met
      "facts": str,                  lines for the recipe
-     "notes": [str]}
+     "notes": [str], "note_codes": [str or null]}
 
 Everything here was written by strangers. Files over 1 MiB, links that leave the project, devices and
 junk are left out with a note; nothing raises. Needs Python 3.8; TOML needs 3.11 or tomli.

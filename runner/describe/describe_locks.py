@@ -7,6 +7,7 @@ import json
 import re
 from typing import Any, Dict, List, Set, Tuple, Union
 
+from describe_caveats import ChangedRequirement
 from describe_project import INPUT_ERRORS, Project, normalise, read_once, strings, table
 from describe_sources import tables
 
@@ -30,8 +31,8 @@ def uv_pins(project: Project, lock: Dict[str, Any]) -> List[str]:
     needed = {str(other.get("name")) for package in from_index for other in tables(package.get("dependencies"))}
     for package in packages:
         if package["name"] in needed and {"git", "url"} & set(table(package, "source")):
-            project.note("uv.lock takes %s from git or a URL; packages that depend on it get the one of the index"
-                         % package["name"])
+            project.note(ChangedRequirement("uv.lock takes %s from git or a URL; packages that depend on it get the "
+                                            "one of the index" % package["name"]))
     return [format_pin(package["name"], package["version"],
                        " or ".join("(%s)" % marker for marker in strings(package.get("resolution-markers"))))
             for package in from_index]
@@ -110,7 +111,7 @@ def read_lock_pins(project: Project) -> Tuple[str, List[str]]:
     try:
         lock = json.loads(project.read("Pipfile.lock") or "{}") if project.exists("Pipfile.lock") else {}
     except INPUT_ERRORS as error:
-        project.note("Pipfile.lock is not valid JSON, so its versions are not used: %s" % error)
+        project.note(ChangedRequirement("Pipfile.lock is not valid JSON, so its versions are not used: %s" % error))
         return "", []
     return "Pipfile.lock", [format_pin(key, value["version"][2:], "") for key, value in
                             {**table(lock, "develop"), **table(lock, "default")}.items()

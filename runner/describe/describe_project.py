@@ -99,7 +99,7 @@ class Project:
 
     def note(self, text: str) -> None:
         """Adds a remark for the user, once. A long one loses its middle, because its reason is at the end."""
-        text = text if len(text) <= TEXT_MAX else text[:TEXT_MAX // 3] + "…" + text[-(TEXT_MAX * 2 // 3):]
+        text = text if len(text) <= TEXT_MAX else type(text)(text[:TEXT_MAX // 3] + "…" + text[-(TEXT_MAX * 2 // 3):])
         if text in self.notes:
             return
         if len(self.notes) >= NOTES_MAX:  # The first and the last ones stay.

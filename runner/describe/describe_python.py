@@ -12,6 +12,7 @@ import warnings
 from typing import List, NamedTuple, Optional, Sequence
 
 from describe_request import Request, requested_python
+from describe_caveats import OtherPython
 from describe_conda import read_conda_environment
 from describe_date import minor_of
 from describe_poetry import to_specifier
@@ -50,7 +51,8 @@ def find_python(project: Project, request: Request, settings: Settings, declared
 
     releases = [release for release in request.here if release.startswith(found.version + ".")]
     if releases and not choose_python(required, releases):
-        project.note("the project asks for Python %s; %s is used" % (required, releases[0]))
+        note = "the project asks for Python %s; %s is used" % (required, releases[0])
+        project.note(note if request.python else OtherPython(note))
     version = choose_python(required, releases) or found.version
     if is_class and version and not choose_python(project_range, [version]):
         project.note("the project asks for Python %s, but the whole class runs on %s" % (project_range, version))

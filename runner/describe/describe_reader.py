@@ -23,6 +23,8 @@ from packaging.specifiers import InvalidSpecifier, SpecifierSet
 from packaging.utils import canonicalize_name
 from packaging.version import Version
 
+from describe_caveats import ChangedRequirement
+
 PYTEST_LEAST = "6.2.5"  # Older versions cannot rewrite the assertions of current Pythons.
 # Minimum versions, to which older pins are raised. On Python 3.11, pytest cannot be imported beside an older py.
 LEAST = {"pytest": PYTEST_LEAST, "py": "1.11"}
@@ -150,9 +152,9 @@ def normalise_requirement(line: str, changes: List[str], least: Dict[str, str]) 
     text = str(canonicalize_name(found.name))
     if text in least and is_too_old(found.specifier, least[text]):
         if is_active(found):
-            changes.append("%s%s is too old for %s; %s from %s on is used" % (
+            changes.append(ChangedRequirement("%s%s is too old for %s; %s from %s on is used" % (
                 text, found.specifier, "testmesh" if text == "pytest" else "pytest",
-                "the nearest version" if text == "pytest" else "a version", least[text]))
+                "the nearest version" if text == "pytest" else "a version", least[text])))
         found.specifier = SpecifierSet(">=" + least[text] + (",<7" if text == "pytest" else ""))
         hashes = []
     if found.extras:
@@ -222,7 +224,7 @@ def read_lines(text: str, notes: List[str], least: Dict[str, str] = LEAST) -> Tu
                     notes.append("%s: %s" % (place, note))
             elif line:
                 items.add(normalise_requirement(line, changes, least))
-                notes.extend("%s: %s" % (place, message) for message in changes)
+                notes.extend(type(message)("%s: %s" % (place, message)) for message in changes)
         except RejectedLine as rejected:
             kind, reason, message, value = rejected.args
             row = {"kind": kind, "reason": reason, "place": place, "words": mask_credentials(message),

@@ -10,6 +10,7 @@ import re
 from dataclasses import dataclass
 from typing import Any, Dict, Iterator, List, Optional, Set, Tuple
 
+from describe_caveats import ChangedRequirement
 from describe_conda import conda_line
 from describe_locks import pylock_lines, uv_pins
 from describe_project import (
@@ -114,7 +115,7 @@ class ListBuilder:
     def put(self, lines: List[str], name: str, number: int = 1) -> None:
         self.size += sum(len(line) + 1 for line in lines)
         if self.size > LIST_MAX:
-            self.project.note("the requirements are larger than 8 MiB; the rest was ignored")
+            self.project.note(ChangedRequirement("the requirements are larger than 8 MiB; the rest was ignored"))
             return
         self.parts.append(self.mark(number, name))
         self.parts += [line.replace("\r", "") for line in lines]
@@ -132,17 +133,18 @@ class ListBuilder:
         if (name, into_constraints) in self.seen:
             return
         if depth >= INCLUDE_DEPTH or len(self.seen) >= INCLUDE_FILES:
-            self.project.note("%s was left out: the limit is %d files, which include one another %d levels deep" % (
-                name, INCLUDE_FILES, INCLUDE_DEPTH))
+            self.project.note(ChangedRequirement(
+                "%s was left out: the limit is %d files, which include one another %d levels deep" % (
+                    name, INCLUDE_FILES, INCLUDE_DEPTH)))
             return
         text = self.project.read(name)
         if text is None:
-            self.project.note("%s is required but cannot be read" % name)
+            self.project.note(ChangedRequirement("%s is required but cannot be read" % name))
             return
         kind = document_kind(text)
         if kind:
-            self.project.note("%s is %s, not a list of packages" % (name, kind) +
-                              self.project.remedy("; save it as plain text"))
+            self.project.note(ChangedRequirement("%s is %s, not a list of packages" % (name, kind) +
+                                                 self.project.remedy("; save it as plain text")))
             return
         self.seen.add((name, into_constraints))
         self.files.append(name)
@@ -209,7 +211,7 @@ class ListBuilder:
         if bounds:
             self.constraints += [self.mark(1, "[tool.uv] constraint-dependencies")] + bounds
         if uv.get("override-dependencies") and "PROJECT_TOOLS" not in self.project.rules:
-            self.project.note("[tool.uv] override-dependencies is ignored")
+            self.project.note(ChangedRequirement("[tool.uv] override-dependencies is ignored"))
 
     def text(self) -> str:
         return "\n".join(self.parts) + "\n" if self.parts else ""
@@ -500,5 +502,6 @@ def find_requirements(project: Project) -> PackageList:
             return PackageList(*found, lines.text(), "".join(line + "\n" for line in lines.constraints), lines.files)
     for name, command in OTHER_LOCKS:
         if project.exists(name):
-            project.note("%s %s%s" % (name, NOT_INSTALLED, project.remedy("; export it with: " + command)))
+            project.note(ChangedRequirement(
+                "%s %s%s" % (name, NOT_INSTALLED, project.remedy("; export it with: " + command))))
     return PackageList("none", "no file lists required packages; the base environment is used", files=[])

@@ -73,5 +73,6 @@ def as_json(found: Description) -> Dict[str, Any]:
 
         "tox": found.tox, "run": found.run or None, "services": found.services or None, "settings": found.settings,
         "questions": found.questions, "refusal": found.refusal, "notes": found.notes,
+        "note_codes": [getattr(note, "code", None) for note in found.notes],
         "facts": "\n".join(dict.fromkeys(found.facts)),
     }

@@ -213,6 +213,9 @@ int describe_decode(struct describe *self, const char *json, size_t len, struct 
     self->notes =
         take_strings(json_object_get(root, "notes"), NOTES_MAX, NOTE_MAX, false, &self->note_count);
     self->note_messages = mem_new_array(self->note_count + 1, sizeof *self->note_messages);
+    const json_t *codes = json_object_get(root, "note_codes");
+    for (size_t i = 0; i < self->note_count; i++)
+        self->note_messages[i] = message_identify(json_string_value(json_array_get(codes, i)), NULL);
     return 0;
 }
 

@@ -322,7 +322,7 @@ int env_store_read(const struct env_store *self, const struct describe_list *lis
                                        .is_strict = is_strict};
     if (self->uv == NULL && list->overrides != NULL && *list->overrides != '\0' &&
         !list->is_resolved)
-        buf_puts(&out->notes, "[tool.uv] override-dependencies is ignored: the node does not have uv\n");
+        buf_puts(&out->changes, "[tool.uv] override-dependencies is ignored: the node does not have uv\n");
     return list_policy_apply(&policy, list, out, err);
 }
 

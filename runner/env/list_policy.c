@@ -145,7 +145,7 @@ static int apply_row(const struct list_policy *self, const struct describe_row *
     }
     if (self->is_strict)
         return refuse_row(row, out, err);
-    buf_printf(&out->notes, "%s: left out: %s\n", row->place, row->words);
+    buf_printf(&out->changes, "%s: left out: %s\n", row->place, row->words);
     return 0;
 }
 
@@ -189,6 +189,7 @@ void list_texts_fini(struct list_texts *self)
     buf_fini(&self->requirements);
     buf_fini(&self->constraints);
     buf_fini(&self->notes);
+    buf_fini(&self->changes);
 }
 
 int list_policy_apply(const struct list_policy *self, const struct describe_list *list,
@@ -202,8 +203,8 @@ int list_policy_apply(const struct list_policy *self, const struct describe_list
     }
     if (list->has_torch_builds && !out->has_torch_index &&
         strstr(self->settings->index, "torch") == NULL) {
-        drop_torch_builds(&out->requirements, &out->notes);
-        drop_torch_builds(&out->constraints, &out->notes);
+        drop_torch_builds(&out->requirements, &out->changes);
+        drop_torch_builds(&out->constraints, &out->changes);
     }
     return 0;
 }

@@ -32,7 +32,8 @@ struct list_policy {
 /* A requirements list after the node's policy is applied. Zero the struct before use. */
 struct list_texts {
     struct buf requirements, constraints;
-    struct buf notes;     /* a line for each thing that is dropped or replaced */
+    struct buf notes;     /* a line for each index that is dropped */
+    struct buf changes;   /* a line for each requirement that is dropped or replaced */
     bool lacks_source;    /* a row was refused, or must meet its hashes, because of its origin */
     bool has_torch_index; /* the project names PyTorch's index, and may use it */
 };

@@ -350,6 +350,10 @@ class Causes:
         except OSError:
             return ""
         packages = [line for line in omitted if " # " not in line]  # see runner/env/omitted.h
+        if not packages and not self.is_given:  # The import may be that of a package in a version that we chose.
+            importers = {re.split(r"[/.]", path.partition("site-packages/")[2])[0].lower().replace("_", "-")
+                         for path, _ in walk_frames(error.__traceback__)}
+            return next(("; " + note for note in notes if re.split(r"[^a-z0-9-]", note)[0] in importers - {""}), "")
         module = (error.name or "").split(".")[0].lower().replace("_", "-")
         exact = next((note for package in packages if re.split(r"[^a-z0-9-]", package)[0] == module
                       for note in notes if note.startswith(package)), None)

@@ -5,6 +5,7 @@
 #include "node/marks/case_credit.h"
 #include "node/marks/plain.h"
 #include "node/marks/result.h"
+#include "node/score/caveats.h"
 #include "proto/base/clock.h"
 #include "proto/base/json.h"
 #include "proto/base/mem.h"
@@ -49,6 +50,15 @@ static void put_attribute(struct buf *to, const char *name, const char *value)
     buf_putc(to, '"');
 }
 
+static void put_property(struct buf *to, const char *name, const char *value)
+{
+    if (!value)
+        return;
+    buf_printf(to, "<property name=\"%s\"", name);
+    put_attribute(to, "value", value);
+    buf_puts(to, "/>");
+}
+
 static void put_counts(struct buf *to, const struct summary_tally *tally, uint64_t ms)
 {
     uint64_t skipped = tally->skipped + tally->xfailed;
@@ -91,9 +101,13 @@ static void begin(void *state, const struct summary_module *module)
         put_attribute(self->to, "timestamp", clock_format(module->rec->start_ms, when));
     }
     buf_puts(self->to, ">\n");
+    owned_buf list = BUF_INIT;
     if (self->summary->projects[module->p].is_provisional)
-        buf_puts(self->to, "<properties><property name=\"provisional\" value=\"" RESULT_MAY_CHANGE
-                           "\"/></properties>\n");
+        put_property(&list, "provisional", RESULT_MAY_CHANGE);
+    if (caveats_explain_repeat(self->summary, module))
+        put_property(&list, "passed_in_repeat", module->path);
+    if (list.len > 0)
+        buf_printf(self->to, "<properties>%s</properties>\n", buf_str(&list));
 }
 
 /* Writes "classname" as pytest does: "tests.test_calc.TestMul". If there are several projects, the
@@ -135,15 +149,6 @@ static void put_element(struct buf *to, const char *name, const char *message, c
     buf_putc(to, '>');
     put_text(to, text, false);
     buf_printf(to, "</%s>", name);
-}
-
-static void put_property(struct buf *to, const char *name, const char *value)
-{
-    if (!value)
-        return;
-    buf_printf(to, "<property name=\"%s\"", name);
-    put_attribute(to, "value", value);
-    buf_puts(to, "/>");
 }
 
 static void put_properties(const struct junit *self, const struct summary_module *module,

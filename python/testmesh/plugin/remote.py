@@ -23,7 +23,7 @@ from testmesh.plugin.journals import Journals
 from testmesh.plugin.layout import PROJECT, Layout
 from testmesh.plugin.mode import join_names
 from testmesh.plugin.ordering import Ordering
-from testmesh.plugin.reports import Translator
+from testmesh.plugin.reports import Translator, add_repeats_to_junit
 from testmesh.plugin.summary import Summary
 from testmesh.plugin.verdict import Fault, Record
 
@@ -137,6 +137,8 @@ class Remote:
         document, tests, warned = self.results
         self.summary.notes += verdict.notes(document, tests, bool(self.config.option.mesh_python))
         self.summary.details += verdict.details(document)
+        repeated = [path for path, module in verdict.modules(document).items() if "passed_in_repeat" in module]
+        add_repeats_to_junit(self.config, list(map(self.layout.local_id, repeated)))
         if verdict.has_breakpoint(tests, self.faults):
             self.summary.notes.append("a breakpoint() has no terminal on the mesh; to run the tests here, add --pdb "
                                       "or leave out --mesh")

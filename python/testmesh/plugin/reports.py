@@ -160,3 +160,11 @@ def add_faults_to_junit(config: pytest.Config, faults: list[tuple[str, str]]) ->
                 case = xml.node_reporter(f"testmesh::fault{number}")
                 case.attrs.update(classname="testmesh", name=f"error outside of the tests {number}")
                 case._add_simple("error", bin_xml_escape(message), detail)
+
+
+def add_repeats_to_junit(config: pytest.Config, modules: list[str]) -> None:
+    """The suite gets a property for each of the modules in which a test failed and then passed in a repeat."""
+    for xml in config.pluginmanager.get_plugins():
+        if isinstance(xml, LogXML):
+            for module in modules:
+                xml.add_global_property("passed_in_repeat", module)

@@ -165,6 +165,7 @@ static int apply(enum describe_row_kind kind, const char *value, const char *ind
     int rc = list_policy_apply(&policy, &list, &texts, &err);
     buf_puts(out, buf_str(&texts.requirements));
     buf_puts(out, rc == 0 ? buf_str(&texts.notes) : err.text);
+    buf_puts(out, rc == 0 ? buf_str(&texts.changes) : "");
     env_settings_fini(&settings);
     free(row.value);
     return rc;

@@ -1,0 +1,9 @@
+"""Notes that are caveats. Each class has a code of proto/base/messages.tbl, which the description passes on."""
+
+
+class ChangedRequirement(str):
+    code = "changed-requirement"
+
+
+class OtherPython(str):
+    code = "other-python"
