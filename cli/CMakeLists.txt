@@ -6,6 +6,7 @@ testmesh_room(cli_core
         compare.c
         controls.c
         events.c
+        failure_text.c
         grid.c
         grid_text.c
         labels.c
@@ -46,6 +47,7 @@ testmesh_room(cli
         eval.c
         exec.c
         export.c
+        failures.c
         flaky.c
         follow.c
         help.c

@@ -295,6 +295,7 @@ int client_each_test(struct http_client *http, const struct client_test_query *q
             buf_puts(&path, "&for=students");
         add_filter("project", query->project, &path);
         add_filter("module", query->module, &path);
+        add_filter("test", query->test, &path);
         add_filter("outcome", query->outcome, &path);
         add_filter("cursor", cursor, &path);
         owned_json *page = client_get_json(http, buf_str(&path), err);

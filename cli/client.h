@@ -71,6 +71,7 @@ typedef bool client_test_fn(void *arg, const json_t *item);
 struct client_test_query {
     const char *id;
     const char *project, *module, *outcome; /* NULL: any */
+    const char *test;                       /* likewise */
     bool detail;                            /* with tracebacks and output */
     bool for_students;                      /* without what is hidden from them */
     unsigned limit;                         /* a page's size */

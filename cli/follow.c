@@ -3,6 +3,7 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/events.h"
+#include "cli/failures.h"
 #include "cli/flaky.h"
 #include "cli/labels.h"
 #include "cli/time_left.h"
@@ -24,20 +25,12 @@
 #include <time.h>
 
 #define PAUSE_MS           300   /* between questions to a node that does not hold */
-#define FAILURES_PER_GROUP 20    /* of one module, shown when they happen */
-#define FAILURES_KEPT      100   /* shown again at the end */
-#define LINES_IN_VIEW      15    /* between the first failure and the marks */
 #define FAULTS_SHOWN       20    /* of a class, at the end */
 #define REAL_DIGITS        12    /* a node writes 5 behind the point */
 #define STEP_QUIET_MS      10000 /* without news, before a log names the step of a preparation */
-#define EARLY_SHOWN        20    /* failures, before their modules have results */
 #define TEXT_SHOWN         200
 #define FLAKY_SHOWN        5
 #define RETRY_AFTER_MAX_S  600   /* of one pause, and of all in a row */
-
-struct failure {
-    char *project, *test, *outcome, *message;
-};
 
 struct follow {
     struct http_client *http;
@@ -56,14 +49,9 @@ struct follow {
     uint64_t heard_ms;    /* when the node last answered */
     uint64_t answered_ms; /* the same, plus the pauses that it has asked for since */
     unsigned ticks;
-    struct seen seen; /* modules, fetches and errors that have been told of */
-    struct failure *failures;
-    size_t failure_count, failure_capacity;
-    size_t failures_more; /* that were not kept */
-    size_t failures_line; /* of the terminal, where the first one stands */
-    size_t group;         /* failures told of the module at hand */
-    size_t early_count;   /* failures told before their modules had results */
-    bool has_repeats;     /* errors were not shown because an earlier one had their message */
+    struct seen seen; /* modules, fetches and steps that have been told of */
+    struct failures failures;
+    json_t *long_turns; /* the data of the `turn` events of tests that have run for long, and go on */
 };
 
 static volatile sig_atomic_t interrupted;
@@ -102,17 +90,49 @@ static void log_long_step(struct follow *self)
     terminal_printf(&self->terminal, "preparing: %s\n", buf_str(&word));
 }
 
+static bool is_quiet(const struct follow *self) { return self->options->json && !self->terminal.live; }
+
+/* Returns the test of an item of `long_turns`. Returns NULL if its module is done, because a node
+ * that dies reports no end. */
+static const char *find_long_test(const struct follow *self, size_t index)
+{
+    const json_t *turn = json_array_get(self->long_turns, index);
+    const json_t *module = result_find_module(&self->result, json_in_str(turn, "module", ""));
+    return json_in_str(module, "outcome", NULL) ? NULL : json_in_str(turn, "test", NULL);
+}
+
+static void log_long_tests(struct follow *self)
+{
+    for (size_t i = 0; i < json_array_size(self->long_turns); i++) {
+        const char *test = find_long_test(self, i);
+        owned_buf name = BUF_INIT;
+        if (test == NULL || !seen_add(&self->seen, "/long", test))
+            continue;
+        text_safe(test, TEXT_SHOWN, &name);
+        terminal_printf(&self->terminal, "%-12s %s, for over 10 s\n", "running", buf_str(&name));
+    }
+}
+
 static void show_status(struct follow *self)
 {
-    if (!self->terminal.live && !self->options->json)
+    if (!self->terminal.live && !self->options->json) {
         log_long_step(self);
+        log_long_tests(self);
+    }
     if (!self->terminal.live || self->result.id == NULL)
         return;
     owned_buf line = BUF_INIT;
     double elapsed_s = (double)(clock_mono_ms() - self->start_ms) / 1000;
     double age_s = (double)(clock_mono_ms() - self->told_ms) / 1000;
-    report_status(&self->result, elapsed_s, time_left_seconds(&self->result, age_s), self->ticks++,
-                  terminal_width(&self->terminal) - 1, &line);
+    size_t width = terminal_width(&self->terminal) - 1;
+    const char *long_test = NULL;
+    for (size_t i = 0; long_test == NULL && i < json_array_size(self->long_turns); i++)
+        long_test = find_long_test(self, i);
+    if (long_test != NULL)
+        report_long_test(&self->result, long_test, elapsed_s, width, &line);
+    else
+        report_status(&self->result, elapsed_s, time_left_seconds(&self->result, age_s),
+                      self->ticks++, width, &line);
     terminal_status(&self->terminal, buf_str(&line));
 }
 
@@ -123,71 +143,6 @@ static bool on_tick(void *arg, uint64_t sent, uint64_t to_send)
     (void)to_send;
     show_status(self);
     return follow_interrupted() || is_over(self);
-}
-
-static bool keep_failure(void *arg, const json_t *item)
-{
-    struct follow *self = arg;
-    owned_mem char *message = notes_replace_quoted(&self->result, json_in_str(item, "message", ""));
-    const struct report_failure failure = {
-        .project = labels_of(self->result.labels, json_in_str(item, "project", "")),
-        .test = json_in_str(item, "test", ""),
-        .outcome = json_in_str(item, "outcome", "failed"),
-        .message = message,
-        .traceback = json_in_str(item, "longrepr", NULL),
-    };
-    if (self->group++ == FAILURES_PER_GROUP) {
-        terminal_printf(&self->terminal, "  … and more: testmesh tests %s --failed\n",
-                        self->options->id);
-        return false;
-    }
-    /* One broken fixture or import is an error of many tests. Equal failures, such as "assert
-     * False", may have different causes. */
-    if (strcmp(failure.outcome, "error") == 0 && !seen_add(&self->seen, "", message)) {
-        self->has_repeats = true;
-        return true;
-    }
-    owned_buf lines = BUF_INIT;
-    report_failure(&failure, self->terminal.colour, &lines);
-    if (self->failure_count == 0)
-        self->failures_line = self->terminal.lines;
-    if (!self->options->json || self->terminal.live)
-        terminal_print(&self->terminal, &lines);
-    if (self->failure_count == FAILURES_KEPT) {
-        self->failures_more++;
-        return true;
-    }
-    self->failures = mem_grow(self->failures, &self->failure_capacity, self->failure_count + 1,
-                              sizeof(*self->failures));
-    self->failures[self->failure_count++] = (struct failure){
-        .project = mem_strdup(failure.project),
-        .test = mem_strdup(failure.test),
-        .outcome = mem_strdup(failure.outcome),
-        .message = steal_ptr(&message),
-    };
-    return true;
-}
-
-/* Details are a comfort: where the node does not give them the counts still tell the truth. */
-static void show_failures(struct follow *self, const struct result_module *module)
-{
-    static const char *const outcomes[] = {"failed", "error"};
-    const uint64_t counts[] = {module->counts.failed, module->counts.errors};
-    self->group = 0;
-    for (size_t i = 0; i < countof(outcomes); i++) {
-        struct err err = ERR_INIT;
-        const struct client_test_query query = {
-            .id = self->options->id,
-            .project = self->result.projects[module->project].name,
-            .module = module->path,
-            .outcome = outcomes[i],
-            .detail = true,
-            .limit = FAILURES_PER_GROUP + 1,
-        };
-        if (counts[i] > 0 && self->group <= FAILURES_PER_GROUP &&
-            client_each_test(self->http, &query, keep_failure, self, &err) != 0)
-            terminal_printf(&self->terminal, "  (no details: %s)\n", err.text);
-    }
 }
 
 /* How a fetch ended, and each time that it has to begin anew. */
@@ -209,18 +164,12 @@ static void show_fetches(struct follow *self)
     }
 }
 
-static const json_t *find_module(const struct result *result, const char *path)
-{
-    const json_t *all = json_object_get(result->json, "module_results");
-    return result->project_count == 1 ? json_object_get(json_object_get(all, result->projects[0].name), path) : NULL;
-}
-
 /* Only of a lone project: in a class, the lines would bury the results. */
 static void show_repeats(struct follow *self, const struct result_module *module)
 {
     const char *code;
     json_t *why;
-    json_object_foreach(json_object_get(find_module(&self->result, module->path), "repeats"), code, why)
+    json_object_foreach(json_object_get(result_find_module(&self->result, module->path), "repeats"), code, why)
     {
         owned_mem char *key = mem_printf("/repeat/%s", code);
         if (!json_is_string(why) || !seen_add(&self->seen, key, module->path))
@@ -233,51 +182,28 @@ static void show_repeats(struct follow *self, const struct result_module *module
     }
 }
 
-/* One line for a failure that no run alone will take back. The details come with its module. */
-static void show_early_failure(struct follow *self, const struct buf *data)
-{
-    owned_json *event = json_in_parse(buf_str(data), data->len, NULL);
-    const json_t *test = json_object_get(event, "result");
-    const char *name = json_in_str(test, "test", ""), *outcome = json_in_str(test, "outcome", "");
-    const json_t *module = find_module(&self->result, json_in_str(event, "module", ""));
-    bool is_failure = strcmp(outcome, "failed") == 0 || strcmp(outcome, "error") == 0;
-    if (!is_failure || !json_in_bool(event, "strict", false) || json_in_str(module, "outcome", NULL) ||
-        (self->options->json && !self->terminal.live) || self->early_count == EARLY_SHOWN ||
-        !seen_add(&self->seen, "/early", name))
-        return;
-    const char *message = json_in_str(test, "message", "");
-    owned_mem char *first_line = mem_strndup(message, strcspn(message, "\n"));
-    owned_buf line = BUF_INIT;
-    text_safe(name, TEXT_SHOWN, &line);
-    buf_puts(&line, *first_line ? "  " : "");
-    text_safe(first_line, TEXT_SHOWN, &line);
-    terminal_printf(&self->terminal, "%-12s %s\n", "failing", buf_str(&line));
-    if (++self->early_count == EARLY_SHOWN)
-        terminal_printf(&self->terminal, "further failures come with their modules\n");
-}
-
 static void show_news(struct follow *self)
 {
-    bool quiet = self->options->json && !self->terminal.live;
-    if (!quiet)
-        show_fetches(self);
+    if (is_quiet(self))
+        return;
+    show_fetches(self);
+    failures_show_early(&self->failures, NULL);
     for (size_t i = 0; i < self->result.module_count; i++) {
         const struct result_module *module = &self->result.modules[i];
         const char *project = self->result.projects[module->project].name;
-        if (!quiet)
-            show_repeats(self, module);
+        show_repeats(self, module);
         if (module->state != RESULT_DONE || !seen_add(&self->seen, project, module->path))
             continue;
         bool bad = module->counts.failed + module->counts.errors > 0;
         bool is_empty = strcmp(module->outcome, "no_tests") == 0;
-        bool was_repeated = json_object_get(find_module(&self->result, module->path), "repeats") != NULL;
-        if (!quiet && (bad || was_repeated || (!self->terminal.live && !is_empty))) {
+        bool was_repeated = json_object_get(result_find_module(&self->result, module->path), "repeats") != NULL;
+        if (bad || was_repeated || (!self->terminal.live && !is_empty)) {
             owned_buf line = BUF_INIT;
             report_module(&self->result, module, self->terminal.colour, &line);
             terminal_print(&self->terminal, &line);
         }
-        if (bad && !quiet && self->result.project_count == 1)
-            show_failures(self, module);
+        if (self->result.project_count == 1)
+            failures_show_module(&self->failures, module);
     }
 }
 
@@ -374,6 +300,22 @@ static int ask(struct follow *self, struct err *err)
 
 /* ---- as it happens --------------------------------------------------------------------------- */
 
+static void take_turn(struct follow *self, json_t *turn)
+{
+    if (!json_in_bool(turn, "is_long", false))
+        return;
+    if (json_in_bool(turn, "is_running", false)) {
+        json_array_append(self->long_turns, turn);
+        return;
+    }
+    size_t at = 0;
+    while (at < json_array_size(self->long_turns) &&
+           !json_equal(json_object_get(json_array_get(self->long_turns, at), "test"),
+                       json_object_get(turn, "test")))
+        at++;
+    json_array_remove(self->long_turns, at);
+}
+
 static bool take_event(void *arg, const char *name, const char *id, const struct buf *data)
 {
     struct follow *self = arg;
@@ -381,8 +323,11 @@ static bool take_event(void *arg, const char *name, const char *id, const struct
     struct err err = ERR_INIT;
     self->heard_ms = self->answered_ms = clock_mono_ms();
     self->is_streamed = true;
-    if (strcmp(name, "test") == 0) {
-        show_early_failure(self, data);
+    if (strcmp(name, "test") == 0 || strcmp(name, "turn") == 0) {
+        owned_json *event = json_in_parse(buf_str(data), data->len, NULL);
+        take_turn(self, json_object_get(event, "turn"));
+        if (!is_quiet(self))
+            failures_show_early(&self->failures, event);
         return true;
     }
     snprintf(self->event_id, sizeof(self->event_id), "%s", id);
@@ -410,12 +355,13 @@ static int listen(struct follow *self, struct err *err)
 {
     owned_answer answer = {0};
     owned_buf path = BUF_INIT;
-    buf_printf(&path, "/evaluation/%s/events?early=1", self->options->id);
+    buf_printf(&path, "/evaluation/%s/events?early=1&turns=1", self->options->id);
     if (self->event_id[0] != '\0') {
         buf_puts(&path, "&after=");
         http_escape(self->event_id, "", &path);
     }
     self->is_streamed = false;
+    json_array_clear(self->long_turns); /* each stream reports them anew */
     struct http_request request = {
         .path = buf_str(&path), .take = take_bytes, .take_arg = self};
     int rc = http_send(self->stream, &request, &answer, err);
@@ -438,27 +384,6 @@ static int listen(struct follow *self, struct err *err)
 }
 
 /* ---- the end --------------------------------------------------------------------------------- */
-
-/* What a glance finds above is not said twice. */
-static void show_failures_again(struct follow *self)
-{
-    if (self->failure_count == 0 || self->terminal.lines - self->failures_line <= LINES_IN_VIEW)
-        return;
-    owned_buf lines = BUF_INIT;
-    buf_puts(&lines, "\nFailures:\n");
-    for (size_t i = 0; i < self->failure_count; i++) {
-        const struct failure *failure = &self->failures[i];
-        report_failure(&(struct report_failure){.project = failure->project,
-                                                .test = failure->test,
-                                                .outcome = failure->outcome,
-                                                .message = failure->message},
-                       self->terminal.colour, &lines);
-    }
-    if (self->failures_more > 0)
-        buf_printf(&lines, "  … and %zu more: testmesh tests %s --failed\n", self->failures_more,
-                   self->options->id);
-    terminal_print(&self->terminal, &lines);
-}
 
 /* What one test says of sixteen projects is said once. */
 static void show_faults(struct follow *self)
@@ -516,6 +441,18 @@ static void show_warnings(struct follow *self)
         terminal_print(&self->terminal, &lines);
 }
 
+static void put_link(const struct follow *self, struct buf *out)
+{
+    const char *page = json_in_str(json_object_get(self->result.json, "links"), "page", NULL);
+    const struct temporary_node *own = self->options->own;
+    if (page == NULL || terminal_width(&self->terminal) == 0 ||
+        (own != NULL && temporary_node_is_started(own)))
+        return;
+    buf_printf(out, "\n%s", http_url(self->http));
+    text_safe(page, TEXT_SHOWN, out);
+    buf_putc(out, '\n');
+}
+
 static void show_end(struct follow *self)
 {
     terminal_clear(&self->terminal);
@@ -530,10 +467,10 @@ static void show_end(struct follow *self)
         verb_print(&self->body);
         return;
     }
-    if (self->result.project_count > 1 || self->has_repeats)
+    if (self->result.project_count > 1 || self->failures.has_equal_errors)
         show_faults(self);
     else
-        show_failures_again(self);
+        failures_show_again(&self->failures);
     show_flaky(self);
     owned_buf table = BUF_INIT;
     report_faults(&self->result, self->terminal.colour, &table);
@@ -544,6 +481,7 @@ static void show_end(struct follow *self)
     recipes_put(&self->result, &table);
     report_table(&self->result, terminal_width(&self->terminal), self->terminal.colour, &table);
     notes_put(&self->result, false, &table);
+    put_link(self, &table);
     terminal_print(&self->terminal, &table);
 }
 
@@ -578,13 +516,8 @@ static int finish(struct follow *self)
 
 static void follow_fini(struct follow *self)
 {
-    for (size_t i = 0; i < self->failure_count; i++) {
-        free(self->failures[i].project);
-        free(self->failures[i].test);
-        free(self->failures[i].outcome);
-        free(self->failures[i].message);
-    }
-    free(self->failures);
+    failures_fini(&self->failures);
+    json_decref(self->long_turns);
     http_close(self->stream);
     events_fini(&self->events);
     json_decref(self->document);
@@ -606,6 +539,9 @@ static int follow_run(struct follow *self)
     struct err err = ERR_INIT;
     self->heard_ms = self->answered_ms = self->start_ms = clock_mono_ms();
     terminal_init(&self->terminal, self->options->json ? stderr : stdout);
+    self->failures =
+        (struct failures){.http = self->http, .terminal = &self->terminal, .result = &self->result};
+    self->long_turns = json_array();
     follow_catch_signals();
     http_on_tick(self->http, on_tick, self);
     int rc = 0;

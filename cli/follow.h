@@ -4,6 +4,7 @@
 
 #include "cli/http.h"
 #include "cli/result.h"
+#include "cli/temporary_node.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -13,6 +14,7 @@ struct follow_options {
     uint64_t timeout_ms; /* 0: none */
     double fail_under;   /* percent, below 0: all tests must pass */
     const char *token_hint; /* shown if a clone may have failed for lack of a token; or NULL */
+    const struct temporary_node *own; /* if it has started, its pages get no link; may be NULL */
     bool lists_changes; /* for run_upload(): a rerun ends with the marks that it has changed */
     bool is_accepted; /* the node has just accepted it, so the address is right */
     bool json;           /* the last document on standard output, progress on a terminal only */

@@ -4,6 +4,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 
+#include <string.h>
 #include <time.h>
 
 struct logs_options {
@@ -27,9 +28,11 @@ static const struct opt_row rows[] = {
 
 static const struct opt_table table = {
     .program = "testmesh logs",
-    .usage = "[options] [ID | NAME] PROJECT MODULE",
-    .examples = "my-project tests/test_cart.py\n",
-    .about = "Prints the output of a module's tests, by default in the latest evaluation.",
+    .usage = "[options] [ID | NAME] [PROJECT MODULE]",
+    .examples = "my-project\n"
+                "my-project tests/test_cart.py\n",
+    .about = "Prints the output of a module's tests, or else that of all failed modules, by default "
+             "in the latest evaluation.",
     .rows = rows,
     .row_count = countof(rows),
 };
@@ -45,6 +48,8 @@ static int64_t print_piece(const json_t *piece)
     if (left_out > 0)
         buf_printf(&text, "\n[... %lld bytes left out ...]\n", (long long)left_out);
     buf_puts(&text, json_in_str(piece, "text", ""));
+    if (json_in_str(piece, "note", NULL) != NULL)
+        buf_printf(&text, "\n[%s]\n", json_in_str(piece, "note", ""));
     verb_print_safe(&text);
     fflush(stdout);
     return json_in_int(piece, "next", 0);
@@ -86,9 +91,77 @@ static int follow(struct http_client *http, const char *path, struct err *err)
         if (from > 0 && json_in_int(piece, "next", 0) > 0 && json_in_int(piece, "from", 0) == 0)
             fputs("\ntestmesh: the module runs again, from its start\n", stderr);
         int64_t next = print_piece(piece);
-        goes_on = json_in_bool(piece, "running", false) || next != from;
+        goes_on = (json_in_bool(piece, "running", false) || next != from) &&
+                  json_object_get(piece, "note") == NULL;
         from = next;
     }
+    return 0;
+}
+
+static int print_module(const struct logs_options *self, struct http_client *http, const char *id,
+                        const char *project, const char *module, struct err *err)
+{
+    owned_buf path = BUF_INIT;
+    buf_printf(&path, "/evaluation/%s/logs/", id);
+    http_escape(project, "", &path);
+    buf_putc(&path, '/');
+    http_escape(module, "/", &path);
+    if (self->follow)
+        return follow(http, buf_str(&path), err);
+    buf_puts(&path, self->full ? "?full=1" : "");
+    owned_answer answer = {0};
+    if (http_expect(http, &(struct http_request){.path = buf_str(&path)}, &answer, err) != 0)
+        return err->code;
+    verb_print_safe(&answer.body);
+    return 0;
+}
+
+/* Prints a title and the output, or else the reason why there is none. */
+static int print_titled(const struct logs_options *self, struct http_client *http,
+                        const struct result *result, const struct result_module *module,
+                        struct err *err)
+{
+    const struct result_project *project = &result->projects[module->project];
+    owned_buf text = BUF_INIT;
+    buf_printf(&text, "==> %s %s: %s <==\n", project->label, module->path, module->outcome);
+    verb_print_safe(&text);
+    buf_clear(&text);
+    int rc = print_module(self, http, result->id, project->name, module->path, err);
+    if (rc != 0 && rc != ERR_NOT_FOUND)
+        return rc;
+    if (rc != 0)
+        buf_printf(&text, "[%s]\n%s", err->text, module->message);
+    buf_putc(&text, '\n');
+    verb_print_safe(&text);
+    return 0;
+}
+
+/* The first cancelled module is included, for the node's explanation. */
+static int print_failed(const struct logs_options *self, struct http_client *http, const char *id,
+                        struct err *err)
+{
+    owned_mem char *path = mem_printf("/evaluation/%s", id);
+    owned_json *document = client_get_json(http, path, err);
+    owned_result result = {0};
+    size_t printed = 0, cancelled = 0;
+    if (document == NULL || result_read(&result, document, err) != 0)
+        return err->code;
+    for (size_t i = 0; i < result.module_count; i++) {
+        const struct result_module *module = &result.modules[i];
+        bool is_wanted = strcmp(module->outcome, "cancelled") == 0
+                             ? cancelled++ == 0
+                             : module->counts.failed + module->counts.errors > 0;
+        if (!is_wanted || module->state != RESULT_DONE)
+            continue;
+        if (print_titled(self, http, &result, module, err) != 0)
+            return err->code;
+        printed++;
+    }
+    if (cancelled > 1)
+        printf("%zu modules were cancelled\n", cancelled);
+    if (printed == 0)
+        printf("no module has failed%s; `testmesh show %s --modules` lists the modules\n",
+               result.final ? "" : " so far", id);
     return 0;
 }
 
@@ -97,36 +170,27 @@ static int run(const void *options, const struct opt_list *operands, const struc
     (void)parts;
     const struct logs_options *self = options;
     struct err err = ERR_INIT;
+    if (self->follow && operands->count < 2) {
+        err_set(&err, ERR_INVALID, "--follow needs PROJECT and MODULE");
+        return verb_fail(&err);
+    }
     owned_http *http = verb_connect(&self->shared, &err);
-    bool is_named = operands->count > 2;
-    char **module = operands->items + is_named;
+    bool is_named = operands->count % 2 == 1;
     owned_mem char *id =
         resolve_evaluation(http, &self->shared, is_named ? operands->items[0] : NULL, &err);
+    if (operands->count < 2)
+        return id != NULL && print_failed(self, http, id, &err) == 0 ? CLI_PASSED : verb_fail(&err);
+    char **module = operands->items + is_named;
     owned_mem char *project = resolve_project(http, id, module[0], &err);
-    if (project == NULL)
+    if (project == NULL || print_module(self, http, id, project, module[1], &err) != 0)
         return verb_fail(&err);
-    owned_buf path = BUF_INIT;
-    buf_printf(&path, "/evaluation/%s/logs/", id);
-    http_escape(project, "", &path);
-    buf_putc(&path, '/');
-    http_escape(module[1], "/", &path);
-    if (self->full && !self->follow)
-        buf_puts(&path, "?full=1");
-    if (self->follow)
-        return follow(http, buf_str(&path), &err) == 0 ? CLI_PASSED : verb_fail(&err);
-    owned_answer answer = {0};
-    struct http_request request = {.path = buf_str(&path)};
-    if (http_expect(http, &request, &answer, &err) != 0)
-        return verb_fail(&err);
-    verb_print_safe(&answer.body);
     return CLI_PASSED;
 }
 
 const struct cli_verb logs_verb = {.name = "logs",
-                                   .summary = "Print the output of a module",
+                                   .summary = "Print the output of a module, or of the failed ones",
                                    .table = &table,
                                    .target_size = sizeof(struct logs_options),
-                                   .operands_min = 2,
                                    .operands_max = 3,
                                    .without_node = TEMPORARY_NODE_READS,
                                    .run = run};

@@ -10,7 +10,6 @@
 
 #define NAME_SHOWN    512
 #define MESSAGE_SHOWN 300
-#define MESSAGE_LINES 3
 #define NOTE_SHOWN    200
 #define NOTE_SHORT    60 /* a first line that leaves room for another */
 #define BAR_WIDTH     20
@@ -100,57 +99,6 @@ void report_fetch(const struct result_project *project, bool colour, struct buf 
     if (fetch->has_next_try)
         buf_printf(out, ", next try in %.0f s", fetch->next_try_s);
     buf_putc(out, '\n');
-}
-
-/* Appends "tests/test_a.py:24: withdraw(3)": the line of the test itself, which pytest marks with
- * ">"; the first place after it is that line's. */
-static void put_failing_line(const char *traceback, struct buf *out)
-{
-    const char *mark = strncmp(traceback, ">", 1) == 0 ? traceback : strstr(traceback, "\n>");
-    if (mark == NULL)
-        return;
-    mark += 1 + (*mark == '\n');
-    owned_mem char *line = mem_strndup(mark, strcspn(mark, "\n"));
-    for (const char *at = strchr(mark, '\n'); at != NULL; at = strchr(at, '\n')) {
-        at++;
-        size_t path = strcspn(at, ":\n ");
-        size_t digits = at[path] == ':' ? strspn(at + path + 1, "0123456789") : 0;
-        if (digits == 0 || at[path + 1 + digits] != ':')
-            continue;
-        owned_mem char *place = mem_strndup(at, path + 2 + digits);
-        buf_puts(out, "         ");
-        text_safe(place, NAME_SHOWN, out);
-        buf_putc(out, ' ');
-        text_safe(line + strspn(line, " "), MESSAGE_SHOWN, out);
-        buf_putc(out, '\n');
-        return;
-    }
-}
-
-void report_failure(const struct report_failure *failure, bool colour, struct buf *out)
-{
-    owned_buf outcome = BUF_INIT;
-    text_safe(failure->outcome, 20, &outcome);
-    buf_puts(out, "  ");
-    text_styled(TEXT_BAD, buf_str(&outcome), colour, out);
-    buf_putc(out, ' ');
-    text_safe(failure->project, NAME_SHOWN, out);
-    buf_puts(out, "  ");
-    text_safe(failure->test, NAME_SHOWN, out);
-    buf_putc(out, '\n');
-    if (failure->traceback != NULL)
-        put_failing_line(failure->traceback, out);
-    if (failure->message == NULL || *failure->message == '\0')
-        return;
-    const char *rest = failure->message;
-    for (unsigned i = 0; i < MESSAGE_LINES; i++) {
-        owned_mem char *line = next_line(&rest);
-        if (line == NULL)
-            break;
-        buf_puts(out, "         ");
-        text_safe(line, MESSAGE_SHOWN, out);
-        buf_putc(out, '\n');
-    }
 }
 
 /* The details of one project's; of a class's only the first lines. */
@@ -320,19 +268,6 @@ static void add_figures(struct tabular *table, const struct result *result,
     tabular_add(table, TEXT_PLAIN, "%s", note);
 }
 
-static void add_project(struct tabular *table, const struct result *result, size_t index)
-{
-    const struct result_project *project = &result->projects[index];
-    const double *mark = project->has_nota ? &project->nota : NULL;
-    owned_buf note = BUF_INIT;
-    put_note(result, index, &note);
-    tabular_add(table, TEXT_PLAIN, "%s", project->label);
-    report_add_verdict(table,
-                       json_object_get(json_object_get(result->json, "projects"), project->name));
-    add_figures(table, result, &project->counts, project->is_adjusted ? &project->mark : mark,
-                project->time_s, buf_str(&note));
-}
-
 /* Each version once, in the order of the projects. */
 static void put_pythons(const struct result *result, struct buf *out)
 {
@@ -384,6 +319,36 @@ static void put_total_note(const struct result *result, bool has_mean, bool has_
         buf_printf(out, "%s%zu warning%s above", joint, warnings, warnings > 1 ? "s" : "");
 }
 
+/* `is_total`: the row also stands for the whole evaluation. */
+static void add_project(struct tabular *table, const struct result *result, size_t index,
+                        bool is_total)
+{
+    const struct result_project *project = &result->projects[index];
+    const json_t *json = json_object_get(json_object_get(result->json, "projects"), project->name);
+    const double *mark = project->has_nota ? &project->nota : NULL;
+    owned_buf note = BUF_INIT;
+    owned_buf total_note = BUF_INIT;
+    put_note(result, index, &note);
+    if (is_total)
+        put_total_note(result, false, true, &total_note);
+    buf_printf(&note, "%s%s", note.len > 0 && total_note.len > 0 ? "; " : "", buf_str(&total_note));
+    tabular_add(table, TEXT_PLAIN, "%s", project->label);
+    report_add_verdict(table, is_total ? result->json : json);
+    add_figures(table, result, &project->counts, project->is_adjusted ? &project->mark : mark,
+                is_total ? result->eval_time_s : project->time_s, buf_str(&note));
+}
+
+static void add_total(struct tabular *table, const struct result *result, bool has_screen)
+{
+    owned_buf note = BUF_INIT;
+    bool has_mean = is_marked(result) && result->has_mean_nota;
+    put_total_note(result, has_mean, has_screen, &note);
+    tabular_add(table, TEXT_PLAIN, "%s", result->project_count > 1 ? TOTAL_MANY : "all");
+    report_add_verdict(table, result->json);
+    add_figures(table, result, &result->counts, has_mean ? &result->mean_nota : NULL,
+                result->eval_time_s, buf_str(&note));
+}
+
 void report_table(const struct result *result, size_t width, bool colour, struct buf *out)
 {
     owned_mem char *mark = mem_printf("mark/%g", result->scale);
@@ -400,15 +365,11 @@ void report_table(const struct result *result, size_t width, bool colour, struct
         {.title = "note", .kind = TABULAR_NOTE},
     };
     owned_tabular table = {.columns = columns, .column_count = countof(columns)};
-    owned_buf note = BUF_INIT;
-    bool has_mean = is_marked(result) && result->has_mean_nota;
+    bool has_one_row = width > 0 && result->project_count == 1;
     for (size_t i = 0; i < result->project_count; i++)
-        add_project(&table, result, i);
-    put_total_note(result, has_mean, width > 0, &note);
-    tabular_add(&table, TEXT_PLAIN, "%s", result->project_count > 1 ? TOTAL_MANY : "all");
-    report_add_verdict(&table, result->json);
-    add_figures(&table, result, &result->counts, has_mean ? &result->mean_nota : NULL,
-                result->eval_time_s, buf_str(&note));
+        add_project(&table, result, i, has_one_row);
+    if (!has_one_row)
+        add_total(&table, result, width > 0);
     tabular_put(&table, width, colour, out);
 }
 
@@ -504,5 +465,18 @@ void report_status(const struct result *result, double elapsed_s, double left_s,
         buf_puts(&line, "  ");
         text_safe(result->status, 20, &line);
     }
+    text_cell(buf_str(&line), width, false, out);
+}
+
+void report_long_test(const struct result *result, const char *test, double elapsed_s, size_t width,
+                      struct buf *out)
+{
+    owned_buf line = BUF_INIT;
+    owned_buf name = BUF_INIT;
+    buf_printf(&line, "%llu/%zu modules, ", (unsigned long long)result->executed, result->module_count);
+    text_duration(elapsed_s, &line);
+    buf_puts(&line, ", over 10 s in ");
+    text_safe(test, NAME_SHOWN, &name);
+    text_end(buf_str(&name), width > line.len ? width - line.len : 1, &line);
     text_cell(buf_str(&line), width, false, out);
 }

@@ -7,7 +7,7 @@
 #include "proto/base/buf.h"
 
 /* Appends the table of marks: one line a project, a line of totals, and what it means. `width` is
- * that of the screen; 0: none. */
+ * that of the screen; 0: none. On a screen, a lone project has only the line of totals. */
 void report_table(const struct result *result, size_t width, bool colour, struct buf *out);
 
 /* Adds a coloured cell with the "verdict" of a project, an evaluation or an entry of a list. */
@@ -24,19 +24,14 @@ void report_module(const struct result *result, const struct result_module *modu
 /* Appends one line about how the fetch of a project's repository goes. */
 void report_fetch(const struct result_project *project, bool colour, struct buf *out);
 
-/* A test that did not pass. Borrowed texts; `message` may be NULL. */
-struct report_failure {
-    const char *project, *test, *outcome, *message;
-    const char *traceback; /* pytest's; NULL: the failing line is not shown */
-};
-
-/* Appends a line or two about it. */
-void report_failure(const struct report_failure *failure, bool colour, struct buf *out);
-
 /* Appends the line that says how it goes, at most `width` columns, without a line break. `tick`
  * turns the spinner. `left_s` below 0: not known. */
 void report_status(const struct result *result, double elapsed_s, double left_s, unsigned tick,
                    size_t width, struct buf *out);
+
+/* Appends the line that replaces it while a test has run for long. */
+void report_long_test(const struct result *result, const char *test, double elapsed_s, size_t width,
+                      struct buf *out);
 
 /* The errors that belong to no test, under a heading; nothing where there are none. */
 void report_faults(const struct result *result, bool colour, struct buf *out);

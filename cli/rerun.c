@@ -149,7 +149,8 @@ static int run(const void *options, const struct opt_list *operands, const struc
     upload.env = env.len > 0 ? buf_str(&env) : NULL;
     if (self->wait && !self->shared.json)
         instructor_announce_solution(&instructor);
-    struct follow_options follow = {.lists_changes = upload.tests != NULL ||
+    struct follow_options follow = {.own = self->shared.own,
+                                    .lists_changes = upload.tests != NULL ||
                                                      upload.solution != NULL || self->trusts_tests,
                                     .timeout_ms = self->shared.timeout_ms,
                                     .fail_under = -1,

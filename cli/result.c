@@ -408,6 +408,14 @@ const struct result_project *result_find(const struct result *self, const char *
                    compare_with_project);
 }
 
+const json_t *result_find_module(const struct result *self, const char *path)
+{
+    const json_t *all = json_object_get(self->json, "module_results");
+    if (self->project_count != 1)
+        return NULL;
+    return json_object_get(json_object_get(all, self->projects[0].name), path);
+}
+
 static bool has_outcome(const struct result *self, const char *outcome)
 {
     for (size_t i = 0; i < self->module_count; i++) {

@@ -120,6 +120,10 @@ int result_exit_code(const struct result *self, double fail_under);
 /* Returns the project with this name, borrowed, or NULL. Takes logarithmic time. */
 const struct result_project *result_find(const struct result *self, const char *name);
 
+/* Returns the JSON of a lone project's module, borrowed. Returns NULL if there is no such module,
+ * or more than one project. */
+const json_t *result_find_module(const struct result *self, const char *path);
+
 /* Returns whether the clone is still waiting or in progress. */
 bool result_is_fetching(const struct result_fetch *self);
 

@@ -541,7 +541,8 @@ static int run(const void *options, const struct opt_list *operands, const struc
     sources.upload.options = more.len > 2 ? buf_str(&more) : NULL; /* more than "{}" */
     if (!self->shared.json && self->wait)
         tell_sources(&sources, http);
-    struct follow_options follow = {.timeout_ms = self->shared.timeout_ms,
+    struct follow_options follow = {.own = self->shared.own,
+                                    .timeout_ms = self->shared.timeout_ms,
                                     .fail_under = (double)self->fail_under,
                                     .token_hint = sources.repositories.token_hint,
                                     .json = self->shared.json};

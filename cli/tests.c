@@ -147,7 +147,10 @@ static void put_item(const struct listing *self, const json_t *item, struct buf 
     buf_putc(out, '\n');
     if ((bad || self->options->detail) && json_in_str(item, "message", NULL) != NULL) {
         buf_puts(out, "         ");
-        text_safe(json_in_str(item, "message", ""), NAME_SHOWN, out);
+        const char *message = json_in_str(item, "message", "");
+        text_safe(message, self->options->detail ? DETAIL_SHOWN : NAME_SHOWN, out);
+        if (!self->options->detail && strlen(message) > NAME_SHOWN)
+            buf_puts(out, " (--detail shows the rest)");
         buf_putc(out, '\n');
     }
 }

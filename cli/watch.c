@@ -35,7 +35,8 @@ static int run(const void *options, const struct opt_list *operands, const struc
     owned_mem char *id = resolve_evaluation(http, &self->shared, opt_list_at(operands, 0), &err);
     if (id == NULL)
         return verb_fail(&err);
-    struct follow_options follow = {.id = id,
+    struct follow_options follow = {.own = self->shared.own,
+                                    .id = id,
                                     .timeout_ms = self->shared.timeout_ms,
                                     .fail_under = -1,
                                     .json = self->shared.json};

@@ -153,13 +153,16 @@ const merged = (old, news) => {
 };
 
 // Calls `show` with a run's document whenever it changes, until it ends. Any node at this address may go on with it.
-export function watch(kind, id, show) {
+// `early` has listeners for the stream's events `open`, `test` and `turn`.
+export function watch(kind, id, show, early) {
   let value;
   let tag = '';
   let pause = 1000;
   let source;
   const open = () => {
-    source = new EventSource(`/${kind}/${encodeURIComponent(id)}/events${tag && '?after=' + encodeURIComponent(tag)}`);
+    const query = new URLSearchParams({ ...(tag && { after: tag }), ...(early && { early: 1, turns: 1 }) });
+    source = new EventSource(`${path}/events?${query}`);
+    for (const name in early) source.addEventListener(name, ({ data }) => early[name](data && JSON.parse(data)));
     const take = change => event => {
       const news = JSON.parse(event.data);
       value = change && value?.projects ? merged(value, news) : news;

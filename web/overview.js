@@ -83,7 +83,7 @@ export function moduleProgress(doc) {
   const countDone = has => modules.filter(module => module.status === 'done' && has(module)).length;
   const failed = countDone(module => module.failed + module.errors > 0);
   const error = countDone(module => module.blame === 'cluster');
-  const shares = { passed: doc.executed - failed - error, failed, error, running: doc.executing };
+  const shares = { passed: doc.executed - failed - error, failed, error };
   const text = `${doc.executed} of ${plural(modules.length, 'module')}`;
   return [
     progressBar(shares, modules.length, text),

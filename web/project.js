@@ -24,6 +24,7 @@ import {
 import { ask, earlier, watch } from './data.js';
 import { doubted, finished, reasons } from './attention.js';
 import { adjustment } from './adjust.js';
+import { earlyTests } from './early.js';
 import { commands } from './manage.js';
 import { menu } from './gradebook.js';
 import { caveatNotes, isSuite, isUnnamed, moduleProgress, runName, faultNotes, verdict } from './overview.js';
@@ -95,6 +96,7 @@ export function project(main, id, name) {
   const grading = make('div');
   const [actions, offerCommands] = commands(id, refresh, grading);
   const [times, showTimes] = timeline(id);
+  const [early, listeners, updateEarly] = earlyTests(id);
   const [body, update] = results(id, name, { chosen: view.get('test') });
   fill(
     main,
@@ -104,6 +106,7 @@ export function project(main, id, name) {
     about,
     progress,
     why,
+    early,
     past,
     adjusted,
   );
@@ -184,10 +187,11 @@ export function project(main, id, name) {
     if (source !== (source = own.source) && !doc.assignment) history(doc, name).then(marks => fill(past, marks));
     if (!body.isConnected) main.append(...(finished(doc) ? [body, times] : [times, body]));
     if (names.length === 1) showTimes(doc);
+    updateEarly(doc.module_results[name]);
     update(doc);
   }
   async function refresh() {
     show(await ask(address('evaluation', id)));
   }
-  return watch('evaluation', id, show);
+  return watch('evaluation', id, show, listeners);
 }

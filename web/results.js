@@ -47,6 +47,7 @@ function log(path, isOpen) {
       if (typeof piece === 'string') return void text.replaceChildren(...coloured(piece));
       if (piece.left_out) text.append(make('i', {}, `… ${piece.left_out} bytes are left out …\n`));
       text.append(...coloured(piece.text));
+      if (piece.note) return void text.append(make('i', {}, piece.note));
       if (follows) text.scrollTop = text.scrollHeight;
       if (!piece.running && piece.next === from) break;
       from = piece.next;

@@ -62,7 +62,6 @@ function totals(doc, rows) {
 
 function progress(doc, rows) {
   const done = rows.filter(finished).length;
-  const running = rows.filter(row => row.executing).length;
   const text =
     `${done} of ${plural(rows.length, 'project')} done` +
     (unusual.size ? `, ${unusual.size} need${unusual.size === 1 ? 's' : ''} attention` : '');
@@ -73,7 +72,7 @@ function progress(doc, rows) {
   const passed = isSuite(doc) ? rows.filter(row => row.verdict === 'passed').length : marked;
   return [
     make('p', { className: 'big' }, text.replace(/(\d|needs?) /g, '$1\u00a0')),
-    progressBar({ passed, failed, error: done - passed - failed, running }, rows.length, text),
+    progressBar({ passed, failed, error: done - passed - failed }, rows.length, text),
     quiet(
       joined([
         doc.step,

@@ -10,7 +10,7 @@
 struct project;
 
 /* Returns the callback through which jobs report failures to `project`, which must outlive them. It
- * is empty unless the evaluation has one project and no instructor's rules, since only then may
+ * is empty unless the evaluation has one project and no instructor's tests, since only then may
  * every reader see all tests. */
 struct job_early early_failures_hook(struct project *project, const struct doc *doc);
 
@@ -22,7 +22,8 @@ const struct buf *early_failures_lines(const struct executor *executor, uint64_t
 /* Whether the failures of an evaluation are collected. */
 static inline bool early_failures_apply(const struct doc_req *req)
 {
-    return !req->grading && req->project_count == 1;
+    bool may_hide = doc_has_given_tests(req) || (req->grading && req->grading->hidden_count > 0);
+    return !may_hide && req->project_count == 1;
 }
 
 /* Whether the client may stop the run for its failures: pytest has got --maxfail. */

@@ -14,12 +14,13 @@
 #define POLL_US        100000
 #define LINE_MAX_BYTES (2u << 20)
 
-/* A node that runs tests of the evaluation, or has done so. */
+/* A node that may have run tests of the evaluation. */
 struct source {
     struct early *owner;
     uint64_t peer;
     uint64_t from; /* the byte offset at which the next poll starts */
     struct buf partial_line;
+    bool is_runner; /* it is known to have done so */
     bool is_polling;
     struct source *next;
 };
@@ -31,6 +32,7 @@ struct early {
     bool has_turns;
     struct event *timer;
     struct source *sources;
+    size_t ticks;
 };
 
 /* Appends the event for a line, unless the line is invalid. A node that prepares the project again
@@ -54,6 +56,7 @@ static void on_piece(void *arg, bool is_running, const struct capture_piece *pie
     source->is_polling = false;
     if (piece->len == 0)
         return;
+    source->is_runner = true;
     source->from = piece->next;
     const char *end = piece->bytes + piece->len;
     for (const char *at = piece->bytes; at < end;) {
@@ -84,15 +87,27 @@ static void poll_source(struct source *source)
     host_peek_early(self->host, self->eval, source->peer, source->from, on_piece, source);
 }
 
-static void add_source(struct early *self, uint64_t peer)
+static struct source *find_or_add_source(struct early *self, uint64_t peer)
 {
     struct source **at = &self->sources;
     while (*at && (*at)->peer != peer)
         at = &(*at)->next;
     if (*at)
-        return;
+        return *at;
     *at = mem_new(sizeof **at);
     **at = (struct source){.owner = self, .peer = peer};
+    return *at;
+}
+
+/* A module may fail and leave its node between two ticks, or before the stream begins. So each
+ * tick also polls one more member, in turn. */
+static void poll_next_member(struct early *self)
+{
+    const struct swim *members = host_members(self->host);
+    struct swim_view view;
+    swim_at(members, self->ticks++ % swim_count(members), &view);
+    if (!view.is_self && view.is_compatible && view.member.st == WIRE_STATE_ALIVE)
+        poll_source(find_or_add_source(self, id_node_short(&view.member.node)));
 }
 
 static void on_tick(evutil_socket_t fd, short what, void *arg)
@@ -103,9 +118,11 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
     owned_mem uint64_t *peers = NULL;
     size_t count = host_runners(self->host, self->eval, &peers);
     for (size_t i = 0; i < count; i++)
-        add_source(self, peers[i]);
+        find_or_add_source(self, peers[i])->is_runner = true;
     for (struct source *source = self->sources; source; source = source->next)
-        poll_source(source);
+        if (source->is_runner)
+            poll_source(source);
+    poll_next_member(self);
 }
 
 struct early *early_start(const struct request *request, uint64_t eval, bool has_turns)

@@ -1,0 +1,240 @@
+#include "cli/failures.h"
+
+#include "cli/client.h"
+#include "cli/failure_text.h"
+#include "cli/notes.h"
+#include "cli/text.h"
+#include "proto/base/mem.h"
+#include "proto/base/str.h"
+
+#include <string.h>
+
+#define WHOLE_FAILURES 3 /* the first ones get WHOLE_LINES, and the others BRIEF_LINES */
+#define WHOLE_LINES    40
+#define BRIEF_LINES    3
+#define FAILING_MAX    20
+#define PER_MODULE_MAX 20
+#define SUMMARY_MAX    100
+#define LINES_IN_VIEW  15 /* other lines between the first failure and the marks */
+#define NAME_SHOWN     512
+#define REASONS_MAX    5
+
+void failures_fini(struct failures *self)
+{
+    json_decref(self->waiting);
+    json_decref(self->failing);
+    seen_fini(&self->seen);
+    buf_fini(&self->summary);
+}
+
+static bool has_outcome(const json_t *test, const char *outcome)
+{
+    return strcmp(json_in_str(test, "outcome", ""), outcome) == 0;
+}
+
+static bool is_failure(const json_t *test)
+{
+    return has_outcome(test, "failed") || has_outcome(test, "error");
+}
+
+/* Appends the changed requirements, because they may be the cause of every failure. */
+static void put_reasons(const struct result_project *project, struct buf *out)
+{
+    for (size_t i = 0, count = 0; i < project->note_count && count < REASONS_MAX; i++) {
+        if (project->note_messages[i] != MESSAGE_CHANGED_REQUIREMENT)
+            continue;
+        buf_printf(out, "%-12s ", "caveat");
+        text_safe(project->notes[i], NAME_SHOWN, out);
+        buf_putc(out, '\n');
+        count++;
+    }
+}
+
+static void print_failure(struct failures *self, const struct buf *lines)
+{
+    owned_buf text = BUF_INIT;
+    size_t before = self->terminal->lines;
+    if (self->own_lines == 0) {
+        self->first_line = before;
+        put_reasons(&self->result->projects[0], &text);
+    }
+    buf_puts(&text, buf_str(lines));
+    terminal_print(self->terminal, &text);
+    self->own_lines += self->terminal->lines - before;
+}
+
+/* `number` counts the failures before this one. */
+static void put_cause(const struct failures *self, const json_t *test, size_t number,
+                      struct buf *out)
+{
+    owned_mem char *message = notes_replace_quoted(self->result, json_in_str(test, "message", ""));
+    if (!failure_text_put(message, json_in_str(test, "longrepr", ""),
+                          number < WHOLE_FAILURES ? WHOLE_LINES : BRIEF_LINES, out))
+        buf_printf(out, FAILURE_TEXT_INDENT "… the rest: testmesh tests %s --failed --detail\n",
+                   self->result->id);
+    else if (strstr(message, "use '-vv' to show"))
+        buf_puts(out,
+                 FAILURE_TEXT_INDENT "… for pytest's -vv, run with --env PYTEST_ADDOPTS=-vv\n");
+}
+
+/* Returns false if the test has been shown with this cause. Addresses differ in each run. */
+static bool is_new_cause(struct failures *self, const char *name, const struct buf *cause)
+{
+    owned_buf stable = BUF_INIT;
+    for (const char *at = buf_str(cause); *at; at++) {
+        buf_putc(&stable, *at);
+        if (str_starts_with(at, " at 0x"))
+            at += strlen("at 0x") + strspn(at + strlen(" at 0x"), "0123456789abcdef");
+    }
+    return seen_add(&self->seen, name, buf_str(&stable));
+}
+
+/* One broken fixture or import is an error of many tests. Equal failures, such as "assert False",
+ * may have different causes. `stage` keeps early reports and results apart. */
+static bool is_equal_error(struct failures *self, const char *stage, const json_t *test)
+{
+    return has_outcome(test, "error") &&
+           !seen_add(&self->seen, stage, json_in_str(test, "message", ""));
+}
+
+/* ---- before a module has its result ---------------------------------------------------------- */
+
+static void show_failing(struct failures *self, const json_t *event)
+{
+    const json_t *test = json_object_get(event, "result");
+    const char *name = json_in_str(test, "test", ""), *path = json_in_str(event, "module", "");
+    if (self->failing_count == FAILING_MAX ||
+        json_in_str(result_find_module(self->result, path), "outcome", NULL) ||
+        json_object_get(self->failing, name) || is_equal_error(self, "/failing", test))
+        return;
+    json_object_set_new(self->failing, name, json_string(path));
+    owned_buf cause = BUF_INIT;
+    owned_buf lines = BUF_INIT;
+    put_cause(self, test, self->failing_count++, &cause);
+    (void)is_new_cause(self, name, &cause);
+    text_styled(TEXT_BAD, "failing      ", self->terminal->colour, &lines);
+    text_safe(name, NAME_SHOWN, &lines);
+    buf_printf(&lines, "\n%s", buf_str(&cause));
+    if (self->failing_count == FAILING_MAX)
+        buf_puts(&lines, "further failures come with their modules\n");
+    print_failure(self, &lines);
+}
+
+/* An event may overtake the plan, whose notes must come first. */
+void failures_show_early(struct failures *self, json_t *event)
+{
+    if (!self->waiting) {
+        self->waiting = json_array();
+        self->failing = json_object();
+    }
+    if (is_failure(json_object_get(event, "result")))
+        json_array_append(self->waiting, event);
+    if (self->result->project_count != 1 || self->result->module_count == 0)
+        return;
+    for (size_t i = 0; i < json_array_size(self->waiting); i++)
+        show_failing(self, json_array_get(self->waiting, i));
+    json_array_clear(self->waiting);
+}
+
+/* ---- with its result ------------------------------------------------------------------------- */
+
+static bool show_failed(void *arg, const json_t *test)
+{
+    struct failures *self = arg;
+    const char *name = json_in_str(test, "test", "");
+    json_object_del(self->failing, name);
+    if (self->module_count++ == PER_MODULE_MAX) {
+        terminal_printf(self->terminal, "  … and more: testmesh tests %s --failed\n",
+                        self->result->id);
+        return false;
+    }
+    if (is_equal_error(self, "/failed", test)) {
+        self->has_equal_errors = true;
+        return true;
+    }
+    owned_buf cause = BUF_INIT;
+    owned_buf lines = BUF_INIT;
+    put_cause(self, test, self->failed_count, &cause);
+    buf_puts(&lines, "  ");
+    text_styled(TEXT_BAD, has_outcome(test, "error") ? "error" : "failed", self->terminal->colour,
+                &lines);
+    buf_putc(&lines, ' ');
+    text_safe(self->result->projects[0].label, NAME_SHOWN, &lines);
+    buf_puts(&lines, "  ");
+    text_safe(name, NAME_SHOWN, &lines);
+    buf_putc(&lines, '\n');
+    if (self->failed_count++ < SUMMARY_MAX)
+        buf_printf(&self->summary, "%s%s", buf_str(&lines), buf_str(&cause));
+    if (is_new_cause(self, name, &cause))
+        buf_puts(&lines, buf_str(&cause));
+    print_failure(self, &lines);
+    return true;
+}
+
+static bool copy_test(void *arg, const json_t *test)
+{
+    *(json_t **)arg = json_deep_copy(test);
+    return false;
+}
+
+/* Says so if the test of `query`, which was "failing", has not failed in the end. */
+static void show_if_taken_back(struct failures *self, const struct client_test_query *query,
+                               bool is_module_red)
+{
+    struct err err = ERR_INIT;
+    owned_json *test = NULL;
+    if (client_each_test(self->http, query, copy_test, &test, &err) != 0 && is_module_red)
+        return;
+    if (is_failure(test))
+        return;
+    owned_buf line = BUF_INIT;
+    text_styled(TEXT_ODD, "taken back   ", self->terminal->colour, &line);
+    text_safe(query->test, NAME_SHOWN, &line);
+    buf_puts(&line, has_outcome(test, "passed") ? " passed when its module ran again\n"
+                                                : " has no failure in the result of its module\n");
+    terminal_print(self->terminal, &line);
+}
+
+/* If the node cannot give the details, the module's counts are still right. */
+void failures_show_module(struct failures *self, const struct result_module *module)
+{
+    static const char *const outcomes[] = {"failed", "error"};
+    const uint64_t counts[] = {module->counts.failed, module->counts.errors};
+    struct client_test_query query = {.id = self->result->id,
+                                      .project = self->result->projects[0].name,
+                                      .module = module->path,
+                                      .detail = true,
+                                      .limit = PER_MODULE_MAX + 1};
+    self->module_count = 0;
+    for (size_t i = 0; i < countof(outcomes); i++) {
+        struct err err = ERR_INIT;
+        query.outcome = outcomes[i];
+        if (counts[i] > 0 && self->module_count <= PER_MODULE_MAX &&
+            client_each_test(self->http, &query, show_failed, self, &err) != 0)
+            terminal_printf(self->terminal, "  (no details: %s)\n", err.text);
+    }
+    if (strcmp(module->outcome, "cancelled") == 0 || strcmp(module->blame, "cluster") == 0)
+        return;
+    json_t *path;
+    query.outcome = NULL;
+    json_object_foreach(self->failing, query.test, path)
+    {
+        if (strcmp(json_string_value(path), module->path) == 0)
+            show_if_taken_back(self, &query, counts[0] + counts[1] > 0);
+    }
+}
+
+void failures_show_again(struct failures *self)
+{
+    if (self->failed_count == 0 ||
+        self->terminal->lines - self->first_line - self->own_lines <= LINES_IN_VIEW)
+        return;
+    owned_buf lines = BUF_INIT;
+    buf_puts(&lines, "\nFailures:\n");
+    put_reasons(&self->result->projects[0], &lines);
+    buf_puts(&lines, buf_str(&self->summary));
+    if (self->failed_count > SUMMARY_MAX)
+        buf_printf(&lines, "  … and %zu more: testmesh tests %s --failed\n",
+                   self->failed_count - SUMMARY_MAX, self->result->id);
+    terminal_print(self->terminal, &lines);
+}
