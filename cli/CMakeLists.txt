@@ -48,6 +48,7 @@ testmesh_room(cli
         exec.c
         export.c
         failures.c
+        last_pass.c
         flaky.c
         follow.c
         help.c

@@ -1,5 +1,6 @@
 #include "cli/client.h"
 #include "cli/datetime.h"
+#include "cli/last_pass.h"
 #include "cli/notes.h"
 #include "cli/recipes.h"
 #include "cli/report.h"
@@ -86,6 +87,7 @@ static void show(struct http_client *http, const struct result *result,
     put_repositories(result, &out);
     recipes_put(result, &out);
     report_table(result, terminal_width(&terminal), terminal.colour, &out);
+    last_pass_put(http, result, &out);
     notes_put(result, options->notes, &out);
     client_put_bottleneck(http, result, &out);
     verb_say(&out);

@@ -21,41 +21,19 @@ import {
   warningBox,
   withFields,
 } from './text.js';
-import { ask, earlier, watch } from './data.js';
+import { ask, latest, watch } from './data.js';
 import { doubted, finished, reasons } from './attention.js';
 import { adjustment } from './adjust.js';
 import { earlyTests } from './early.js';
+import { history } from './history.js';
 import { commands } from './manage.js';
 import { menu } from './gradebook.js';
 import { caveatNotes, isSuite, isUnnamed, moduleProgress, runName, faultNotes, verdict } from './overview.js';
-import { fullName, isSameRepository, version } from './repository.js';
+import { fullName, version } from './repository.js';
 import { results } from './results.js';
 import { timeline } from './timeline.js';
 
 const SUGGESTIONS_MAX = 5;
-
-/** The project's marks in earlier runs of the same name. Forks share the name of their project. */
-async function history(doc, name) {
-  const runs = await Promise.all(
-    (await earlier(doc)).map(({ id }) => ask(address('evaluation', id) + '?' + new URLSearchParams({ project: name }))),
-  );
-  const { git } = doc.projects[name];
-  const marks = runs
-    .filter(run => run.projects[name] && isSameRepository(run.projects[name].git, git))
-    .map(run =>
-      make(
-        'a',
-        { href: address('run', run.id, name), title: moment(run.submitted_at) },
-        mark(counted(run.projects[name])),
-      ),
-    );
-  return marks.length
-    ? [
-        `Marks in earlier evaluations of this ${git ? 'repository' : 'name'}: `,
-        ...marks.flatMap((one, at) => [at ? ', ' : '', one]),
-      ]
-    : [];
-}
 
 // For a name that no project has: goes to the project with that display name, or suggests those that share a word with
 // it.
@@ -88,7 +66,8 @@ export function project(main, id, name) {
   const about = make('p', { className: 'big' });
   const why = make('p', { className: 'error' });
   const tested = make('p', { className: 'quiet tested' });
-  const past = quiet();
+  const past = make('div', { className: 'history' });
+  const showPast = latest(parts => fill(past, parts));
   const adjusted = make('div');
   const others = make('nav', { ariaLabel: 'Projects', className: 'others' });
   const [warnings, warn] = warningBox();
@@ -183,8 +162,8 @@ export function project(main, id, name) {
     const reason = reasons(doc).get(name);
     fill(why, !all.some(one => one.why === reason) && reason && withFields(reason.replace(ADVICE, '')));
     offerGrading(doc);
-    // A repository's folder is known only after the clone.
-    if (source !== (source = own.source) && !doc.assignment) history(doc, name).then(marks => fill(past, marks));
+    // A repository's folder is known only after the clone, and its last pass matters only after a failure.
+    if (source !== (source = own.source + own.verdict) && !doc.assignment) showPast(history(doc, name));
     if (!body.isConnected) main.append(...(finished(doc) ? [body, times] : [times, body]));
     if (names.length === 1) showTimes(doc);
     updateEarly(doc.module_results[name]);

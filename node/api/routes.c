@@ -34,6 +34,7 @@ const struct route api_routes[] = {
     ROUTE("GET",    "/evaluation/:id/logs/:project/*module",  ACCESS_READ,    EVALUATION(logs_module)),
     ROUTE("GET",    "/evaluation/:id/files/:project/*module", ACCESS_INSPECT, EVALUATION(logs_files)),
     ROUTE("GET",    "/evaluation/:id/recipes/:project",       ACCESS_INSPECT, EVALUATION(logs_recipe)),
+    ROUTE("GET",    "/evaluation/:id/history/:project",       ACCESS_INSPECT, EVALUATION(history_show)),
     ROUTE("GET",    "/evaluation/:id/matrix",                 ACCESS_INSPECT, EVALUATION(matrix_show)),
     ROUTE("GET",    "/evaluation/:id/flaky",                  ACCESS_INSPECT, EVALUATION(flaky_show)),
     ROUTE("GET",    "/evaluation/:id/timeline",               ACCESS_MESH,    EVALUATION(timing_timeline)),

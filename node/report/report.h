@@ -18,6 +18,7 @@ request_doc_fn evaluation_show; /* GET /evaluation/<id> and /stress/<id> */
 request_doc_fn events_show;     /* .../events, below both of these */
 request_doc_fn details_show;    /* .../tests */
 request_doc_fn flaky_show;
+request_doc_fn history_show;
 request_doc_fn matrix_show;
 request_doc_fn timing_timeline;
 request_doc_fn timing_bottleneck;

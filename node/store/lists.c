@@ -8,6 +8,7 @@
 #include "proto/base/u64.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <string.h>
 
 struct place {
@@ -69,6 +70,14 @@ void store_unlist(struct entry *entry)
     }
 }
 
+uint64_t list_hash_repository(const char *url)
+{
+    owned_buf start = BUF_INIT; /* "https://host/owner/name" */
+    for (unsigned slashes = 0; *url && (*url != '/' || ++slashes < 5); url++)
+        buf_putc(&start, (char)tolower((unsigned char)*url));
+    return list_hash_text(buf_str(&start));
+}
+
 void store_relist(struct store *self, struct entry *entry)
 {
     const struct store_entry *shown = &entry->shown;
@@ -87,6 +96,9 @@ void store_relist(struct store *self, struct entry *entry)
     add_entry(self, entry, LIST_REVIEW, review_id(shown->origin));
     if (shown->by)
         add_entry(self, entry, LIST_BY, list_hash_text(shown->by));
+    if (shown->url || shown->projects > 1)
+        add_entry(self, entry, LIST_SUBJECT,
+                  shown->url ? list_hash_repository(shown->url) : list_hash_text(shown->name));
 }
 
 void store_free_lists(struct store *self)

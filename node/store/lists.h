@@ -18,6 +18,7 @@ enum list_facet {
     LIST_NAME,   /* by the name in the request */
     LIST_REVIEW, /* by review_id() of the origin */
     LIST_BY,
+    LIST_SUBJECT, /* by `url`; an evaluation of several projects by its name */
     LIST_FACETS
 };
 
@@ -36,6 +37,9 @@ void list_union_add(struct list_union *self, enum list_facet facet, uint64_t val
 
 /* Returns the value of a text, for LIST_NAME and LIST_BY. */
 uint64_t list_hash_text(const char *text);
+
+/* Returns the value of a URL, for LIST_SUBJECT. All versions of a repository have the same. */
+uint64_t list_hash_repository(const char *url);
 
 /* As store_each(), for the evaluations in the union. Each is visited once. */
 void list_union_each(const struct list_union *self, uint64_t before_ms, uint64_t before_id,

@@ -13,6 +13,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/base/u64.h"
+#include "runner/child/capture.h"
 #include "runner/job/job_together.h"
 #include "runner/job/session_plan.h"
 #include "runner/job/spec.h"

@@ -1,4 +1,5 @@
 #include "cli/cli.h"
+#include "cli/failure_text.h"
 #include "cli/report.h"
 #include "cli/result.h"
 #include "proto/base/mem.h"
@@ -112,18 +113,23 @@ static void of_a_long_message_the_first_lines_are_shown(void **unused)
 {
     (void)unused;
     owned_buf out = BUF_INIT;
-    report_failure(&(struct report_failure){"p", "t.py::a", "failed", "\n a\n  b\nc\nd", NULL},
-                   false, &out);
-    assert_string_equal(buf_str(&out), "  failed p  t.py::a\n         a\n         b\n         c\n");
+    assert_false(failure_text_put("\na\n  b\n \nc\nd", "", 3, &out));
+    assert_string_equal(buf_str(&out), "         a\n           b\n         c\n");
+    assert_true(failure_text_put("a\n\nb\nc\n", "", 3, &out));
+    buf_clear(&out);
+    assert_false(failure_text_put("late", "late\n\nMain:\na.py:1: in f\nb.py:2: in g\n", 2, &out));
+    assert_string_equal(buf_str(&out), "         late\n         b.py:2: in g\n");
 }
 
-static void the_failing_line_is_that_of_the_test(void **unused)
+static void the_first_and_last_frames_of_the_project_are_shown(void **unused)
 {
     (void)unused;
     static const char *const tracebacks[][2] = {
         {"    def test_a(x):\n>       x.take(3)\n\ntests/t.py:24: \n_ _ _\n>   raise E\nE   "
          "E\n\nx.py:7: E",
-         "         tests/t.py:24: x.take(3)\n"},
+         "         tests/t.py:24: x.take(3)\n         x.py:7: raise E\n"},
+        {"my t.py:1: in a\n    f()\nx.py:2: in f\n    g()\nx.py:3: in g\n    h()\n/env/y.py:4: in h\n    i()\n",
+         "         my t.py:1: f()\n         x.py:3: h()\n"},
         {">   assert 1 == 2\nE   assert 1 == 2\nE   a:1\n\nt.py:2: AssertionError",
          "         t.py:2: assert 1 == 2\n"},
         {"fixture 'x' not found", ""},
@@ -131,10 +137,8 @@ static void the_failing_line_is_that_of_the_test(void **unused)
     };
     for (size_t i = 0; i < countof(tracebacks); i++) {
         owned_buf out = BUF_INIT;
-        owned_mem char *wanted = mem_printf("  failed p  t.py::a\n%s", tracebacks[i][1]);
-        report_failure(&(struct report_failure){"p", "t.py::a", "failed", NULL, tracebacks[i][0]},
-                       false, &out);
-        assert_string_equal(buf_str(&out), wanted);
+        assert_true(failure_text_put("", tracebacks[i][0], 3, &out));
+        assert_string_equal(buf_str(&out), tracebacks[i][1]);
     }
 }
 
@@ -187,7 +191,7 @@ int main(void)
         cmocka_unit_test_teardown(what_makes_no_sense_names_its_place, forget),
         cmocka_unit_test_teardown(the_table_tells_marks_and_reasons, forget),
         cmocka_unit_test(of_a_long_message_the_first_lines_are_shown),
-        cmocka_unit_test(the_failing_line_is_that_of_the_test),
+        cmocka_unit_test(the_first_and_last_frames_of_the_project_are_shown),
         cmocka_unit_test_teardown(a_status_line_keeps_to_its_width, forget),
         cmocka_unit_test_teardown(a_fetch_is_told, forget),
     };
