@@ -49,7 +49,7 @@ static void put_place(struct place place, struct buf *out)
 
 /* Appends the first and the last frame in the project, as "tests/test_a.py:24: withdraw(3)".
  * pytest's long style has the code above the location, marked with ">". Its short style has the
- * code below. */
+ * code below, and the stack of an import that hangs has only the function. */
 static void put_places(const char *traceback, struct buf *out)
 {
     struct place first = {0}, last = {0};
@@ -59,12 +59,14 @@ static void put_places(const char *traceback, struct buf *out)
         marked = *line == '>' ? line + 1 : marked;
         if (len == 0)
             continue;
-        bool is_short = str_starts_with(line + len, " in ") && *next_line(line) == ' ';
+        bool is_short = str_starts_with(line + len, " in ");
         bool is_own =
             !strchr("/<", *line) && !memmem(line, len, "/lib/python", strlen("/lib/python"));
         if (is_own && (is_short || marked))
             *(first.location ? &last : &first) =
-                (struct place){line, is_short ? next_line(line) : marked};
+                (struct place){line, !is_short                 ? marked
+                                     : *next_line(line) == ' ' ? next_line(line)
+                                                               : line + len};
         marked = NULL;
     }
     if (first.location)

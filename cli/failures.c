@@ -64,17 +64,15 @@ static void print_failure(struct failures *self, const struct buf *lines)
 }
 
 /* `number` counts the failures before this one. */
-static void put_cause(const struct failures *self, const json_t *test, size_t number,
-                      struct buf *out)
+static void put_cause(struct failures *self, const json_t *test, size_t number, struct buf *out)
 {
     owned_mem char *message = notes_replace_quoted(self->result, json_in_str(test, "message", ""));
     if (!failure_text_put(message, json_in_str(test, "longrepr", ""),
                           number < WHOLE_FAILURES ? WHOLE_LINES : BRIEF_LINES, out))
         buf_printf(out, FAILURE_TEXT_INDENT "… the rest: testmesh tests %s --failed --detail\n",
                    self->result->id);
-    else if (strstr(message, "use '-vv' to show"))
-        buf_puts(out,
-                 FAILURE_TEXT_INDENT "… for pytest's -vv, run with --env PYTEST_ADDOPTS=-vv\n");
+    self->advises_verbosity |= strstr(message, "Use -v to get") ||
+                               strstr(message, "-vv' to show") || strstr(message, "-vv to show");
 }
 
 /* Returns false if the test has been shown with this cause. Addresses differ in each run. */
@@ -226,6 +224,9 @@ void failures_show_module(struct failures *self, const struct result_module *mod
 
 void failures_show_again(struct failures *self)
 {
+    if (self->failed_count > 0 && self->advises_verbosity)
+        terminal_printf(self->terminal,
+                        "  to give pytest -vv, run with --env PYTEST_ADDOPTS=-vv\n");
     if (self->failed_count == 0 ||
         self->terminal->lines - self->first_line - self->own_lines <= LINES_IN_VIEW)
         return;

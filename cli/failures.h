@@ -22,6 +22,7 @@ struct failures {
     json_t *waiting; /* `test` events whose module the result does not list yet */
     json_t *failing; /* maps each test that is "failing" to its module */
     struct seen seen;
+    bool advises_verbosity;             /* pytest has cut a message, and names its option -v */
     size_t failing_count, failed_count; /* shown so far */
     size_t module_count;                /* failed tests of the module at hand */
     struct buf summary;                 /* the text of the failed tests */
@@ -37,7 +38,7 @@ void failures_show_early(struct failures *self, json_t *event);
 /* Call this once for each module that is done. Asks the node for its failures. */
 void failures_show_module(struct failures *self, const struct result_module *module);
 
-/* Repeats the failed tests if other lines have pushed them out of view. */
+/* Call this at the end. Repeats the failed tests if other lines have pushed them out of view. */
 void failures_show_again(struct failures *self);
 
 #endif

@@ -122,16 +122,20 @@ static void put_table(const json_t *items, struct buf *out)
     terminal_init(&terminal, stdout);
     size_t width = verb_width();
     bool omits = width == 0 || !has_verdicts(items);
-    size_t caveats = 0; /* they widen the verdict, and must not push the name out */
-    for (size_t i = 0; i < json_array_size(items); i++)
-        caveats += notes_count_caveats(json_array_get(items, i));
+    bool has_caveats = false; /* they widen the verdict, and must not push the name out */
+    bool needs_status = false;
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        const json_t *item = json_array_get(items, i);
+        has_caveats |= notes_count_caveats(item) > 0;
+        needs_status |= !json_in_str(item, "verdict", NULL) || json_in_str(item, "attention", NULL);
+    }
     const struct tabular_column columns[] = {
         {.title = "id", .min_width = 16},
         {.title = "verdict", .is_omitted = omits},
         {.title = "passed", .kind = TABULAR_NUMBER, .drop_rank = 3, .is_omitted = omits},
         {.title = "failed", .kind = TABULAR_NUMBER, .drop_rank = 4, .is_omitted = omits},
-        {.title = "status", .min_width = 10},
-        {.title = "submitted", .min_width = 19, .drop_rank = caveats > 0 ? 5 : 0},
+        {.title = "status", .min_width = 10, .drop_rank = has_caveats && !needs_status ? 5 : 0},
+        {.title = "submitted", .min_width = 19, .drop_rank = has_caveats ? 6 : 0},
         {.title = "projects", .kind = TABULAR_NUMBER, .drop_rank = 2},
         {.title = "modules", .kind = TABULAR_NUMBER, .drop_rank = 1},
         {.title = "mark/20", .kind = TABULAR_NUMBER},

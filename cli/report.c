@@ -333,7 +333,7 @@ static void add_project(struct tabular *table, const struct result *result, size
         put_total_note(result, false, true, &total_note);
     buf_printf(&note, "%s%s", note.len > 0 && total_note.len > 0 ? "; " : "", buf_str(&total_note));
     tabular_add(table, TEXT_PLAIN, "%s", project->label);
-    report_add_verdict(table, is_total ? result->json : json);
+    report_add_verdict(table, json);
     add_figures(table, result, &project->counts, project->is_adjusted ? &project->mark : mark,
                 is_total ? result->eval_time_s : project->time_s, buf_str(&note));
 }

@@ -165,6 +165,7 @@ export function project(main, id, name) {
     // A repository's folder is known only after the clone, and its last pass matters only after a failure.
     if (source !== (source = own.source + own.verdict) && !doc.assignment) showPast(history(doc, name));
     if (!body.isConnected) main.append(...(finished(doc) ? [body, times] : [times, body]));
+    if (own.failed + own.errors > 0 && times.nextSibling === body) body.after(times);
     if (names.length === 1) showTimes(doc);
     updateEarly(doc.module_results[name]);
     update(doc);

@@ -12,6 +12,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/str.h"
 #include "runner/cache/cache_manifest.h"
+#include "runner/env/requirements.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -20,11 +21,22 @@
 
 static_assert(ENV_MISSING_MAX <= DOC_LEFT_OUT_MAX, "a plan names all that is left out");
 
-/* Adds each line of `text` as a note for the user. */
+/* Whether the option `with` chooses a version of the package with which `note` begins. */
+static bool is_overruled_by_user(const struct doc_words *with, const char *note)
+{
+    for (size_t i = 0; i < with->count; i++)
+        if (strpbrk(with->items[i], "<=>") && requirements_name_same_package(with->items[i], note))
+            return true;
+    return false;
+}
+
+/* Adds each line of `text` as a note for the user. The user's own choices are no caveats. */
 static void note_lines(struct prepare_work *work, enum message message, const char *text)
 {
     for (; *text != '\0'; text += strcspn(text, "\n") + 1)
-        stage_note_as(work, message, mem_strndup(text, strcspn(text, "\n")));
+        stage_note_as(work,
+                      is_overruled_by_user(&work->req->options.with, text) ? MESSAGE_NONE : message,
+                      mem_strndup(text, strcspn(text, "\n")));
 }
 
 static size_t count_lines(const char *text)

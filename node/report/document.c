@@ -563,7 +563,6 @@ static void put_overview(struct json_out *out, const struct view *view,
     };
     const struct doc_seal *seal = view->doc->seal;
     suite_verdict_put(out, suite_verdict_of(view->doc->req, &view->summary));
-    caveats_put(&view->summary, NULL, out);
     attention_put(attention_of(&view->summary), out);
     put_optional(out, "repository", view->summary.repository);
     put_lost_work(out, &view->summary);
@@ -576,6 +575,7 @@ static void put_overview(struct json_out *out, const struct view *view,
         json_out_close_object(out);
     }
     document_put_links(out, view->summary.id);
+    caveats_put(&view->summary, NULL, out);
     repository_put_options(out, view->doc->req);
 }
 

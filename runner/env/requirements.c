@@ -83,6 +83,26 @@ int requirements_check(const char *text, struct err *err)
     return 0;
 }
 
+/* Appends the normalised name with which `text` begins. */
+static void put_name(const char *text, struct buf *out)
+{
+    const unsigned char *name = (const unsigned char *)text;
+    for (size_t i = 0, len = strspn(text, WORD_CHARS); i < len; i++)
+        if (isalnum(name[i]))
+            buf_putc(out, (char)tolower(name[i]));
+        else if (isalnum(name[i + 1]))
+            buf_putc(out, '-');
+}
+
+bool requirements_name_same_package(const char *a, const char *b)
+{
+    owned_buf name_a = BUF_INIT;
+    owned_buf name_b = BUF_INIT;
+    put_name(a, &name_a);
+    put_name(b, &name_b);
+    return strcmp(buf_str(&name_a), buf_str(&name_b)) == 0;
+}
+
 void requirements_put_pins(const char *text, struct buf *out)
 {
     for (struct line line; next_line(&text, &line);) {
@@ -91,11 +111,7 @@ void requirements_put_pins(const char *text, struct buf *out)
         if (!isalnum(name[0]) || !begins(&line, len, "==") || !isdigit(name[len + 2]) ||
             len + 2 + strspn(line.text + len + 2, WORD_CHARS "+!") != line.len)
             continue;
-        for (size_t i = 0; i < len; i++)
-            if (isalnum(name[i]))
-                buf_putc(out, (char)tolower(name[i]));
-            else if (isalnum(name[i + 1]))
-                buf_putc(out, '-');
+        put_name(line.text, out);
         buf_append(out, line.text + len, line.len - len);
         buf_putc(out, '\n');
     }

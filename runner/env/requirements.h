@@ -45,4 +45,7 @@ bool requirements_are_exact(const char *text);
  * folders ("Pygments-2.1.dist-info\n…"), belongs to an exact line without a marker. */
 bool requirements_cover(const char *text, const char *installed);
 
+/* Whether two requirements, in any spelling, begin with the name of the same package. */
+bool requirements_name_same_package(const char *a, const char *b);
+
 #endif

@@ -7,6 +7,8 @@
 #include "runner/job/record.h"
 #include "runner/job/verdict.h"
 
+#define CASE_CUT_OFF "the process ended while the test ran"
+
 enum case_outcome {
     CASE_PASSED,
     CASE_SKIPPED,

@@ -142,7 +142,7 @@ static void complete_test(struct verdict_case *test)
 {
     if (verdict_case_is_complete(test))
         return;
-    verdict_case_fail(test, "the process ended while the test ran");
+    verdict_case_fail(test, CASE_CUT_OFF);
     test->called = test->finished = true;
 }
 

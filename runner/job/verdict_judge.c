@@ -270,7 +270,7 @@ static const char *why_unreported(const struct verdict *self, const struct verdi
 {
     if (!self->ended)
         return test->begun || test->called || test->setup_passed
-                   ? "the process ended while the test ran"
+                   ? CASE_CUT_OFF
                    : "the test did not run";
     if (out->tampered)
         return "its results cannot be trusted";

@@ -43,7 +43,7 @@ void verdict_explain_end(const struct verdict *self, const struct job_end *end, 
     else if (self->ended)
         snprintf(text, size, "it ended the whole run");
     else if (end->struck != JOB_LIMIT_NONE)
-        snprintf(text, size, "%s", of_module.message);
+        snprintf(text, size, "%s%.900s", self->given ? "" : CASE_CUT_OFF ": ", of_module.message);
     else if (WIFSIGNALED(status))
         snprintf(text, size, "it ended the process by SIG%s", name ? name : "?");
     else

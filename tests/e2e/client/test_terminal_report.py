@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-import contextlib
-import os
-import pty
-import subprocess
 from typing import Any
 
 import pytest
 import zips
-from node import PROGRAM, Node, environment
+from node import Node
+from red_runs import on_a_terminal
 
 COLUMNS = 80  # the client's default for a terminal without a size
 SHARED_ERROR = """
@@ -23,18 +20,6 @@ def database():
 def test_one(): assert False
 def test_two(): assert False
 """ + "".join(f"def test_query_{n}(database): pass\n" for n in range(30))
-
-
-def on_a_terminal(node: Node, *words: str) -> str:
-    ours, theirs = pty.openpty()
-    printed = b""
-    with subprocess.Popen([PROGRAM, *words, "--node", str(node.address)], stdout=theirs,
-                          env={**environment(), "TERM": "dumb"}):
-        os.close(theirs)
-        with open(ours, "rb", buffering=0) as screen, contextlib.suppress(OSError):  # EIO once the client has exited
-            while chunk := screen.read(4096):
-                printed += chunk
-    return printed.decode()
 
 
 @pytest.mark.parametrize("command", ["watch", "show"])

@@ -1,17 +1,16 @@
 """The repeats of a project's own tests, on two nodes behind nginx. The modules sleep, and need little CPU time."""
 from __future__ import annotations
 
-import json
 import pathlib
 import subprocess
 from typing import Any, Iterator
 
 import pytest
-import zips
 from front import Front
 from mesh import Mesh
 from node import PROGRAM, Node, environment
 from plugin_runs import run, write
+from red_runs import apart, submit
 
 SETTING = {"testmesh.ini": "Independent = Yes\n"}
 # Each module prints the name of its process.
@@ -30,16 +29,6 @@ ADVICE = "independent = yes in testmesh.ini avoids them"
 def module(seconds: float, passes: bool = True) -> str:
     """The failure is quick and has nothing to do with time, so load never repeats it."""
     return f"import time\ndef test_value(): assert {passes}\ndef test_work(): time.sleep({seconds})\n"
-
-
-def apart(text: str) -> str:
-    """A module of this size is expected to take long, and gets a slot of its own."""
-    return text + "#" * 600_000 + "\n"
-
-
-def submit(node: Node, name: str, files: dict[str, str], **options: Any) -> Any:
-    data = zips.of_files({f"{name}/{path}": text for path, text in files.items()})
-    return node.submit(data, fields=[("options", None, None, json.dumps(options).encode())])
 
 
 def finish(node: Node, id: Any) -> dict[str, Any]:

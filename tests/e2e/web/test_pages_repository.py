@@ -5,11 +5,13 @@ import json
 import re
 import subprocess
 from collections.abc import Iterator
+from pathlib import Path
 from typing import Any
 
 import gitserver
 import pytest
 from browser import Browser, check_accessible, press
+from course import ask
 from described import check, described
 from front import Front, find_nginx
 from gitserver import GitServer
@@ -77,7 +79,8 @@ def test_forks_and_folders_stay_apart(chromium: Browser, git: GitServer, front: 
     assert "no evaluation has" in client(front, "show", "mas/lab")
 
     page = chromium.open(f"http://{front.address}{document['links']['page']}")
-    assert page.get_by_text("Marks in earlier evaluations").inner_text().endswith("repository: 10.00")
+    page.get_by_text("Earlier evaluations of this repository").click()
+    assert page.locator(".history td:first-child").all_inner_texts() == ["failed"]
     assert page.inner_text("h1") == "tomas/lab"
     assert f"branch fix-sum · commit {commit[:7]} · started" in page.inner_text(".tested")
     check_accessible(page, ("light", "dark"))
@@ -92,6 +95,46 @@ def test_forks_and_folders_stay_apart(chromium: Browser, git: GitServer, front: 
     evaluate(front, git.url("ines/lab"), name="lab-week")  # A name wins, even by its beginning.
     assert "ines/lab: " in client(front, "show", "lab")
     chromium.check_quiet()
+
+
+def test_a_failure_is_compared_with_the_last_pass(chromium: Browser, git: GitServer, front: Node) -> None:
+    def push(branch: str, test: str, six: str, **more: Any) -> tuple[str, Any]:
+        commit = git.repository("eva/shop", {"test_sum.py": test, "requirements.txt": f"six=={six}\n"}, branch=branch)
+        return commit, evaluate(front, git.url(f"eva/shop/tree/{branch}"), **more)
+
+    def history(document: Any) -> Any:
+        found = front.get_json(f"/evaluation/{document['id']}/history/shop")
+        check(described(), {"$ref": "History"}, found)
+        return found
+
+    before, passed = push("main", GOOD, "1.15.0", name="another name")
+    _, elsewhere = push("fix", GOOD, "1.16.0")
+    for _ in range(5):
+        push("main", GOOD, "1.16.0", options={"pytest_args": ["-ksum"]})
+    now, failed = push("main", BAD, "1.16.0")
+    assert history(push("new", BAD, "1.16.0")[1])["last_pass"]["id"] == elsewhere["id"]
+    assert "last_pass" not in history(push("main", GOOD, "1.16.0")[1]) and history(passed) == {"runs": []}
+    assert (history(failed)["last_pass"]["id"], len(history(failed)["runs"])) == (passed["id"], 5)
+    assert f"  commit: {before[:7]} → {now[:7]}\n  six: 1.15.0 → 1.16.0\n" in client(front, "show", failed["id"])
+    page = chromium.open(f"http://{front.address}{failed['links']['page']}")
+    page.get_by_text(f"commit {before[:7]} → {now[:7]} · six 1.15.0 → 1.16.0").wait_for()
+    chromium.check_quiet()
+
+
+def test_the_history_has_only_runs_that_the_viewer_may_read(git: GitServer, tmp_path: Path) -> None:
+    tokens = {name: name * 10 for name in ("ana", "rui")}
+    (tmp_path / "tokens").touch(0o600)
+    (tmp_path / "tokens").write_text("".join(f"{token} scope=submit name={name}\n" for name, token in tokens.items()))
+    git.repository("team/shop", {"test_sum.py": GOOD})
+    with Node(tmp_path, *git.node_options(), "--token-file", str(tmp_path / "tokens"),
+              env=git.node_env(installs=True), is_warm=True) as node:
+        body = {"projects": [git.url("team/shop")]}
+        ids = [ask(node, tokens[name], "POST", "/evaluation?wait=120", body).json()["id"]
+               for name in ("ana", "rui", "ana")]
+        node.stop()  # The documents are then read from their files.
+        path = f"/evaluation/{ids[2]}/history/shop"
+        assert [run["id"] for run in ask(node.start(), tokens["ana"], "GET", path).json()["runs"]] == ids[:1]
+        assert ask(node, tokens["rui"], "GET", path).status == 404
 
 
 def test_advice_names_the_field_that_helps(chromium: Browser, git: GitServer, front: Node) -> None:

@@ -159,6 +159,7 @@ static const struct {
     {"grading", "uses", 8},
     {"res", "repeats", 8},
     {"res", "repeat_changed", 8},
+    {"options", "test_timeout_s", 9},
 };
 
 static unsigned version_of(const char *under, const char *key)

@@ -1,0 +1,61 @@
+"""The page of a lone project that fails or hangs, through nginx and with the modules on another node."""
+from __future__ import annotations
+
+import pathlib
+from typing import Iterator
+
+import pytest
+from browser import Browser, check_accessible, choose, press, write
+from gate import Gate
+from node import Node
+from red_runs import distant_runner, submit
+
+
+@pytest.fixture(scope="module")
+def nodes(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Node, Node]]:
+    with distant_runner(tmp_path_factory.mktemp("red")) as made:
+        yield made
+
+
+def test_a_failure_appears_at_once_and_is_taken_back(chromium: Browser, nodes: tuple[Node, Node]) -> None:
+    (front, runner), gate = nodes, Gate()
+    id = submit(front, "leak", {"test_a.py": "import os\ndef test_a(): os.environ['LEAK'] = '<b>'\n",
+                                "test_b.py": "import os\ndef test_b(): assert not os.getenv('LEAK')\n" + gate.module})
+    page = chromium.open(f"http://{front.address}/run/{id}/leak")
+    try:
+        page.locator(".early .message", has_text="assert not '<b>'").wait_for()
+        page.get_by_text(f"for over 10 s: test_b.py::test_{gate.name[-8:]}").wait_for()
+        widths = page.eval_on_selector_all(".progress i", "parts => parts.map(part => parseFloat(part.style.width))")
+        assert sum(widths) <= 50
+        check_accessible(page, ("light", "dark"))
+    finally:
+        gate.open(runner)
+    page.get_by_text("passed, with 1 caveat").wait_for()
+    page.get_by_text("took back").wait_for()
+    assert page.inner_text(".early") == "A repeat took back the failure of test_b.py::test_b."
+    assert "test_b.py had a failure" in page.inner_text(".caveat")
+    chromium.open(f"http://{front.address}/").get_by_text("passed, with 1 caveat").wait_for()
+    chromium.check_quiet()
+
+
+def test_a_hang_has_its_line(chromium: Browser, nodes: tuple[Node, Node]) -> None:
+    id = submit(nodes[0], "loop", {"cart.py": "import time\ndef change():\n    time.sleep(900)\n",
+                                   "test_a.py": "import cart\ndef test_a(): cart.change()\n"}, test_timeout_s=1)
+    page = chromium.open(f"http://{nodes[0].address}/run/{id}/loop")
+    press(page, "Show cart.py, line 3")
+    assert "cart.py:3: in change" in page.inner_text(".review .message") and not page.inner_text(".early")
+    chromium.check_quiet()
+
+
+@pytest.mark.parametrize("option", ["Strict", "Independent"])
+def test_the_form_can_let_a_failure_stand(chromium: Browser, nodes: tuple[Node, Node], option: str,
+                                          tmp_path: pathlib.Path) -> None:
+    write(tmp_path, {"test_a.py": "import os\ndef test_a(): os.environ['LEAK'] = '1'\n",
+                     "test_b.py": "import os\ndef test_b(): assert not os.getenv('LEAK')\n"})
+    page = chromium.open(f"http://{nodes[0].address}/")
+    choose(page, "A zip of your projects", *tmp_path.glob("*.py"))
+    page.get_by_text("More options").click()
+    page.get_by_label(option).check()
+    press(page, "Run")
+    page.get_by_text("What failed").wait_for()
+    chromium.check_quiet()
