@@ -29,6 +29,13 @@ static size_t measure_location(const char *line)
     return is_location ? path + digits + 2 : 0;
 }
 
+static bool is_in_project(const char *line)
+{
+    size_t len = measure_location(line);
+    return len > 0 && !strchr("/<", *line) &&
+           !memmem(line, len, "/lib/python", strlen("/lib/python"));
+}
+
 /* Returns whether the line is whole. */
 static bool put_line(const char *line, struct buf *out)
 {
@@ -60,9 +67,7 @@ static void put_places(const char *traceback, struct buf *out)
         if (len == 0)
             continue;
         bool is_short = str_starts_with(line + len, " in ");
-        bool is_own =
-            !strchr("/<", *line) && !memmem(line, len, "/lib/python", strlen("/lib/python"));
-        if (is_own && (is_short || marked))
+        if (is_in_project(line) && (is_short || marked))
             *(first.location ? &last : &first) =
                 (struct place){line, !is_short                 ? marked
                                      : *next_line(line) == ' ' ? next_line(line)
@@ -77,18 +82,20 @@ static void put_places(const char *traceback, struct buf *out)
 
 static bool is_blank(const char *line) { return strchr("\n", line[strspn(line, " \t\r")]) != NULL; }
 
-/* Appends at most `lines_max` lines that are not blank. With `keeps_end`, these are the first line
- * and the last ones. */
-static bool put_lines(const char *text, size_t lines_max, bool keeps_end, struct buf *out)
+/* Appends at most `lines_max` lines that are not blank. Stacks lose the lines after their first, so
+ * that the last frame in the project stays. */
+static bool put_lines(const char *text, size_t lines_max, bool has_stacks, struct buf *out)
 {
-    size_t count = 0, number = 0;
-    for (const char *line = text; *line; line = next_line(line))
-        count += !is_blank(line);
-    bool is_whole = count <= lines_max;
+    size_t count = 0, end = lines_max, number = 0;
     for (const char *line = text; *line; line = next_line(line)) {
+        count += !is_blank(line);
+        end = has_stacks && count > end && is_in_project(line) ? count : end;
+    }
+    bool is_whole = count <= lines_max;
+    for (const char *line = text; *line && number < end; line = next_line(line)) {
         if (is_blank(line))
             continue;
-        if (keeps_end ? number == 0 || count - number < lines_max : number < lines_max)
+        if (number == 0 || end - number < lines_max)
             is_whole &= put_line(line, out);
         number++;
     }

@@ -8,6 +8,7 @@
 #include "proto/base/str.h"
 
 #include <string.h>
+#include <strings.h>
 
 #define WHOLE_FAILURES 3 /* the first ones get WHOLE_LINES, and the others BRIEF_LINES */
 #define WHOLE_LINES    40
@@ -63,8 +64,7 @@ static void print_failure(struct failures *self, const struct buf *lines)
     self->own_lines += self->terminal->lines - before;
 }
 
-/* `number` counts the failures before this one. */
-static void put_cause(struct failures *self, const json_t *test, size_t number, struct buf *out)
+static void put_phase(struct failures *self, const json_t *test, size_t number, struct buf *out)
 {
     owned_mem char *message = notes_replace_quoted(self->result, json_in_str(test, "message", ""));
     if (!failure_text_put(message, json_in_str(test, "longrepr", ""),
@@ -73,6 +73,15 @@ static void put_cause(struct failures *self, const json_t *test, size_t number, 
                    self->result->id);
     self->advises_verbosity |= strstr(message, "Use -v to get") ||
                                strstr(message, "-vv' to show") || strstr(message, "-vv to show");
+}
+
+/* `number` counts the failures before this one. An error in a teardown has the test's own failure
+ * in "other". */
+static void put_cause(struct failures *self, const json_t *test, size_t number, struct buf *out)
+{
+    if (is_failure(json_object_get(test, "other")))
+        put_phase(self, json_object_get(test, "other"), number, out);
+    put_phase(self, test, number, out);
 }
 
 /* Returns false if the test has been shown with this cause. Addresses differ in each run. */
@@ -97,13 +106,34 @@ static bool is_equal_error(struct failures *self, const char *stage, const json_
 
 /* ---- before a module has its result ---------------------------------------------------------- */
 
+/* Without the modules before them, many tests may raise one exception and pass later. They must not
+ * bury the other failures, so one line stands for all but the first. */
+static bool fold_equal_exception(struct failures *self, const json_t *event)
+{
+    const char *message = json_in_str(json_object_get(event, "result"), "message", "");
+    owned_mem char *first_line = mem_strndup(message, strcspn(message, "\n"));
+    if (json_in_bool(event, "in_order", true) ||
+        strncasecmp(message, "assert", strlen("assert")) == 0 ||
+        seen_add(&self->seen, "/exception", first_line))
+        return false;
+    owned_buf line = BUF_INIT;
+    text_styled(TEXT_BAD, "failing      ", self->terminal->colour, &line);
+    buf_puts(&line, "more tests, also with: ");
+    text_safe(first_line, NAME_SHOWN, &line);
+    buf_putc(&line, '\n');
+    if (seen_add(&self->seen, "/folded", first_line))
+        print_failure(self, &line);
+    return true;
+}
+
 static void show_failing(struct failures *self, const json_t *event)
 {
     const json_t *test = json_object_get(event, "result");
     const char *name = json_in_str(test, "test", ""), *path = json_in_str(event, "module", "");
     if (self->failing_count == FAILING_MAX ||
         json_in_str(result_find_module(self->result, path), "outcome", NULL) ||
-        json_object_get(self->failing, name) || is_equal_error(self, "/failing", test))
+        json_object_get(self->failing, name) || is_equal_error(self, "/failing", test) ||
+        fold_equal_exception(self, event))
         return;
     json_object_set_new(self->failing, name, json_string(path));
     owned_buf cause = BUF_INIT;

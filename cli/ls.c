@@ -71,12 +71,16 @@ static void add_mark(struct tabular *list, const json_t *item)
     tabular_add(list, TEXT_PLAIN, "%s", mark.len > 0 ? buf_str(&mark) : "-");
 }
 
-/* Adds the verdict and its counts, in which errors are failed tests. */
-static void add_verdict(struct tabular *list, const json_t *item)
+/* Adds the verdict and its counts, in which errors are failed tests. With `is_split`, the
+ * caveats follow in place of the status. */
+static void add_verdict(struct tabular *list, const json_t *item, bool is_split)
 {
     const double counts[] = {json_in_real(item, "passed", 0),
                              json_in_real(item, "failed", 0) + json_in_real(item, "errors", 0)};
-    report_add_verdict(list, item);
+    if (is_split)
+        tabular_add(list, TEXT_ODD, "passed,");
+    else
+        report_add_verdict(list, item);
     for (size_t i = 0; i < countof(counts); i++)
         if (json_object_get(item, "verdict") != NULL)
             tabular_add(list, TEXT_PLAIN, "%.0f", counts[i]);
@@ -101,8 +105,11 @@ static void add_item(struct tabular *list, const json_t *item, size_t width)
     owned_buf time = BUF_INIT;
     datetime_put_local(json_object_get(item, "submitted_at"), width == 0 || width >= WIDE, &time);
     tabular_add(list, TEXT_PLAIN, "%s", json_in_str(item, "id", ""));
-    add_verdict(list, item);
-    if (attention)
+    size_t caveats = width > 0 && width < WIDE && !attention ? notes_count_caveats(item) : 0;
+    add_verdict(list, item, caveats > 0);
+    if (caveats > 0)
+        tabular_add(list, TEXT_ODD, "with %zu caveat%s", caveats, caveats > 1 ? "s" : "");
+    else if (attention)
         tabular_add(list, TEXT_ODD, "%s", attention);
     else
         tabular_add(list, TEXT_PLAIN, "%s", json_in_str(item, "status", ""));
@@ -122,20 +129,13 @@ static void put_table(const json_t *items, struct buf *out)
     terminal_init(&terminal, stdout);
     size_t width = verb_width();
     bool omits = width == 0 || !has_verdicts(items);
-    bool has_caveats = false; /* they widen the verdict, and must not push the name out */
-    bool needs_status = false;
-    for (size_t i = 0; i < json_array_size(items); i++) {
-        const json_t *item = json_array_get(items, i);
-        has_caveats |= notes_count_caveats(item) > 0;
-        needs_status |= !json_in_str(item, "verdict", NULL) || json_in_str(item, "attention", NULL);
-    }
     const struct tabular_column columns[] = {
         {.title = "id", .min_width = 16},
         {.title = "verdict", .is_omitted = omits},
         {.title = "passed", .kind = TABULAR_NUMBER, .drop_rank = 3, .is_omitted = omits},
         {.title = "failed", .kind = TABULAR_NUMBER, .drop_rank = 4, .is_omitted = omits},
-        {.title = "status", .min_width = 10, .drop_rank = has_caveats && !needs_status ? 5 : 0},
-        {.title = "submitted", .min_width = 19, .drop_rank = has_caveats ? 6 : 0},
+        {.title = "status", .min_width = 10},
+        {.title = "submitted", .min_width = 19},
         {.title = "projects", .kind = TABULAR_NUMBER, .drop_rank = 2},
         {.title = "modules", .kind = TABULAR_NUMBER, .drop_rank = 1},
         {.title = "mark/20", .kind = TABULAR_NUMBER},

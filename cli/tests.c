@@ -163,6 +163,7 @@ static void put_test(const struct listing *self, const json_t *item, struct buf 
     terminal_fold(&self->terminal, &lines, out);
     if (!self->options->detail)
         return;
+    put_block(json_object_get(item, "other"), "longrepr", out);
     put_block(item, "longrepr", out);
     put_block(item, "stdout", out);
     put_block(item, "stderr", out);

@@ -3,7 +3,7 @@ import { address, fill, isolated, make, quiet, state } from './text.js';
 import { ask } from './data.js';
 import { card, grouped } from './failures.js';
 
-const FAILURES_MAX = 20;
+const FAILURES_MAX = 100;
 
 const isFailure = ({ outcome }) => outcome === 'failed' || outcome === 'error';
 

@@ -171,9 +171,10 @@ export function submission(like) {
             input('pytest_args', 'Run only matching tests (pytest -k)', { placeholder: 'deposit or withdraw' }),
             input('options', 'Other options, as JSON', { spellcheck: false, placeholder: '{"python": "3.12"}' }),
           ),
-sides(            input('strict', 'Strict: replace no package, and repeat no failure alone', { type: 'checkbox' }),
+          sides(
+            input('strict', 'Strict: replace no package, and repeat no failure alone', { type: 'checkbox' }),
             input('independent', 'Independent: the order of the modules does not matter', { type: 'checkbox' }),
-),
+          ),
           list,
         ),
       ),

@@ -3,9 +3,18 @@
 #include "node/score/caveats.h"
 
 #include "node/score/as_of.h"
-#include "proto/base/mem.h"
 #include "proto/base/message.h"
 #include "proto/base/repeats.h"
+
+#define PATHS_NAMED 3
+
+enum { ALONE, IN_ORDER, LOAD, OTHER, REPEAT_SENTENCES };
+static const char *const sentences[REPEAT_SENTENCES] = {
+    [ALONE] = "had a failure among other modules, which passed in a run alone",
+    [IN_ORDER] = "had a failure that passed in a run in order, after the earlier modules",
+    [LOAD] = "had a failure on a busy machine, which passed in a repeat",
+    [OTHER] = "had a failure that passed in a repeat",
+};
 
 struct listing {
     const struct summary_project *project;
@@ -22,12 +31,12 @@ const char *caveats_explain_repeat(const struct summary *summary,
     bool is_green = rec->outcome == OUTCOME_PASSED || rec->outcome == OUTCOME_SKIPPED;
     bool has_recovered = is_green && (rec->repeat_changed || rec->repeated);
     if (rec->only_alone > 0 || (has_recovered && rec->repeats == REPEAT_ALONE))
-        return "had a failure among other modules, which passed in a run alone";
+        return sentences[ALONE];
     if ((rec->repeats & REPEAT_IN_ORDER) && (has_recovered || rec->only_together > 0))
-        return "had a failure that passed in a run in order, after the modules before it";
+        return sentences[IN_ORDER];
     if (has_recovered && (rec->repeats & REPEAT_LOAD))
-        return "had a failure on a busy machine, which passed in a repeat";
-    return has_recovered ? "had a failure that passed in a repeat" : NULL;
+        return sentences[LOAD];
+    return has_recovered ? sentences[OTHER] : NULL;
 }
 
 static void add_if_caveat(struct listing *self, enum message message, const char *text)
@@ -44,6 +53,25 @@ static void add_if_caveat(struct listing *self, enum message message, const char
     json_out_close_object(self->out);
 }
 
+/* One caveat stands for all modules with this sentence, because they usually share a cause. */
+static void add_repeats(struct listing *self, const struct summary *summary, const char *sentence)
+{
+    owned_buf text = BUF_INIT;
+    size_t count = 0;
+    for (size_t m = 0; m < self->project->module_count; m++) {
+        const struct summary_module *module = &summary->modules[self->project->first_module + m];
+        if (caveats_explain_repeat(summary, module) == sentence && count++ < PATHS_NAMED)
+            buf_printf(&text, "%s%s", text.len > 0 ? ", " : "", module->path);
+    }
+    if (count == 0)
+        return;
+    if (count > PATHS_NAMED)
+        buf_printf(&text, " and %zu more", count - PATHS_NAMED);
+    buf_printf(&text, " %s%s", sentence,
+               count > PATHS_NAMED ? "; `testmesh tests --flaky` lists them" : "");
+    add_if_caveat(self, MESSAGE_PASSED_IN_REPEAT, buf_str(&text));
+}
+
 static size_t list_caveats(const struct summary *summary, const struct summary_project *project,
                            struct json_out *out)
 {
@@ -54,14 +82,8 @@ static size_t list_caveats(const struct summary *summary, const struct summary_p
     owned_buf date_note = BUF_INIT;
     enum message of_date = as_of_put_note(project, &date_note);
     add_if_caveat(&self, of_date, buf_str(&date_note));
-    for (size_t m = 0; m < project->module_count; m++) {
-        const struct summary_module *module = &summary->modules[project->first_module + m];
-        const char *sentence = caveats_explain_repeat(summary, module);
-        if (!sentence)
-            continue;
-        owned_mem char *text = mem_printf("%s %s", module->path, sentence);
-        add_if_caveat(&self, MESSAGE_PASSED_IN_REPEAT, text);
-    }
+    for (size_t i = 0; i < REPEAT_SENTENCES; i++)
+        add_repeats(&self, summary, sentences[i]);
     return self.count;
 }
 

@@ -154,6 +154,22 @@ def _explain(report):
     return message, text
 
 
+def _explain_doctest(longrepr, root):
+    """The message of a failed doctest, or None. pytest's text begins with numbered lines of the docstring."""
+    for place, lines in getattr(longrepr, "reprlocation_lines", ())[:1]:
+        at = next((at for at, line in enumerate(lines)
+                   if line.startswith(("Expected", "Differences", "UNEXPECTED EXCEPTION: "))), 0)
+        if not at:
+            return None
+        example = "%s:%s: %s" % (place.path, place.lineno or "?", lines[at - 1].lstrip("0123456789? "))
+        if lines[at].startswith("UNEXPECTED"):
+            own = [line for line in lines[at:] if line.startswith('  File "' + root + os.sep)]
+            found = [lines[at].partition(": ")[2], example, *own[-1:]]
+        else:
+            found = [example, *lines[at:]]
+        return "\n".join(found).replace(root + os.sep, "").rstrip()
+
+
 def _is_full(error):
     """Whether the disk was full, by its own word or that of what it came of."""
     for _ in range(16):
@@ -645,6 +661,8 @@ class Recorder:
             self.stream.send_phase(index, when, outcome, duration, flags)
             return
         message, text = _explain(report)
+        if self.is_own:
+            message = _explain_doctest(report.longrepr, self.ids.root) or message
         if hasattr(report, "wasxfail"):
             message = str(report.wasxfail) or message
         if outcome == r.FAILED and self.missing.get((report.nodeid, report.when)):

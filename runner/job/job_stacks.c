@@ -37,7 +37,7 @@ struct supervise_rung job_begin_dump(struct job *self, enum supervise_limit limi
     return (struct supervise_rung){SIGABRT, KILL_AFTER_MS - ENGINE_TICK_MS};
 }
 
-static void put_stacks(struct job *self, struct buf *out)
+static void put_stacks(struct job *self, const char *dump, struct buf *out)
 {
     const struct engine_config *config = &self->engine->config;
     const char *module = job_current_verdict(self)->module;
@@ -46,17 +46,32 @@ static void put_stacks(struct job *self, struct buf *out)
                                        .project = self->spec.project,
                                        .module = module ? module : "",
                                        .harness = in_jail ? JAIL_RUNTIME : config->runtime_dir};
-    owned_buf dump = BUF_INIT;
-    capture_text(&self->dump, &dump);
-    stacks_put(buf_str(&dump), &paths, out);
+    stacks_put(dump, &paths, out);
+}
+
+/* A test that crashes has the same kind of dump in its last output. */
+static void keep_stacks_of_crash(struct job *self)
+{
+    struct verdict_case *test = job_running_test(self);
+    owned_buf stacks = BUF_INIT;
+    if (!test || !test->texts[CASE_OUT] || !self->spec.asked.wants_stacks ||
+        self->supervise.verdict.kind != SUPERVISE_SIGNALLED)
+        return;
+    put_stacks(self, test->texts[CASE_OUT], &stacks);
+    if (stacks.len > 0)
+        verdict_case_set_stacks(test, buf_str(&stacks));
 }
 
 void job_end_dump(struct job *self)
 {
     owned_buf stacks = BUF_INIT;
-    if (!self->is_dumping)
+    owned_buf dump = BUF_INIT;
+    if (!self->is_dumping) {
+        keep_stacks_of_crash(self);
         return;
-    put_stacks(self, &stacks);
+    }
+    capture_text(&self->dump, &dump);
+    put_stacks(self, buf_str(&dump), &stacks);
     capture_fini(&self->dump);
     self->is_dumping = false;
     struct verdict_case *test = job_running_test(self);

@@ -38,8 +38,7 @@ struct member {
     uint32_t repeat_causes;      /* as in struct session_spec */
     bool lacks_predecessors;     /* some earlier module of the suite did not run in its process */
     bool saw_end;                /* its shared process reached the end of pytest */
-    bool has_timed_out;          /* a test has met `job_asked.test_timeout_ms` */
-    struct buf printed;          /* its output in the shared process in which that happened */
+    struct buf printed;          /* its output in a shared process, if a test timed out there */
     struct verdict before;       /* the results of its earlier runs, if `before.begun` */
     struct job_result *held;     /* its result so far, in SESSION_AGAIN; owned, borrows `before` */
     struct ending *fault_ending; /* from its first process that had a fault; or NULL */
@@ -54,6 +53,7 @@ struct session {
     char **suite;       /* the paths of all modules of the project; owned */
     uint32_t *known_ms; /* their durations, including those measured here; 0 if unknown */
     struct slices *slices;
+    bool *timed_out; /* for each module: one of its tests has met `job_asked.test_timeout_ms` */
     size_t suite_count;
     enum session_order order; /* as in struct session_spec, like the next five */
     bool is_independent;
@@ -73,6 +73,7 @@ struct session {
     bool is_hurried;        /* the node is about to stop */
     bool is_late;           /* the session has used up its time, and starts no new module */
     bool has_reported;      /* at least one result has been reported */
+    bool starts_over;       /* a timeout has interrupted the run in order */
     bool is_sharing;        /* `job` is the process of modules in SESSION_SHARES */
     uint64_t forgiven_ms;   /* the time that the limits of finished jobs did not count */
     struct event *step_event;
@@ -97,6 +98,11 @@ static bool is_divided(const struct session *self, size_t at)
     return slices_are_part(self->slices[self->members[at].suite_index]);
 }
 
+static bool has_timed_out(const struct session *self, size_t at)
+{
+    return self->timed_out[self->members[at].suite_index];
+}
+
 static bool is_complete_run(const struct session *self)
 {
     return self->spec.given && self->spec.given->is_whole;
@@ -112,7 +118,7 @@ static bool is_never_alone(const struct session *self)
 static bool runs_once(const struct session *self, size_t at)
 {
     return is_never_alone(self) || is_complete_run(self) || is_divided(self, at) ||
-           self->members[at].has_timed_out;
+           has_timed_out(self, at);
 }
 
 static void record_duration(struct session *self, size_t at, uint64_t took_ms)
@@ -146,7 +152,7 @@ static bool is_short_suite(const struct session *self)
 static bool needs_predecessors(const struct session *self, size_t at)
 {
     return self->members[at].lacks_predecessors && self->order < SESSION_FROM_START &&
-           !is_divided(self, at) && !is_complete_run(self) && !self->members[at].has_timed_out &&
+           !is_divided(self, at) && !is_complete_run(self) && !has_timed_out(self, at) &&
            !neighbours_suffice(self->spec.neighbours);
 }
 
@@ -290,7 +296,7 @@ static void report_or_retry(struct session *self, size_t at, struct job_result *
     struct member *member = &self->members[at];
     enum outcome outcome = result->verdict.outcome;
     bool is_cut_off = result->verdict.blame == BLAME_CLUSTER || outcome == OUTCOME_CANCELLED;
-    member->has_timed_out |= result->verdict.late_ms > 0;
+    self->timed_out[member->suite_index] |= result->verdict.late_ms > 0;
     result->wall_ms = u64_max(result->wall_ms, result->verdict.late_ms); /* of an earlier job */
     if (!is_cut_off)
         record_duration(self, at, result->wall_ms);
@@ -482,10 +488,8 @@ static void judge_shared_module(struct session *self, size_t module, const struc
     struct verdict *verdict = &shared->verdict;
     struct job_end end = {0};
     bool is_final = shared->state == TOGETHER_OVER && verdict_is_good(verdict);
-    if (!self->spec.given && process->end.late_ms > 0 && process->together->now == module + 1) {
-        self->members[at].has_timed_out = true;
+    if (has_timed_out(self, at))
         capture_text(job_printed(job, module), &self->members[at].printed);
-    }
     if (runs_once(self, at)) {
         end = together_end(process->together, module, process->records, &process->end);
         is_final = shared->state == TOGETHER_OVER || !verdict_next(verdict, &end);
@@ -518,6 +522,23 @@ static void end_shared(struct session *self, enum outcome outcome, const char *w
             end_without_run(self, self->member_indexes[i], outcome, why);
 }
 
+/* If the limit of one test has ended a shared process, no run in order includes that module any
+ * more. Such a run starts over, because the later members still need their other predecessors. */
+static void note_timeout(struct session *self, const struct job_result *process)
+{
+    size_t now = process->together->now;
+    bool is_timeout = !self->spec.given && process->end.late_ms > 0 && now > 0;
+    for (size_t i = 0; is_timeout && i < self->suite_count; i++)
+        self->timed_out[i] |= self->suite[i] == self->paths[now - 1];
+    for (size_t at = 0; is_timeout && at < self->count; at++)
+        self->members[at].lacks_predecessors |= self->plan.modules[at] == SESSION_WAITS;
+    self->starts_over = is_timeout && self->order == SESSION_FROM_START;
+    if (self->starts_over) {
+        self->plan.deaths = 0;
+        self->plan.has_run = false;
+    }
+}
+
 static void on_shared_done(void *arg, struct job *job, struct job_result *result)
 {
     struct session *self = arg;
@@ -532,6 +553,7 @@ static void on_shared_done(void *arg, struct job *job, struct job_result *result
     } else {
         session_plan_shared(&self->plan, together, self->member_indexes,
                             result->verdict.exit_code >= 0);
+        note_timeout(self, result);
         if (is_complete_run(self)) /* crashes never split up a complete run */
             self->plan.deaths = 0;
         for (size_t i = 0; i < self->shared; i++)
@@ -608,17 +630,19 @@ static void list_module(struct session *self, size_t suite_index, size_t member)
  * modules. */
 static void list_from_start(struct session *self, enum session_state state, size_t end)
 {
+    size_t next = 0;
     self->shared = 0;
     for (size_t i = 0; i < self->count; i++) {
         if (self->plan.modules[i] != state)
             continue;
-        while (self->shared < self->members[i].suite_index)
-            list_module(self, self->shared, self->count);
-        list_module(self, self->members[i].suite_index, i);
+        for (; next < self->members[i].suite_index; next++)
+            if (!self->timed_out[next])
+                list_module(self, next, self->count);
+        list_module(self, next++, i);
         self->members[i].lacks_predecessors = false;
     }
-    while (self->shared < end)
-        list_module(self, self->shared, self->count);
+    while (next < end)
+        list_module(self, next++, self->count);
 }
 
 /* Lists the members that are to share a process, as many as fit into one packet. The others wait
@@ -646,7 +670,7 @@ static void run_together(struct session *self)
     struct err err = ERR_INIT;
     bool holds = asked->is_strict || asked->is_undivided || asked->fetch_count > 0 ||
                  asked->coverage != JOB_COVERAGE_AS_SET;
-    if (self->plan.is_undivided && !self->endings)
+    if (self->plan.is_undivided && (!self->endings || self->starts_over))
         list_from_start(self, SESSION_SHARES, asked->is_undivided ? self->suite_count : 0);
     else
         list_own_modules(self);
@@ -806,6 +830,7 @@ struct session *session_start(struct event_base *base, struct engine *engine,
         .suite = mem_new_array(suite, sizeof(char *)),
         .known_ms = mem_dup(spec->known_ms, suite * sizeof *spec->known_ms),
         .slices = mem_new_array(suite, sizeof *self->slices),
+        .timed_out = mem_new_array(suite, sizeof *self->timed_out),
         .suite_count = suite,
         .order = choose_order(spec),
         .is_independent = spec->is_independent,
@@ -917,6 +942,7 @@ void session_free(struct session *self)
     free(self->paths);
     free(self->times);
     free(self->slices);
+    free(self->timed_out);
     free(self->ranges);
     free(self);
 }

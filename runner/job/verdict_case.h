@@ -41,7 +41,7 @@ struct verdict_case {
     char *id;                /* owned; NULL until announced */
     char *texts[CASE_TEXTS]; /* owned; NULL for none */
     char *sought; /* owned; as in struct doc_function, or NULL */
-    char *stacks; /* owned; the traceback of a test that a time limit has ended, or NULL */
+    char *stacks; /* owned; the traceback of a test that a time limit or a crash has ended, or NULL */
     enum message message;    /* of texts[CASE_MESSAGE] */
     struct buf reports;      /* owned; of harness/reporter.py, and opaque to the node */
     uint64_t duration_us;

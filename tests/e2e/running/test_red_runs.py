@@ -83,7 +83,30 @@ def test_each_cut_names_the_command_for_the_rest(front: Node) -> None:
     assert "3-49." in logs and "test_b.py" not in logs
 
 
+def test_doctests_crashes_and_teardowns_show_their_cause(front: Node) -> None:
+    files = {"pytest.ini": "[pytest]\naddopts = --doctest-modules\n",
+             "calc.py": 'def add():\n    """Adds.\n\n    >>> 20 + 22\n    43\n    """\n'
+                        'def div():\n    """Divides.\n\n    >>> div()\n    """\n    1 / 0\n',
+             "test_a.py": "import os, pytest\n@pytest.fixture\ndef db():\n    yield\n    raise OSError\n"
+                          "def test_both(db): assert [5][0] == 6\ndef test_crash(): os.abort()\n"}
+    printed = " ".join(in_a_pipe(front, "watch", front.wait_done(submit(front, "kinds", files))["id"]).stdout.split())
+    for cause in ("calc.py:4: >>> 20 + 22 Expected: 43 Got: 42", "ZeroDivisionError", '"calc.py", line 12',
+                  "assert 5 == 6", "test_a.py:7: in test_crash"):
+        assert cause in printed
+
+
 # ---- hangs ----
+
+def test_a_hang_does_not_break_the_run_in_order(front: Node) -> None:
+    """The tests that lack test_a.py all raise one exception, which is shown once."""
+    needs = "import os\n" + "".join(f"def test_{number}(): os.environ['LEAK']\n" for number in range(30))
+    files = {**HANG, "test_a.py": LEAKS, "test_z.py": needs}
+    id = submit(front, "ordered", files, test_timeout_s=2)
+    assert in_a_pipe(front, "watch", id).stdout.count("failing      test_z.py") <= 1
+    for each in id, submit(front, "whole", files, test_timeout_s=2, dist="no"):
+        assert [row["code"] for row in front.wait_done(each)["caveats"]] == ["passed-in-repeat"]
+        assert [test["test"] for test in front.tests(each, outcome="failed")] == ["test_cart.py::test_change"]
+
 
 @pytest.mark.parametrize("others", [{}, {"test_a.py": PASSES, "test_z.py": PASSES}], ids=["alone", "shared"])
 @pytest.mark.parametrize("is_strict", [False, True])
@@ -173,7 +196,7 @@ def test_caveats_of_a_preparation(front: Node, files: dict[str, str], options: d
     assert document["verdict"] == "passed" and document["caveats"] == document["projects"]["shop"]["caveats"]
     assert [each["code"] for each in document["caveats"]] == codes
     assert front.get_json("/evaluation")["items"][0]["caveat_count"] == len(codes)
-    assert ("passed, with 1 caveat" in on_a_terminal(front, "ls", "--limit", "1")) == bool(codes)
+    assert ("passed, with 1 caveat" in " ".join(on_a_terminal(front, "ls", "--limit", "1").split())) == bool(codes)
     shown = in_a_pipe(front, "show", document["id"])
     assert shown.returncode == 0 and all(shown.stdout.count(each["why"][:40]) == 1 for each in document["caveats"])
 

@@ -117,7 +117,7 @@ static void of_a_long_message_the_first_lines_are_shown(void **unused)
     assert_string_equal(buf_str(&out), "         a\n           b\n         c\n");
     assert_true(failure_text_put("a\n\nb\nc\n", "", 3, &out));
     buf_clear(&out);
-    assert_false(failure_text_put("late", "late\n\nMain:\na.py:1: in f\nb.py:2: in g\n", 2, &out));
+    assert_false(failure_text_put("late", "late\n\nMain:\na.py:1: in f\nb.py:2: in g\n/q.py:3: in h\n", 2, &out));
     assert_string_equal(buf_str(&out), "         late\n         b.py:2: in g\n");
 }
 
