@@ -412,7 +412,7 @@ void attempt_over(struct attempt *attempt, struct job_result *result)
         attempt_end(attempt, WORK_CANCELLED, BLAME_CLUSTER, NULL);
     } else if (doc->req->search) {
         end_batch(attempt, doc, result);
-    } else if (result->disturbed[0] && work->turn == WORK_FIRST) {
+    } else if (result->next.act == NEXT_ELSEWHERE) {
         log_info("attempt_passed_on", "eval=%" PRIu64 " project=%u module=%u why=%s", work->eval,
                  work->p, work->m, result->disturbed);
         tell_end(attempt, &(struct work_ending){.work = *work, .end = WORK_CANCELLED, .is_passed_on = true}, NULL);
@@ -446,7 +446,7 @@ void attempt_over(struct attempt *attempt, struct job_result *result)
         check_limits(doc->req, result, &rec);
         if (doc_own_tests_have(doc->req, RULE_LISTED_REPEATS))
             add_repeats(work->repeats, &result->verdict, &rec);
-        attempt_end(attempt, result->is_deferred ? WORK_DEFERRED : WORK_DONE, BLAME_NONE,
+        attempt_end(attempt, result->next.act == NEXT_KEEP ? WORK_DEFERRED : WORK_DONE, BLAME_NONE,
                     &(struct delta){.id = work->eval, .res = &rec, .res_count = 1});
     }
 }

@@ -257,11 +257,11 @@ static void on_over(void *arg, size_t module, struct job_result *result)
     struct slot_run *self = arg;
     struct attempt *attempt = self->modules[self->first + module];
     uint32_t failures = result->verdict.counts.failed + result->verdict.counts.errors;
-    if (result->disturbed[0] && !attempt->is_repeat) {
+    if (result->next.act == NEXT_QUIET) {
         if (result->verdict.disturbance.kind == DISTURBANCE_PLAIN)
             attempt->plain_failures = failures;
         repeats_add(&attempt->work.repeats,
-                    (struct repeats){REPEAT_LOAD, result->verdict.failures});
+                    (struct repeats){result->next.cause, result->verdict.failures});
         queue_repeat(self, module, result->disturbed);
         return;
     }
@@ -354,21 +354,6 @@ static enum suite gather_suite(struct slot_run *self, const struct doc *doc)
     return suite_id;
 }
 
-static enum session_order choose_order(const struct slot_run *self, const struct doc_req *req)
-{
-    switch (self->modules[self->first]->work.order) {
-    case WORK_MAY_DEFER:
-        return doc_own_tests_have(req, RULE_ORDER_BY_LENGTH) ? SESSION_ASKS : SESSION_DEFERS;
-    case WORK_FROM_START:
-        return SESSION_FROM_START;
-    case WORK_LONG:
-    case WORK_ALONE:
-        return SESSION_UNORDERED;
-    default:
-        return SESSION_ORDERS;
-    }
-}
-
 /* Returns why a deferred module of a long suite runs again, or 0 for other work. Load and loss are
  * recorded when they happen. If neither is recorded, the module failed among others. */
 static uint32_t find_repeat_causes(const struct work *work)
@@ -384,7 +369,8 @@ static void set_repeat_rules(const struct slot_run *self, const struct doc_req *
                              struct session_spec *spec)
 {
     bool lasts = doc_own_tests_have(req, RULE_LASTING_PROCESSES);
-    spec->order = choose_order(self, req);
+    spec->order = next_run_order(self->modules[self->first]->work.order,
+                                 doc_own_tests_have(req, RULE_ORDER_BY_LENGTH));
     spec->is_independent = project_is_independent(self->project, req);
     spec->counts_disturbed = self->project->owner->config.counts_disturbed;
     spec->outlasts_failures = lasts && !early_failures_may_stop(&req->options);
@@ -423,14 +409,18 @@ static void run_suite(struct slot_run *self, const struct doc *doc)
     self->is_whole = rules.given.is_whole;
     job.asked.is_undivided |= self->is_whole;
     owned_mem uint32_t *causes = mem_new_array(self->next - self->first, sizeof *causes);
-    for (size_t i = self->first; i < self->next; i++)
+    owned_mem bool *may_pass_on = mem_new_array(self->next - self->first, sizeof *may_pass_on);
+    for (size_t i = self->first; i < self->next; i++) {
         causes[i - self->first] = find_repeat_causes(&self->modules[i]->work);
+        may_pass_on[i - self->first] = self->modules[i]->work.turn == WORK_FIRST;
+    }
     struct session_spec spec = {.job = &job,
                                 .suite = suite,
                                 .known_ms = known_ms,
                                 .slices = slices,
                                 .modules = modules,
-                                .repeat_causes = causes};
+                                .repeat_causes = causes,
+                                .may_pass_on = may_pass_on};
     set_repeat_rules(self, doc->req, &spec);
     for (uint32_t m = 0; m < plan->module_count; m++) {
         const char *path = plan->modules[m].path;

@@ -2,7 +2,7 @@
 testmesh_room(job_core
     SOURCES record.c verdict.c verdict_case.c verdict_judge.c verdict_function.c verdict_next.c
             verdict_join.c verdict_fault.c together.c outputs.c own_time.c disturbance.c cores.c
-            session_plan.c stacks.c wire.c args.c
+            session_plan.c next_run.c stacks.c wire.c args.c
     USES base child_core PkgConfig::MSGPACK PkgConfig::UTF8PROC)
 testmesh_room(job
     SOURCES engine.c load.c job.c job_prepare.c job_result.c job_next.c job_script.c job_together.c session.c server.c environment.c spec.c

@@ -46,12 +46,9 @@ bool disturbance_may_explain(const char *text)
     return false;
 }
 
-void disturbance_describe(struct disturbance self, bool is_strict, char *out, size_t size)
+void disturbance_describe(struct disturbance self, char *out, size_t size)
 {
-    assert(size > 0);
-    out[0] = '\0';
-    if (self.kind < (is_strict ? DISTURBANCE_LATE : DISTURBANCE_PLAIN))
-        return;
+    assert(size > 0 && self.kind != DISTURBANCE_NONE);
     snprintf(out, size, "%s for %u%% of the time %s",
              self.is_pause ? "the node was paused" : "other processes had the CPU",
              (unsigned)self.percent,

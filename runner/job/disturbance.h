@@ -35,8 +35,7 @@ void disturbance_add(struct disturbance *self, struct disturbance other);
  */
 bool disturbance_may_explain(const char *text);
 
-/* Writes the text that follows "it ran again because ", or "" if the disturbance is no reason for a
- * repeat. In strict mode only a timeout is repeated. */
-void disturbance_describe(struct disturbance self, bool is_strict, char *out, size_t size);
+/* Writes the text that follows "it ran again because ". There must be a disturbance. */
+void disturbance_describe(struct disturbance self, char *out, size_t size);
 
 #endif

@@ -18,6 +18,7 @@
 #include "proto/base/hash.h"
 #include "runner/job/job_early.h"
 #include "runner/job/neighbours.h"
+#include "runner/job/next_run.h"
 #include "runner/job/verdict.h"
 
 #include <stdbool.h>
@@ -318,7 +319,7 @@ struct job_result {
     /* With `disturbed`: a test, an import or the module ran out of time without having used its
      * limit in CPU time. */
     bool is_late_by_disturbance;
-    bool is_deferred; /* of a session's module: it counts only if the suite proves to be long */
+    struct next_run next; /* of a session's module: the caller's task */
 };
 
 /* Frees the buffers of a result that somebody has taken over. */

@@ -35,6 +35,7 @@ struct ending {
 struct member {
     size_t suite_index;
     bool is_unwanted;
+    bool may_pass_on;
     uint32_t repeat_causes;      /* as in struct session_spec */
     bool lacks_predecessors;     /* some earlier module of the suite did not run in its process */
     bool saw_end;                /* its shared process reached the end of pytest */
@@ -113,14 +114,6 @@ static bool is_never_alone(const struct session *self)
     return self->spec.asked.is_strict || self->is_independent;
 }
 
-/* Whether the member's first run is final, so that a run alone only continues with its remaining
- * tests. */
-static bool runs_once(const struct session *self, size_t at)
-{
-    return is_never_alone(self) || is_complete_run(self) || is_divided(self, at) ||
-           has_timed_out(self, at);
-}
-
 static void record_duration(struct session *self, size_t at, uint64_t took_ms)
 {
     uint32_t *known_ms = &self->known_ms[self->members[at].suite_index];
@@ -148,20 +141,44 @@ static bool is_short_suite(const struct session *self)
     return each_ms > 0 && each_ms * self->suite_count < REPEATS_SHORT_SUITE_MS;
 }
 
-/* Whether a member may have failed for lack of the earlier modules, and could run after them. */
-static bool needs_predecessors(const struct session *self, size_t at)
+static struct repeat_policy describe_policy(const struct session *self)
 {
-    return self->members[at].lacks_predecessors && self->order < SESSION_FROM_START &&
-           !is_divided(self, at) && !is_complete_run(self) && !has_timed_out(self, at) &&
-           !neighbours_suffice(self->spec.neighbours);
+    return (struct repeat_policy){.order = self->order,
+                                  .is_never_alone = is_never_alone(self),
+                                  .is_complete_run = is_complete_run(self),
+                                  .counts_disturbed = self->counts_disturbed,
+                                  .neighbours_suffice = neighbours_suffice(self->spec.neighbours),
+                                  .is_quiet = self->spec.is_quiet};
 }
 
-/* Whether the run in order will probably come, so that no other repeat should precede it. The
- * result of a quiet run is never dropped, because load would repeat it again. */
-static bool defers_at_once(const struct session *self, size_t at)
+/* Adds the member's facts to those of its last run. */
+static struct module_runs describe_runs(const struct session *self, size_t at,
+                                        struct module_runs runs)
 {
-    return self->order != SESSION_ORDERS && !self->spec.is_quiet && needs_predecessors(self, at) &&
-           is_short_suite(self);
+    const struct member *member = &self->members[at];
+    runs.is_unwanted = member->is_unwanted;
+    runs.is_part = is_divided(self, at);
+    runs.has_timed_out = has_timed_out(self, at);
+    runs.lacks_predecessors = member->lacks_predecessors;
+    runs.may_pass_on = member->may_pass_on;
+    return runs;
+}
+
+static bool runs_once(const struct session *self, size_t at)
+{
+    struct repeat_policy policy = describe_policy(self);
+    struct module_runs runs = describe_runs(self, at, (struct module_runs){0});
+    return next_run_is_once(&policy, &runs);
+}
+
+static struct next_run decide_next(const struct session *self, size_t at,
+                                   struct module_runs last_run)
+{
+    struct repeat_policy policy = describe_policy(self);
+    struct module_runs runs = describe_runs(self, at, last_run);
+    /* The length takes a walk over the suite, which a pass does not need. */
+    policy.is_short_suite = runs.last != LAST_GOOD && is_short_suite(self);
+    return next_run_decide(&policy, &runs);
 }
 
 static void report_run(const struct session *self, size_t at, uint64_t took_ms,
@@ -254,16 +271,26 @@ static bool is_reported_by(const struct verdict_fault *fault, const struct verdi
            strncmp(fault->text, verdict->message, len) == 0;
 }
 
-/* Notes in the result that load may have caused its failure, which is a reason to repeat the
- * module. Tampered, lost and unwanted results get no such note. */
-static void add_disturbance(const struct session *self, size_t at, struct job_result *result)
+static enum last_run classify_result(const struct verdict_result *verdict)
+{
+    if (verdict->outcome == OUTCOME_LOST || verdict->outcome == OUTCOME_CANCELLED)
+        return LAST_CUT_OFF;
+    if (verdict->blame == BLAME_CLUSTER)
+        return LAST_MESH_FAULT;
+    return is_good(verdict->outcome) ? LAST_GOOD : LAST_BAD;
+}
+
+/* Sets `result->next`, and describes a disturbance that matters. */
+static void decide_on_result(const struct session *self, size_t at, struct job_result *result)
 {
     const struct verdict_result *verdict = &result->verdict;
-    if (self->counts_disturbed || self->members[at].is_unwanted || verdict->tampered ||
-        verdict->outcome == OUTCOME_LOST || verdict->outcome == OUTCOME_CANCELLED)
+    result->next = decide_next(self, at,
+                               (struct module_runs){.last = classify_result(verdict),
+                                                    .disturbance = verdict->disturbance.kind,
+                                                    .is_tampered = verdict->tampered});
+    if (!result->next.is_disturbed)
         return;
-    disturbance_describe(verdict->disturbance, is_never_alone(self), result->disturbed,
-                         sizeof result->disturbed);
+    disturbance_describe(verdict->disturbance, result->disturbed, sizeof result->disturbed);
     result->is_late_by_disturbance = verdict->disturbance.kind == DISTURBANCE_LATE_PROVEN;
 }
 
@@ -284,7 +311,6 @@ static void report_result(struct session *self, size_t at, struct job_result *re
         result->verdict.coverage = member->files_ending->coverage;
         result->files = &member->files_ending->files;
     }
-    add_disturbance(self, at, result);
     self->has_reported = true;
     self->plan.modules[at] = SESSION_OVER;
     self->callbacks->over(self->arg, at, result);
@@ -294,32 +320,24 @@ static void report_result(struct session *self, size_t at, struct job_result *re
 static void report_or_retry(struct session *self, size_t at, struct job_result *result)
 {
     struct member *member = &self->members[at];
-    enum outcome outcome = result->verdict.outcome;
-    bool is_cut_off = result->verdict.blame == BLAME_CLUSTER || outcome == OUTCOME_CANCELLED;
+    enum last_run last = classify_result(&result->verdict);
     self->timed_out[member->suite_index] |= result->verdict.late_ms > 0;
     result->wall_ms = u64_max(result->wall_ms, result->verdict.late_ms); /* of an earlier job */
-    if (!is_cut_off)
+    if (last == LAST_GOOD || last == LAST_BAD)
         record_duration(self, at, result->wall_ms);
-    if (is_cut_off || is_good(outcome) || result->verdict.tampered ||
-        !needs_predecessors(self, at)) {
-        report_result(self, at, result);
-        return;
-    }
-    report_run(self, at, result->wall_ms + 1,
-               (struct repeats){.failures = result->verdict.failures});
-    bool is_repeated = result->verdict.disturbance.kind != DISTURBANCE_NONE &&
-                       !self->counts_disturbed && !runs_once(self, at);
-    if (defers_at_once(self, at) && (self->order == SESSION_DEFERS || is_repeated)) {
-        report_run(self, at, 0, (struct repeats){.kinds = is_repeated ? REPEAT_LOAD : 0});
+    decide_on_result(self, at, result);
+    struct next_run next = result->next;
+    if (next.needs_predecessors)
+        report_run(self, at, result->wall_ms + 1,
+                   (struct repeats){next.cause, result->verdict.failures});
+    if (next.act == NEXT_DEFER) {
         return_module(self, at, true);
         return;
     }
-    result->is_deferred = self->order == SESSION_ASKS;
-    if (result->is_deferred || !is_short_suite(self)) {
+    if (next.act != NEXT_IN_ORDER) {
         report_result(self, at, result);
         return;
     }
-    report_run(self, at, 0, (struct repeats){.kinds = REPEAT_IN_ORDER});
     self->plan.modules[at] = SESSION_AGAIN;
     member->held = mem_dup(result, sizeof *result);
     verdict_move(&member->before, result->records);
@@ -460,19 +478,36 @@ static void on_passed(void *arg, struct job *job, size_t module, struct job_resu
         report_or_retry(self, self->member_indexes[module], result);
 }
 
-/* Keeps the verdict of a module that did not pass in a shared process, for its run alone. That is
- * no repeat if the module only continues there, or if its turn never came. */
-static void await_run_alone(struct session *self, size_t module, const struct job_result *process)
+static enum last_run classify_turn(const struct together *together, size_t module)
+{
+    const struct together_module *shared = &together->modules[module];
+    if (shared->state == TOGETHER_OVER)
+        return LAST_FAILED_SHARED;
+    if (shared->state < TOGETHER_BEGUN && together->now != module + 1)
+        return LAST_UNREACHED;
+    return shared->verdict.was_stopped ? LAST_SLOW : LAST_INTERRUPTED;
+}
+
+/* A module has no result from its shared process. Returns it to the caller, or keeps its verdict
+ * for a run alone. */
+static void await_next_run(struct session *self, size_t module, const struct job_result *process)
 {
     size_t at = self->member_indexes[module];
     struct together_module *shared = &process->together->modules[module];
     bool is_over = shared->state == TOGETHER_OVER;
-    bool had_turn = shared->state >= TOGETHER_BEGUN || process->together->now == module + 1;
+    uint32_t failures = is_over ? verdict_digest_failures(&shared->verdict) : 0;
     shared->verdict.was_stopped =
         process->end.struck == JOB_LIMIT_WALL && !self->together.is_patient;
-    enum repeat kind = shared->verdict.was_stopped && !is_over ? REPEAT_SLOW : REPEAT_ALONE;
-    if (had_turn && !runs_once(self, at))
-        report_run(self, at, 0, (struct repeats){.kinds = kind});
+    struct next_run next =
+        decide_next(self, at,
+                    (struct module_runs){.last = classify_turn(process->together, module),
+                                         .is_tampered = shared->verdict.tampered != NULL});
+    report_run(self, at, is_over ? shared->us / 1000 + 1 : 0,
+               (struct repeats){next.cause, failures});
+    if (next.act == NEXT_DEFER) {
+        return_module(self, at, true);
+        return;
+    }
     self->members[at].saw_end = process->records->ended && is_over;
     verdict_move(&self->members[at].before, &shared->verdict);
     self->callbacks->waits(self->arg, at);
@@ -494,16 +529,8 @@ static void judge_shared_module(struct session *self, size_t module, const struc
         end = together_end(process->together, module, process->records, &process->end);
         is_final = shared->state == TOGETHER_OVER || !verdict_next(verdict, &end);
     }
-    if (!is_final && shared->state == TOGETHER_OVER) {
-        report_run(self, at, shared->us / 1000 + 1,
-                   (struct repeats){.failures = verdict_digest_failures(verdict)});
-        if (!verdict->tampered && defers_at_once(self, at)) {
-            return_module(self, at, true);
-            return;
-        }
-    }
     if (!is_final) {
-        await_run_alone(self, module, process);
+        await_next_run(self, module, process);
         return;
     }
     struct job_result result = {.wall_ms =
@@ -685,9 +712,12 @@ static void run_together(struct session *self)
 
 static void report_held_results(struct session *self)
 {
-    for (size_t i = 0; i < self->count; i++)
-        if (self->plan.modules[i] == SESSION_AGAIN)
-            report_result(self, i, self->members[i].held);
+    for (size_t i = 0; i < self->count; i++) {
+        if (self->plan.modules[i] != SESSION_AGAIN)
+            continue;
+        decide_on_result(self, i, self->members[i].held);
+        report_result(self, i, self->members[i].held);
+    }
     schedule_step(self);
 }
 
@@ -860,6 +890,7 @@ struct session *session_start(struct event_base *base, struct engine *engine,
     for (size_t i = 0; i < count; i++) {
         struct member *member = &self->members[i];
         *member = (struct member){.suite_index = spec->modules[i],
+                                  .may_pass_on = spec->may_pass_on && spec->may_pass_on[i],
                                   .lacks_predecessors = spec->modules[i] > 0};
         verdict_init(&member->before, JOB_RUN, module_path(self, i));
         member->before.given = self->spec.given;

@@ -2,12 +2,12 @@
  * result. Each process that it starts is a job of the engine (engine.h), whose rules for callbacks
  * and threads apply.
  *
- * A module gets up to three runs. First, all modules share one process, as under `python -m
- * pytest`, and a pass there is final. Second, unless the session is strict, each other module runs
- * alone in a fresh copy of the project with full limits; verdict_join() combines the two runs.
- * Third, if it still fails and some of its predecessors in the suite did not run before it, the
- * suite runs from its start, provided that it is short (enum session_order). A session
- * with a single module skips the shared process.
+ * next_run.h decides on repeats. A module gets up to three runs. First, all modules share one
+ * process, as under `python -m pytest`, and a pass there is final. Second, unless the session is
+ * strict, each other module runs alone in a fresh copy of the project with full limits;
+ * verdict_join() combines the two runs. Third, if it still fails and some of its predecessors in
+ * the suite did not run before it, the suite runs from its start, provided that it is short (enum
+ * session_order). A session with a single module skips the shared process.
  *
  * An *undivided* session runs the whole suite, whichever modules it was asked for. Only the first
  * run counts for a part of a divided file (slices.h), and in a complete run (`job_given.is_whole`).
@@ -31,16 +31,6 @@
 
 struct session;
 
-/* The fate of a module that has failed without its predecessors. The session guesses the length of
- * the suite from the durations that it knows. */
-enum session_order {
-    SESSION_ORDERS, /* if the suite seems short, this session runs it from its start */
-    SESSION_DEFERS, /* if it seems short, the module is returned without a result */
-    SESSION_ASKS,   /* the caller decides. The module is returned, or its result `is_deferred` */
-    SESSION_FROM_START, /* the first process runs all predecessors */
-    SESSION_UNORDERED,  /* the failure stands */
-};
-
 struct session_spec {
     const struct job_spec *job;  /* the template for all jobs; its kind and modules are ignored */
     const char *const *suite;    /* all modules of the project, in the order of pytest */
@@ -52,6 +42,7 @@ struct session_spec {
     /* For each of `modules`, a set of enum repeat: why its failure in an earlier session does not
      * count. A module with a cause runs alone. May be NULL. */
     const uint32_t *repeat_causes;
+    const bool *may_pass_on; /* for each of `modules`, as in struct module_runs; may be NULL */
     enum session_order order;
     bool is_independent;    /* each module has its full time and one run */
     bool counts_disturbed;  /* load is no reason for a repeat */
@@ -72,7 +63,7 @@ struct session_callbacks {
     void (*waits)(void *arg, size_t module);
     void (*progress)(void *arg, size_t module, const struct job_counts *counts);
     /* Reports the result, once for each module that is not passed to `left`. `result` is borrowed
-     * for the call. */
+     * for the call, and its `next` may ask the caller for a repeat. */
     void (*over)(void *arg, size_t module, struct job_result *result);
     /* Returns a module without a result. Either the session had no time for it, or (`is_deferred`)
      * it failed and must run after its predecessors. */

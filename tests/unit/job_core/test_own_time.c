@@ -238,18 +238,16 @@ static void a_skipped_span_neither_counts_nor_excuses(void **state)
     (void)end(&world);
 }
 
-static void strict_mode_repeats_only_timeouts(void **state)
+static void the_gravest_disturbance_is_described(void **state)
 {
     (void)state;
     char text[160];
     struct disturbance found = {.kind = DISTURBANCE_FAILED, .percent = 63};
-    disturbance_describe(found, false, text, sizeof text);
+    disturbance_describe(found, text, sizeof text);
     assert_string_equal(text, "other processes had the CPU for 63% of the time of a failed test");
-    disturbance_describe(found, true, text, sizeof text);
-    assert_string_equal(text, "");
     disturbance_add(&found, (struct disturbance){DISTURBANCE_LATE, 70, true});
     disturbance_add(&found, (struct disturbance){DISTURBANCE_FAILED, 99, false});
-    disturbance_describe(found, true, text, sizeof text);
+    disturbance_describe(found, text, sizeof text);
     assert_string_equal(text, "the node was paused for 70% of the time before a timeout");
 }
 
@@ -271,8 +269,8 @@ static void load_explains_only_failures_that_are_about_time(void **state)
         assert_true(disturbance_may_explain(timed[i]));
     for (size_t i = 0; i < sizeof plain / sizeof *plain; i++)
         assert_false(disturbance_may_explain(plain[i]));
-    disturbance_describe((struct disturbance){.kind = DISTURBANCE_PLAIN, .percent = 30}, false,
-                         text, sizeof text);
+    disturbance_describe((struct disturbance){.kind = DISTURBANCE_PLAIN, .percent = 30}, text,
+                         sizeof text);
     assert_string_equal(text, "other processes had the CPU for 30% of the time of a failed test");
 }
 
@@ -292,7 +290,7 @@ int main(void)
         cmocka_unit_test(short_processes_wait_like_the_others),
         cmocka_unit_test(cpu_time_counts_once),
         cmocka_unit_test(a_skipped_span_neither_counts_nor_excuses),
-        cmocka_unit_test(strict_mode_repeats_only_timeouts),
+        cmocka_unit_test(the_gravest_disturbance_is_described),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
