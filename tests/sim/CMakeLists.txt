@@ -5,7 +5,7 @@ testmesh_room(sim
             scenario_replicas.c scenario_talk.c scenario_work.c mutants.c pythons.c divided.c workers.c
             check_catch_up.c check_copies.c check_invariants.c scenario_replace.c damage.c scenario_damage.c scenario_placement.c
             scenario_members.c
-    USES assignments_core mesh_core wire_core store_core base)
+    USES assignments_core job_core mesh_core wire_core store_core base)
 target_link_libraries(sim PUBLIC own_invariants loadbalance_invariants)
 add_executable(mesh-sim main.c)
 target_link_libraries(mesh-sim PRIVATE sim)

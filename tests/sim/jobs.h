@@ -41,8 +41,7 @@ void session_leave_out(const struct sim_node *node, struct sim_job *job);
 void session_event(struct sim *self, struct sim_node *node, struct sim_job *job,
                    const struct sim_event *event);
 
-/* At random, ends a removed job by passing it on to another node, if the leader has allowed that.
- * Returns whether it did. */
-bool job_pass_on(struct sim *self, struct sim_node *node, const struct sim_job *job);
+/* Ends an attempt with WORK_FIRST, so that another node repeats it. */
+void job_pass_on(struct sim *self, struct sim_node *node, const struct sim_job *job);
 
 #endif

@@ -275,14 +275,11 @@ static void end_without_python(struct sim *self, struct sim_node *node, const st
                 .delta = &(struct delta){.id = job->work.eval, .plans = &plan, .plan_count = 1}});
 }
 
-bool job_pass_on(struct sim *self, struct sim_node *node, const struct sim_job *job)
+void job_pass_on(struct sim *self, struct sim_node *node, const struct sim_job *job)
 {
-    if (job->work.turn != WORK_FIRST || job_hash(self, node, &job->work) % 5 != 0)
-        return false;
     SOMETIMES(PASSED_ON);
     job_end(self, node, job,
             &(struct mesh_event){.ending = {.end = WORK_CANCELLED, .is_passed_on = true}});
-    return true;
 }
 
 static void worked_prepare(struct sim *self, struct sim_node *node, struct sim_job *job)
@@ -325,7 +322,9 @@ void runner_event(struct sim *self, struct sim_node *node, const struct sim_even
         worked_prepare(self, node, job);
     } else if (event->b == SIM_JOB_DISCOVER && job->kind == SIM_JOB_DISCOVER) {
         struct sim_job taken = job_take(node, job);
-        if (!job_pass_on(self, node, &taken))
+        if (taken.work.turn == WORK_FIRST && job_hash(self, node, &taken.work) % 5 == 0)
+            job_pass_on(self, node, &taken);
+        else
             end_with_plan(self, node, &taken, false);
     }
 }

@@ -1,8 +1,9 @@
 /* Simulates sessions: the modules that share a slot and run one after the other. The seed
  * determines each module's fate and duration. Like the real runner, a session may end early and
- * give its remaining modules back, run a failed module again, or defer it to a run of the whole
- * project. */
+ * give its remaining modules back. The product's next_run_decide() chooses the repeats. */
 #include "tests/sim/jobs.h"
+
+#include "runner/job/next_run.h"
 
 #include <inttypes.h>
 
@@ -285,17 +286,10 @@ static void finish_module(struct sim *self, struct sim_node *node, struct sim_jo
         check_lost(self, taken.work.eval, taken.work.p, taken.work.m);
         job_end(self, node, &taken,
                 &(struct mesh_event){.ending = {.end = WORK_LOST, .blame = BLAME_TESTS}});
-    } else if (!job_pass_on(self, node, &taken)) {
+    } else {
         end_with_record(self, node, &taken, WORK_DONE);
     }
     continue_session(self, node, &taken);
-}
-
-/* A module that fails in a session with others runs a second time. */
-static bool must_run_again(const struct sim *self, const struct sim_node *node,
-                           const struct sim_job *job)
-{
-    return shares_session(node, job) && !job->has_waited && draw_fate(self, &job->work) == FAILS;
 }
 
 static void requeue_module(struct sim *self, struct sim_node *node, struct sim_job *job)
@@ -308,27 +302,73 @@ static void requeue_module(struct sim *self, struct sim_node *node, struct sim_j
     continue_session(self, node, &last);
 }
 
-/* Half of the failing modules behave as if they depended on the modules before them. */
-static bool must_defer(const struct sim *self, const struct sim_node *node,
-                       const struct sim_job *job)
+/* The seed decides on the facts that only a real run could show. Half of the sessions take their
+ * suite for a short one, and load disturbs a fifth of the attempts that fail. */
+static enum next_act decide_next(const struct sim *self, const struct sim_node *node,
+                                 const struct sim_job *job)
 {
-    const struct doc *doc = disk_find(&node->disk, job->work.eval);
-    return job->work.order == WORK_MAY_DEFER && job->has_slot && doc && doc->req &&
-           !doc->req->search && draw_fate(self, &job->work) == FAILS &&
-           job_module_hash(self, &job->work) / 4096 % 2 == 0;
+    const struct work *work = &job->work;
+    const struct doc *doc = disk_find(&node->disk, work->eval);
+    if (!job->has_slot || !doc || !doc->req || doc->req->search)
+        return NEXT_COUNT;
+    uint64_t chance = job_hash(self, node, work);
+    enum outcome outcome = draw_outcome(self, node, work);
+    struct repeat_policy policy = {
+        .order = next_run_order(work->order, doc_own_tests_have(doc->req, RULE_ORDER_BY_LENGTH)),
+        .is_never_alone = work->eval % 4 == 0,
+        .is_short_suite = job->step % 2 == 0,
+        .is_quiet = job->is_quiet || work->turn == WORK_SECOND};
+    struct module_runs runs = {.last = LAST_GOOD,
+                               .is_part = slices_are_part(job->slices),
+                               .has_timed_out = outcome == OUTCOME_TIMEOUT,
+                               .lacks_predecessors = work->m > 0 && !job->is_in_order,
+                               .may_pass_on = work->turn == WORK_FIRST};
+    if (outcome != OUTCOME_PASSED && outcome != OUTCOME_SKIPPED) {
+        bool is_shared = shares_session(node, job) && !job->has_waited;
+        runs.last = is_shared && !next_run_is_once(&policy, &runs) ? LAST_FAILED_SHARED : LAST_BAD;
+        runs.disturbance = chance % 5 == 0 ? DISTURBANCE_LATE : DISTURBANCE_NONE;
+    }
+    return next_run_decide(&policy, &runs).act;
 }
 
-static void defer_module(struct sim *self, struct sim_node *node, struct sim_job *job)
+static void return_module(struct sim *self, struct sim_node *node, struct sim_job *job,
+                          enum next_act act)
 {
-    SOMETIMES(MODULE_DEFERRED);
     struct sim_job taken = job_take(node, job);
-    if (job_hash(self, node, &taken.work) % 3 > 0)
+    if (act == NEXT_ELSEWHERE) {
+        job_pass_on(self, node, &taken);
+    } else if (act == NEXT_KEEP) {
+        SOMETIMES(RESULT_KEPT_BACK);
         end_with_record(self, node, &taken, WORK_DEFERRED);
-    else
+    } else {
+        SOMETIMES(MODULE_DEFERRED);
         job_end(self, node, &taken,
                 &(struct mesh_event){
                     .ending = {.end = WORK_DEFERRED, .took_ms = draw_length_ms(self, &taken)}});
+    }
     continue_session(self, node, &taken);
+}
+
+static void end_run(struct sim *self, struct sim_node *node, struct sim_job *job)
+{
+    enum next_act act = decide_next(self, node, job);
+    switch (act) {
+    case NEXT_COUNT:
+        finish_module(self, node, job);
+        break;
+    case NEXT_ALONE:
+    case NEXT_IN_ORDER:
+    case NEXT_QUIET:
+        job->is_in_order |= act == NEXT_IN_ORDER;
+        job->is_quiet |= act == NEXT_QUIET;
+        requeue_module(self, node, job);
+        break;
+    case NEXT_KEEP:
+    case NEXT_DEFER:
+    case NEXT_ELSEWHERE:
+        return_module(self, node, job, act);
+        break;
+    }
 }
 
 void session_event(struct sim *self, struct sim_node *node, struct sim_job *job,
@@ -347,11 +387,7 @@ void session_event(struct sim *self, struct sim_node *node, struct sim_job *job,
         return;
     } else if (job->kind == SIM_JOB_SITS) {
         begin_module(self, node, job);
-    } else if (job->kind == SIM_JOB_MODULE && must_defer(self, node, job)) {
-        defer_module(self, node, job);
-    } else if (job->kind == SIM_JOB_MODULE && must_run_again(self, node, job)) {
-        requeue_module(self, node, job);
     } else if (job->kind == SIM_JOB_MODULE) {
-        finish_module(self, node, job);
+        end_run(self, node, job);
     }
 }

@@ -154,7 +154,9 @@ struct sim_job {
     const char *python; /* that it is prepared for, or runs on; static, or NULL */
     bool has_slot;
     bool is_starting; /* the first of a session */
-    bool has_waited;  /* it did not pass among the others, and runs again behind them */
+    bool has_waited;  /* it did not pass, and runs again behind the others */
+    bool is_in_order; /* its session has run the suite from its start */
+    bool is_quiet;    /* it has been repeated for load */
     bool is_stopped;
     uint64_t step; /* of the node, that began it */
     uint64_t began_us;
