@@ -5,7 +5,7 @@
 #include "cli/notes.h"
 #include "cli/text.h"
 #include "proto/base/mem.h"
-#include "proto/base/str.h"
+#include "proto/base/repeats.h"
 
 #include <string.h>
 #include <strings.h>
@@ -84,15 +84,11 @@ static void put_cause(struct failures *self, const json_t *test, size_t number, 
     put_phase(self, test, number, out);
 }
 
-/* Returns false if the test has been shown with this cause. Addresses differ in each run. */
+/* Returns false if the test has been shown with this cause. */
 static bool is_new_cause(struct failures *self, const char *name, const struct buf *cause)
 {
     owned_buf stable = BUF_INIT;
-    for (const char *at = buf_str(cause); *at; at++) {
-        buf_putc(&stable, *at);
-        if (str_starts_with(at, " at 0x"))
-            at += strlen("at 0x") + strspn(at + strlen(" at 0x"), "0123456789abcdef");
-    }
+    repeats_put_stable(buf_str(cause), &stable);
     return seen_add(&self->seen, name, buf_str(&stable));
 }
 

@@ -118,10 +118,10 @@ enum queue_event_kind {
                        ballot: what runs is kept */
     QUEUE_ADD_PROJECT,  /* eval, p, has_plan, estimate_ms (of all its modules; 0: unknown), home,
                            needs, wanted_slots */
-    QUEUE_ADD_MODULES,  /* eval, p, modules, is_undivided, start_ms, is_timed, took_ms: the project
+    QUEUE_ADD_MODULES,  /* eval, p, modules, is_undivided, start_ms, is_timed, length: the project
                            has its plan, these have no record, and the others took so long */
     QUEUE_NEEDS,        /* eval, p, needs */
-    QUEUE_MODULE_OVER,  /* eval, p, m, took_ms, is_typical: has a durable record */
+    QUEUE_MODULE_OVER,  /* eval, p, m, took_ms, length, is_typical: has a durable record */
     QUEUE_PROJECT_OVER, /* eval, p: nothing of it runs, unless it is added again */
     QUEUE_RETRY,        /* eval: tasks that were given up without a record start again */
     QUEUE_DROP,         /* eval, is_kept: sealed, cancelled, or no longer ours */
@@ -186,6 +186,7 @@ struct queue_event {
     struct ballot ballot;
     uint32_t p, m;
     uint32_t took_ms; /* 0: not measured */
+    struct run_length length; /* of that record, or of all records so far; zeros: `took_ms` */
     bool is_typical;  /* MODULE_OVER: `took_ms` is an estimate for its kin */
     /* ADD_EVAL */
     uint32_t weight;     /* its share, ≥ 1 */
@@ -281,6 +282,9 @@ size_t queue_attempts(const struct queue *self, uint64_t eval, struct queue_atte
 
 /* Returns the earliest step among the chores of projects that no node has ready yet. */
 enum work_step queue_preparation_step(const struct queue *self, uint64_t eval);
+
+/* Returns the pending run in order of project `p`. Its `failed` counts only deferred modules. */
+struct order_check queue_order_check(const struct queue *self, uint64_t eval, uint32_t p);
 
 /* What was counted since the start. */
 struct queue_stats {

@@ -155,7 +155,7 @@ void queue_ran(struct queue *self, const struct queue_event *event, struct queue
     struct queue_project *project = &run->eval->projects[run->work.p];
     struct queue_task *task = &project->modules[run->work.m];
     repeats_add(&task->repeats, event->work.repeats);
-    queue_order_count(project, task, event->took_ms);
+    queue_order_count(project, task, (struct run_length){event->took_ms, task->repeats.startup_ms});
     queue_order_decide(run->eval, project, event->now_ms, out);
 }
 

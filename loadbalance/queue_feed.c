@@ -48,6 +48,11 @@ static void module_over(struct queue_eval *eval, struct queue_project *project, 
     task->state = TASK_OVER;
 }
 
+static struct run_length find_length(const struct queue_event *event)
+{
+    return event->length.own_ms ? event->length : (struct run_length){.own_ms = event->took_ms};
+}
+
 /* The list is all that is left of the project's plan. Another plan may have taken its place (two
  * nodes that prepared it at the same time found different modules): then what was over is to be
  * done again, and what it does not have is over. */
@@ -62,7 +67,9 @@ void queue_add_modules(struct queue *self, const struct queue_event *event, stru
     project->is_over = false;
     project->is_undivided = event->is_undivided;
     project->length = event->is_timed ? LENGTH_OPEN : LENGTH_GUESSED;
-    project->ran_ms = event->took_ms;
+    project->ran_ms = find_length(event).own_ms;
+    project->startup_ms = find_length(event).startup_ms;
+    project->order_ms = 0;
     project->start_ms = project->start_ms ? project->start_ms : event->start_ms;
     project->has_plan = true;
     eval->wanted_slots = 0;
@@ -75,7 +82,7 @@ void queue_add_modules(struct queue *self, const struct queue_event *event, stru
         if (event->modules[i].m < project->module_capacity)
             is_left[event->modules[i].m] = true;
     for (uint32_t m = 0; m < project->module_capacity; m++) {
-        project->modules[m].has_run = false;
+        project->modules[m].ran_ms = 0;
         if (project->modules[m].state != TASK_NONE && !is_left[m])
             module_over(eval, project, m, out);
     }
@@ -100,12 +107,13 @@ void queue_add_modules(struct queue *self, const struct queue_event *event, stru
 }
 
 /* How long it took against how long was thought: what is left is judged by it. */
-static void learn(struct queue_project *project, uint32_t m, uint32_t took_ms)
+static void learn(struct queue_project *project, const struct queue_event *event)
 {
-    struct queue_task *task = &project->modules[m];
+    struct queue_task *task = &project->modules[event->m];
+    uint32_t took_ms = event->took_ms;
     if (took_ms == 0 || task->state == TASK_NONE || task->state == TASK_OVER)
         return;
-    queue_order_count(project, task, took_ms);
+    queue_order_count(project, task, find_length(event));
     project->spent_ms += took_ms;
     project->thought_ms += task->estimate_ms;
 }
@@ -134,7 +142,7 @@ void queue_module_over(struct queue *self, const struct queue_event *event, stru
     struct queue_eval *eval = queue_eval_find(self, event->eval);
     struct queue_project *project = eval ? queue_project_add(eval, event->p) : NULL;
     if (project && queue_task_add(project, event->m)) {
-        learn(project, event->m, event->took_ms);
+        learn(project, event);
         module_over(eval, project, event->m, out);
         if (event->is_typical)
             teach_kin(eval, &project->modules[event->m], event->took_ms);

@@ -46,7 +46,7 @@ struct queue_task {
     uint8_t state;
     bool is_measured;
     bool is_wanted;
-    bool has_run; /* its first run counts in its project's `ran_ms` */
+    uint32_t ran_ms; /* of its first run, which counts in its project's `ran_ms`; or 0 */
     uint16_t deferred_n;  /* the attempt that was deferred … */
     uint64_t deferred_by; /* … and its node; 0: none was */
     struct repeats repeats;
@@ -71,6 +71,8 @@ struct queue_project {
     bool has_deferred;
     enum suite_length length;
     uint64_t ran_ms; /* the sum of the first runs that have ended */
+    uint32_t startup_ms; /* the longest among them, if they leave it out */
+    uint32_t order_ms;   /* the expected time of the run in order, once that is decided */
     bool is_unready; /* needs a chore, and nobody does it: counted in its evaluation */
     uint8_t failures;
     struct queue_needs needs;
@@ -306,7 +308,8 @@ bool queue_project_next(struct queue_project *project, uint32_t *m);
 void queue_order_defer(struct queue_run *run, uint64_t now_ms, struct queue_out *out);
 
 /* Adds a module's run to the length of its suite, if it is the first one. */
-void queue_order_count(struct queue_project *project, struct queue_task *task, uint32_t took_ms);
+void queue_order_count(struct queue_project *project, struct queue_task *task,
+                       struct run_length length);
 
 /* Lets the deferred modules go on, if the length of the suite is known. The tick also counts the
  * running modules. */

@@ -6,19 +6,31 @@
  * again, for one run from the suite's start. */
 #include "loadbalance/queue_inner.h"
 
-void queue_order_count(struct queue_project *project, struct queue_task *task, uint32_t took_ms)
+#include "proto/base/u64.h"
+
+void queue_order_count(struct queue_project *project, struct queue_task *task,
+                       struct run_length length)
 {
-    if (task->has_run || took_ms == 0)
+    if (task->ran_ms > 0 || length.own_ms == 0)
         return;
-    task->has_run = true;
-    project->ran_ms += took_ms;
+    task->ran_ms = length.own_ms;
+    project->ran_ms += length.own_ms;
+    project->startup_ms = (uint32_t)u64_max(project->startup_ms, length.startup_ms);
+}
+
+/* The time of a running module may all be start-up. Where that counts once, so does only the
+ * longest of them. */
+static uint64_t add_running(const struct queue_project *project, uint64_t sum_ms, uint64_t more_ms)
+{
+    return project->startup_ms > 0 ? u64_max(sum_ms, more_ms) : sum_ms + more_ms;
 }
 
 /* The time that a module has run by its node's last beat. A silent node may be dead. */
 static uint64_t measure_run(const struct queue_project *project, const struct queue_run *run)
 {
     uint64_t from_ms = run->since_ms + run->extra_ms, beat_ms = run->peer->beat_ms;
-    bool is_running = !run->is_starting && !run->is_ended && !project->modules[run->work.m].has_run;
+    bool is_running =
+        !run->is_starting && !run->is_ended && project->modules[run->work.m].ran_ms == 0;
     return is_running && beat_ms > from_ms ? beat_ms - from_ms : 0;
 }
 
@@ -35,7 +47,7 @@ static uint64_t measure_running(const struct queue_eval *eval, const struct queu
             (!last || run->since_ms >= last->since_ms))
             last = run;
         if (last && (!run->session || !run->next || run->next->session != run->session)) {
-            sum_ms += measure_run(project, last);
+            sum_ms = add_running(project, sum_ms, measure_run(project, last));
             last = NULL;
         }
     }
@@ -62,10 +74,39 @@ static void ask_for_result(struct queue_eval *eval, struct queue_project *projec
         (struct wire_stands){.eid = eval->id, .fence = eval->ballot, .work = ref};
 }
 
+/* The run ends with the last deferred module. */
+static uint32_t estimate_order_ms(const struct queue_project *project)
+{
+    uint64_t ms = project->ran_ms + project->startup_ms;
+    for (size_t m = project->module_capacity;
+         m-- > 0 && project->modules[m].state != TASK_DEFERRED;)
+        ms -= project->modules[m].ran_ms;
+    return (uint32_t)u64_min(ms, UINT32_MAX);
+}
+
+struct order_check queue_order_check(const struct queue *self, uint64_t eval, uint32_t p)
+{
+    struct queue_eval *found = queue_eval_find(self, eval);
+    const struct queue_project *project = found ? queue_project_find(found, p) : NULL;
+    struct order_check check = {0};
+    bool knows_all = true;
+    for (size_t m = 0; project && project->order_ms > 0 && m < project->module_capacity; m++) {
+        const struct queue_task *task = &project->modules[m];
+        if (!task->deferred_by || (task->state != TASK_WAITING && task->state != TASK_RUNNING))
+            continue;
+        check.ms = project->order_ms;
+        check.failed += task->repeats.failed_count;
+        knows_all &= task->repeats.failed_count > 0;
+    }
+    check.failed = knows_all ? check.failed : 0;
+    return check;
+}
+
 void queue_order_decide(struct queue_eval *eval, struct queue_project *project, uint64_t now_ms,
                         struct queue_out *out)
 {
-    if (project->length == LENGTH_OPEN && project->ran_ms >= REPEATS_SHORT_SUITE_MS)
+    if (project->length == LENGTH_OPEN &&
+        project->ran_ms + project->startup_ms >= REPEATS_SHORT_SUITE_MS)
         project->length = LENGTH_LONG;
     bool is_long = project->length == LENGTH_LONG;
     if (!project->has_deferred || (!is_long && project->waiting + project->running > 0))
@@ -73,6 +114,7 @@ void queue_order_decide(struct queue_eval *eval, struct queue_project *project, 
     project->has_deferred = false;
     if (project->length == LENGTH_OPEN)
         project->length = LENGTH_SHORT;
+    project->order_ms = project->length == LENGTH_SHORT ? estimate_order_ms(project) : 0;
     for (uint32_t m = 0; m < project->module_capacity; m++) {
         if (project->modules[m].state != TASK_DEFERRED)
             continue;
@@ -89,10 +131,11 @@ void queue_order_tick(struct queue_eval *eval, uint64_t now_ms, struct queue_out
         struct queue_project *project = &eval->projects[p];
         if (!project->has_deferred || project->length != LENGTH_OPEN)
             continue;
-        uint64_t total_ms = project->ran_ms;
+        uint64_t running_ms = project->startup_ms;
         for (size_t i = 0; i < eval->link_count; i++)
-            total_ms += measure_running(eval, project, eval->links[i]->peer);
-        if (total_ms < REPEATS_SHORT_SUITE_MS)
+            running_ms = add_running(project, running_ms,
+                                     measure_running(eval, project, eval->links[i]->peer));
+        if (project->ran_ms + running_ms < REPEATS_SHORT_SUITE_MS)
             continue;
         project->length = LENGTH_LONG;
         queue_order_decide(eval, project, now_ms, out);
@@ -119,7 +162,7 @@ enum work_order queue_order_of(const struct queue_project *project, const struct
     if (project->length == LENGTH_LONG)
         return task->deferred_by ? WORK_ALONE : WORK_LONG;
     if (task->deferred_by)
-        return WORK_FROM_START;
+        return task->is_second && task->repeats.ignores_order ? WORK_LONG : WORK_FROM_START;
     bool is_apart = task->losses > 0 || task->passed_by;
     return is_apart && project->length == LENGTH_GUESSED ? WORK_UNORDERED : WORK_MAY_DEFER;
 }

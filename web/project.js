@@ -71,6 +71,7 @@ export function project(main, id, name) {
   const adjusted = make('div');
   const others = make('nav', { ariaLabel: 'Projects', className: 'others' });
   const [warnings, warn] = warningBox();
+  const check = make('div');
   const progress = make('div');
   const grading = make('div');
   const [actions, offerCommands] = commands(id, refresh, grading);
@@ -86,6 +87,7 @@ export function project(main, id, name) {
     progress,
     why,
     early,
+    check,
     past,
     adjusted,
   );
@@ -167,6 +169,7 @@ export function project(main, id, name) {
     if (!body.isConnected) main.append(...(finished(doc) ? [body, times] : [times, body]));
     if (own.failed + own.errors > 0 && times.nextSibling === body) body.after(times);
     if (names.length === 1) showTimes(doc);
+    fill(check, doc.order_check && make('p', { className: 'takeover' }, doc.order_check.message));
     updateEarly(doc.module_results[name]);
     update(doc);
   }

@@ -26,7 +26,8 @@ const isRunning = bar => bar.outcome === 'running';
 // Later looks cover earlier ones. `least` is the minimum width.
 const solid = { top: 0.08, height: 0.84, least: 2 };
 const colours = [
-  { ...solid, name: 'good', text: 'no failure', has: bar => !bar.failed && !isRunning(bar), least: 1 },
+  { ...solid, name: 'good', text: 'no failure', has: bar => !bar.failed && !isRunning(bar) && !bar.isRepeat, least: 1 },
+  { ...solid, name: 'repeat', text: 'repeats', has: bar => bar.isRepeat },
   { ...solid, name: 'running', text: 'running', has: isRunning },
   { ...solid, name: 'bad', text: 'failure', has: bar => bar.failed },
 ];
@@ -41,6 +42,14 @@ const stripeLook = knowsRedone => ({
   least: 2,
 });
 
+/** Puts a bar for the time of its repeats before a module's own. */
+const withRepeats = bar => {
+  const { project, module, lane, from_ms, repeat_ms } = bar;
+  return repeat_ms
+    ? [{ project, module, lane, from_ms: from_ms - repeat_ms, to_ms: from_ms, isRepeat: true }, bar]
+    : bar;
+};
+
 const laneCount = bars => bars.reduce((most, bar) => Math.max(most, bar.lane + 1), 0);
 
 /** Lies over a bar. The style sheet hides a name that does not fit. */
@@ -48,6 +57,7 @@ function nameOver(bar, left, width, laneHeight) {
   const element = make(
     'p',
     { className: bar.failed ? 'on-bad' : isRunning(bar) ? 'on-running' : '', ariaHidden: 'true' },
+    bar.isRepeat && 'repeats for ',
     isolated(bar.module.split('/').pop()),
   );
   const percent = units => (units / WIDTH) * 100 + '%';
@@ -80,7 +90,7 @@ function drawing(bars, { looks, total, laneHeight, point }) {
       preserveAspectRatio: 'none',
       height: lanes * laneHeight,
       role: 'img',
-      'aria-label': `${plural(bars.length, 'module')}; ${tally.join(', ')}`,
+      'aria-label': `${plural(bars.filter(bar => !bar.isRepeat).length, 'module')}; ${tally.join(', ')}`,
     },
     looks.map(look => shape('path', { class: look.name, d: outline(look).join('') })),
   );
@@ -105,7 +115,7 @@ const describe = (bar, label, stripe) =>
   joined([
     isolated(label(bar.project)),
     [bar.part && 'a part of ', isolated(bar.module)],
-    phrase(bar.outcome),
+    bar.isRepeat ? 'repeats' : phrase(bar.outcome),
     duration((bar.to_ms - bar.from_ms) / 1000),
     stripe.has(bar) && [stripe.text, bar.lost_on && [' on ', isolated(bar.lost_on)]],
   ]);
@@ -145,12 +155,14 @@ function nodeLabels(names = {}) {
 
 function chart({ nodes, names, knows_redone, total_ms: total, untimed, clocks_differ, bottleneck }, doc) {
   const label = labels(doc.projects);
-  const all = Object.values(nodes).flat();
+  const all = Object.values(nodes).flat().flatMap(withRepeats);
   const begun = new Set(all.map(bar => bar.project));
   const isOpen = Object.entries(doc.projects).some(([name, project]) => !finished(project) && !begun.has(name));
   const lost = new Set(all.map(bar => bar.lost_on).filter(name => name && !Object.values(names).includes(name)));
   const nameOf = nodeLabels(names);
-  const rows = Object.entries(nodes).sort(([a], [b]) => byName(nameOf(a), nameOf(b)));
+  const rows = Object.entries(nodes)
+    .map(([node, bars]) => [node, bars.flatMap(withRepeats)])
+    .sort(([a], [b]) => byName(nameOf(a), nameOf(b)));
   const stripe = stripeLook(knows_redone);
   const looks = [...colours, stripe].filter(({ has }) => rows.some(([, bars]) => bars.some(has)));
   const lanes = rows.reduce((sum, [, bars]) => sum + laneCount(bars), 0);

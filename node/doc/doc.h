@@ -45,6 +45,7 @@
 #include "proto/base/hash.h"
 #include "proto/base/id.h"
 #include "proto/base/outcome.h"
+#include "proto/base/repeats.h"
 #include "proto/base/slices.h"
 #include "proto/base/student_facts.h"
 
@@ -191,6 +192,7 @@ struct doc_user {
 struct doc_req {
     uint64_t created_ms; /* wall clock of the accepting node */
     uint64_t order_ms;   /* replaces `created_ms` in the order of lists; or 0. Needs RULE_LIST_ORDER */
+    uint32_t node_count; /* that could run tests at its start. Needs RULE_TIMED_REPEATS */
     struct request_switches switches; /* imply its rules (rules.h) */
     enum doc_kind kind;
     const char *name; /* given by the user, or the file's name */
@@ -386,6 +388,8 @@ struct doc_rec {
     const char *repeated;  /* why an earlier run did not count; or NULL. Needs RULE_REPEAT_REASONS */
     uint32_t repeats;      /* a set of enum repeat. Needs RULE_LISTED_REPEATS, as does the next */
     bool repeat_changed;   /* other tests failed in its first run */
+    struct run_length length; /* zeros without RULE_OWN_LENGTHS */
+    uint32_t repeat_ms;    /* of repeats, just before `start_ms`. Needs RULE_TIMED_REPEATS */
     bool follows_loss;     /* an earlier attempt began and was lost. Needs RULE_REDONE_RUNS */
     const char *lost_on;   /* the name of that attempt's node; or NULL. Needs RULE_LOST_NODES */
     bool is_over_limit;    /* as in struct doc_plan; `message` names the limit */

@@ -446,6 +446,9 @@ void attempt_over(struct attempt *attempt, struct job_result *result)
         check_limits(doc->req, result, &rec);
         if (doc_own_tests_have(doc->req, RULE_LISTED_REPEATS))
             add_repeats(work->repeats, &result->verdict, &rec);
+        rec.length = result->length;
+        if (doc_own_tests_have(doc->req, RULE_TIMED_REPEATS))
+            rec.repeat_ms = attempt->repeat_ms;
         attempt_end(attempt, result->next.act == NEXT_KEEP ? WORK_DEFERRED : WORK_DONE, BLAME_NONE,
                     &(struct delta){.id = work->eval, .res = &rec, .res_count = 1});
     }

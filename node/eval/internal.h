@@ -56,6 +56,7 @@ struct attempt {
     uint64_t start_ms; /* 0: not yet */
     uint64_t extra_ms; /* by which it may outlast its ordinary deadline */
     bool is_repeat;    /* of a disturbed run, here or elsewhere: it gets a core, and runs once */
+    uint32_t repeat_ms; /* as in struct doc_rec */
     uint32_t first_ms; /* the duration of its first run here; 0 before the end of that */
     uint64_t earned_ms; /* `extra_ms`, and what is too little to report yet */
     char repeated[160]; /* why this node repeats it, as in struct job_result */

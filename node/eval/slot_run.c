@@ -56,7 +56,7 @@ struct slot_run {
     uint64_t extended_ms; /* when the deadlines were last extended */
     uint64_t forgiven_ms; /* the session's forgiven time at `extended_ms` */
     size_t current;       /* the index of the module that began last */
-    uint64_t dated_ms;    /* wall clock: the end of the last result's run, by date_run() */
+    uint64_t dated_ms;    /* wall clock: the end of the last result's run, or else the beginning */
     uint32_t start_ms;    /* the start-up time of a session, as last reported to the leader */
 };
 
@@ -247,6 +247,8 @@ static void date_run(struct slot_run *self, struct attempt *attempt,
     uint64_t turn_ms = attempt->start_ms ? attempt->start_ms : now_ms; /* quick turns go unseen */
     if (result->collect_ms > 0)
         start_ms = u64_min(start_ms, u64_max(turn_ms - result->collect_ms, self->dated_ms));
+    if (attempt->work.repeats.kinds & ~(uint32_t)REPEAT_LOST)
+        attempt->repeat_ms = (uint32_t)(start_ms - u64_min(start_ms, self->dated_ms));
     attempt->start_ms = start_ms;
     self->dated_ms = start_ms + result->wall_ms;
 }
@@ -261,7 +263,11 @@ static void on_over(void *arg, size_t module, struct job_result *result)
         if (result->verdict.disturbance.kind == DISTURBANCE_PLAIN)
             attempt->plain_failures = failures;
         repeats_add(&attempt->work.repeats,
-                    (struct repeats){result->next.cause, result->verdict.failures});
+                    (struct repeats){.kinds = result->next.cause,
+                                     .failures = result->verdict.failures,
+                                     .ignores_order = result->next.skips_order});
+        if (result->next.skips_order)
+            attempt->work.order = WORK_LONG;
         queue_repeat(self, module, result->disturbed);
         return;
     }
@@ -333,16 +339,19 @@ static int compare_plan_order(const void *a, const void *b)
 }
 
 /* Collects the next module and all others of its suite in the range from `first` to `next`, in the
- * order of the plan, and returns the suite. Repeats and first runs do not mix. */
+ * order of the plan, and returns the suite. Repeats and first runs do not mix, nor do repeats with
+ * and without the run in order. */
 static enum suite gather_suite(struct slot_run *self, const struct doc *doc)
 {
     const struct doc_grading *grading = doc->req->grading;
     enum suite suite_id = suite_classify(grading, get_module_path(doc, self->modules[self->next]));
     self->is_quiet = self->modules[self->next]->is_repeat;
+    bool is_in_order = self->modules[self->next]->work.order == WORK_FROM_START;
     self->first = self->current = self->next;
     for (size_t i = self->first; i < self->count; i++) {
         struct attempt *attempt = self->modules[i];
         if (!attempt || attempt->is_repeat != self->is_quiet ||
+            (self->is_quiet && (attempt->work.order == WORK_FROM_START) != is_in_order) ||
             suite_classify(grading, get_module_path(doc, attempt)) != suite_id)
             continue;
         self->modules[i] = self->modules[self->next];
@@ -374,6 +383,7 @@ static void set_repeat_rules(const struct slot_run *self, const struct doc_req *
     spec->is_independent = project_is_independent(self->project, req);
     spec->counts_disturbed = self->project->owner->config.counts_disturbed;
     spec->outlasts_failures = lasts && !early_failures_may_stop(&req->options);
+    spec->may_skip_order = doc_own_tests_have(req, RULE_BRIEF_LOAD_REPEATS);
     spec->counts_wall_start = lasts;
     spec->unknown_ms = lasts && req->project_count == 1 ? LONE_UNKNOWN_MS : 0;
 }
@@ -398,6 +408,7 @@ static void run_suite(struct slot_run *self, const struct doc *doc)
     const struct doc_plan *plan = doc_plan(doc, p);
     owned_mem const char **suite = mem_new_array(plan->module_count, sizeof(char *));
     owned_mem uint32_t *known_ms = mem_new_array(plan->module_count, sizeof *known_ms);
+    owned_mem struct run_length *lengths = mem_new_array(plan->module_count, sizeof *lengths);
     owned_mem struct slices *slices = mem_new_array(plan->module_count, sizeof *slices);
     owned_mem size_t *modules = mem_new_array(self->next - self->first, sizeof *modules);
     struct job_spec job = make_job_spec(self, doc, suite_id != SUITE_OWN);
@@ -417,6 +428,8 @@ static void run_suite(struct slot_run *self, const struct doc *doc)
     struct session_spec spec = {.job = &job,
                                 .suite = suite,
                                 .known_ms = known_ms,
+                                .lengths =
+                                    doc_own_tests_have(doc->req, RULE_OWN_LENGTHS) ? lengths : NULL,
                                 .slices = slices,
                                 .modules = modules,
                                 .repeat_causes = causes,
@@ -430,6 +443,8 @@ static void run_suite(struct slot_run *self, const struct doc *doc)
         if (at < self->next && self->modules[at]->work.m == m)
             modules[spec.module_count++] = spec.suite_count;
         known_ms[spec.suite_count] = divide_known_ms(executor, doc, plan, m);
+        const struct doc_rec *rec = spec.lengths ? doc_result(doc, p, m) : NULL;
+        lengths[spec.suite_count] = rec ? rec->length : (struct run_length){0};
         slices[spec.suite_count] = doc_slices(plan, m);
         suite[spec.suite_count++] = doc_strip_second_run(doc->req->grading, path);
     }
@@ -498,6 +513,7 @@ static struct slot_run *slot_run_new(struct project *project, const struct attem
                               .project = project,
                               .slot = attempt->slot,
                               .plan = attempt->plan,
+                              .dated_ms = clock_wall_ms(),
                               .extended_ms = clock_mono_ms()};
     self->timer = event_new(executor->config.base, -1, EV_PERSIST, on_timer, self);
     event_add(self->timer, &(struct timeval){.tv_sec = EXTEND_MS / 1000});

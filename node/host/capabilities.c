@@ -148,3 +148,16 @@ uint32_t host_find_services(const struct host *self)
     }
     return services;
 }
+
+uint32_t host_count_runners(const struct host *self)
+{
+    const struct swim *swim = host_members(self);
+    uint32_t count = 0;
+    for (size_t i = 0; i < swim_count(swim); i++) {
+        struct swim_view view;
+        swim_at(swim, i, &view);
+        count += view.member.st <= WIRE_STATE_SUSPECT && view.is_compatible &&
+                 view.member.caps.slots > 0 && !(view.member.flags & WIRE_FLAG_DRAINING);
+    }
+    return count;
+}

@@ -639,6 +639,7 @@ void host_live(const struct host *self, uint64_t id, struct host_live *out)
     out->live.running = out->running;
     out->live.preparing = mesh_is_preparing(self->mesh, id);
     out->step = mesh_preparation_step(self->mesh, id);
+    out->order_check = mesh_order_check(self->mesh, id);
     out->clone_count = mesh_cloning(self->mesh, id, &out->clones);
 }
 

@@ -82,6 +82,9 @@ struct mesh_backlog host_backlog(const struct host *self);
 /* Returns the services that living members announce, as in `doc_req.services`. */
 uint32_t host_find_services(const struct host *self);
 
+/* Counts the living members that have slots and are not draining. */
+uint32_t host_count_runners(const struct host *self);
+
 /* ---- evaluations ----------------------------------------------------------------------------- */
 
 /* err->code ERR_NONE: acknowledged as `id`, and durable on `replicas` nodes. ERR_UNAVAILABLE with a
@@ -158,6 +161,7 @@ struct host_live {
     struct mesh_clone *clones; /* repositories that are being cloned */
     size_t clone_count;
     enum work_step step; /* see mesh_preparation_step() */
+    struct order_check order_check;
     uint64_t revision; /* changes with every progress of this one: for ETags */
 };
 void host_live(const struct host *self, uint64_t id, struct host_live *out);

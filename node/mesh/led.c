@@ -34,11 +34,12 @@ static void feed_modules(struct mesh *self, const struct doc *doc, const struct 
 {
     struct queue_module *modules = step_scratch(self, (plan->module_count + 1) * sizeof *modules);
     size_t count = 0;
-    uint64_t took_ms = 0;
+    uint64_t took_ms = 0, startup_ms = 0;
     for (uint32_t m = 0; m < plan->module_count; m++) {
         const struct doc_rec *rec = doc_result(doc, plan->p, m);
         if (rec) {
-            took_ms += rec->ms;
+            took_ms += rec->length.own_ms ? rec->length.own_ms : rec->ms;
+            startup_ms = u64_max(startup_ms, rec->length.startup_ms);
             continue;
         }
         struct queue_module *module = &modules[count++];
@@ -52,16 +53,16 @@ static void feed_modules(struct mesh *self, const struct doc *doc, const struct 
     /* If the instructor's tests run as a whole, the project is not divided: each slot that got one
      * module would run them all. */
     bool has_runs = doc->req->grading && doc->req->grading->runs;
-    step_queue(self,
-               (struct queue_event){.kind = QUEUE_ADD_MODULES,
-                                    .eval = doc->id,
-                                    .p = plan->p,
-                                    .modules = modules,
-                                    .module_count = count,
-                                    .is_undivided = plan->is_undivided || has_runs,
-                                    .is_timed = doc_own_tests_have(doc->req, RULE_ORDER_BY_LENGTH),
-                                    .took_ms = (uint32_t)u64_min(took_ms, UINT32_MAX),
-                                    .start_ms = recall(self, doc, plan->p).start_ms});
+    step_queue(self, (struct queue_event){
+                         .kind = QUEUE_ADD_MODULES,
+                         .eval = doc->id,
+                         .p = plan->p,
+                         .modules = modules,
+                         .module_count = count,
+                         .is_undivided = plan->is_undivided || has_runs,
+                         .is_timed = doc_own_tests_have(doc->req, RULE_ORDER_BY_LENGTH),
+                         .length = {(uint32_t)u64_min(took_ms, UINT32_MAX), (uint32_t)startup_ms},
+                         .start_ms = recall(self, doc, plan->p).start_ms});
 }
 
 static uint64_t choose_preferred_node(const struct mesh *self, const struct doc *doc, uint32_t p,
@@ -242,6 +243,7 @@ void led_feed_changes(struct mesh *self, const struct delta *delta, unsigned cha
                                               .p = rec->p,
                                               .m = rec->m,
                                               .took_ms = rec->real ? rec->ms : 0,
+                                              .length = rec->length,
                                               .is_typical = lineage_is_typical(rec)});
     }
     search_close(self, doc, led->ballot);

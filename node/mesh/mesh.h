@@ -363,6 +363,9 @@ bool mesh_is_preparing(const struct mesh *self, uint64_t eval);
 /* Returns the earliest step that one of its projects is in; known as mesh_running() is. */
 enum work_step mesh_preparation_step(const struct mesh *self, uint64_t eval);
 
+/* Returns the pending run in order of a lone project, as its leader knows it. */
+struct order_check mesh_order_check(const struct mesh *self, uint64_t eval);
+
 /* How busy this node is, as leader and as executor. */
 struct mesh_load {
     unsigned slots;

@@ -10,6 +10,7 @@ struct view {
     uint64_t eval;
     struct ballot ballot;
     uint64_t received_ms;
+    struct order_check order_check;
     bool is_preparing;
     enum work_step step;
     struct mesh_running *running;

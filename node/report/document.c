@@ -26,6 +26,8 @@
 #include <inttypes.h>
 #include <string.h>
 
+#define NOTABLE_CHECK_MS 3000
+
 static void put_percentages(struct json_out *out, const struct summary_marks *marks)
 {
     json_out_key_real(out, "%passed", marks->passed_e4 / 1e4, 4);
@@ -550,6 +552,24 @@ void document_put_links(struct json_out *out, uint64_t id)
     json_out_close_object(out);
 }
 
+static void put_order_check(struct json_out *out, struct order_check check)
+{
+    if (check.ms < NOTABLE_CHECK_MS)
+        return;
+    unsigned seconds = (check.ms + 500) / 1000;
+    owned_mem char *count =
+        check.failed ? mem_printf("%u", check.failed) : mem_strdup("Tests have");
+    owned_mem char *message =
+        mem_printf("%s failed so far. The mesh now checks whether the order of the modules "
+                   "matters, which takes about %u s; independent = yes in testmesh.ini skips that.",
+                   count, seconds);
+    json_out_key_object(out, "order_check");
+    put_count(out, "failed", check.failed);
+    json_out_key_uint(out, "seconds", seconds);
+    json_out_key_str(out, "message", message);
+    json_out_close_object(out);
+}
+
 /* Writes the fields that students do not see, each only where it applies. */
 static void put_overview(struct json_out *out, const struct view *view,
                          const struct host_live *live)
@@ -568,6 +588,7 @@ static void put_overview(struct json_out *out, const struct view *view,
     put_lost_work(out, &view->summary);
     if (!seal) {
         put_optional(out, "step", steps[live->step]);
+        put_order_check(out, live->order_check);
     } else if (doc_is_final(view->doc) && seal->taken_from && seal->taken_by) {
         json_out_key_object(out, "takeover");
         put_leader(out, "from", seal->taken_from);

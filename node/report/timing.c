@@ -53,6 +53,7 @@ static void put_bar(struct json_out *out, const struct timeline *timeline,
     json_out_key_uint(out, "to_ms", bar->to_ms);
     json_out_key_str(out, "outcome",
                      rec->outcome == OUTCOME_NONE ? "running" : outcome_name(rec->outcome));
+    put_count(out, "repeat_ms", bar->repeat_ms);
     put_flag(out, "failed", summary_is_bad(rec->outcome));
     put_flag(out, "part", slices_are_part(doc_slices(doc_plan(timeline->doc, rec->p), rec->m)));
     put_flag(out, "again", rec->n > 1 || rec->repeated);

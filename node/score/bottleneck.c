@@ -1,8 +1,8 @@
 /* Finds the bottleneck in a timeline, which has one bar for each run of a test module. A sweep over
  * the bars' starts and ends measures idle time and concurrency. The first explanation that fits is
- * then chosen: one module or serial suite took two thirds of the run; modules queued for half of
- * it; or the last module took a third, and no work was lost. `p` is a project's index, and `rec` a
- * module's stored result. */
+ * then chosen: one module or serial suite took two thirds of the run; the preparation took half, or
+ * repeats two fifths; modules queued for half of it; or the last module took a third, and no work
+ * was lost. `p` is a project's index, and `rec` a module's stored result. */
 #include "node/score/bottleneck.h"
 
 #include "node/score/summary.h"
@@ -20,6 +20,9 @@ struct stats {
     uint64_t last_start_ms; /* the latest start of work that could have run elsewhere */
     uint64_t idle_ms;       /* the time in which no module ran */
     uint64_t queued_ms;     /* the total time of all bars up to `last_start_ms` */
+    uint64_t prepared_ms;   /* when the first module began */
+    uint64_t repeats_ms;    /* the time that repeats took, in all lanes */
+    size_t node_count;      /* with bars */
     bool has_loss;          /* a module ran again, because its first attempt was lost */
     size_t concurrency;     /* the most bars that ran at once for a tenth of the time */
 };
@@ -38,16 +41,22 @@ static void measure_bars(const struct timeline *timeline, struct stats *stats)
         uint64_t from_ms, sum_ms;
     } *serial = mem_new_array(project_count, sizeof *serial);
     stats->longest = stats->last = timeline->bars;
+    stats->prepared_ms = timeline->total_ms;
+    for (size_t at = 0; at < timeline->count; at += timeline_node_count(timeline, at))
+        stats->node_count++;
     for (size_t i = 0; i < timeline->count; i++) {
         const struct timeline_bar *bar = &timeline->bars[i];
         uint32_t p = bar->rec->p;
+        stats->prepared_ms = u64_min(stats->prepared_ms, bar->from_ms - bar->repeat_ms);
+        stats->repeats_ms += bar->repeat_ms;
         stats->has_loss |= bar->rec->follows_loss;
         if (length_ms(bar) > length_ms(stats->longest))
             stats->longest = bar;
         if (bar->to_ms > stats->last->to_ms)
             stats->last = bar;
         if (!is_serial(timeline->doc, p)) {
-            stats->last_start_ms = u64_max(stats->last_start_ms, bar->from_ms);
+            if (bar->repeat_ms == 0) /* a repeat has not waited for a slot */
+                stats->last_start_ms = u64_max(stats->last_start_ms, bar->from_ms);
             continue;
         }
         if (serial[p].sum_ms == 0 || bar->from_ms < serial[p].from_ms)
@@ -134,18 +143,32 @@ static struct bottleneck diagnose_run(const struct timeline *timeline, struct bu
     uint64_t total_ms = timeline->total_ms;
     measure_bars(timeline, &stats);
     measure_overlap(timeline, &stats);
+    const struct doc_req *req = timeline->doc->req;
+    bool is_timed = !timeline->is_skewed && timeline->untimed == 0;
+    bool knows_gaps = is_timed && !stats.has_loss && doc_own_tests_have(req, RULE_TIMED_REPEATS);
+    /* Repeats delay the end only while no other module runs. */
+    uint64_t repeats_ms = u64_min(stats.repeats_ms, stats.idle_ms - stats.prepared_ms);
     if (3 * length_ms(stats.longest) >= 2 * total_ms)
         return blame_module(timeline, stats.longest, text);
     if (3 * stats.serial_ms >= 2 * total_ms) {
         put_share(timeline, "A suite that runs in one process took",
                   u64_min(stats.serial_ms, total_ms), "; more nodes would not shorten that.", text);
-    } else if (timeline->is_skewed || timeline->untimed > 0 || 2 * stats.idle_ms > total_ms) {
+    } else if (knows_gaps && 2 * stats.prepared_ms >= total_ms) {
+        put_share(timeline, "Preparing, or waiting for a slot, took", stats.prepared_ms, ".", text);
+    } else if (knows_gaps && 5 * repeats_ms >= 2 * total_ms) {
+        put_share(timeline, "Repeats took", repeats_ms, "; more nodes would not shorten that.",
+                  text);
+    } else if (!is_timed || 2 * stats.idle_ms > total_ms) {
         return (struct bottleneck){0}; /* the bars do not show where the time went */
     } else if (2 * stats.queued_ms / stats.concurrency >= total_ms) {
+        const char *no_help = stats.has_loss ? ", after work was lost."
+                              : stats.node_count < req->node_count
+                                  ? ", although some nodes ran none."
+                                  : NULL;
         buf_printf(text, "Modules ran about %zu at a time,", stats.concurrency);
         put_share(timeline, " and the last waited for", stats.last_start_ms,
-                  stats.has_loss ? ", after work was lost." : "; more nodes should help.", text);
-        return (struct bottleneck){.help = stats.has_loss ? BOTTLENECK_NOTHING : BOTTLENECK_NODES};
+                  no_help ? no_help : "; more nodes should help.", text);
+        return (struct bottleneck){.help = no_help ? BOTTLENECK_NOTHING : BOTTLENECK_NODES};
     } else if (!stats.has_loss && 3 * length_ms(stats.last) >= total_ms) {
         return blame_module(timeline, stats.last, text);
     }

@@ -2,7 +2,7 @@
  * the timing report. Does no I/O.
  *
  * Results do not show idle capacity, installations or other evaluations. The sentence therefore
- * gives measured times, and names no cause for the time outside of the test modules. */
+ * gives measured times, and does not tell a preparation from a wait for a slot. */
 #ifndef NODE_SCORE_BOTTLENECK_H
 #define NODE_SCORE_BOTTLENECK_H
 

@@ -63,6 +63,11 @@ static void collect_running(struct timeline *self, const struct summary_live *li
     }
 }
 
+static uint64_t begin_ms(const struct doc_rec *rec)
+{
+    return rec->start_ms - u64_min(rec->repeat_ms, rec->start_ms);
+}
+
 static int compare_bars(const void *left, const void *right)
 {
     const struct doc_rec *a = ((const struct timeline_bar *)left)->rec;
@@ -70,8 +75,8 @@ static int compare_bars(const void *left, const void *right)
     int order = strcmp(a->addr, b->addr);
     if (order != 0)
         return order;
-    if (a->start_ms != b->start_ms)
-        return a->start_ms < b->start_ms ? -1 : 1;
+    if (begin_ms(a) != begin_ms(b))
+        return u64_compare(begin_ms(a), begin_ms(b));
     if (a->p != b->p)
         return a->p < b->p ? -1 : 1;
     return u64_compare(a->m, b->m);
@@ -86,10 +91,11 @@ static void set_bar_times(struct timeline *self, struct timeline_bar *bars, size
     uint64_t zero_ms = created_ms; /* the submission, by this node's clock */
     if (last->start_ms > created_ms && last->start_ms - created_ms > end_ms)
         zero_ms = last->start_ms + last->ms - end_ms;
-    zero_ms = u64_min(zero_ms, bars[0].rec->start_ms);
+    zero_ms = u64_min(zero_ms, begin_ms(bars[0].rec));
     self->is_skewed |= zero_ms > created_ms + SKEW_MS || zero_ms + SKEW_MS < created_ms;
     for (struct timeline_bar *bar = bars; bar < bars + count; bar++) {
         bar->from_ms = u64_min(bar->rec->start_ms - zero_ms, end_ms);
+        bar->repeat_ms = u64_min(bar->rec->repeat_ms, bar->from_ms);
         bar->to_ms = u64_min(bar->from_ms + bar->rec->ms, end_ms);
         if (bar->to_ms > self->total_ms)
             self->total_ms = bar->to_ms;
@@ -103,10 +109,11 @@ static void assign_lanes(struct timeline_bar *bars, size_t count)
     owned_mem uint64_t *free_ms = mem_new_array(count, sizeof *free_ms);
     size_t lanes = 1;
     for (struct timeline_bar *bar = bars; bar < bars + count; bar++) {
-        for (size_t lane = 1; lane < lanes && free_ms[bar->lane] > bar->from_ms; lane++)
+        uint64_t from_ms = bar->from_ms - bar->repeat_ms;
+        for (size_t lane = 1; lane < lanes && free_ms[bar->lane] > from_ms; lane++)
             if (free_ms[lane] < free_ms[bar->lane])
                 bar->lane = lane;
-        if (free_ms[bar->lane] > bar->from_ms + OVERLAP_MS)
+        if (free_ms[bar->lane] > from_ms + OVERLAP_MS)
             bar->lane = lanes++;
         free_ms[bar->lane] = bar->to_ms - u64_min(bar->to_ms - bar->from_ms, OVERLAP_OF_MS) / 4;
     }

@@ -13,6 +13,7 @@
 struct timeline_bar {
     const struct doc_rec *rec; /* the result; its node address `addr` is never NULL */
     uint64_t from_ms, to_ms;   /* since the submission; at most `timeline.total_ms` */
+    uint64_t repeat_ms;        /* the time before `from_ms` that repeats took in its lane */
     size_t lane; /* the row within its node, from 0; bars in a row may overlap a little */
 };
 

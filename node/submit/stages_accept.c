@@ -240,6 +240,8 @@ static int announce_evaluation(struct submit *self, const struct submit_facts *f
         has_key && facts->version >= DOC_VERSION_KEYS ? self->outcome.id : 0;
     if (find_own_test_timeout_s(self) > 0 && facts->version >= DOC_VERSION_TEST_TIMEOUT)
         self->announced_req.options.test_timeout_s = find_own_test_timeout_s(self);
+    self->announced_req.node_count =
+        doc_own_tests_have(&self->announced_req, RULE_TIMED_REPEATS) ? facts->node_count : 0;
     renew_remarks(self, facts);
     self->announced_req.order_ms = place_in_lists(&self->announced_req, facts);
     self->announced = self->delta;

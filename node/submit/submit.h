@@ -24,6 +24,7 @@ struct submit_facts {
     const char *oldest;       /* the address of a member that limits `version`; or NULL */
     struct doc_words pythons; /* the Python versions that the mesh offers */
     uint32_t services;        /* the set of services for tests that the mesh offers */
+    uint32_t node_count;      /* of the members that run tests */
     bool is_draining;         /* this node leads no new evaluation */
     uint64_t module_timeout_ms;
     struct git_hosts git_hosts;

@@ -426,6 +426,7 @@ static struct submit_effect next_effect(struct submit_job *self, const struct su
                                  .is_draining = self->backend->is_draining,
                                  .pythons = doc_words_of(&pythons),
                                  .services = host_find_services(config->host),
+                                 .node_count = host_count_runners(config->host),
                                  .module_timeout_ms = host_module_timeout_ms(config->host),
                                  .git_hosts = config->git_hosts,
                                  .find_order = order_find,

@@ -378,6 +378,7 @@ struct wire_live {
     struct ballot fence;
     bool preparing; /* somebody gets a project ready */
     uint8_t step;   /* enum work_step or a later one */
+    struct order_check order_check;
     const struct wire_attempt *attempts;
     size_t attempt_count;
     const struct wire_clone *clones;

@@ -187,14 +187,17 @@ FIELDS(progress, WORK(wire_progress, work), U32(wire_progress, passed), U32(wire
        U32(wire_progress, errors), U32(wire_progress, skipped), U32(wire_progress, extra_ms),
        U32(wire_progress, start_ms), U8(wire_progress, step), BOOL(wire_progress, has_slot),
        U32(wire_progress, ran_ms), U32(wire_progress, work.repeats.kinds),
-       U32(wire_progress, work.repeats.failures));
+       U32(wire_progress, work.repeats.failures), U32(wire_progress, work.repeats.failed_count),
+       U32(wire_progress, work.repeats.startup_ms),
+       BOOL(wire_progress, work.repeats.ignores_order));
 FIELDS(stands, EVAL(wire_stands), FENCE(wire_stands), PART(wire_stands, work, ref));
 
 FIELDS(read, U32(wire_read, rid), EVAL(wire_read), BYTES(wire_read, sketch, WIRE_SKETCH_MAX),
        U8(wire_read, version));
 FIELDS(live, EVAL(wire_live), FENCE(wire_live), BOOL(wire_live, preparing),
        LIST(wire_live, attempts, attempt_count, WIRE_RUNNING_MAX, attempt),
-       LIST(wire_live, clones, clone_count, WIRE_CLONES_MAX, clone), U8(wire_live, step));
+       LIST(wire_live, clones, clone_count, WIRE_CLONES_MAX, clone), U8(wire_live, step),
+       U32(wire_live, order_check.ms), U32(wire_live, order_check.failed));
 FIELDS(doc, U32(wire_doc, rid), EVAL(wire_doc), U32(wire_doc, seq), BOOL(wire_doc, more),
        BYTES(wire_doc, delta, WIRE_DELTA_MAX));
 FIELDS(put, U32(wire_put, rid), EVAL(wire_put), U8(wire_put, kind),

@@ -41,7 +41,7 @@ enum work_order {
     WORK_UNORDERED,  /* the session starts the ordered run itself */
     WORK_MAY_DEFER,  /* the session gives the module back (WORK_DEFERRED) */
     WORK_FROM_START, /* this attempt is part of the ordered run */
-    WORK_LONG,       /* the suite is too long for an ordered run */
+    WORK_LONG,       /* the suite is too long for an ordered run, or that has changed nothing */
     WORK_ALONE,      /* likewise, and the module was deferred, but no node has its result */
 };
 

@@ -18,7 +18,7 @@ from _pytest.reports import CollectReport  # pytest's own since version 7
 from . import cause as causes
 from . import advice, ending, mismatch, services, warm
 from . import records as r
-from . import repository
+from . import repository, sharing
 
 MAJOR = int(pytest.__version__.split(".")[0])
 
@@ -323,6 +323,8 @@ class Recorder:
         self.is_part = job["is_part"]  # the project has more modules
         self.ending = ending.Ending(stream, root, job)
         self.helpers: list = [self.ending]
+        if self.is_own and not job["together"]:
+            self.helpers.append(sharing.Timer(stream))
         self.slicer = None     # where files may be divided
         self.selection = None  # where the caller has collected the tests
         modules = job["together"]["modules"] if job["together"] else [module]

@@ -19,7 +19,7 @@ from typing import Any, Generator, Iterable, Iterator
 import pytest
 from _pytest import runner
 
-from . import plugin
+from . import plugin, sharing
 from . import records as r
 
 NO_MODULE = -1
@@ -59,8 +59,7 @@ class Recorder(plugin.Recorder):
         super().__init__(stream, root, job)
         self.has_others = has_others
         self.must_end = False
-        self.shared_depth = 0  # set-ups and teardowns of session or package fixtures that are in progress
-        self.shared_since = 0.0
+        self.helpers.append(sharing.Timer(stream, self._discount))
         self.mark = job["together"]["mark"]
         # The path of each module. A file that is divided into parts may appear more than once.
         self.files = [os.path.join(root, path) for path in job["together"]["modules"]]
@@ -256,33 +255,8 @@ class Recorder(plugin.Recorder):
             self._mark_output(NO_MODULE)
             self._enter_stage(position, r.OVER)
 
-    @pytest.hookimpl(hookwrapper=True, tryfirst=True)
-    def pytest_fixture_setup(self, fixturedef: Any, request: Any) -> Iterator[None]:
-        """Counts the set-up and teardown of a session or package fixture as overhead of the process, not of the
-        module."""
-        if fixturedef.scope not in ("session", "package"):
-            yield
-            return
-        request.addfinalizer(self._end_sharing)  # finalizers run in reverse order
-        self._begin_sharing()
-        yield
-        self._end_sharing()
-        request.addfinalizer(self._begin_sharing)
-
-    def _begin_sharing(self) -> None:
-        self.shared_depth += 1
-        if self.shared_depth == 1:
-            self.shared_since = _clock()
-            self.stream.send_stage(0, r.SHARING, 0, 0)
-            self.stream.flush()
-
-    def _end_sharing(self) -> None:
-        self.shared_depth -= 1
-        if self.shared_depth == 0:
-            seconds = _clock() - self.shared_since
-            self.turn_start += seconds
-            self.stream.send_stage(0, r.SHARED, int(seconds * 1e6), 0)
-            self.stream.flush()
+    def _discount(self, seconds: float) -> None:
+        self.turn_start += seconds
 
     def _find_revoked(self) -> set[int]:
         """Returns the modules to drop: those that the node has revoked, or all waiting ones if this process must

@@ -319,6 +319,8 @@ struct job_result {
     /* With `disturbed`: a test, an import or the module ran out of time without having used its
      * limit in CPU time. */
     bool is_late_by_disturbance;
+    bool fails_as_before;     /* with the same tests and messages as `job_spec.before` */
+    struct run_length length; /* of a session's module; see `session_spec.lengths` */
     struct next_run next; /* of a session's module: the caller's task */
 };
 
@@ -388,6 +390,9 @@ void job_resume(struct job *self, unsigned slot);
 /* The time so far that its limits did not count: it waited for its start or for a processor, or
  * the node was paused. */
 uint64_t job_forgiven_ms(const struct job *self);
+
+/* Returns `run_length.startup_ms` of a job that has started; never 0. */
+uint32_t job_startup_ms(const struct job *self);
 
 /* What it has printed so far; of modules that share its process, what one of them has. */
 const struct capture *job_printed(const struct job *self, size_t module);

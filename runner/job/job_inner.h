@@ -144,6 +144,7 @@ struct job {
     unsigned turn;             /* which one that is */
     struct verdict *timed;     /* that has it, until its time is judged; else NULL */
     size_t timed_case;
+    uint32_t first_turn_ms;    /* its own time before its first test; 0 until then */
     struct job_turn told_turn; /* the state of this test that `spec.early` knows */
     bool has_dropped_neighbours;
     bool late;        /* it was over its time, and the process is ended for that */

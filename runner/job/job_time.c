@@ -5,6 +5,7 @@
  * and a *turn* the run of one test. When a turn ends or a limit is reached, the span is checked for
  * a *disturbance*: lost time that may have caused a failure. */
 #include "proto/base/clock.h"
+#include "proto/base/u64.h"
 #include "runner/job/job_inner.h"
 #include "runner/job/verdict_case.h"
 
@@ -17,6 +18,11 @@
 bool job_runs_tests(const struct job *self)
 {
     return self->spec.kind == JOB_RUN || self->spec.kind == JOB_TOGETHER;
+}
+
+static uint64_t lost_us(const struct own_span *span)
+{
+    return u64_min(span->paused_us + span->waited_us, span->wall_us);
 }
 
 static uint64_t lost_ms(const struct job *self)
@@ -40,6 +46,18 @@ struct own_span job_mark(const struct job *self)
 struct own_span job_since(const struct job *self, const struct own_span *mark)
 {
     return own_time_since(&self->own_time, mark, clock_mono_ms());
+}
+
+/* The fixtures are taken to have waited for a CPU as much as the job has on average. */
+uint32_t job_startup_ms(const struct job *self)
+{
+    struct own_span span = job_since(self, &self->start_mark);
+    uint64_t own_ms = (span.wall_us - lost_us(&span)) / 1000;
+    uint64_t shared_us = u64_min(self->verdict.shared_us + self->together.shared_us, span.wall_us);
+    if (self->first_turn_ms == 0)
+        return (uint32_t)own_ms + 1;
+    return self->first_turn_ms +
+           (uint32_t)(own_ms * (shared_us / 1000) / (span.wall_us / 1000 + 1));
 }
 
 struct verdict *job_current_verdict(struct job *self)
@@ -73,6 +91,8 @@ void job_end_turn(struct job *self, uint64_t limit_ms)
         return;
     struct verdict_case *test = &verdict->cases[self->timed_case];
     struct own_span span = job_since(self, &self->turn_mark);
+    verdict->turns_us += span.wall_us;
+    verdict->lost_us += lost_us(&span);
     /* The span also has the time that pytest took to explain the failure. After a restart of the
      * clock, it has only a part of the test. */
     uint64_t took_us =
@@ -88,6 +108,8 @@ void job_follow_turn(struct job *self)
         return;
     engine_measure_job(self->engine, self);
     job_end_turn(self, 0);
+    if (self->first_turn_ms == 0)
+        self->first_turn_ms = job_startup_ms(self);
     self->turn = self->verdict.turns;
     self->turn_mark = job_mark(self);
     if (verdict->running > 0) {

@@ -185,3 +185,8 @@ const struct capture *job_printed(const struct job *self, size_t module)
 {
     return self->spec.together ? outputs_of(&self->outputs, module) : &self->capture;
 }
+
+const struct verdict *job_module_verdict(const struct job *self, size_t module)
+{
+    return &self->together.modules[module].verdict;
+}

@@ -26,4 +26,7 @@ struct job_shared_status job_shared_status(const struct job *self);
  * repeatedly. */
 void job_make_way(struct job *self);
 
+/* Returns the results so far of a module that has not been reported; borrowed. */
+const struct verdict *job_module_verdict(const struct job *self, size_t module);
+
 #endif

@@ -81,6 +81,8 @@ struct next_run next_run_decide(const struct repeat_policy *policy, const struct
     if (next.is_disturbed && !policy->is_quiet) {
         next.act = NEXT_QUIET;
         next.cause = REPEAT_LOAD;
+        next.skips_order = policy->may_skip_order && policy->order == SESSION_FROM_START &&
+                           runs->fails_alike && !runs->lacks_predecessors;
     } else if (next.is_disturbed && runs->may_pass_on) {
         next.act = NEXT_ELSEWHERE;
     }

@@ -28,6 +28,7 @@ struct repeat_policy {
     bool counts_disturbed;   /* load is no reason for a repeat */
     bool neighbours_suffice; /* see neighbours.h */
     bool is_short_suite;     /* by the durations that the session knows */
+    bool may_skip_order;     /* RULE_BRIEF_LOAD_REPEATS */
     bool is_quiet;           /* the session is a repeat for load */
 };
 
@@ -53,7 +54,8 @@ struct module_runs {
     bool is_part;            /* of a divided file */
     bool has_timed_out;      /* a test has met `job_asked.test_timeout_ms` */
     bool lacks_predecessors; /* some earlier module of the suite did not run in its process */
-    bool may_pass_on;        /* another node could still run it (WORK_FIRST) */
+    bool fails_alike; /* its runs among others and alone had the same failures and messages */
+    bool may_pass_on; /* another node could still run it (WORK_FIRST) */
 };
 
 enum next_act {
@@ -72,6 +74,7 @@ struct next_run {
     enum next_act act;
     uint32_t cause;          /* the enum repeat that this node records, or 0 */
     bool needs_predecessors; /* a bad result may be due to the lack of the earlier modules */
+    bool skips_order;        /* with NEXT_QUIET after a run in order: only the module runs again */
     bool is_disturbed;       /* the reported result may be due to load */
 };
 

@@ -51,12 +51,15 @@ struct session {
     struct job_spec spec; /* owned */
     const struct session_callbacks *callbacks;
     void *arg;
-    char **suite;       /* the paths of all modules of the project; owned */
-    uint32_t *known_ms; /* their durations, including those measured here; 0 if unknown */
+    char **suite;               /* the paths of all modules of the project; owned */
+    uint32_t *known_ms;         /* their durations, including those measured here; 0 if unknown */
+    struct run_length *lengths; /* likewise; or NULL, as in struct session_spec */
+    uint32_t startup_ms;        /* of the last job that has ended */
     struct slices *slices;
     bool *timed_out; /* for each module: one of its tests has met `job_asked.test_timeout_ms` */
     size_t suite_count;
-    enum session_order order; /* as in struct session_spec, like the next five */
+    enum session_order order; /* as in struct session_spec, like the next six */
+    bool may_skip_order;
     bool is_independent;
     bool counts_disturbed;
     bool outlasts_failures;
@@ -114,8 +117,18 @@ static bool is_never_alone(const struct session *self)
     return self->spec.asked.is_strict || self->is_independent;
 }
 
-static void record_duration(struct session *self, size_t at, uint64_t took_ms)
+static struct run_length get_length(const struct session *self, size_t at)
 {
+    return self->lengths ? self->lengths[self->members[at].suite_index] : (struct run_length){0};
+}
+
+/* Only the first run of a member counts. */
+static void record_duration(struct session *self, size_t at, const struct verdict *run,
+                            uint64_t took_ms)
+{
+    if (self->lengths && get_length(self, at).own_ms == 0)
+        self->lengths[self->members[at].suite_index] = (struct run_length){
+            verdict_own_ms(run), self->job ? job_startup_ms(self->job) : self->startup_ms};
     uint32_t *known_ms = &self->known_ms[self->members[at].suite_index];
     if (*known_ms == 0)
         *known_ms = took_ms == 0 ? 1 : took_ms < UINT32_MAX ? (uint32_t)took_ms : UINT32_MAX;
@@ -137,8 +150,15 @@ static uint32_t mean_ms(const struct session *self)
 /* Whether the suite is quick enough to be run from its start for the sake of a few modules. */
 static bool is_short_suite(const struct session *self)
 {
-    uint64_t each_ms = mean_ms(self);
-    return each_ms > 0 && each_ms * self->suite_count < REPEATS_SHORT_SUITE_MS;
+    uint64_t sum_ms = 0, startup_ms = 0, known = 0;
+    for (size_t i = 0; i < self->suite_count; i++) {
+        struct run_length length = self->lengths ? self->lengths[i] : (struct run_length){0};
+        uint32_t ms = length.own_ms ? length.own_ms : self->known_ms[i];
+        sum_ms += ms;
+        known += ms > 0;
+        startup_ms = u64_max(startup_ms, length.startup_ms);
+    }
+    return known > 0 && sum_ms / known * self->suite_count + startup_ms < REPEATS_SHORT_SUITE_MS;
 }
 
 static struct repeat_policy describe_policy(const struct session *self)
@@ -148,6 +168,7 @@ static struct repeat_policy describe_policy(const struct session *self)
                                   .is_complete_run = is_complete_run(self),
                                   .counts_disturbed = self->counts_disturbed,
                                   .neighbours_suffice = neighbours_suffice(self->spec.neighbours),
+                                  .may_skip_order = self->may_skip_order,
                                   .is_quiet = self->spec.is_quiet};
 }
 
@@ -184,8 +205,11 @@ static struct next_run decide_next(const struct session *self, size_t at,
 static void report_run(const struct session *self, size_t at, uint64_t took_ms,
                        struct repeats repeats)
 {
+    struct run_length length = get_length(self, at);
+    repeats.startup_ms = length.startup_ms;
     if (self->callbacks->ran)
-        self->callbacks->ran(self->arg, at, took_ms, repeats);
+        self->callbacks->ran(self->arg, at, took_ms && self->lengths ? length.own_ms : took_ms,
+                             repeats);
 }
 
 static void return_module(struct session *self, size_t at, bool is_deferred)
@@ -211,6 +235,7 @@ static void forget_job(struct session *self, const struct job *job)
 {
     (void)read_status(self, job);
     self->forgiven_ms += job_forgiven_ms(job);
+    self->startup_ms = job_startup_ms(job);
     self->job = NULL;
     self->is_sharing = false;
 }
@@ -287,6 +312,7 @@ static void decide_on_result(const struct session *self, size_t at, struct job_r
     result->next = decide_next(self, at,
                                (struct module_runs){.last = classify_result(verdict),
                                                     .disturbance = verdict->disturbance.kind,
+                                                    .fails_alike = result->fails_as_before,
                                                     .is_tampered = verdict->tampered});
     if (!result->next.is_disturbed)
         return;
@@ -324,12 +350,16 @@ static void report_or_retry(struct session *self, size_t at, struct job_result *
     self->timed_out[member->suite_index] |= result->verdict.late_ms > 0;
     result->wall_ms = u64_max(result->wall_ms, result->verdict.late_ms); /* of an earlier job */
     if (last == LAST_GOOD || last == LAST_BAD)
-        record_duration(self, at, result->wall_ms);
+        record_duration(self, at, result->records, result->wall_ms);
+    result->length = get_length(self, at);
     decide_on_result(self, at, result);
     struct next_run next = result->next;
     if (next.needs_predecessors)
         report_run(self, at, result->wall_ms + 1,
-                   (struct repeats){next.cause, result->verdict.failures});
+                   (struct repeats){.kinds = next.cause,
+                                    .failures = result->verdict.failures,
+                                    .failed_count = result->verdict.counts.failed +
+                                                    result->verdict.counts.errors});
     if (next.act == NEXT_DEFER) {
         return_module(self, at, true);
         return;
@@ -460,12 +490,12 @@ static void on_shared_progress(void *arg, struct job *job, const struct job_coun
  * leader from giving it to another node. */
 static void on_held(void *arg, struct job *job, size_t module, uint64_t took_ms)
 {
-    (void)job;
     struct session *self = arg;
     size_t at = self->member_indexes[module];
     if (self->plan.modules[at] != SESSION_SHARES)
         return;
     self->callbacks->turn(self->arg, at);
+    record_duration(self, at, job_module_verdict(job, module), took_ms);
     report_run(self, at, took_ms + 1, (struct repeats){0});
     self->callbacks->waits(self->arg, at);
 }
@@ -495,15 +525,18 @@ static void await_next_run(struct session *self, size_t module, const struct job
     size_t at = self->member_indexes[module];
     struct together_module *shared = &process->together->modules[module];
     bool is_over = shared->state == TOGETHER_OVER;
-    uint32_t failures = is_over ? verdict_digest_failures(&shared->verdict) : 0;
+    struct repeats repeats = {0};
+    if (is_over)
+        repeats = (struct repeats){.failures = verdict_digest_failures(&shared->verdict),
+                                   .failed_count = verdict_count_failures(&shared->verdict)};
     shared->verdict.was_stopped =
         process->end.struck == JOB_LIMIT_WALL && !self->together.is_patient;
     struct next_run next =
         decide_next(self, at,
                     (struct module_runs){.last = classify_turn(process->together, module),
                                          .is_tampered = shared->verdict.tampered != NULL});
-    report_run(self, at, is_over ? shared->us / 1000 + 1 : 0,
-               (struct repeats){next.cause, failures});
+    repeats.kinds = next.cause;
+    report_run(self, at, is_over ? shared->us / 1000 + 1 : 0, repeats);
     if (next.act == NEXT_DEFER) {
         return_module(self, at, true);
         return;
@@ -586,7 +619,8 @@ static void on_shared_done(void *arg, struct job *job, struct job_result *result
         for (size_t i = 0; i < self->shared; i++)
             if (self->member_indexes[i] < self->count &&
                 together->modules[i].state == TOGETHER_OVER)
-                record_duration(self, self->member_indexes[i], together->modules[i].us / 1000);
+                record_duration(self, self->member_indexes[i], &together->modules[i].verdict,
+                                together->modules[i].us / 1000);
         for (size_t i = 0; i < self->shared; i++) {
             if (self->plan.modules[self->member_indexes[i]] != SESSION_ALONE)
                 continue;
@@ -866,6 +900,8 @@ struct session *session_start(struct event_base *base, struct engine *engine,
         .is_independent = spec->is_independent,
         .counts_disturbed = spec->counts_disturbed,
         .outlasts_failures = spec->outlasts_failures,
+        .may_skip_order = spec->may_skip_order,
+        .lengths = spec->lengths ? mem_dup(spec->lengths, suite * sizeof *spec->lengths) : NULL,
         .counts_wall_start = spec->counts_wall_start,
         .unknown_ms = spec->unknown_ms,
         .members = mem_new_array(count, sizeof *self->members),
@@ -972,6 +1008,7 @@ void session_free(struct session *self)
     free(self->member_indexes);
     free(self->paths);
     free(self->times);
+    free(self->lengths);
     free(self->slices);
     free(self->timed_out);
     free(self->ranges);

@@ -32,9 +32,12 @@
 struct session;
 
 struct session_spec {
-    const struct job_spec *job;  /* the template for all jobs; its kind and modules are ignored */
-    const char *const *suite;    /* all modules of the project, in the order of pytest */
-    const uint32_t *known_ms;    /* each module's last duration; 0 if unknown */
+    const struct job_spec *job; /* the template for all jobs; its kind and modules are ignored */
+    const char *const *suite;   /* all modules of the project, in the order of pytest */
+    const uint32_t *known_ms;   /* each module's last duration; 0 if unknown */
+    /* Each module's length in this evaluation, or zeros. If NULL, wall times decide on the length
+     * of the suite, and results have no `length`. */
+    const struct run_length *lengths;
     const struct slices *slices; /* the part of each module to run; NULL if none is divided */
     size_t suite_count;
     const size_t *modules; /* the modules to run, as ascending indexes into `suite` */
@@ -47,6 +50,7 @@ struct session_spec {
     bool is_independent;    /* each module has its full time and one run */
     bool counts_disturbed;  /* load is no reason for a repeat */
     bool outlasts_failures; /* a failure that gets no run alone is no reason to end its process */
+    bool may_skip_order;    /* as in struct repeat_policy */
     bool counts_wall_start; /* the wall time of its start extends the session, not the job's own */
     uint32_t unknown_ms;    /* the least limit among others for a module without `known_ms` */
 };
@@ -55,9 +59,9 @@ struct session_spec {
 struct session_callbacks {
     /* The module's tests have started. A quick module may finish without this call. */
     void (*turn)(void *arg, size_t module);
-    /* A run has ended after `took_ms`, or was cut short (0). `repeats` has its failures, and the
-     * reason for a repeat, if that is known. It may be called twice for one run, and may be
-     * NULL. */
+    /* A run has ended after `took_ms` (with `lengths`, its `own_ms`), or was cut short (0).
+     * `repeats` has its failures, and the reason for a repeat, if that is known. It may be called
+     * twice for one run, and may be NULL. */
     void (*ran)(void *arg, size_t module, uint64_t took_ms, struct repeats repeats);
     /* The module has run, and waits for another run or for the end of its process. */
     void (*waits)(void *arg, size_t module);

@@ -92,6 +92,8 @@ static bool apply_stage(struct together *self, struct verdict *process, const st
         self->is_sharing = record->stage.what == RECORD_SHARING;
         self->shared_us += us;
         self->shared_now_us += us;
+        if (self->now > 0)
+            self->modules[self->now - 1].verdict.shared_us += us;
         return false;
     }
     self->shared_now_us = 0;

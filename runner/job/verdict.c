@@ -397,7 +397,10 @@ bool verdict_take_record(struct verdict *self, const struct record *record)
         self->is_in_neighbour = record->neighbour.begins;
         return false;
     case RECORD_STAGE:
-        return tampered(self, "a module that runs alone takes turns");
+        if (record->stage.what != RECORD_SHARING && record->stage.what != RECORD_SHARED)
+            return tampered(self, "a module that runs alone takes turns");
+        self->shared_us += record->stage.duration_us;
+        return false;
     case RECORD_LOGGED:
         return take_logged(self, record);
     case RECORD_REPORTS:
@@ -459,6 +462,16 @@ bool verdict_take(struct verdict *self, const void *packet, size_t len)
         has_finished |= take(self, &record);
     } while (!cursor_done(&in));
     return has_finished;
+}
+
+uint32_t verdict_own_ms(const struct verdict *self)
+{
+    double us = -(double)self->shared_us;
+    for (size_t i = 0; i < self->case_count; i++)
+        us += (double)self->cases[i].duration_us;
+    if (self->turns_us > 0)
+        us *= 1 - (double)self->lost_us / (double)self->turns_us;
+    return us <= 0 ? 1 : us / 1000 < INT32_MAX ? (uint32_t)(us / 1000) + 1 : INT32_MAX;
 }
 
 const char *job_limit_name(enum job_limit limit)

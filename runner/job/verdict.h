@@ -180,6 +180,10 @@ struct verdict {
     unsigned turns;     /* tests that have begun in this process */
     unsigned processes; /* that ended before it */
 
+    uint64_t turns_us;  /* the wall time of its tests, as the node saw it */
+    uint64_t lost_us;   /* the part of that in which they waited for a CPU, or were paused */
+    uint64_t shared_us; /* the part that fixtures of a session or package took */
+
     struct disturbance disturbance; /* of an import or of the module, if that ran out of time */
 
     /* A test may be handed back to the caller as late as in its teardown (harness/handback.py).
@@ -244,6 +248,16 @@ bool verdict_is_good(const struct verdict *self);
 
 /* Returns a digest of the ids of its failed tests and collectors, in any order; never 0. */
 uint32_t verdict_digest_failures(const struct verdict *self);
+
+/* Whether two runs came to their end with the same failures and messages, apart from addresses and
+ * temporary paths. */
+bool verdict_fail_alike(const struct verdict *a, const struct verdict *b);
+
+/* Returns the number of its failed tests and collectors. */
+uint32_t verdict_count_failures(const struct verdict *self);
+
+/* Returns `run_length.own_ms` of its tests; never 0. */
+uint32_t verdict_own_ms(const struct verdict *self);
 
 /* Called when a process has ended, after verdict_next(). If something went wrong after its last
  * test, or outside the turn of any module, moves that from `self` and `end` to `out`; otherwise

@@ -7,6 +7,7 @@
  * cannot escape by disappearing. A *problem* is a failure or skip during collection. */
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
+#include "proto/base/repeats.h"
 #include "runner/job/verdict_case.h"
 #include "runner/job/verdict_problem.h"
 
@@ -50,18 +51,56 @@ bool verdict_is_good(const struct verdict *self)
     return self->ended && !self->tampered && self->internal.len == 0 && has_only_good_tests(self);
 }
 
-uint32_t verdict_digest_failures(const struct verdict *self)
+/* Returns the sum of `weigh` over its failed tests and collectors. A message may be NULL. */
+static uint64_t sum_failures(const struct verdict *self,
+                             uint64_t (*weigh)(const char *id, const char *message))
 {
     uint64_t sum = 0;
     for (size_t i = 0; i < self->case_count; i++) {
         const struct verdict_case *test = &self->cases[i];
         if (!test->removed && rank_test(self, test) == RANK_FAILED)
-            sum += hash_u64(test->id, strlen(test->id));
+            sum += weigh(test->id, test->texts[CASE_MESSAGE]);
     }
     for (size_t i = 0; i < self->problem_count; i++)
         if (self->problems[i].failed)
-            sum += hash_u64(self->problems[i].id, strlen(self->problems[i].id));
-    return (uint32_t)sum | 1;
+            sum += weigh(self->problems[i].id, self->problems[i].message);
+    return sum;
+}
+
+static uint64_t count_one(const char *id, const char *message)
+{
+    (void)id;
+    (void)message;
+    return 1;
+}
+
+static uint64_t hash_id(const char *id, const char *message)
+{
+    (void)message;
+    return hash_u64(id, strlen(id));
+}
+
+static uint64_t hash_cause(const char *id, const char *message)
+{
+    owned_buf text = BUF_INIT;
+    buf_printf(&text, "%s\n", id);
+    repeats_put_stable(message ? message : "", &text);
+    return hash_u64(text.data, text.len);
+}
+
+uint32_t verdict_count_failures(const struct verdict *self)
+{
+    return (uint32_t)sum_failures(self, count_one);
+}
+
+uint32_t verdict_digest_failures(const struct verdict *self)
+{
+    return (uint32_t)sum_failures(self, hash_id) | 1;
+}
+
+bool verdict_fail_alike(const struct verdict *a, const struct verdict *b)
+{
+    return a->ended && b->ended && sum_failures(a, hash_cause) == sum_failures(b, hash_cause);
 }
 
 /* ---- the tests of a run ---------------------------------------------------------------------- */

@@ -45,6 +45,7 @@ class EarlyFailures:
         self.ever_failed: set[str] = set()  # local ids of the tests that failed in any evaluation
         self.shown: list[str] = []  # local ids of the printed failures
         self.repeats: set[tuple[str, str]] = set()  # the module and the code of each printed repeat
+        self.has_shown_check = False  # the line on the run in order
         self.is_excused: Callable[[Record], object] = lambda record: False  # whether a failure moves its module here
         self.excused: set[str] = set()  # such modules
         self.running: set[str] = set()  # tests that have run for a while, by their ids on the mesh
@@ -90,6 +91,10 @@ class EarlyFailures:
                     if (path, code) not in self.repeats:
                         self.repeats.add((path, code))
                         self.write(f"{self.layout.local_id(path)} {why}", False)
+        # An excused failure runs again here, so the mesh's count would be too high.
+        if "order_check" in document and not self.has_shown_check and not self.excused:
+            self.has_shown_check = True
+            self.write(document["order_check"]["message"], False)
 
     def count(self) -> int:
         """The failures that may end the run: those that the mesh is not expected to take back."""

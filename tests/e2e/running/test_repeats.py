@@ -7,6 +7,7 @@ from typing import Any, Iterator
 
 import pytest
 from front import Front
+from gate import Gate
 from mesh import Mesh
 from node import PROGRAM, Node, environment
 from plugin_runs import run, write
@@ -24,6 +25,7 @@ LEAK = {"test_a.py": "import os\ndef test_a(): os.environ['LEAK'] = '1'\n",
         "test_b.py": "import os\ndef test_b():\n    print('its output')\n    assert 'LEAK' not in os.environ\n",
         "test_c.py": "def test_c(): pass\n"}
 ADVICE = "independent = yes in testmesh.ini avoids them"
+ANSWER = "1 failed so far. The mesh now checks whether the order of the modules matters"
 
 
 def module(seconds: float, passes: bool = True) -> str:
@@ -119,17 +121,43 @@ def test_a_quick_failure_does_not_repeat_a_long_suite(proxy: Node, is_strict: bo
     assert (*summarise(result), result["attempts"]) == ("failed", [], 1)
 
 
+def test_a_session_fixture_counts_once_in_the_length_of_a_suite(proxy: Node) -> None:
+    files = {"conftest.py": "import time, pytest\n@pytest.fixture(scope='session')\n"
+                            "def books():\n    time.sleep(9)\n    return []\n",
+             **{f"test_{n}.py": apart(f"def test_it(books): books.append({n})\n") for n in range(7)},
+             "test_7.py": apart("def test_it(books): assert len(books) == 7\n")}
+    assert summarise(finish(proxy, submit(proxy, "ledger", files))["test_7.py"]) == ("passed", ["in-order"])
+
+
+def test_every_node_tells_the_counts_during_the_run_in_order(mesh: Mesh) -> None:
+    gate = Gate()
+    held = f"import os, time\ndef test_held():\n    while os.getenv('LEAK') and not {gate.is_open}: time.sleep(0.1)\n"
+    id = submit(mesh[0], "held", {"test_a.py": apart(LEAK["test_a.py"] + module(4, False)),
+                                  "test_b.py": apart(held + module(0, False))})
+    try:
+        mesh.wait(lambda: all("order_check" in node.evaluation(id) for node in mesh.nodes), "the check", 60)
+        for document in (node.evaluation(id) for node in mesh.nodes):
+            assert (document["status"], document["order_check"]["failed"]) == ("running", 2)
+            assert document["projects"]["held"]["failed"] < 2
+    finally:
+        gate.open(*mesh.nodes)
+    assert "order_check" not in mesh[0].wait_done(id)
+    bars = [bar for bars in mesh[0].get_json(f"/evaluation/{id}/timeline")["nodes"].values() for bar in bars]
+    assert {bar["module"]: bar.get("repeat_ms", 0) >= 4000 for bar in bars} == {"test_a.py": False, "test_b.py": True}
+
+
 def test_both_clients_explain_a_costly_repeat(proxy: Node, tmp_path: pathlib.Path) -> None:
     files = {"test_a.py": apart(module(5)), "test_b.py": apart(module(5, False))}
     repeat = "test_b.py runs again after the modules before it"
     folder = write(tmp_path / "costly", files)
     said = client(proxy, folder, "--strict")
     assert said.index("failing      test_b.py::test_value") < said.index(repeat) < said.index(ADVICE)
+    assert said.index("assert False") < said.index(ANSWER) and said.count(ANSWER) == 1
     said = run(folder, f"--mesh={proxy.address}", "-q").stdout
-    assert said.count(repeat) == said.count(ADVICE) == 1
+    assert said.count(repeat) == said.count(ANSWER) == said.count(ADVICE) == 1
     plugin = run(folder, f"--mesh={proxy.address}", "--mesh-independent").stdout
     for said in plugin, client(proxy, folder, "--independent"):
-        assert "1 failed" in said and repeat not in said and ADVICE not in said
+        assert "1 failed" in said and repeat not in said and ANSWER not in said and ADVICE not in said
 
 
 def test_a_known_long_suite_is_prepared_on_both_nodes_at_once(mesh: Mesh) -> None:

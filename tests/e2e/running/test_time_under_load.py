@@ -15,6 +15,7 @@ import pytest
 import zips
 from mesh import Mesh
 from node import Node
+from red_runs import apart
 
 pytestmark = pytest.mark.ci
 
@@ -39,9 +40,9 @@ def within(seconds, function, *arguments):
     assert time.perf_counter() - start < seconds
 
 
-def doze(steps):
+def doze(steps, name="dozes"):
     with open("/proc/self/comm", "w") as file:
-        file.write("dozes")
+        file.write(name)
     for _ in range(steps):
         time.sleep(0.05)
 
@@ -78,11 +79,11 @@ def read_repeats(node: Node) -> str:
     return "\n".join(re.findall(r'module_repeated.* module=\d+ ([^"\n]*)', Path(node.log).read_text()))
 
 
-def find_dozers(node: Node) -> set[int]:
+def find_dozers(node: Node, name: str = "dozes") -> set[int]:
     found = set()
     for pid in processes.descendants(node.pid):
         with contextlib.suppress(OSError):
-            if Path(f"/proc/{pid}/comm").read_text() == "dozes\n":
+            if Path(f"/proc/{pid}/comm").read_text() == name + "\n":
                 found.add(pid)
     return found
 
@@ -140,6 +141,31 @@ def test_a_disturbed_failure_in_a_long_suite(tmp_path: Path, options: list[str],
         result = node.wait_done(id)["module_results"]["long"]["test_1.py"]
         assert (result["outcome"], list(result.get("repeats", ()))) == ("failed", repeats)
         assert repeats or result["attempts"] == 1
+
+
+@pytest.mark.parametrize("message, runs", [("(object(), tmp_path)", 2), ("os.getenv('LEAK')", 3)],
+                         ids=["alike", "changed"])
+def test_load_repeats_the_run_in_order_only_if_that_changed_a_failure(tmp_path: Path, message: str, runs: int) -> None:
+    bodies = {"a": "os.environ['LEAK'] = '1'; work.doze(30, 'first')",
+              "b": f"work.doze(20); assert False, {message}"}
+    files = {f"short/test_{name}.py": apart(f"import os, work\ndef test_it(tmp_path): {body}\n")
+             for name, body in bodies.items()}
+    sleepers: set[int] = set()
+    paused: set[int] = set()
+    with start_node(tmp_path, CORES, "--slots", "2") as node:
+        id = node.submit(zips.of_files({**files, "short/work.py": TOOLS + "    pass\n"}))
+
+        def disturb() -> bool:
+            sleepers.update(find_dozers(node, "first"))
+            if not read_repeats(node) and (new := find_dozers(node) - paused):
+                paused.update(new)
+                pause(node, 1, 2)
+            return bool(node.evaluation(id)["status"] == "done")
+
+        node.wait_until(disturb, "the end", pause=0.02)
+        result = node.wait_done(id)["module_results"]["short"]["test_b.py"]
+        assert (result["outcome"], set(result["repeats"])) == ("failed", {"in-order", "alone", "load"})
+        assert len(sleepers) == runs
 
 
 @pytest.mark.soak

@@ -8,7 +8,7 @@ import pytest
 from browser import Browser, check_accessible, choose, press, write
 from gate import Gate
 from node import Node
-from red_runs import distant_runner, submit
+from red_runs import apart, distant_runner, submit
 
 
 @pytest.fixture(scope="module")
@@ -36,6 +36,22 @@ def test_a_failure_appears_at_once_and_is_taken_back(chromium: Browser, nodes: t
     assert "test_b.py had a failure" in page.inner_text(".caveat")
     chromium.open(f"http://{front.address}/").get_by_text("passed, with 1 caveat").wait_for()
     chromium.check_quiet()
+
+
+def test_the_answer_comes_before_the_run_in_order(chromium: Browser, tmp_path: pathlib.Path) -> None:
+    gate = Gate()
+    files = {"test_a.py": apart("import os, time\ndef test_a(): os.environ['LEAK'] = '1'; time.sleep(4)\n"),
+             "test_b.py": apart("import os, time\ndef test_b():\n"
+                                f"    while os.getenv('LEAK') and not {gate.is_open}: time.sleep(0.1)\n    assert 0\n")}
+    with distant_runner(tmp_path, slots=2) as (front, runner):
+        page = chromium.open(f"http://{front.address}/run/{submit(front, 'red', files)}/red")
+        page.get_by_text("1 failed so far").wait_for()
+        page.locator(".early .message", has_text="assert 0").wait_for()
+        gate.open(runner)
+        page.locator(".timeline path.repeat").wait_for()
+        page.get_by_text("failed so far").wait_for(state="detached")
+        check_accessible(page, ("light", "dark"))
+        chromium.check_quiet()
 
 
 def test_a_hang_has_its_line(chromium: Browser, nodes: tuple[Node, Node]) -> None:

@@ -160,6 +160,10 @@ static const struct {
     {"res", "repeats", 8},
     {"res", "repeat_changed", 8},
     {"options", "test_timeout_s", 9},
+    {"req", "node_count", 9},
+    {"res", "own_ms", 9},
+    {"res", "startup_ms", 9},
+    {"res", "repeat_ms", 9},
 };
 
 static unsigned version_of(const char *under, const char *key)

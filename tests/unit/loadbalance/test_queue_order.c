@@ -101,6 +101,25 @@ static void a_kept_result_is_lost_with_its_node(void **unused)
     expect_repeat(WORK_ALONE, REPEAT_LOST);
 }
 
+static void the_start_up_counts_once(void **unused)
+{
+    (void)unused;
+    given_a_deferred_module(0);
+    for (size_t i = 0; i < 2; i++) {
+        assert_int_equal(queue_order_check(queue, 1, 0).ms, 0);
+        step((struct queue_event){.kind = QUEUE_MODULE_OVER,
+                                  .eval = 1,
+                                  .m = others[i].m,
+                                  .took_ms = 42000,
+                                  .length = {.own_ms = 2000, .startup_ms = 40000}});
+    }
+    expect_repeat(WORK_FROM_START, REPEAT_IN_ORDER);
+    assert_int_equal(queue_order_check(queue, 1, 0).ms, 41000 + 2000 * failed.m);
+    assert_int_equal(queue_order_check(queue, 1, 0).failed, 0); /* A has sent no count */
+    over(failed);
+    assert_int_equal(queue_order_check(queue, 1, 0).ms, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -108,6 +127,7 @@ int main(void)
         TOLD(a_failure_stands_when_the_suite_reaches_a_minute),
         TOLD(running_modules_count_only_while_their_node_is_heard),
         TOLD(a_module_without_a_kept_result_runs_alone),
+        TOLD(the_start_up_counts_once),
         TOLD(a_kept_result_is_lost_with_its_node),
     };
     return cmocka_run_group_tests_name("order", tests, NULL, NULL);

@@ -175,6 +175,8 @@ static void a_queue_asks_for_nodes_unless_it_is_one_process(void **unused)
     for (int i = 0; i < 6; i++)
         ran("a", 5 * i, 5 * i + 5.25);
     expect(31, BOTTLENECK_NODES, "about 1 at a time, and the last waited for 25 s");
+    req.node_count = 2;
+    expect(31, BOTTLENECK_NOTHING, "although some nodes ran none");
     plan.is_undivided = true;
     expect(31, BOTTLENECK_NOTHING, "one process took 31 s");
     expect(49, BOTTLENECK_NOTHING, "");
@@ -202,13 +204,17 @@ static void lost_work_is_blamed_neither_on_a_module_nor_on_too_few_nodes(void **
     expect(30, BOTTLENECK_NOTHING, "waited for 20 s of the run's 30 s, after work was lost.");
 }
 
-static void time_without_modules_gets_no_cause(void **unused)
+static void time_without_modules_gets_a_cause_if_repeats_are_timed(void **unused)
 {
     (void)unused;
-    ran("a", 30, 35);
+    struct doc_rec *first = ran("a", 30, 35);
     ran("a", 35, 35);
     ran("a", 35, 39);
     expect(40, BOTTLENECK_NOTHING, "");
+    req.switches.rules = DOC_RULES_CAVEATS;
+    expect(40, BOTTLENECK_NOTHING, "Preparing, or waiting for a slot, took 30 s");
+    first->repeat_ms = 28000;
+    expect(40, BOTTLENECK_NOTHING, "Repeats took 28 s");
 }
 
 static void each_finding_begins_at_its_share_of_the_run(void **unused)
@@ -357,7 +363,7 @@ int main(void)
         TEST(bars_that_start_together_keep_the_order_of_the_plan),
         TEST(running_modules_have_bars_until_now),
         TEST(lost_work_is_blamed_neither_on_a_module_nor_on_too_few_nodes),
-        TEST(time_without_modules_gets_no_cause),
+        TEST(time_without_modules_gets_a_cause_if_repeats_are_timed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
