@@ -164,7 +164,7 @@ static const char **list_notes(const struct prepared *prepared, const char *firs
 {
     const struct describe *describe = &prepared->describe;
     const char **all =
-        mem_new_array(prepared->placed.count + describe->note_count + 4, sizeof *all);
+        mem_new_array(prepared->placed.count + describe->note_count + 5, sizeof *all);
     all[0] = first;
     *count = first != NULL;
     for (size_t i = 0; i < prepared->placed.count; i++)
@@ -190,7 +190,7 @@ static void add_rules(const struct project *project, const struct prepared *prep
         return;
     const struct doc_options *options = &doc->req->options;
     const struct prepared *own = project->own ? project->own : prepared;
-    bool is_asked = options->is_undivided || options->coverage == DOC_COVERAGE_REPORT;
+    bool is_asked = own->recipe.is_undivided || options->coverage == DOC_COVERAGE_REPORT;
     bool fits = job_options_fits_one_process(plan->modules, plan->module_count);
     plan->fault = own->fault;
     plan->is_undivided = fits && (is_asked || own->is_undivided);
@@ -204,7 +204,7 @@ static void add_rules(const struct project *project, const struct prepared *prep
                    "whose paths have 96 KiB in total"};
 }
 
-/* `plan` may borrow from `division` then. `notes` are the plan's, with room for two more. */
+/* `plan` may borrow from `division` then. `notes` are the plan's, with room for three more. */
 static void add_parts(const struct project *project, const struct prepared *prepared,
                       const char **notes, struct division *division, struct doc_plan *plan)
 {
@@ -216,6 +216,10 @@ static void add_parts(const struct project *project, const struct prepared *prep
         notes[plan->note_count++] = note;
     if (prepared->describe.is_independent && doc_has_given_tests(doc->req) && plan->note_count < DOC_NOTES_MAX)
         notes[plan->note_count++] = "independent = yes has no effect when an instructor's tests run";
+    if (prepared->describe.is_undivided && doc_has_given_tests(doc->req) &&
+        plan->note_count < DOC_NOTES_MAX)
+        notes[plan->note_count++] =
+            "dist = no in testmesh.ini has no effect when an instructor's tests run";
 }
 
 /* Stores the recipe, if the preparation has got that far. `plan` borrows from `line` then. */

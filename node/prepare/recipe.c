@@ -168,6 +168,9 @@ void recipe_init(struct recipe *self, const struct recipe_inputs *inputs)
                             .manage = project->manage,
                             .pytest = choose_pytest(&req->options),
                             .project_settings = project->run};
+    self->is_undivided = req->options.is_undivided ||
+                         (project->is_undivided && req->options.dist == DOC_DIST_AS_SET &&
+                          !doc_has_given_tests(req));
     for (size_t i = 0; i < req->given_variables.count; i++)
         add_variable(&self->variables, RECIPE_INSTRUCTOR, req->given_variables.items[i]);
     for (size_t i = 0; i < req->options.variables.count; i++)
@@ -187,7 +190,7 @@ void recipe_fill_job(const struct recipe *self, const struct doc_options *option
         spec->args[spec->arg_count] = self->pytest.args.items[spec->arg_count];
     spec->asked =
         (struct job_asked){.is_strict = options->has_strict_verdicts,
-                           .is_as_pytest = options->has_strict_verdicts && options->is_undivided,
+                           .is_as_pytest = options->has_strict_verdicts && self->is_undivided,
                            .is_command = self->pytest.is_command,
                            .is_mirror = options->is_mirror,
                            .directory = self->pytest.directory,

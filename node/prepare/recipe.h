@@ -96,6 +96,7 @@ struct recipe {
     struct recipe_services services;
     struct recipe_variables variables;
     struct recipe_setup setup;
+    bool is_undivided;  /* the request, or else the project, says `dist = no` */
     const char *manage; /* a manage.py whose `collectstatic` the tests need; or NULL */
     struct recipe_pytest pytest;
     /* The variables, paths and arguments from the project's files, as JSON for the sandbox; or

@@ -39,7 +39,7 @@
      "other_pythons": [str],        that may replace it, if more of the packages have wheels for them
      "may_need_newer": bool,        it names no Python, and has a syntax error that a newer one might accept
      "as_of": str|null, "is_date_open": bool, "is_locked": bool,     see describe_date.py
-     "src_layout": bool, "editable": bool, "divides": bool, "independent": bool,
+     "src_layout": bool, "editable": bool, "divides": bool, "undivided": bool, "independent": bool,
      "build": {"requires": {"text", "rows"}, "backend": str, "path": [str],    how it is built (PEP 517)
                "is_declared": bool, it is built even if its tests do not seem to need that
                "makes": str|null},  what its tests need and only its build makes, in words

@@ -132,7 +132,7 @@ def describe_folder(project: Project, asked: Request, packages: List[str],
     may_be_dated = "PACKAGE_DATES" in asked.rules and not asked.given
     tests = Tests(
         settings=settings, candidates=modules, is_cut=is_cut, divides=testmesh.divides,
-        is_independent=testmesh.is_independent,
+        is_independent=testmesh.is_independent, is_undivided=testmesh.is_undivided,
         files=[] if tox and asked.paths else find_test_files(project, modules),
         is_simple=bool(candidates) and not is_cut and
         is_simple(project, settings, run, lists._replace(basic=plain.basic).longest_first()),

@@ -142,7 +142,7 @@ def merge_descriptions(project: Project, inner: Description, outer: Description,
         run["tests"] = from_top(run["tests"]) + outside if run.get("tests") else []
     else:
         tests = outer.tests._replace(is_simple=False, error_filter=tests.error_filter, divides=tests.divides,
-                                     is_independent=tests.is_independent)
+                                     is_independent=tests.is_independent, is_undivided=tests.is_undivided)
         run["tests"] = outer.run.get("tests", [])
     for found in inner.lists.longest_first():
         if found.source != "none":

@@ -64,7 +64,7 @@ def describe_mirror(top: str, request: Request, ini_files: List[Dict[str, Any]])
         "run": {"env": {**services.env, **testmesh.env}, **testmesh.run},
         "services": services.wanted or None,
         "python": requested_python(request, None) or None,
-        "divides": testmesh.divides,
+        "divides": testmesh.divides, "undivided": testmesh.is_undivided,
         "independent": testmesh.is_independent,
         "setup": find_setup(project, testmesh, False),
         "migration": find_migration(project, testmesh, False),

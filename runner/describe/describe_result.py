@@ -16,6 +16,7 @@ class Tests(NamedTuple):
     error_filter: Optional[str]
     near: Optional[str]
     divides: bool
+    is_undivided: bool
     is_independent: bool
 
 
@@ -62,7 +63,7 @@ def as_json(found: Description) -> Dict[str, Any]:
 
         "pytest": tests.settings, "candidates": tests.candidates, "candidates_cut": tests.is_cut,
         "test_files": tests.files, "simple": tests.is_simple, "error_filter": tests.error_filter, "near": tests.near,
-        "divides": tests.divides,
+        "divides": tests.divides, "undivided": tests.is_undivided,
         "independent": tests.is_independent,
 
         "requirements": list_as_json(lists.basic), "full": list_as_json(lists.full),

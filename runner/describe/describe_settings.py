@@ -50,13 +50,14 @@ class Row(NamedTuple):
 
 class Settings(NamedTuple):
     """The settings that apply to a project. `files` and `items` are the requirements files and lines that it names.
-    `divides` stands for `dist = load`."""
+    `divides` stands for `dist = load`, and `is_undivided` for `dist = no`."""
     names_requirements: bool
     files: List[str]
     items: List[str]
     python: Optional[str]
     is_editable: bool
     divides: bool
+    is_undivided: bool
     is_independent: bool
     run: Dict[str, str]  # passed on to the harness: {"preload": "yes" or "no"}, or empty
     services: Optional[str]  # as written; None without the key
@@ -127,6 +128,7 @@ def read_settings(project: Project) -> Settings:
         python=read_python(unquote(found.get("python", ""))) or None,
         is_editable=bool(unquote(found.get("install", ""))),
         divides=unquote(found.get("dist", "")).lower() == "load",
+        is_undivided=unquote(found.get("dist", "")).lower() == "no",
         is_independent=BOOLEANS.get(unquote(found.get("independent", "")).lower()) == "yes",
         run={"preload": preload} if preload else {},
         services=found.get("services"),
@@ -150,7 +152,7 @@ def read_values(project: Project, file: Dict[str, Any]) -> Tuple[Dict[str, str],
     for section, valid in texts.items():
         for key, row in read_section(file["rows"], section).items():
             why = check_value(row)
-            if section == "testmesh" and is_too_new(project, key):
+            if section == "testmesh" and is_too_new(project, key, unquote(row.text).lower()):
                 why = "%s has no effect, because this evaluation follows the rules of an earlier release" % key
             if why:
                 notes.append("line %d: %s" % (row.line, why))
@@ -161,7 +163,9 @@ def read_values(project: Project, file: Dict[str, Any]) -> Tuple[Dict[str, str],
     return texts["testmesh"], texts["env"]
 
 
-def is_too_new(project: Project, key: str) -> bool:
+def is_too_new(project: Project, key: str, value: str) -> bool:
+    if (key, value) == ("dist", "no"):
+        return "UNDIVIDED_BY_INI" not in project.rules
     if key.startswith("migrate"):
         return "MIGRATIONS" not in project.rules
     if key == "independent":
@@ -179,8 +183,8 @@ def check_value(row: Row) -> Optional[str]:
         return "python = %.100s is not valid; write for example >=3.10" % value
     if key == "install" and value.lower() not in ("editable", ""):
         return "install = %.100s is not valid; the only value is editable" % value
-    if key == "dist" and value.lower() not in ("load", "loadfile", ""):
-        return "dist = %.100s is not valid; the values are load and loadfile" % value
+    if key == "dist" and value.lower() not in ("load", "loadfile", "no", ""):
+        return "dist = %.100s is not valid; the values are load, loadfile and no" % value
     if key in ("independent", "preload") and value and value.lower() not in BOOLEANS:
         return "%s = %.100s is not valid; the values are yes and no" % (key, value)
     if key == "tox" and not re.fullmatch(r"[\w.-]*", value, re.A):

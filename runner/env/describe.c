@@ -187,6 +187,7 @@ int describe_decode(struct describe *self, const char *json, size_t len, struct 
     self->editable = json_in_bool(root, "editable", false);
     read_date(self, root);
     self->divides = json_in_bool(root, "divides", false);
+    self->is_undivided = json_in_bool(root, "undivided", false);
     self->is_independent = json_in_bool(root, "independent", false);
     const json_t *build = json_object_get(root, "build");
     self->build = take_list(json_object_get(build, "requires"));

@@ -93,6 +93,7 @@ struct describe {
     bool is_date_open;     /* no setting has decided on the date */
     bool is_locked;        /* a lock file decides the versions */
     bool divides;          /* testmesh.ini: dist = load */
+    bool is_undivided;     /* testmesh.ini: dist = no */
     bool is_independent;   /* testmesh.ini: independent = yes */
     struct describe_list build; /* what its build needs */
     char *build_backend;        /* PEP 517: "module" or "module:object" */

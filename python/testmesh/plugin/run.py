@@ -136,6 +136,8 @@ class MeshRun:
         self.has_workers = xdist.has_workers(self.config, self.command)
         if self.xdist_mode in xdist.DIVIDING:
             option.mesh_dist = "load"
+        elif not option.mesh_dist and xdist.read_setting(self.config) == "no":
+            option.mesh_dist = "no"
         if hasattr(option, "numprocesses"):  # turn off pytest-xdist
             option.numprocesses, option.dist, option.tx = None, "no", []
         self._choose_where_to_run()

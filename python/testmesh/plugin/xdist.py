@@ -10,6 +10,7 @@ import pytest
 
 from testmesh.plugin.command import Command
 from testmesh.plugin.declared import find_settings_folder, read_settings
+from testmesh.plugin.ini import unquote, without_comment
 
 DIVIDING = ("load", "worksteal")  # the modes that spread the tests of a module
 # Tells the mesh that no test needs the tests before it (node/doc/unordered.h).
@@ -24,10 +25,15 @@ def has_workers(config: pytest.Config, command: Command) -> bool:
     return str(workers) not in ("", "0", "1")
 
 
+def read_setting(config: pytest.Config) -> str:
+    """Returns `dist` of testmesh.ini, or ""."""
+    return unquote(without_comment(read_settings(find_settings_folder(config), "testmesh").get("dist", ""))).lower()
+
+
 def read_mode(config: pytest.Config, command: Command) -> str:
     """Returns the value of --dist, or "" if it changes nothing: with one worker, or if the mesh's own settings
     decide."""
-    if config.option.mesh_dist or read_settings(find_settings_folder(config), "testmesh").get("dist"):
+    if config.option.mesh_dist or read_setting(config):
         return ""
     mode = "".join(command.values("--dist")[-1:]) or "load"
     return mode if has_workers(config, command) or mode == "loadgroup" else ""

@@ -81,10 +81,11 @@ def test_an_independent_module_has_one_run(narrow: Node, files: dict[str, str], 
 
 
 def test_an_instructors_tests_are_never_independent(narrow: Node, tmp_path: pathlib.Path) -> None:
-    project = write(tmp_path / "ana", {"calc.py": "", **SETTING})
+    project = write(tmp_path / "ana", {"calc.py": "", "testmesh.ini": "independent = yes\ndist = no\n"})
     tests = str(write(tmp_path / "given", LEAK))
     said = client(narrow, project, "--tests", tests)
     assert "test_b.py  1 passed" in said and "independent = yes has no effect" in said and "runs again" not in said
+    assert "dist = no in testmesh.ini has no effect" in said
     assert "not allowed with an instructor's tests" in client(narrow, project, "--tests", tests, "--independent")
 
 
@@ -144,6 +145,21 @@ def test_every_node_tells_the_counts_during_the_run_in_order(mesh: Mesh) -> None
     assert "order_check" not in mesh[0].wait_done(id)
     bars = [bar for bars in mesh[0].get_json(f"/evaluation/{id}/timeline")["nodes"].values() for bar in bars]
     assert {bar["module"]: bar.get("repeat_ms", 0) >= 4000 for bar in bars} == {"test_a.py": False, "test_b.py": True}
+
+
+def test_a_project_can_ask_for_one_process(proxy: Node, tmp_path: pathlib.Path) -> None:
+    files = {"testmesh.ini": "Dist = No  # the order matters\n", "test_a.py": apart(LEAK["test_a.py"] + module(2)),
+             "test_b.py": apart(LEAK["test_b.py"].replace("not ", ""))}
+    assert summarise(finish(proxy, submit(proxy, "whole", files))["test_b.py"]) == ("passed", [])
+    assert summarise(finish(proxy, submit(proxy, "split", files, dist="loadfile"))["test_b.py"]) == (
+        "passed", ["in-order"])
+    files |= {"test_c.py": apart(module(0, False)), "test_d.py": apart(module(0))}
+    said = run(write(tmp_path / "stops", files), f"--mesh={proxy.address}", "-x").stdout
+    assert "1 failed, 4 passed" in said and "runs again" not in said
+    ids = [submit(proxy, "stops", files, strict=True, pytest_args=["-x"], **asked) for asked in ({}, {"dist": "no"})]
+    by_file, by_request = ([proxy.wait_done(id)["projects"]["stops"][key] for key in ("passed", "failed", "nota")]
+                           for id in ids)
+    assert by_file == by_request and by_file[:2] == [4, 1]
 
 
 def test_both_clients_explain_a_costly_repeat(proxy: Node, tmp_path: pathlib.Path) -> None:
