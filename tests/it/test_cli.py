@@ -309,7 +309,8 @@ def test_wrong_use_ends_with_4(words):
     (["wathc"], "did you mean watch?"), (["rnu"], "did you mean run?"), (["grade"], "--tests FOLDER"),
     (["login"], "TESTMESH_TOKEN"), (["/usr"], "testmesh run /usr"), (["--json"], "the command is missing"),
     (["--slots", "1", "node"], "behind `testmesh node`"), (["run"], "FOLDER… | ZIP | URL… | @FILE is missing"),
-    (["logs", "calc"], ": MODULE is missing"), (["stress"], ": GENERATOR, REFERENCE and TESTED are missing"),
+    (["stress", "a.py", "b.py"], ": TESTED is missing"),
+    (["stress"], ": GENERATOR, REFERENCE and TESTED are missing"),
     (["drain", "--data", "/nonexistent"], "with --data"),
 ])
 def test_a_mistake_gets_advice(words: "list[str]", said: str) -> None:

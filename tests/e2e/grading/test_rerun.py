@@ -253,7 +253,9 @@ def test_flaky_tests_are_named(node: Node, tmp_path) -> None:
     assert node.wait_done(first)["projects"]["a"]["passed"] == 3
     alone = {"project": "a", "module": "tests/test_minds.py", "test": "tests/test_minds.py::test_it",
              "outcome": "passed", "passes_only": "alone", "before": None}
-    assert node.get_json(f"/evaluation/{first}/flaky") == {"items": [alone], "missing": 0}
+    module = {"project": "a", "module": "tests/test_minds.py",
+              "why": "had a failure among other modules, which passed in a run alone"}
+    assert node.get_json(f"/evaluation/{first}/flaky") == {"items": [alone], "passed_in_repeat": [module], "missing": 0}
     gate.open(node)
     ran = subprocess.run([PROGRAM, "rerun", first, "--node", f"http://{node.address}"], capture_output=True, text=True)
     assert ran.returncode == 1 and "failed, but passed in the earlier evaluation" in ran.stdout, ran.stdout

@@ -78,7 +78,7 @@ def test_dist(settings: Settings, value: str, divides: bool) -> None:
 @pytest.mark.parametrize("text, note", [
     ("\n[env", "line 2: a section's name ends with ]"),
     ("{\\rtf1 dist = load}", "is a word processor's document; save it as plain text"),
-    ("[testmesh]\ndist = each", "line 2: dist = each is not valid; the values are load and loadfile"),
+    ("[testmesh]\ndist = each", "line 2: dist = each is not valid; the values are load, loadfile and no"),
     ("[testmesh]\n\nrequirments = needs.txt", 'line 3: unknown key "requirments"; did you mean "requirements"?'),
     ("[tests]\nrequirements = needs.txt", "line 1: unknown section [tests]; the sections are [testmesh] and [env]"),
     ("[testmesh]\npython = newest", "line 2: python = newest is not valid; write for example >=3.10"),

@@ -73,6 +73,7 @@ def test_the_first_environment_that_qualifies(tmp_path: Path, refused: Any, why:
     found = describe(tmp_path, environment("flake8 tests/", name="lint"), refused)
     note = found["notes"].pop(0)
     assert why in note and "testmesh.ini can name packages (dependencies)" in note
+    assert found["note_codes"].pop(0) is None
     assert dict(found, asked=[]) == describe(tmp_path, flags="--tox=none")
 
 
