@@ -130,8 +130,8 @@ static const struct opt_row rows[] = {
      .choices = "auto loadfile load no",
      .fallback = "auto",
      .help = "How a suite is divided among slots: by modules (loadfile), with long modules in "
-             "parts (load), or not at all (no). auto is loadfile unless testmesh.ini says "
-             "dist = load",
+             "parts (load), or not at all (no). auto is the dist of testmesh.ini, or else "
+             "loadfile",
      .offset = offsetof(struct run_options, dist)},
     {.flag = "cov",
      .type = OPT_BOOL,

@@ -153,7 +153,8 @@ def read_values(project: Project, file: Dict[str, Any]) -> Tuple[Dict[str, str],
         for key, row in read_section(file["rows"], section).items():
             why = check_value(row)
             if section == "testmesh" and is_too_new(project, key, unquote(row.text).lower()):
-                why = "%s has no effect, because this evaluation follows the rules of an earlier release" % key
+                why = "%s has no effect, because this evaluation follows the rules of an earlier release" % (
+                    "outside of pytest --mesh, dist = no" if key == "dist" else key)
             if why:
                 notes.append("line %d: %s" % (row.line, why))
             else:
