@@ -217,7 +217,9 @@ static struct taken take_all(struct agent *self, struct agent_eval *eval,
                             .order = job->order,
                             .follows_loss = job->follows_loss,
                             .lost_on = job->lost_on,
-                            .repeats = {.kinds = job->repeats, .failures = job->failures},
+                            .repeats = {.kinds = job->repeats,
+                                        .failures = job->failures,
+                                        .alike = job->alike},
                             .ballot = assign->fence};
         enum work_refusal why = why_not(self, eval, &work);
         if (why) {

@@ -80,7 +80,8 @@ static void give(struct grant *grant, uint32_t p, uint32_t m, uint16_t session, 
                                .turn = (uint8_t)turn_of(grant, &eval->projects[p], task),
                                .order = (uint8_t)order,
                                .repeats = (uint8_t)task->repeats.kinds,
-                               .failures = task->repeats.failures};
+                               .failures = task->repeats.failures,
+                               .alike = task->repeats.alike};
     if (grant->given++ == 0)
         outbox_add(&grant->out->said, grant->peer->id, WIRE_ASSIGN)->assign =
             (struct wire_assign){.eid = eval->id, .fence = eval->ballot};

@@ -162,7 +162,7 @@ enum work_order queue_order_of(const struct queue_project *project, const struct
     if (project->length == LENGTH_LONG)
         return task->deferred_by ? WORK_ALONE : WORK_LONG;
     if (task->deferred_by)
-        return task->is_second && task->repeats.ignores_order ? WORK_LONG : WORK_FROM_START;
+        return task->is_second && task->repeats.alike ? WORK_LONG : WORK_FROM_START;
     bool is_apart = task->losses > 0 || task->passed_by;
     return is_apart && project->length == LENGTH_GUESSED ? WORK_UNORDERED : WORK_MAY_DEFER;
 }

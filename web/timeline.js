@@ -57,8 +57,7 @@ function nameOver(bar, left, width, laneHeight) {
   const element = make(
     'p',
     { className: bar.failed ? 'on-bad' : isRunning(bar) ? 'on-running' : '', ariaHidden: 'true' },
-    bar.isRepeat && 'repeats for ',
-    isolated(bar.module.split('/').pop()),
+    bar.isRepeat ? 'repeats' : isolated(bar.module.split('/').pop()),
   );
   const percent = units => (units / WIDTH) * 100 + '%';
   Object.assign(element.style, {
@@ -114,7 +113,7 @@ function drawing(bars, { looks, total, laneHeight, point }) {
 const describe = (bar, label, stripe) =>
   joined([
     isolated(label(bar.project)),
-    [bar.part && 'a part of ', isolated(bar.module)],
+    [bar.isRepeat && 'before ', bar.part && 'a part of ', isolated(bar.module)],
     bar.isRepeat ? 'repeats' : phrase(bar.outcome),
     duration((bar.to_ms - bar.from_ms) / 1000),
     stripe.has(bar) && [stripe.text, bar.lost_on && [' on ', isolated(bar.lost_on)]],

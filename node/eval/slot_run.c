@@ -240,14 +240,16 @@ static void queue_repeat(struct slot_run *self, size_t module, const char *why)
 /* Sets the start of the run that counts, so that the runs of one slot do not overlap. A process of
  * its own has just ended. A shared process imports all modules before it runs any, and may hold
  * their results back, so those runs are dated one after another. */
-static void date_run(struct slot_run *self, struct attempt *attempt,
-                     const struct job_result *result)
+static void date_run(struct slot_run *self, size_t module, const struct job_result *result)
 {
+    struct attempt *attempt = self->modules[self->first + module];
+    const struct attempt *before = module > 0 ? self->modules[self->first + module - 1] : NULL;
+    bool follows_dropped_run = before && before->start_ms > 0;
     uint64_t now_ms = clock_wall_ms(), start_ms = now_ms - result->wall_ms;
     uint64_t turn_ms = attempt->start_ms ? attempt->start_ms : now_ms; /* quick turns go unseen */
     if (result->collect_ms > 0)
         start_ms = u64_min(start_ms, u64_max(turn_ms - result->collect_ms, self->dated_ms));
-    if (attempt->work.repeats.kinds & ~(uint32_t)REPEAT_LOST)
+    if (follows_dropped_run || (attempt->work.repeats.kinds & ~(uint32_t)REPEAT_LOST))
         attempt->repeat_ms = (uint32_t)(start_ms - u64_min(start_ms, self->dated_ms));
     attempt->start_ms = start_ms;
     self->dated_ms = start_ms + result->wall_ms;
@@ -265,10 +267,11 @@ static void on_over(void *arg, size_t module, struct job_result *result)
         repeats_add(&attempt->work.repeats,
                     (struct repeats){.kinds = result->next.cause,
                                      .failures = result->verdict.failures,
-                                     .ignores_order = result->next.skips_order});
-        if (result->next.skips_order)
-            attempt->work.order = WORK_LONG;
-        queue_repeat(self, module, result->disturbed);
+                                     .alike = result->next.skips_order ? result->causes : 0});
+        if (attempt->work.repeats.alike)
+            attempt->work.order = result->next.skips_order ? WORK_LONG : WORK_FROM_START;
+        queue_repeat(self, module,
+                     result->next.is_disturbed ? result->disturbed : "load had changed a failure");
         return;
     }
     /* If the repeat has as many failures as the first run, load was not their cause. */
@@ -277,7 +280,7 @@ static void on_over(void *arg, size_t module, struct job_result *result)
     if (attempt->work.order == WORK_FROM_START && result->verdict.outcome == OUTCOME_PASSED)
         snprintf(result->repeated, sizeof result->repeated,
                  "they failed in a session that lacked the files before them");
-    date_run(self, attempt, result);
+    date_run(self, module, result);
     attempt_over(detach_attempt(self, self->first + module), result);
 }
 
@@ -421,9 +424,12 @@ static void run_suite(struct slot_run *self, const struct doc *doc)
     job.asked.is_undivided |= self->is_whole;
     owned_mem uint32_t *causes = mem_new_array(self->next - self->first, sizeof *causes);
     owned_mem bool *may_pass_on = mem_new_array(self->next - self->first, sizeof *may_pass_on);
+    owned_mem uint32_t *alike = mem_new_array(self->next - self->first, sizeof *alike);
     for (size_t i = self->first; i < self->next; i++) {
-        causes[i - self->first] = find_repeat_causes(&self->modules[i]->work);
-        may_pass_on[i - self->first] = self->modules[i]->work.turn == WORK_FIRST;
+        const struct work *work = &self->modules[i]->work;
+        causes[i - self->first] = find_repeat_causes(work);
+        may_pass_on[i - self->first] = work->turn == WORK_FIRST;
+        alike[i - self->first] = work->order == WORK_LONG ? work->repeats.alike : 0;
     }
     struct session_spec spec = {.job = &job,
                                 .suite = suite,
@@ -433,7 +439,8 @@ static void run_suite(struct slot_run *self, const struct doc *doc)
                                 .slices = slices,
                                 .modules = modules,
                                 .repeat_causes = causes,
-                                .may_pass_on = may_pass_on};
+                                .may_pass_on = may_pass_on,
+                                .alike = alike};
     set_repeat_rules(self, doc->req, &spec);
     for (uint32_t m = 0; m < plan->module_count; m++) {
         const char *path = plan->modules[m].path;

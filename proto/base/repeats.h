@@ -25,7 +25,7 @@ struct repeats {
     uint32_t failures;     /* verdict_digest_failures() of the first run that failed; or 0 */
     uint32_t failed_count; /* the failed tests and errors of the last run that failed; 0: unknown */
     uint32_t startup_ms;   /* the longest start-up of their processes (struct run_length) */
-    bool ignores_order;    /* it has failed alike after the modules before it and alone */
+    uint32_t alike; /* verdict_digest_causes(), if it was the same in order and alone; or 0 */
 };
 
 /* A run's share of the time that its suite takes in one process, without waits for a CPU. */
@@ -48,7 +48,7 @@ static inline void repeats_add(struct repeats *self, struct repeats more)
     self->failures = self->failures ? self->failures : more.failures;
     self->failed_count = more.failed_count ? more.failed_count : self->failed_count;
     self->startup_ms = more.startup_ms > self->startup_ms ? more.startup_ms : self->startup_ms;
-    self->ignores_order |= more.ignores_order;
+    self->alike = more.alike ? more.alike : self->alike;
 }
 
 /* Appends a failure's message without the addresses and temporary paths that differ in each run. */

@@ -145,6 +145,7 @@ struct wire_job_ref { /* one attempt to be started */
     bool follows_loss; /* as in struct work */
     uint8_t repeats;   /* `work.repeats.kinds` */
     uint32_t failures; /* `work.repeats.failures` */
+    uint32_t alike;    /* `work.repeats.alike` */
     uint64_t lost_on;  /* as in struct work */
 };
 

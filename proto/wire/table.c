@@ -129,7 +129,7 @@ PART_SHAPE(done, wire_done, U32(wire_done, p), U32(wire_done, m), FENCE(wire_don
 GROWN_SHAPE(job, wire_job_ref, 7, WORK_IDS(wire_job_ref), ID(wire_job_ref, plan),
             U32(wire_job_ref, est_ms), U16(wire_job_ref, session), U8(wire_job_ref, turn),
             U8(wire_job_ref, order), BOOL(wire_job_ref, follows_loss), ID(wire_job_ref, lost_on),
-            U8(wire_job_ref, repeats), U32(wire_job_ref, failures));
+            U8(wire_job_ref, repeats), U32(wire_job_ref, failures), U32(wire_job_ref, alike));
 PART_SHAPE(running, wire_running, WORK_EVAL(wire_running, work), U32(wire_running, work.p),
            U32(wire_running, work.m), PART(wire_running, work.ballot, fence),
            U16(wire_running, work.n), U32(wire_running, elapsed_ms), U8(wire_running, phase));
@@ -189,7 +189,7 @@ FIELDS(progress, WORK(wire_progress, work), U32(wire_progress, passed), U32(wire
        U32(wire_progress, ran_ms), U32(wire_progress, work.repeats.kinds),
        U32(wire_progress, work.repeats.failures), U32(wire_progress, work.repeats.failed_count),
        U32(wire_progress, work.repeats.startup_ms),
-       BOOL(wire_progress, work.repeats.ignores_order));
+       U32(wire_progress, work.repeats.alike));
 FIELDS(stands, EVAL(wire_stands), FENCE(wire_stands), PART(wire_stands, work, ref));
 
 FIELDS(read, U32(wire_read, rid), EVAL(wire_read), BYTES(wire_read, sketch, WIRE_SKETCH_MAX),

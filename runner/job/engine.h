@@ -319,7 +319,7 @@ struct job_result {
     /* With `disturbed`: a test, an import or the module ran out of time without having used its
      * limit in CPU time. */
     bool is_late_by_disturbance;
-    bool fails_as_before;     /* with the same tests and messages as `job_spec.before` */
+    uint32_t causes, causes_before; /* verdict_digest_causes(): its own, and of `job_spec.before` */
     struct run_length length; /* of a session's module; see `session_spec.lengths` */
     struct next_run next; /* of a session's module: the caller's task */
 };

@@ -211,8 +211,8 @@ void job_tell(struct job *self, struct job_end *end)
     self->verdict.blob = (struct buf)BUF_INIT;
     if (self->spec.kind == JOB_RUN || self->spec.kind == JOB_TOGETHER)
         take_fault(self, end, &fault);
-    bool fails_as_before =
-        self->spec.before && verdict_fail_alike(&self->verdict, self->spec.before);
+    uint32_t causes = verdict_digest_causes(&self->verdict);
+    uint32_t causes_before = self->spec.before ? verdict_digest_causes(self->spec.before) : 0;
     if (self->spec.before)
         verdict_join(&self->verdict, self->spec.before, false, end);
     if (end->struck == JOB_LIMIT_NONE && !end->cancelled && !end->lost && !end->setup_failed)
@@ -226,7 +226,8 @@ void job_tell(struct job *self, struct job_end *end)
         .modules = self->verdict.modules,
         .module_count = self->verdict.module_count,
         .cold_start = self->cold,
-        .fails_as_before = fails_as_before,
+        .causes = causes,
+        .causes_before = causes_before,
         .fault = fault,
         .blob = blob,
         .together = self->verdict.together,

@@ -73,6 +73,9 @@ struct next_run next_run_decide(const struct repeat_policy *policy, const struct
 {
     if (runs->last < LAST_GOOD)
         return decide_without_result(policy, runs);
+    /* Load has caused the equal failures, and they may have hidden a need for the order. */
+    if (runs->last == LAST_BAD && runs->fails_anew && !runs->is_unwanted)
+        return (struct next_run){.act = NEXT_QUIET, .cause = REPEAT_LOAD};
     struct next_run next = {.act = NEXT_COUNT};
     if (runs->last == LAST_BAD && needs_predecessors(policy, runs))
         next = decide_on_order(policy, runs);
@@ -82,7 +85,8 @@ struct next_run next_run_decide(const struct repeat_policy *policy, const struct
         next.act = NEXT_QUIET;
         next.cause = REPEAT_LOAD;
         next.skips_order = policy->may_skip_order && policy->order == SESSION_FROM_START &&
-                           runs->fails_alike && !runs->lacks_predecessors;
+                           runs->disturbance == DISTURBANCE_PLAIN && runs->fails_alike &&
+                           !runs->lacks_predecessors;
     } else if (next.is_disturbed && runs->may_pass_on) {
         next.act = NEXT_ELSEWHERE;
     }

@@ -55,6 +55,7 @@ struct module_runs {
     bool has_timed_out;      /* a test has met `job_asked.test_timeout_ms` */
     bool lacks_predecessors; /* some earlier module of the suite did not run in its process */
     bool fails_alike; /* its runs among others and alone had the same failures and messages */
+    bool fails_anew;  /* a repeat that skipped the order has not had those */
     bool may_pass_on; /* another node could still run it (WORK_FIRST) */
 };
 

@@ -36,6 +36,7 @@ struct member {
     size_t suite_index;
     bool is_unwanted;
     bool may_pass_on;
+    uint32_t alike;              /* as in struct session_spec */
     uint32_t repeat_causes;      /* as in struct session_spec */
     bool lacks_predecessors;     /* some earlier module of the suite did not run in its process */
     bool saw_end;                /* its shared process reached the end of pytest */
@@ -309,11 +310,15 @@ static enum last_run classify_result(const struct verdict_result *verdict)
 static void decide_on_result(const struct session *self, size_t at, struct job_result *result)
 {
     const struct verdict_result *verdict = &result->verdict;
-    result->next = decide_next(self, at,
-                               (struct module_runs){.last = classify_result(verdict),
-                                                    .disturbance = verdict->disturbance.kind,
-                                                    .fails_alike = result->fails_as_before,
-                                                    .is_tampered = verdict->tampered});
+    uint32_t alike = self->members[at].alike;
+    result->next =
+        decide_next(self, at,
+                    (struct module_runs){.last = classify_result(verdict),
+                                         .disturbance = verdict->disturbance.kind,
+                                         .fails_alike = result->causes &&
+                                                        result->causes == result->causes_before,
+                                         .fails_anew = alike && result->causes != alike,
+                                         .is_tampered = verdict->tampered});
     if (!result->next.is_disturbed)
         return;
     disturbance_describe(verdict->disturbance, result->disturbed, sizeof result->disturbed);
@@ -927,6 +932,7 @@ struct session *session_start(struct event_base *base, struct engine *engine,
         struct member *member = &self->members[i];
         *member = (struct member){.suite_index = spec->modules[i],
                                   .may_pass_on = spec->may_pass_on && spec->may_pass_on[i],
+                                  .alike = spec->alike ? spec->alike[i] : 0,
                                   .lacks_predecessors = spec->modules[i] > 0};
         verdict_init(&member->before, JOB_RUN, module_path(self, i));
         member->before.given = self->spec.given;

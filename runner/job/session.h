@@ -46,6 +46,7 @@ struct session_spec {
      * count. A module with a cause runs alone. May be NULL. */
     const uint32_t *repeat_causes;
     const bool *may_pass_on; /* for each of `modules`, as in struct module_runs; may be NULL */
+    const uint32_t *alike;   /* likewise: `repeats.alike`, where a repeat skips the order; or 0 */
     enum session_order order;
     bool is_independent;    /* each module has its full time and one run */
     bool counts_disturbed;  /* load is no reason for a repeat */

@@ -249,9 +249,9 @@ bool verdict_is_good(const struct verdict *self);
 /* Returns a digest of the ids of its failed tests and collectors, in any order; never 0. */
 uint32_t verdict_digest_failures(const struct verdict *self);
 
-/* Whether two runs came to their end with the same failures and messages, apart from addresses and
- * temporary paths. */
-bool verdict_fail_alike(const struct verdict *a, const struct verdict *b);
+/* Likewise with their messages, apart from addresses and temporary paths; 0 if the run did not come
+ * to its end. */
+uint32_t verdict_digest_causes(const struct verdict *self);
 
 /* Returns the number of its failed tests and collectors. */
 uint32_t verdict_count_failures(const struct verdict *self);

@@ -98,9 +98,9 @@ uint32_t verdict_digest_failures(const struct verdict *self)
     return (uint32_t)sum_failures(self, hash_id) | 1;
 }
 
-bool verdict_fail_alike(const struct verdict *a, const struct verdict *b)
+uint32_t verdict_digest_causes(const struct verdict *self)
 {
-    return a->ended && b->ended && sum_failures(a, hash_cause) == sum_failures(b, hash_cause);
+    return self->ended ? (uint32_t)sum_failures(self, hash_cause) | 1 : 0;
 }
 
 /* ---- the tests of a run ---------------------------------------------------------------------- */

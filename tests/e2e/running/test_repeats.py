@@ -65,6 +65,13 @@ def narrow(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
         yield node
 
 
+def test_the_timeline_has_a_first_run_that_did_not_count(narrow: Node) -> None:
+    id = submit(narrow, "gap", {"test_a.py": module(0), "test_b.py": module(2, False), "test_c.py": module(0.2)})
+    narrow.wait_done(id)
+    (bars,) = narrow.get_json(f"/evaluation/{id}/timeline")["nodes"].values()
+    assert sum(bar.get("repeat_ms", 0) for bar in bars) >= 1000
+
+
 def test_a_run_alone_is_recorded(narrow: Node) -> None:
     assert summarise(finish(narrow, submit(narrow, "leak", LEAK))["test_b.py"]) == ("passed", ["alone"])
 

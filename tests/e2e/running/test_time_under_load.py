@@ -13,6 +13,7 @@ from pathlib import Path
 import processes
 import pytest
 import zips
+from gate import Gate
 from mesh import Mesh
 from node import Node
 from red_runs import apart
@@ -143,11 +144,14 @@ def test_a_disturbed_failure_in_a_long_suite(tmp_path: Path, options: list[str],
         assert repeats or result["attempts"] == 1
 
 
-@pytest.mark.parametrize("message, runs", [("(object(), tmp_path)", 2), ("os.getenv('LEAK')", 3)],
-                         ids=["alike", "changed"])
-def test_load_repeats_the_run_in_order_only_if_that_changed_a_failure(tmp_path: Path, message: str, runs: int) -> None:
-    bodies = {"a": "os.environ['LEAK'] = '1'; work.doze(30, 'first')",
-              "b": f"work.doze(20); assert False, {message}"}
+@pytest.mark.parametrize("check, outcome, runs", [
+    pytest.param("assert False, (object(), tmp_path)", "failed", 2, id="alike"),
+    pytest.param("assert False, hasattr(work, 'leak')", "failed", 3, id="changed"),
+    pytest.param("assert is_calm; assert hasattr(work, 'leak')", "passed", 3, id="hidden-by-load")])
+def test_load_repeats_the_order_only_if_it_matters(tmp_path: Path, check: str, outcome: str, runs: int) -> None:
+    gate = Gate()
+    bodies = {"a": "work.leak = 1; work.doze(30, 'first')",
+              "b": f"work.doze(20); is_calm = {gate.is_open}; {check}"}
     files = {f"short/test_{name}.py": apart(f"import os, work\ndef test_it(tmp_path): {body}\n")
              for name, body in bodies.items()}
     sleepers: set[int] = set()
@@ -157,14 +161,16 @@ def test_load_repeats_the_run_in_order_only_if_that_changed_a_failure(tmp_path: 
 
         def disturb() -> bool:
             sleepers.update(find_dozers(node, "first"))
-            if not read_repeats(node) and (new := find_dozers(node) - paused):
+            if read_repeats(node):
+                gate.open(node)
+            elif new := find_dozers(node) - paused:
                 paused.update(new)
                 pause(node, 1, 2)
             return bool(node.evaluation(id)["status"] == "done")
 
         node.wait_until(disturb, "the end", pause=0.02)
         result = node.wait_done(id)["module_results"]["short"]["test_b.py"]
-        assert (result["outcome"], set(result["repeats"])) == ("failed", {"in-order", "alone", "load"})
+        assert (result["outcome"], set(result["repeats"])) == (outcome, {"in-order", "alone", "load"})
         assert len(sleepers) == runs
 
 

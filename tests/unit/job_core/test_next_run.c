@@ -55,8 +55,27 @@ static void each_cause_has_its_repeat(void **unused)
     }
 }
 
+static void load_skips_the_order_only_for_a_failure_that_stays_the_same(void **unused)
+{
+    (void)unused;
+    struct repeat_policy policy = {.order = SESSION_FROM_START, .may_skip_order = true};
+    struct module_runs runs = {DISTURBED(PLAIN)};
+    assert_false(next_run_decide(&policy, &runs).skips_order);
+    runs.fails_alike = true;
+    assert_true(next_run_decide(&policy, &runs).skips_order);
+    runs.disturbance = DISTURBANCE_FAILED;
+    assert_false(next_run_decide(&policy, &runs).skips_order);
+
+    policy = (struct repeat_policy){.order = SESSION_UNORDERED, .is_quiet = true};
+    runs = (struct module_runs){.last = LAST_BAD, .fails_anew = true};
+    assert_int_equal(next_run_decide(&policy, &runs).act, NEXT_QUIET);
+    assert_false(next_run_decide(&policy, &runs).skips_order);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(each_cause_has_its_repeat)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_cause_has_its_repeat),
+        cmocka_unit_test(load_skips_the_order_only_for_a_failure_that_stays_the_same)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
