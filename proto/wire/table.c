@@ -126,7 +126,7 @@ PART_SHAPE(absent_node, wire_absent_node, ID(wire_absent_node, node), U64(wire_a
 PART_SHAPE(ref, wire_ref, WORK_IDS(wire_ref));
 PART_SHAPE(done, wire_done, U32(wire_done, p), U32(wire_done, m), FENCE(wire_done),
            U16(wire_done, n));
-GROWN_SHAPE(job, wire_job_ref, 7, WORK_IDS(wire_job_ref), ID(wire_job_ref, plan),
+GROWN_SHAPE(job, wire_job_ref, 8, WORK_IDS(wire_job_ref), ID(wire_job_ref, plan),
             U32(wire_job_ref, est_ms), U16(wire_job_ref, session), U8(wire_job_ref, turn),
             U8(wire_job_ref, order), BOOL(wire_job_ref, follows_loss), ID(wire_job_ref, lost_on),
             U8(wire_job_ref, repeats), U32(wire_job_ref, failures), U32(wire_job_ref, alike));

@@ -230,8 +230,11 @@ static void what_an_earlier_version_lacks_is_zero(void **unused)
     assert_int_equal(decode("\x99\x09\2\3\4\5\6\x32\7\x91\x08", 11, &out), 0);
     assert_true(out.load.queued == 7 && out.load.running == 0);
     wire_msg_fini(&out);
-    /* ASSIGN of version 1, whose work has no session */
-    assert_int_equal(decode("\x94\x34\x05\x92\x01\x02\x91\x95\x01\x02\x03\x04\x09", 13, &out), 0);
+    /* ASSIGN of version 1, whose work has no session. Every release writes a plan in nine bytes, so
+     * work has at least 14, and a list of any length stays within the reader's budget. */
+    assert_true(sizeof(struct wire_job_ref) <= 4 * 14);
+    assert_int_equal(
+        decode("\x94\x34\x05\x92\x01\x02\x91\x95\x01\x02\x03\xcf\0\0\0\0\0\0\0\x04\x09", 21, &out), 0);
     assert_true(out.assign.work[0].est_ms == 9 && out.assign.work[0].session == 0);
     wire_msg_fini(&out);
     refused("\x91\x01");         /* but a PING without its number is none */
