@@ -451,7 +451,8 @@ static void run_suite(struct slot_run *self, const struct doc *doc)
             modules[spec.module_count++] = spec.suite_count;
         known_ms[spec.suite_count] = divide_known_ms(executor, doc, plan, m);
         const struct doc_rec *rec = spec.lengths ? doc_result(doc, p, m) : NULL;
-        lengths[spec.suite_count] = rec ? rec->length : (struct run_length){0};
+        if (rec)
+            lengths[spec.suite_count] = rec->length;
         slices[spec.suite_count] = doc_slices(plan, m);
         suite[spec.suite_count++] = doc_strip_second_run(doc->req->grading, path);
     }
