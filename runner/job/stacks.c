@@ -1,8 +1,8 @@
 /* A dump lists the newest thread first, and so ends with the main thread:
  *
  *     Current thread 0x00007f5c0a1b2040 (most recent call first):
- *       File "/work/shop/cart.py", line 10 in change
- *       File "/work/shop/tests/test_cart.py", line 11 in test_change
+ *       File "/jobs/shop/cart.py", line 10 in change
+ *       File "/jobs/shop/tests/test_cart.py", line 11 in test_change
  *
  * It is ASCII, with Python's escapes for all other characters. */
 #include "runner/job/stacks.h"
