@@ -52,7 +52,7 @@ void flaky_put_modules(const json_t *modules, struct buf *out)
         owned_mem char *line =
             mem_printf("  %s  %s %s", json_in_str(row, "project", ""),
                        json_in_str(row, "module", ""), json_in_str(row, "why", ""));
-        text_safe(line, 3 * NAME_SHOWN, out);
+        text_safe(line, (size_t)3 * NAME_SHOWN, out);
         buf_putc(out, '\n');
     }
 }
