@@ -120,7 +120,7 @@ static size_t append_strings(struct buf *out, const char *const *texts)
     return count;
 }
 
-static void encode_request(const struct setup *setup, struct buf *out)
+static void encode_request(const struct child_setup *setup, struct buf *out)
 {
     const struct child_spec *spec = setup->spec;
     struct request request = {.limits = spec->limits,
@@ -141,7 +141,7 @@ static void encode_request(const struct setup *setup, struct buf *out)
 
 /* Lists the descriptors to send, and returns their number. Without a control group, standard input
  * fills the position FD_CGROUP. */
-static size_t list_fds(const struct setup *setup, int *fds)
+static size_t list_fds(const struct child_setup *setup, int *fds)
 {
     const struct child_spec *spec = setup->spec;
     fds[FD_REPORT] = setup->report_fd;
@@ -186,7 +186,7 @@ static pid_t receive_pid(void)
     return got == sizeof pid ? pid : -1;
 }
 
-pid_t forkserver_start(const struct setup *setup)
+pid_t forkserver_start(const struct child_setup *setup)
 {
     if (!server.program || !is_helper(setup->spec) ||
         setup->spec->fd_count > FDS_MAX - (size_t)FD_EXTRA)
@@ -211,7 +211,8 @@ pid_t forkserver_start(const struct setup *setup)
 
 /* ---- the side of the server ------------------------------------------------------------------ */
 
-/* A decoded request, in the form that setup_run() takes. Its strings point into the message. */
+/* A decoded request, in the form that child_setup_run() takes. Its strings point into the message.
+ */
 struct received {
     struct request request;
     struct child_spec spec;
@@ -270,14 +271,14 @@ static void close_like_exec(int first_free)
 
 static void set_up_helper(struct received *self)
 {
-    struct setup setup;
-    setup_init(&setup, &self->spec, &self->streams, self->request.parent);
+    struct child_setup setup;
+    child_setup_init(&setup, &self->spec, &self->streams, self->request.parent);
     setup.report_fd = fcntl(self->passed[FD_REPORT], F_DUPFD_CLOEXEC, setup.first_free);
-    enum setup_step step = setup.report_fd < 0 ? SETUP_DESCRIPTORS : setup_run(&setup);
+    enum child_setup_step step = setup.report_fd < 0 ? SETUP_DESCRIPTORS : child_setup_run(&setup);
     if (step != SETUP_DONE)
-        setup_fail(&setup, step);
+        child_setup_fail(&setup, step);
     close_like_exec(setup.first_free);
-    setup_fini(&setup);
+    child_setup_fini(&setup);
     environ = self->envp;
 }
 

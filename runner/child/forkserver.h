@@ -29,7 +29,7 @@ void forkserver_close(void);
 /* Asks the server to start the process that `setup` describes; its report_fd must be set. Returns
  * the pid, which is a child of the calling process. Returns -1 if the command is no helper or the
  * server is unavailable; the caller must then execute it. */
-pid_t forkserver_start(const struct setup *setup);
+pid_t forkserver_start(const struct child_setup *setup);
 
 /* The server's main function, which serves requests until its parent closes the connection. `name`
  * points to FORKSERVER_NAME in argv; each fork puts its own name there, for `ps`. The fork calls

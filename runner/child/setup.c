@@ -76,7 +76,7 @@ static int move_descriptor(int from, int to)
 
 /* Gives the descriptors their final numbers. All are first duplicated ("parked") above the highest
  * target, so that no move overwrites the source of another. */
-static int set_descriptors(const struct setup *self)
+static int set_descriptors(const struct child_setup *self)
 {
     const struct child_spec *spec = self->spec;
     int in = fcntl(self->streams.in, F_DUPFD_CLOEXEC, self->first_free);
@@ -108,7 +108,7 @@ static int write_text(int fd, const char *text)
 /* Sets oom_score_adj, and tolerates two failures. Without /proc, the kernel chooses its victim by
  * size alone. If the parent is not dumpable, the file belongs to root until the exec; the sandbox's
  * helper then sets the value itself. */
-static int set_oom(const struct setup *self)
+static int set_oom(const struct child_setup *self)
 {
     int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
     if (fd < 0)
@@ -118,7 +118,7 @@ static int set_oom(const struct setup *self)
     return failed;
 }
 
-static int tie_to_parent(const struct setup *self)
+static int tie_to_parent(const struct child_setup *self)
 {
     if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0)
         return -1;
@@ -147,7 +147,7 @@ static int set_nice(int at_least)
     return nice == 0 && now == 0 ? 0 : priority_set(nice);
 }
 
-enum setup_step setup_run(const struct setup *self)
+enum child_setup_step child_setup_run(const struct child_setup *self)
 {
     const struct child_spec *spec = self->spec;
     reset_signals();
@@ -168,7 +168,7 @@ enum setup_step setup_run(const struct setup *self)
     return set_limits(&spec->limits) != 0 ? SETUP_LIMITS : SETUP_DONE;
 }
 
-void setup_fail(const struct setup *self, enum setup_step step)
+void child_setup_fail(const struct child_setup *self, enum child_setup_step step)
 {
     struct failure failure = {.step = (int)step, .code = errno};
     (void)!write(self->report_fd, &failure, sizeof failure);
@@ -184,21 +184,21 @@ static int find_first_free_fd(const struct child_spec *spec)
     return highest + 1;
 }
 
-void setup_init(struct setup *self, const struct child_spec *spec,
-                const struct spawn_streams *streams, pid_t parent)
+void child_setup_init(struct child_setup *self, const struct child_spec *spec,
+                      const struct spawn_streams *streams, pid_t parent)
 {
-    *self = (struct setup){.spec = spec,
-                           .streams = *streams,
-                           .report_fd = -1,
-                           .first_free = find_first_free_fd(spec),
-                           .parked = mem_new_array(spec->fd_count + 1, sizeof(int)),
-                           .parent = parent};
+    *self = (struct child_setup){.spec = spec,
+                                 .streams = *streams,
+                                 .report_fd = -1,
+                                 .first_free = find_first_free_fd(spec),
+                                 .parked = mem_new_array(spec->fd_count + 1, sizeof(int)),
+                                 .parent = parent};
     snprintf(self->oom, sizeof self->oom, "%d", spec->oom_score_adj);
 }
 
-void setup_fini(struct setup *self) { free(self->parked); }
+void child_setup_fini(struct child_setup *self) { free(self->parked); }
 
-int setup_wait(int report_fd, const char *program, struct err *err)
+int child_setup_wait(int report_fd, const char *program, struct err *err)
 {
     struct failure failure;
     ssize_t got;

@@ -17,19 +17,19 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-static void __attribute__((noreturn)) child_main(const struct setup *setup)
+static void __attribute__((noreturn)) child_main(const struct child_setup *setup)
 {
     static char *const no_env[] = {NULL};
     const struct child_spec *spec = setup->spec;
-    enum setup_step step = setup_run(setup);
+    enum child_setup_step step = child_setup_run(setup);
     if (step == SETUP_DONE)
         execve(spec->argv[0], (char *const *)(uintptr_t)spec->argv,
                spec->envp ? (char *const *)(uintptr_t)spec->envp : no_env);
-    setup_fail(setup, step);
+    child_setup_fail(setup, step);
 }
 
 /* Alone in its function: nothing of its frame may be kept in a register over vfork(). */
-static __attribute__((noinline)) pid_t start(const struct setup *setup)
+static __attribute__((noinline)) pid_t start(const struct child_setup *setup)
 {
     pid_t pid = vfork();
     if (pid == 0)
@@ -37,7 +37,7 @@ static __attribute__((noinline)) pid_t start(const struct setup *setup)
     return pid;
 }
 
-static pid_t start_without_signals(const struct setup *setup)
+static pid_t start_without_signals(const struct child_setup *setup)
 {
     sigset_t all;
     sigset_t before;
@@ -53,7 +53,7 @@ static pid_t start_without_signals(const struct setup *setup)
 /* Waits until the child runs, and takes hold of it; else it is reaped. */
 static int take(pid_t pid, int report_fd, const char *program, struct spawned *out, struct err *err)
 {
-    int failed = setup_wait(report_fd, program, err);
+    int failed = child_setup_wait(report_fd, program, err);
     int pidfd = failed ? -1 : (int)syscall(SYS_pidfd_open, pid, 0);
     if (!failed && pidfd < 0) {
         failed = err_set(err, ERR_IO, "pidfd_open: %m");
@@ -76,8 +76,8 @@ int spawn_start(const struct child_spec *spec, const struct spawn_streams *strea
         return err_set(err, ERR_IO, "pipe: %m");
     owned_fd int report_in = report[0];
     owned_fd int report_out = report[1];
-    __attribute__((cleanup(setup_fini))) struct setup setup;
-    setup_init(&setup, spec, streams, getpid());
+    __attribute__((cleanup(child_setup_fini))) struct child_setup setup;
+    child_setup_init(&setup, spec, streams, getpid());
     /* The report must not sit on a number that the child's descriptors go to. */
     setup.report_fd = fcntl(report_out, F_DUPFD_CLOEXEC, setup.first_free);
     owned_fd int report_high = setup.report_fd;
