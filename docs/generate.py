@@ -261,6 +261,20 @@ def rules() -> Blocks:
                       rerun.lower(), unquote(meaning)] for name, release, switch, value, rerun, meaning in rows))
 
 
+def fallbacks() -> Blocks:
+    source = (ROOT / "node/prepare/fallbacks.tbl").read_text("utf-8")
+    keeps = dict(re.findall(r"KEEP_(\w+), +/\* (.+) \*/", (ROOT / "node/prepare/fallbacks.h").read_text("utf-8")))
+    rows = re.findall(rf"^FALLBACK\(\w+, +(?:RULE_(\w+)|ANY_RULES), +\w+, +(\w+), +({STRING}), ({STRING})",
+                      source, re.M)
+    assert len(rows) == source.count("\nFALLBACK("), "cannot read a row of fallbacks.tbl"
+    yield "# Fallbacks"
+    yield ("If the [detected](detection.md) set-up of a project does not work, the first node tries the first row that "
+           "applies, and a note says what has changed. All other nodes follow its choice. The outcomes of tests never "
+           "count, and imports do not count in strict mode, in a rerun or with an instructor's tests.")
+    yield table("Trigger Change Kept [Rule](rules.md)",
+                ([unquote(trigger), unquote(change), keeps[keep], rule] for rule, keep, trigger, change in rows))
+
+
 def families(source: str) -> Iterator[list[str]]:
     """The metrics of a C file. A running node would omit the labels of metrics that have no samples yet."""
     start = rf'(?i)_(counter|gauge|histogram|reasons)(?:\(\s*out)?,\s*"(\w+)",((?:\s*{STRING})+)'
@@ -284,7 +298,7 @@ def metrics() -> Blocks:
 
 def pages(program: str) -> dict[Path, str]:
     blocks = {"commands": commands(program), "options": options(program), "plugin": plugin(), "api": api(),
-              "errors": errors(), "codes": codes(), "rules": rules(), "metrics": metrics()}
+              "errors": errors(), "codes": codes(), "rules": rules(), "metrics": metrics(), "fallbacks": fallbacks()}
     notice = "<!-- Written by docs/generate.py. Do not edit. -->"
     return {REFERENCE / f"{name}.md": "\n\n".join([notice, *page]) + "\n" for name, page in blocks.items()}
 

@@ -4,6 +4,7 @@
 
 #include "node/doc/doc_tables.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 
 #include <string.h>
 #include <time.h>
@@ -38,6 +39,33 @@ bool doc_choices_are_equal(const struct doc_choices *a, const struct doc_choices
             return false;
     }
     return true;
+}
+
+/* Releases differ in their explanations, so only the sources count. */
+bool doc_recipe_has_list(const struct doc_recipe *self, const char *sentence, uint32_t kind,
+                         const char *source)
+{
+    if (self->list || !sentence)
+        return self->list == kind;
+    return str_starts_with(sentence, source) && str_starts_with(sentence + strlen(source), ": ");
+}
+
+bool doc_recipe_is_locked(const struct doc_recipe *self, const char *sentence)
+{
+    if (self->list || !sentence)
+        return self->is_locked;
+    return strstr(sentence, ".lock") || strstr(sentence, "pylock.toml");
+}
+
+char *doc_recipe_shorten(const char *sentence)
+{
+    char *text = str_dup_or_null(sentence);
+    char *folder_end = text ? strstr(text, "/: ") : NULL;
+    char *sources = folder_end ? folder_end + strlen("/: ") : text;
+    char *sources_end = sources ? strstr(sources, ": ") : NULL;
+    if (sources_end && memmem(sources_end, strlen(sources_end), sources, strcspn(sources, " ,:")))
+        *sources_end = '\0';
+    return text;
 }
 
 const struct doc_kept *doc_copy_kept(struct arena *arena, const struct doc_kept *from, size_t count)

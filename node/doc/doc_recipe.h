@@ -10,6 +10,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #define DOC_DATE_TEXT      sizeof "2020-08-07"
 #define DOC_VERSIONS_MAX   65536     /* bytes of one list of package versions */
@@ -51,6 +52,9 @@ struct doc_recipe {
     /* The name of the cache folder with the data of `migrate`; or zero. It is no blob. Needs
      * RULE_MIGRATIONS. */
     struct hash migration;
+    /* These two need RULE_LIST_KINDS. Read them through the functions for sentences below. */
+    uint32_t list;  /* an enum list_kind (runner/env/describe.h); or 0 */
+    bool is_locked; /* a lock file has chosen the versions */
 };
 
 /* A set-up that a rerun keeps from the earlier evaluation. Projects refer to it by its number. */
@@ -67,6 +71,16 @@ bool doc_read_date(const char *text, char out[static DOC_DATE_TEXT]);
 /* The first function compares two texts that may be NULL. The second compares all choices. */
 bool doc_choice_is_equal(const char *a, const char *b);
 bool doc_choices_are_equal(const struct doc_choices *a, const struct doc_choices *b);
+
+/* A plan's `requirements` is the sentence "[FOLDER/: ]SOURCES: EXPLANATION", by which releases
+ * before 0.6.0 identify its list of packages. Only these functions read it; it may be NULL.
+ *
+ * The first says whether the plan has the list of this kind and source. The last returns the
+ * sentence for display, owned, without an explanation that names the first source again. */
+bool doc_recipe_has_list(const struct doc_recipe *self, const char *sentence, uint32_t kind,
+                         const char *source);
+bool doc_recipe_is_locked(const struct doc_recipe *self, const char *sentence);
+char *doc_recipe_shorten(const char *sentence);
 
 /* Returns a deep copy of `count` set-ups, in `arena`. */
 const struct doc_kept *doc_copy_kept(struct arena *arena, const struct doc_kept *from,

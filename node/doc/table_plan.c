@@ -116,6 +116,8 @@ static const struct field doc_recipe_rows[] = {
     {"compared", FIELD_TEXT(compared, DOC_VERSIONS_MAX)},
     {"built", FIELD_BOOL(is_built)},
     {"migration", FIELD_HASH(migration)},
+    {"list", FIELD_UINT(list, UINT8_MAX)},
+    {"locked", FIELD_BOOL(is_locked)},
 };
 static FIELD_TABLE(doc_recipe);
 #undef FIELD_STRUCT

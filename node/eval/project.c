@@ -261,7 +261,9 @@ static void add_recipe(const struct project *project, const struct prepared *pre
         return;
     if (prepared->env)
         packages_list_pins(prepared->env, &versions);
+    const struct describe_list *list = &prepared->describe.lists[prepared->list];
     const struct recipe_text text = {.recipe = &prepared->recipe,
+                                     .source = describe_name_source(list),
                                      .project = &prepared->describe,
                                      .req = doc->req,
                                      .plan = plan,
@@ -312,6 +314,10 @@ static void tell_plan(struct project *project, const struct prepared *prepared, 
         plan.replaced = doc_words_of(&project->prepared->replaced);
         plan.misplaced = project->prepared->misplaced;
         plan.remedy = project->prepared->remedy;
+    }
+    if (has_rule(project, RULE_LIST_KINDS)) {
+        plan.recipe.list = prepared->list;
+        plan.recipe.is_locked = prepared->describe.is_locked;
     }
     plan.is_over_limit = prepared->is_over_limit && plan.setup.message && has_rule(project, RULE_UNMARKED_LIMITS);
     add_rules(project, prepared, &plan);

@@ -5,9 +5,9 @@ testmesh_room(prepare
             command_job.c ${stages}
     USES loadbalance store wire_core pool cache env job intake languages services search_core prepare_core)
 
-# Pure: the order of the stages, the steps of a self-check, the recipe, and the names of trees.
+# Pure: the order of the stages, the steps of a self-check, the set-up, the recipe, and the names of trees.
 testmesh_room(prepare_core
-    SOURCES package_date.c choices.c answers.c health.c order.c recipe.c recipe_text.c unit_name.c
+    SOURCES setup.c fallbacks.c answers.c health.c order.c recipe.c recipe_text.c unit_name.c
     USES asked_core)
 
 # Pure: what a request asks of its jobs.

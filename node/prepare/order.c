@@ -65,8 +65,6 @@ enum order_move order_next(struct order *self, const struct order_items *items,
         assert(order_may_repeat(self));
         self->was_repeated = true;
         return ORDER_RUN;
-    case STAGE_REJECTED:
-        return seek_item(self, items) ? ORDER_RUN : ORDER_FAIL;
     case STAGE_BROKEN:
         if (rules[self->row].remedy != ORDER_REMEDY_RESTART || self->was_restarted)
             break;

@@ -1,8 +1,8 @@
 /* order: chooses the next stage of a preparation, which makes a project runnable on this node. The
  * driver (prepare.c) reports each result here and gets its next move. Pure.
  *
- * Each stage is a row of stages.tbl, and runs once for each of its items, such as lists of packages
- * or services. Most stages have one item, and a stage without items is skipped. The first half of
+ * Each stage is a row of stages.tbl, and runs once for each of its items, such as
+ * services. Most stages have one item, and a stage without items is skipped. The first half of
  * the stages reads the project and installs packages. The second half waits until the caller lends
  * it one of the node's slots for tests. */
 #ifndef NODE_PREPARE_ORDER_H
@@ -36,14 +36,13 @@ enum order_remedy {
 
 /* The result of one item. */
 enum stage_result {
-    STAGE_PENDING,  /* an operation has started (operation.h) */
-    STAGE_DONE,     /* also after a failure that only costs a note */
-    STAGE_AGAIN,    /* the stage wants another attempt, and limits their number itself */
-    STAGE_REVISED,  /* it has changed the choices (choices.h), and limits how often it does */
-    STAGE_LOST,     /* its job was lost; only if order_may_repeat() */
-    STAGE_REJECTED, /* the project's fault; the next item, if there is one, is the fallback */
-    STAGE_FAILED,   /* the project's fault */
-    STAGE_BROKEN,   /* the fault of the node or the mesh */
+    STAGE_PENDING, /* an operation has started (operation.h) */
+    STAGE_DONE,    /* also after a failure that only costs a note */
+    STAGE_AGAIN,   /* the stage wants another attempt, and limits their number itself */
+    STAGE_REVISED, /* the project must be described again; it limits how often that happens */
+    STAGE_LOST,    /* its job was lost; only if order_may_repeat() */
+    STAGE_FAILED,  /* the project's fault */
+    STAGE_BROKEN,  /* the fault of the node or the mesh */
 };
 
 enum order_move {

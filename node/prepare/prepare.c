@@ -156,12 +156,18 @@ static void blame_missing_tools(struct prepare_work *work)
     self->services |= tools_of_mesh;
 }
 
+static void add_note(void *work, enum message message, const char *text)
+{
+    stage_note_as(work, message, mem_strdup(text));
+}
+
 /* The caller's `done` may free `work`. A plan or a failure that was derived from damaged files says
  * nothing about the project; the leader repeats a cancelled preparation. */
 static void end_half(struct prepare_work *work)
 {
     assert(work->state == PREPARE_RUNNING || work->state == PREPARE_CANCELLING);
     assert(!operation_is_pending(&work->operation) && !work->is_waiting);
+    setup_explain(&work->setups, add_note, work);
     if (work->self.lacks_tools)
         blame_missing_tools(work);
     if (prepare_is_damaged(&work->self))
@@ -206,7 +212,8 @@ static void forget_results(struct prepare_work *work)
         env_cancel(steal_ptr(&work->early));
     stage_set_modules(work, NULL, NULL, 0);
     self->recipe = (struct recipe){0};
-    work->python = work->other_python = NULL;
+    work->python = NULL;
+    self->list = LIST_NONE;
     describe_fini(&self->describe);
     buf_fini(&self->setup_log);
     buf_fini(&self->compared);
@@ -242,13 +249,20 @@ static void restart(struct prepare_work *work)
 
 /* ---- from item to item ----------------------------------------------------------------------- */
 
-static bool fall_back(struct prepare_work *work, enum blame blame)
+/* Lets the search for a set-up decide on a result. Returns the result that counts. */
+static enum stage_result judge(struct prepare_work *work, enum stage_result result)
 {
-    struct choices_failure failure = {.row = work->order.row,
-                                      .blame = blame,
-                                      .message = work->failure.message,
-                                      .recipe = &work->self.recipe};
-    return choices_fall_back(&work->choices, &failure);
+    struct setup_report *report = stage_report(work);
+    bool has_failed = result == STAGE_FAILED || result == STAGE_BROKEN;
+    if (!has_failed && (result != STAGE_DONE || !stages[work->order.row]->is_judged))
+        return result;
+    report->failure = has_failed ? work->failure.kind : SETUP_NO_FAILURE;
+    report->error = has_failed ? stage_keep_text(work, work->failure.message) : NULL;
+    enum setup_move move = setup_next(&work->setups);
+    assert(move != SETUP_TRY_PACKAGES || work->order.row == ORDER_ROW_packages);
+    return move == SETUP_TRY_PACKAGES ? STAGE_AGAIN
+           : move == SETUP_TRY_ANEW   ? STAGE_REVISED
+                                      : result;
 }
 
 /* Returns true if the next item is to start now. Otherwise `work` may have been freed. */
@@ -262,12 +276,9 @@ static bool take_result(struct prepare_work *work, enum stage_result result)
         return false;
     }
     close_item(work);
+    result = judge(work, result);
     struct order_items items = count_items(work);
-    enum blame blame = result == STAGE_BROKEN ? BLAME_CLUSTER : BLAME_PROJECT;
-    enum order_move move = order_next(&work->order, &items, result);
-    if (move == ORDER_FAIL && fall_back(work, blame))
-        move = order_next(&work->order, &items, STAGE_REVISED);
-    switch (move) {
+    switch (order_next(&work->order, &items, result)) {
     case ORDER_RUN:
         if (result == STAGE_DONE)
             return true;
@@ -284,7 +295,7 @@ static bool take_result(struct prepare_work *work, enum stage_result result)
         end_half(work);
         break;
     case ORDER_FAIL:
-        end_failed(work, blame);
+        end_failed(work, result == STAGE_BROKEN ? BLAME_CLUSTER : BLAME_PROJECT);
         break;
     }
     return false;
@@ -342,12 +353,8 @@ static void keep_given_files(struct prepare_work *work, const struct doc_grading
 static void keep_earlier(struct prepare_work *work, const struct prepare_spec *spec)
 {
     const struct doc_kept *kept = doc_copy_kept(work->arena, spec->kept, 1);
-    work->plan.python = kept->python;
-    work->plan.services = work->req->services;
-    if (!spec->is_of_plan)
-        return;
-    work->plan.versions = kept->versions;
-    choices_bind(&work->choices, &kept->choices);
+    setup_bind(&work->setups, kept->python, spec->is_of_plan ? &kept->choices : NULL);
+    work->plan.versions = spec->is_of_plan ? kept->versions : NULL;
 }
 
 static void keep_request(struct prepare_work *work, const struct prepare_spec *spec)
@@ -366,14 +373,15 @@ static void keep_request(struct prepare_work *work, const struct prepare_spec *s
     work->arena = arena_new(1024);
     work->req = doc_copy_req(work->arena, &req);
     work->owner = arena_text(work->arena, spec->owner ? spec->owner : "", DOC_TEXT_MAX);
-    if (spec->req)
-        package_date_init(&work->choices.aged, spec->req, spec->committed_s);
+    work->plan.services = req.services;
+    setup_init(&work->setups, work->arena, spec->req, spec->committed_s);
     if (spec->req)
         (void)as_of_day(spec->committed_s, spec->req->created_ms, work->commit_day);
     if (spec->kept)
         keep_earlier(work, spec);
     if (spec->plan && spec->plan->python) {
-        work->plan.python = arena_text(work->arena, spec->plan->python, DOC_NAME_MAX);
+        setup_bind(&work->setups, spec->plan->python,
+                   spec->is_of_plan ? &spec->plan->recipe.choices : NULL);
         work->plan.services = spec->plan->services;
     }
     if (spec->plan && spec->plan->python && spec->is_of_plan) {
@@ -381,7 +389,7 @@ static void keep_request(struct prepare_work *work, const struct prepare_spec *s
         work->plan.list = arena_text(work->arena, spec->plan->requirements, DOC_TEXT_MAX);
         work->plan.leave_out = arena_text(work->arena, left_out, DOC_LEFT_OUT_MAX);
         work->plan.tox = arena_text(work->arena, spec->plan->recipe.choices.tox, DOC_TEXT_MAX);
-        choices_bind(&work->choices, &spec->plan->recipe.choices);
+        work->plan.list_kind = spec->plan->recipe.list;
         work->plan.is_built = spec->plan->recipe.is_built;
         work->plan.unanswered =
             arena_text(work->arena, spec->plan->recipe.choices.unanswered, DOC_TEXT_MAX);
@@ -478,6 +486,8 @@ bool prepare_fits_plan(const struct prepared *self, const struct doc_plan *plan)
            (strcmp(plan->python, self->python) == 0 && plan->services == self->services &&
             doc_choice_is_equal(plan->recipe.choices.tox, self->recipe.tox) &&
             doc_choice_is_equal(plan->recipe.choices.as_of, self->recipe.packages.as_of) &&
+            doc_recipe_has_list(&plan->recipe, plan->requirements, self->list,
+                                self->describe.lists[self->list].source) &&
             plan->recipe.is_built == prepare_is_built(self) &&
             (plan->lacks_tools || !self->lacks_tools) &&
             answers_agree(&self->work->answers, plan->recipe.choices.unanswered) &&
@@ -486,12 +496,11 @@ bool prepare_fits_plan(const struct prepared *self, const struct doc_plan *plan)
 
 struct doc_choices prepare_choices(const struct prepared *self)
 {
-    const struct choices *choices = &self->work->choices;
+    const struct setup *setup = stage_get_setup(self->work);
     return (struct doc_choices){.tox = self->recipe.tox,
-                                .tox_failure = choices->is_without_tox ? choices->tox_note : NULL,
+                                .tox_failure = setup->tox_note,
                                 .as_of = self->recipe.packages.as_of,
-                                .todays_error =
-                                    package_date_current(&choices->aged) ? choices->aged.todays_error : NULL,
+                                .todays_error = setup->todays_error,
                                 .unanswered = self->work->answers.unanswered.data};
 }
 

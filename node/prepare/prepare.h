@@ -122,6 +122,7 @@ struct prepared {
     struct buf setup_log;   /* the installer's, for a blob; may be empty */
     struct describe describe;
     struct recipe recipe;       /* zeroed for a search, and until the project is described */
+    enum list_kind list;        /* of `describe`; LIST_NONE until an installation has begun */
     char *requirements;         /* which file was used and why */
     struct buf compared;        /* as in struct doc_recipe; may be empty */
     const struct env *env;      /* NULL until it is there */
@@ -152,7 +153,7 @@ struct prepared *prepare_start(struct prepare_host *host, const struct prepare_s
  * It may be repeated after its end. */
 void prepare_modules(struct prepared *self, unsigned slot, prepare_done_fn *done, void *arg);
 
-/* Says whether it has the plan's Python and services, and lacks the same packages. */
+/* Says whether it has the plan's set-up and services, and lacks the same packages. */
 bool prepare_fits_plan(const struct prepared *self, const struct doc_plan *plan);
 
 /* After the second half: `doc_recipe.is_built` for its plan. */

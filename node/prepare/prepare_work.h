@@ -3,11 +3,11 @@
 #define NODE_PREPARE_PREPARE_WORK_H
 
 #include "node/prepare/answers.h"
-#include "node/prepare/choices.h"
 #include "node/prepare/bytecode_cache.h"
 #include "node/prepare/operation.h"
 #include "node/prepare/order.h"
 #include "node/prepare/prepare.h"
+#include "node/prepare/setup.h"
 
 /* One describe, compile or discover job may take as long as a module, within these: a large project
  * is not unknown because its modules are short, and one that never answers does not hold a slot for
@@ -58,6 +58,7 @@ struct prepare_failure {
     char *message;
     char *log; /* the installer's; or NULL */
     bool lists_modules;
+    enum setup_failure kind;
 };
 
 /* The base of a patched tree has a unit of its own. Owns its texts; NULL without a patch. */
@@ -73,7 +74,7 @@ struct prepare_work {
     struct prepare_host *host;
 
     /* The input: constant after prepare_start(). */
-    struct arena *arena;       /* owns `req`, `plan` and `placement` */
+    struct arena *arena;       /* owns `req`, `plan`, `placement` and the trials */
     const struct doc_req *req; /* only its options and variables */
     struct recipe_plan plan;
     struct variables secrets;
@@ -129,7 +130,7 @@ struct prepare_work {
     void *arg;
 
     /* Written by the driver and by stages. It outlasts the results of the stages. */
-    struct choices choices;
+    struct setup_search setups;
 
     struct answers answers; /* written by stage_ask.c; they outlast the results, too */
 
@@ -142,14 +143,12 @@ struct prepare_work {
     /* The results of stages, besides those in `self`. */
     uint64_t description_key;
     const char *python;         /* the version of one of the node's interpreters; NULL: the first */
-    const char *other_python;   /* a second one to try for the packages; or NULL */
-    const struct env *held_env; /* of the other Python, later of the project's build; or NULL */
+    const struct env *held_env; /* for the next stage; or NULL */
     char *run;                  /* a layer with what a run of the tests needs besides; or NULL */
     char *services;             /* as in `job_spec`; or NULL */
     size_t service_count;
     struct env_ticket *early; /* for the build's packages, while those of the tests install; or NULL */
     bool is_installed; /* the project itself */
-    bool lacks_source; /* as in struct list_texts, of the current list of packages */
     char *fault;       /* owns self.fault.text */
 };
 

@@ -45,55 +45,17 @@ static struct recipe_python choose_python(const struct recipe_inputs *inputs)
     python.is_strict = req->options.has_strict_verdicts && !python.is_wish;
     if (!python.version)
         python.version = req->pythons.items[0];
-    if (!inputs->plan.python)
-        return python;
-    python.is_wish = false;
-    if (!is_same_minor(inputs->plan.python, python.version)) {
-        python.source = RECIPE_PLAN;
-        python.version = inputs->plan.python;
-    }
     return python;
 }
 
-char *recipe_name_list(const struct describe_list *list)
-{
-    assert(list->source && list->why);
-    return mem_printf("%s: %s", list->source, list->why);
-}
-
-/* Says whether the list exists, and no plan names another. */
-static bool is_list_allowed(const struct describe_list *list, const struct recipe_plan *plan)
-{
-    owned_mem char *name = list->requirements ? recipe_name_list(list) : NULL;
-    return name && (!plan->list || strcmp(plan->list, name) == 0);
-}
-
-/* Orders the alternative lists of packages. The longest comes first, unless the node that made the
- * plan could not install it. A failure of its additional packages must cost no mark, so the shorter
- * lists are fallbacks. */
 static struct recipe_packages choose_packages(const struct recipe_inputs *inputs)
 {
-    const struct describe *project = inputs->project;
     const struct doc_options *options = &inputs->req->options;
-    struct recipe_packages packages = {.source = inputs->plan.list ? RECIPE_PLAN : RECIPE_PROJECT,
-                                       .is_strict =
-                                           options->is_strict || options->has_strict_verdicts,
-                                       .as_of = *project->as_of ? project->as_of : NULL,
-                                       .versions = inputs->plan.versions,
-                                       .leave_out = inputs->plan.leave_out};
-    if (is_list_allowed(&project->extended, &inputs->plan))
-        packages.lists[packages.list_count++] = &project->extended;
-    if (is_list_allowed(&project->grouped, &inputs->plan))
-        packages.lists[packages.list_count++] = &project->grouped;
-    packages.trial_count = packages.list_count;
-    if (packages.trial_count > 0 && inputs->plan.list)
-        return packages;
-    bool has_full = is_list_allowed(&project->full, &inputs->plan);
-    if (has_full)
-        packages.lists[packages.list_count++] = &project->full;
-    if (!has_full || !packages.is_strict)
-        packages.lists[packages.list_count++] = &project->list;
-    return packages;
+    return (struct recipe_packages){.is_strict = options->is_strict || options->has_strict_verdicts,
+                                    .as_of =
+                                        *inputs->project->as_of ? inputs->project->as_of : NULL,
+                                    .versions = inputs->plan.versions,
+                                    .leave_out = inputs->plan.leave_out};
 }
 
 static struct recipe_build choose_build(const struct describe *project)
@@ -117,8 +79,7 @@ static struct recipe_services choose_services(const struct recipe_inputs *inputs
                                               : req->given_services ? RECIPE_INSTRUCTOR
                                                                     : RECIPE_PROJECT,
                                     .wanted = inputs->project->services,
-                                    .usable = inputs->plan.python ? inputs->plan.services
-                                                                  : req->services};
+                                    .usable = inputs->plan.services};
 }
 
 static struct recipe_setup choose_setup(const struct recipe_inputs *inputs)
@@ -158,7 +119,7 @@ void recipe_init(struct recipe *self, const struct recipe_inputs *inputs)
 {
     const struct describe *project = inputs->project;
     const struct doc_req *req = inputs->req;
-    assert(project->list.requirements);
+    assert(project->lists[LIST_BASIC].requirements);
     *self = (struct recipe){.tox = project->tox,
                             .python = choose_python(inputs),
                             .packages = choose_packages(inputs),

@@ -2,8 +2,8 @@
  *
  * recipe_init() merges the project's files, the instructor's settings, the request and the plan.
  * The plan is the record of the node that prepared the project first; it binds the other nodes to
- * the same choices. The later stages and the jobs of the tests read only the recipe, so a new
- * source of settings changes none of them. */
+ * the same choices. The later stages and the jobs of the tests read only the recipe and the set-up,
+ * so a new source of settings changes none of them. */
 #ifndef NODE_PREPARE_RECIPE_H
 #define NODE_PREPARE_RECIPE_H
 
@@ -12,7 +12,6 @@
 #include "runner/env/describe.h"
 #include "runner/job/engine.h"
 
-#define RECIPE_LISTS_MAX     4
 #define RECIPE_VARIABLES_MAX (2 * DOC_WORDS_MAX)
 
 /* The origin of a setting. If several sources contribute, the last in this order is recorded. */
@@ -21,7 +20,6 @@ enum recipe_source {
     RECIPE_PROJECT,    /* the project's files, as describe.py reads them */
     RECIPE_INSTRUCTOR, /* testmesh.ini of the instructor's tests */
     RECIPE_REQUEST,
-    RECIPE_PLAN, /* the choice of the node that prepared the project first */
 };
 
 struct recipe_python {
@@ -35,13 +33,7 @@ struct recipe_python {
 };
 
 struct recipe_packages {
-    enum recipe_source source; /* each list also names its files */
-    const struct describe_list
-        *lists[RECIPE_LISTS_MAX]; /* alternatives: the first that can be installed is used */
-    size_t list_count;
-    size_t
-        trial_count; /* so many first lists are installed completely or not at all, in any mode */
-    bool is_strict;  /* a package that cannot be installed is a failure */
+    bool is_strict;        /* a package that cannot be installed is a failure */
     const char *leave_out; /* the requirements that the first preparation did without; or NULL */
     const char *versions;  /* the pinned versions of a rerun; or NULL */
     const char *as_of;     /* the date after which releases are ignored; or NULL */
@@ -104,13 +96,13 @@ struct recipe {
     const char *project_settings;
 };
 
-/* The choices of an existing plan. Zeroed if there is no plan, or if it names no Python. `tox`,
- * `unanswered` and `is_built` are binding only if `list` is set. */
+/* The things that an earlier preparation binds besides the set-up (setup.h). `tox`, `unanswered`
+ * and `is_built` are binding only if `list` is set. */
 struct recipe_plan {
-    const char *tox; /* the tox environment; or NULL */
-    const char *python;
-    uint32_t services;
-    const char *list;       /* the result of recipe_name_list(); NULL: any list may be used */
+    const char *tox;        /* the tox environment; or NULL */
+    uint32_t services;      /* without a plan, those of the mesh */
+    const char *list;       /* the plan's `requirements`; NULL: any list may be used */
+    uint32_t list_kind;     /* as in struct doc_recipe */
     const char *leave_out;  /* the requirements that were not installed */
     const char *versions;   /* the installed versions; only a rerun pins them */
     const char *unanswered; /* the keys of failed questions to tools, a line each; or NULL */
@@ -125,10 +117,6 @@ struct recipe_inputs {
 
 /* Merges the inputs. `self` borrows everything that `inputs` points to, and needs no freeing. */
 void recipe_init(struct recipe *self, const struct recipe_inputs *inputs);
-
-/* Returns the name under which a plan records a list of packages, owned: the list's files and why
- * they were chosen. */
-char *recipe_name_list(const struct describe_list *list);
 
 /* Sets the arguments and options (`args`, `asked`) of a job that runs pytest. They borrow from the
  * other arguments. */

@@ -11,30 +11,16 @@
 #include <assert.h>
 #include <string.h>
 
-/* Returns the names of the files that the installed packages were listed in, borrowed; or NULL. */
-static const char *find_package_source(const struct recipe_text *self)
-{
-    const struct recipe_packages *packages = &self->recipe->packages;
-    for (size_t i = 0; self->plan->requirements && i < packages->list_count; i++) {
-        const char *source = packages->lists[i]->source;
-        owned_mem char *name = recipe_name_list(packages->lists[i]);
-        if (strcmp(name, self->plan->requirements) == 0 && strcmp(source, "none") != 0)
-            return source;
-    }
-    return NULL;
-}
-
 void recipe_put_line(const struct recipe_text *self, struct buf *out)
 {
     const struct doc_choices *choices = &self->plan->recipe.choices;
-    const char *source = find_package_source(self);
     owned_mem char *services = service_name_set(self->plan->services);
     assert(self->plan->python);
     buf_printf(out, "Python %s", self->plan->python);
     if (choices->tox)
         buf_printf(out, "; tox environment %s", choices->tox);
-    else if (source)
-        buf_printf(out, "; packages from %.300s", source);
+    else if (self->source)
+        buf_printf(out, "; packages from %.300s", self->source);
     if (choices->as_of)
         buf_printf(out, "; versions as of %s", choices->as_of);
     if (self->req->projects[self->plan->p].kept)
@@ -214,7 +200,7 @@ void recipe_put_ini(const struct recipe_text *self, struct buf *out, struct buf 
         buf_puts(out, "# This was a mirrored run. The file only limits the versions in detect\n"
                       "# mode, which lacks the caller's sent packages and undeclared packages.\n");
     put_other_options(self->req->options, out);
-    put_comment("Packages from", find_package_source(self), out);
+    put_comment("Packages from", self->source, out);
     put_comment("About the packages", self->project->facts, out);
     put_comment("Not installed as listed", self->plan->left_out, out);
     put_comment("Arguments of the test command", args, out);

@@ -13,8 +13,9 @@
 struct recipe_text {
     const struct recipe *recipe;
     const struct describe *project;
+    const char *source; /* the files that list the installed packages; or NULL */
     const struct doc_req *req;
-    const struct doc_plan *plan; /* records the Python, package list, services and choices */
+    const struct doc_plan *plan; /* records the Python, services and choices */
     const char *versions;        /* NAME==VERSION, a line each; may be "" */
 };
 

@@ -8,6 +8,7 @@
  * modules. */
 #include "node/prepare/stage.h"
 
+#include "node/doc/arena.h"
 #include "node/prepare/units.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
@@ -38,7 +39,8 @@ enum stage_result stage_fail(struct prepare_work *work, enum blame blame, const 
     va_end(args);
     free(work->failure.message);
     free(work->failure.log);
-    work->failure = (struct prepare_failure){.message = message};
+    work->failure = (struct prepare_failure){
+        .message = message, .kind = blame == BLAME_CLUSTER ? SETUP_MESH_FAULT : SETUP_OTHER_STEP};
     return blame == BLAME_CLUSTER ? STAGE_BROKEN : STAGE_FAILED;
 }
 
@@ -48,6 +50,11 @@ enum stage_result stage_fail_modules(struct prepare_work *work, enum blame blame
     enum stage_result result = stage_fail(work, blame, "%s", message);
     work->failure.lists_modules = true;
     return result;
+}
+
+const char *stage_keep_text(struct prepare_work *work, const char *text)
+{
+    return arena_text(work->arena, text, DOC_TEXT_MAX);
 }
 
 void stage_note(struct prepare_work *work, char *text_owned)
@@ -133,13 +140,6 @@ void stage_name_python(struct prepare_work *work, const char *version)
     if (work->req->pythons.count > 0)
         (void)snprintf(work->self.python, sizeof work->self.python, "3.%u",
                        doc_python_minor(version));
-}
-
-void stage_note_other_python(struct prepare_work *work, const char *other)
-{
-    stage_note(work, mem_printf("Python %s is used: some requirements cannot be "
-                                "installed for %s, which the project names",
-                                other, work->python));
 }
 
 struct env_request stage_request_tools(const struct prepare_work *work, const char *requirements)

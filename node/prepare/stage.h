@@ -38,6 +38,7 @@ struct stage {
     enum stage_result (*start)(struct prepare_work *work);
     enum stage_result (*finish)(struct prepare_work *work, const struct operation_end *end);
     enum stage_layer layer;
+    bool is_judged; /* setup_next() decides after its success, too */
 };
 
 #define STAGE(name, slot, remedy) extern const struct stage stage_##name;
@@ -56,6 +57,19 @@ enum stage_result stage_fail(struct prepare_work *work, enum blame blame, const 
 /* Like stage_fail(), but the files that look like test modules are also listed as failed. */
 enum stage_result stage_fail_modules(struct prepare_work *work, enum blame blame,
                                      const char *message) __attribute__((warn_unused_result));
+
+/* The set-up to follow, and the report on it. Texts in the report need stage_keep_text(). */
+static inline const struct setup *stage_get_setup(const struct prepare_work *work)
+{
+    return &work->setups.current->setup;
+}
+static inline struct setup_report *stage_report(struct prepare_work *work)
+{
+    return &work->setups.current->report;
+}
+
+/* Returns a copy that lasts as long as `work`. NULL stays NULL. */
+const char *stage_keep_text(struct prepare_work *work, const char *text);
 
 /* Adds a note for the user, unless it is there already. */
 void stage_note(struct prepare_work *work, char *text_owned);
@@ -84,8 +98,9 @@ const char *stage_find_python(const struct prepare_work *work, const char *versi
  * the mesh. */
 void stage_name_python(struct prepare_work *work, const char *version);
 
-/* Adds a note that the version `other` replaces `work->python`, which the project prefers. */
-void stage_note_other_python(struct prepare_work *work, const char *other);
+/* Sets `work->python` to this node's interpreter for the current set-up, and names it. Returns
+ * false if the node lacks it. */
+bool stage_choose_python(struct prepare_work *work);
 
 /* The environment of a tool or a build backend gets all of `requirements`, for the project's Python
  * and without a limit on release dates. The request borrows them. */

@@ -55,17 +55,18 @@ static void put_services(const struct prepare_work *work, struct buf *out)
 static void put_date(const struct prepare_work *work, struct buf *out)
 {
     const struct doc_req *req = work->req;
+    const struct setup *setup = stage_get_setup(work);
     const char *named = req->options.as_of ? req->options.as_of : req->given_as_of;
-    const char *date = named ? named : package_date_current(&work->choices.aged);
+    const char *date = named ? named : setup->date;
     if (date)
         buf_printf(out, "--as-of=%s\n", date);
     if (!date || named)
         return;
     size_t count = 0;
     const struct python *local = env_store_pythons(work->host->config.envs, &count);
-    if (work->plan.python)
-        buf_printf(out, "--dated-python=%s\n", work->plan.python);
-    for (size_t i = 0; i < count && !work->plan.python; i++)
+    if (setup->is_python_fixed)
+        buf_printf(out, "--dated-python=%s\n", setup->python);
+    for (size_t i = 0; i < count && !setup->is_python_fixed; i++)
         buf_printf(out, "--dated-python=%s\n", local[i].version);
 }
 
@@ -78,7 +79,7 @@ static void put_repeated_flag(const char *flag, struct doc_words values, struct 
 static void put_tox(const struct prepare_work *work, struct buf *out)
 {
     const struct doc_options *options = &work->req->options;
-    const char *name = work->choices.is_without_tox ? "none" : options->tox;
+    const char *name = stage_get_setup(work)->is_without_tox ? "none" : options->tox;
     if (name)
         buf_printf(out, "--tox=%s\n", name);
     if (options->has_own_command)
@@ -95,7 +96,7 @@ static void put_rules(const struct prepare_work *work, struct buf *out)
     buf_puts(out, "\n");
     if (work->is_as_author && work->req->options.pytest_arg_count > 0)
         buf_puts(out, "--has-arguments\n");
-    if (work->is_as_author && *work->commit_day && !work->choices.aged.has_tried_date)
+    if (work->is_as_author && *work->commit_day && !setup_has_tried_date(&work->setups))
         buf_printf(out, "--commit-day=%s\n", work->commit_day);
 }
 

@@ -1,10 +1,8 @@
 /* stage_packages: acquires the environment (the installed packages) for a project's tests. The
  * store of environments builds and caches it.
  *
- * The stage runs for each alternative list of packages until one can be installed. If packages are
- * missing for a Python that the project only prefers, the list gets a second attempt with the
- * default Python, and the more complete environment is used. If nothing has chosen the Python, the
- * store may instead answer with one for which more of the packages have wheels. */
+ * The first stage reports how the installation went. The second uses the environment, if the search
+ * for a set-up (setup.h) has accepted it. */
 #include "node/prepare/stage.h"
 
 #include "proto/base/file.h"
@@ -16,7 +14,6 @@
 
 #include <assert.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 static_assert(ENV_MISSING_MAX <= DOC_LEFT_OUT_MAX, "a plan names all that is left out");
@@ -68,58 +65,61 @@ static void write_job_file(struct prepare_work *work, const char *name, const ch
     work->run = steal_ptr(&layer);
 }
 
-static size_t count_lists(const struct prepare_work *work)
+/* Returns a mask with bit N set if this node has a newer Python 3.N that may be tried. */
+static uint64_t find_newer_pythons(const struct prepare_work *work)
 {
-    return work->self.env ? 0 : work->self.recipe.packages.list_count;
+    if (!work->self.describe.may_need_newer || !work->python)
+        return 0;
+    size_t count = 0;
+    uint64_t minors = 0;
+    const struct python *local = env_store_pythons(work->host->config.envs, &count);
+    for (size_t i = 0; i < count; i++) {
+        unsigned minor = doc_python_minor(local[i].version);
+        if (minor > doc_python_minor(work->python) && minor < 64)
+            minors |= UINT64_C(1) << minor;
+    }
+    return minors;
 }
 
-static void note_fallback(struct prepare_work *work, const char *failed, const char *next)
+/* The report outlasts the description, so it gets a copy of all that a fallback may ask for. */
+static void report_project(struct prepare_work *work)
 {
-    assert(work->failure.message);
-    stage_note_as(work, MESSAGE_CHANGED_REQUIREMENT,
-                  mem_printf("%s could not be installed, so the tests get %s: %.400s", failed,
-                             strcmp(next, "none") == 0 ? "no packages" : next,
-                             work->failure.message));
+    const struct describe *project = &work->self.describe;
+    const struct recipe_setup *setup = &work->self.recipe.setup;
+    struct setup_report *report = stage_report(work);
+    owned_buf commands = BUF_INIT;
+    for (size_t i = 0; setup->is_of_tox && i < setup->commands.count; i++)
+        buf_printf(&commands, "`%s`, ", setup->commands.items[i]);
+    report->tox = stage_keep_text(work, project->tox);
+    report->tox_commands = stage_keep_text(work, buf_str(&commands));
+    report->is_locked = project->is_locked;
+    report->is_date_open = project->is_date_open;
+    report->has_answers = work->answers.count > 0;
+    report->newer_pythons = find_newer_pythons(work);
+    report->list = work->self.list;
+    report->shorter_list = describe_find_list(project, report->list + 1);
+    const char *shorter = describe_name_source(&project->lists[report->shorter_list]);
+    report->source = stage_keep_text(work, project->lists[report->list].source);
+    report->shorter_source = shorter ? stage_keep_text(work, shorter) : "no packages";
+    report->is_installed = false;
 }
 
-/* Says whether the current list is a trial: it is installed completely, or else passed over. */
-static bool is_trial(const struct prepare_work *work)
+/* If a plan has an optional list, another node has installed all of it. */
+static enum stage_result fail(struct prepare_work *work, enum setup_failure kind, const char *why)
 {
-    return work->order.item < work->self.recipe.packages.trial_count;
-}
-
-/* Rejects a trial, so that the next list is tried. If the project's plan prescribes the list,
- * another node has installed it, so the failure is blamed on the mesh and there is no fallback. */
-static enum stage_result end_trial(struct prepare_work *work, const char *why)
-{
+    if (work->plan.list && list_is_optional(work->self.list))
+        kind = SETUP_MESH_FAULT;
+    bool is_ours = kind == SETUP_MESH_FAULT || kind == SETUP_NO_DATES;
     enum stage_result result =
-        stage_fail_modules(work, work->plan.list ? BLAME_CLUSTER : BLAME_PROJECT, why);
-    return result == STAGE_FAILED ? STAGE_REJECTED : result;
+        stage_fail_modules(work, is_ours ? BLAME_CLUSTER : BLAME_PROJECT, why);
+    work->failure.kind = kind;
+    return result;
 }
 
-/* Call it when the list has failed. The note's code withholds the mark (node/score/summary.c). */
-static void note_missing_source(struct prepare_work *work)
-{
-    if (work->lacks_source && work->is_as_author && rules_have(work->rules, RULE_PACKAGE_ORIGINS))
-        stage_note_as(work, MESSAGE_UNSUPPORTED,
-                      mem_strdup("the mesh cannot install from a source that the project names: "
-                                 "`pytest --mesh` uses the packages of your own environment"));
-}
-
-/* Returns the Python of the current attempt. */
-static const char *get_python(const struct prepare_work *work)
-{
-    return work->order.attempt > 0 ? work->other_python : work->python;
-}
-
-/* Appends the versions for `env_request.other_pythons`. The choice is made once, by the first node.
- */
+/* Appends the versions for `env_request.other_pythons`. */
 static void put_other_pythons(const struct prepare_work *work, struct buf *out)
 {
     const struct describe *project = &work->self.describe;
-    if (work->plan.python || work->order.attempt > 0 || *work->choices.fitting_python ||
-        package_date_python(&work->choices.aged))
-        return;
     for (size_t i = 0; i < project->other_python_count; i++) {
         const char *local = stage_find_python(work, project->other_pythons[i]);
         if (local)
@@ -130,30 +130,32 @@ static void put_other_pythons(const struct prepare_work *work, struct buf *out)
 static enum stage_result start(struct prepare_work *work)
 {
     const struct recipe_packages *packages = &work->self.recipe.packages;
-    const struct order *position = &work->order;
-    const struct describe_list *list = packages->lists[position->item];
     struct env_store *envs = work->host->config.envs;
     owned_list_texts wanted = {0};
     struct err err = ERR_INIT;
-    if (position->item > 0)
-        note_fallback(work, packages->lists[position->item - 1]->source, list->source);
-    else if (position->attempt == 0)
+    stage_release_env(work);
+    buf_fini(&work->self.compared);
+    if (work->order.attempt == 0)
         write_job_file(work, "run.json", work->self.recipe.project_settings);
+    else
+        (void)stage_choose_python(work); /* The search has only versions of this node. */
+    work->self.list = describe_find_list(&work->self.describe, stage_get_setup(work)->list);
+    const struct describe_list *list = &work->self.describe.lists[work->self.list];
+    bool is_optional = list_is_optional(work->self.list);
     free(work->self.requirements);
-    work->self.requirements = recipe_name_list(list);
+    work->self.requirements = mem_printf("%s: %s", list->source, list->why);
+    report_project(work);
     int rc = env_store_read(envs, list, packages->is_strict, &wanted, &err);
-    work->lacks_source = wanted.lacks_source;
-    if (rc) {
-        if (is_trial(work))
-            return end_trial(work, err.text);
-        note_missing_source(work);
-        work->self.is_over_limit = strcmp(err_name(&err), "requirement-limit") == 0;
-        return stage_fail_modules(work, BLAME_PROJECT, err.text);
-    }
+    stage_report(work)->lacks_source =
+        wanted.lacks_source && work->is_as_author && rules_have(work->rules, RULE_PACKAGE_ORIGINS);
+    work->self.is_over_limit =
+        rc && !is_optional && strcmp(err_name(&err), "requirement-limit") == 0;
+    if (rc)
+        return fail(work, SETUP_REFUSED, err.text);
     note_lines(work, MESSAGE_NONE, buf_str(&wanted.notes));
     note_lines(work, MESSAGE_CHANGED_REQUIREMENT, buf_str(&wanted.changes));
     owned_buf others = BUF_INIT;
-    if (wanted.requirements.len > 0)
+    if (wanted.requirements.len > 0 && setup_wants_wheels(&work->setups))
         put_other_pythons(work, &others);
     struct env_request request = {.requirements = buf_str(&wanted.requirements),
                                   .other_pythons = buf_str(&others),
@@ -161,10 +163,10 @@ static enum stage_result start(struct prepare_work *work)
                                   .overrides = list->overrides,
                                   .is_resolved = list->is_resolved,
                                   .mirror = list->mirror,
-                                  .python = get_python(work),
+                                  .python = work->python,
                                   .name = work->project,
                                   .versions = packages->versions,
-                                  .is_strict = packages->is_strict || is_trial(work),
+                                  .is_strict = packages->is_strict || is_optional,
                                   .as_of = packages->as_of,
                                   .leave_out = packages->leave_out};
     operation_acquire(&work->operation, envs, &request);
@@ -173,25 +175,35 @@ static enum stage_result start(struct prepare_work *work)
     return STAGE_PENDING;
 }
 
-/* After the second attempt: returns the environment that lacks fewer packages, and releases the
- * other. Returns NULL if both attempts failed; the next list then gets the default Python. */
-static const struct env *choose_env(struct prepare_work *work, const struct env *second)
+static enum setup_failure classify(const struct env_failure *failure)
 {
-    const struct env *preferred = work->held_env;
-    const char *other = steal_ptr(&work->other_python);
-    assert(other && work->order.attempt == 1);
-    if (preferred &&
-        (!second || count_lines(second->left_out) >= count_lines(preferred->left_out))) {
-        if (second)
-            env_release(work->host->config.envs, second);
-        return steal_ptr(&work->held_env);
-    }
-    if (second)
-        stage_note_other_python(work, other);
-    stage_release_env(work);
-    work->python = other;
-    return second;
+    if (strcmp(failure->reason, ENV_OTHER_PYTHON) == 0)
+        return SETUP_LACKS_WHEELS;
+    if (strcmp(failure->reason, ENV_NO_DATES) == 0)
+        return SETUP_NO_DATES;
+    return failure->blame == BLAME_CLUSTER ? SETUP_MESH_FAULT : SETUP_UNINSTALLED;
 }
+
+static enum stage_result finish(struct prepare_work *work, const struct operation_end *end)
+{
+    const struct env *env = work->held_env = end->env;
+    const struct env_failure *failure = end->env_failure;
+    if (env ? env->has_failed_build : strcmp(failure->reason, ENV_FAILED_BUILD) == 0)
+        stage_note_failed_build(work, work->python);
+    if (env) {
+        stage_report(work)->is_installed = true;
+        stage_report(work)->left_out_count = count_lines(env->left_out);
+        return STAGE_DONE;
+    }
+    if (failure->compared && failure->blame == BLAME_PROJECT)
+        buf_puts(&work->self.compared, failure->compared);
+    enum stage_result result = fail(work, classify(failure), failure->message);
+    work->failure.log = str_dup_or_null(failure->log);
+    return result;
+}
+
+const struct stage stage_packages = {
+    .count = stage_once_for_tests, .start = start, .finish = finish, .is_judged = true};
 
 /* A mirrored run copies the caller's environment. Reads the report on how the copy compares with
  * it. */
@@ -204,11 +216,11 @@ static enum stage_result read_mirror_comparison(struct prepare_work *work)
     return STAGE_DONE;
 }
 
-static enum stage_result use_env(struct prepare_work *work, const struct env *env)
+static enum stage_result use_env(struct prepare_work *work)
 {
     const char *unmet = work->self.recipe.python.unmet;
-    assert(!work->self.env && !work->held_env);
-    work->self.env = env;
+    assert(!work->self.env && work->held_env);
+    const struct env *env = work->self.env = steal_ptr(&work->held_env);
     if (!env->hit && stage_count_builds(work))
         stage_warm(work, env); /* during the build */
     stage_name_python(work, env->python_version);
@@ -223,61 +235,4 @@ static enum stage_result use_env(struct prepare_work *work, const struct env *en
     return work->req->options.is_mirror ? read_mirror_comparison(work) : STAGE_DONE;
 }
 
-/* Restarts the preparation. The project's tools were queried for the preferred Python, and may give
- * other results for the default. */
-static enum stage_result restart_with_default_python(struct prepare_work *work,
-                                                     const struct env *env)
-{
-    if (env)
-        env_release(work->host->config.envs, env);
-    work->choices.unfit_python = work->answers.python;
-    return STAGE_REVISED;
-}
-
-/* `answer` is the message of ENV_OTHER_PYTHON. */
-static enum stage_result restart_with_fitting_python(struct prepare_work *work, const char *answer)
-{
-    struct choices *choices = &work->choices;
-    int len = (int)strcspn(answer, " ");
-    snprintf(choices->fitting_python, sizeof choices->fitting_python, "%.*s", len, answer);
-    snprintf(choices->fitting_note, sizeof choices->fitting_note,
-             "Python 3.%u is used, because%.500s; --python chooses another",
-             doc_python_minor(choices->fitting_python), answer + len);
-    return STAGE_REVISED;
-}
-
-static enum stage_result finish(struct prepare_work *work, const struct operation_end *end)
-{
-    const struct env *env = end->env;
-    const struct env_failure *failure = end->env_failure;
-    if (!env && strcmp(failure->reason, ENV_OTHER_PYTHON) == 0)
-        return restart_with_fitting_python(work, failure->message);
-    bool lacks_packages = env ? *env->left_out != '\0' : failure->blame == BLAME_PROJECT;
-    if (env ? env->has_failed_build : strcmp(failure->reason, ENV_FAILED_BUILD) == 0)
-        stage_note_failed_build(work, get_python(work));
-    if (!env && lacks_packages && is_trial(work))
-        return end_trial(work, failure->message);
-    if (work->order.attempt > 0) {
-        env = choose_env(work, env);
-        if (answers_are_stale(&work->answers, doc_python_minor(work->python)))
-            return restart_with_default_python(work, env);
-    } else if (lacks_packages && work->other_python) {
-        work->held_env = env;
-        return STAGE_AGAIN;
-    }
-    if (env)
-        return use_env(work, env);
-    if (work->choices.aged.state == PACKAGE_DATE_TRYING &&
-        strcmp(failure->reason, ENV_NO_DATES) == 0)
-        return stage_fail(work, BLAME_PROJECT, "%s",
-                          failure->message); /* This only ends the retry with older packages. */
-    if (failure->compared && failure->blame == BLAME_PROJECT)
-        buf_puts(&work->self.compared, failure->compared);
-    if (failure->blame == BLAME_PROJECT)
-        note_missing_source(work);
-    enum stage_result result = stage_fail_modules(work, failure->blame, failure->message);
-    work->failure.log = str_dup_or_null(failure->log);
-    return result == STAGE_FAILED ? STAGE_REJECTED : result;
-}
-
-const struct stage stage_packages = {.count = count_lists, .start = start, .finish = finish};
+const struct stage stage_installed = {.count = stage_once_for_tests, .start = use_env};

@@ -95,6 +95,8 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
     if (!end->job)
         return command_job_keep(work);
     owned_json *report = command_job_finish(work, end->job, TITLE, &result);
+    if (!report && result == STAGE_FAILED && work->self.recipe.setup.is_of_tox)
+        work->failure.kind = SETUP_TOX_COMMAND;
     if (!report)
         return result;
     return work->base.src ? link_unchanged_files(work) : command_job_keep(work);

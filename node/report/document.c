@@ -245,19 +245,6 @@ static void put_mirror_comparison(struct json_out *out, const char *text)
     json_out_value(out, compared);
 }
 
-/* A plan stores "[FOLDER/: ]SOURCES: EXPLANATION", which nodes of all releases compare. The
- * explanation is left out if it names the first source again. */
-static void put_requirements(struct json_out *out, const char *stored)
-{
-    owned_mem char *text = str_dup_or_null(stored);
-    char *folder_end = text ? strstr(text, "/: ") : NULL;
-    char *sources = folder_end ? folder_end + strlen("/: ") : text;
-    char *sources_end = sources ? strstr(sources, ": ") : NULL;
-    if (sources_end && memmem(sources_end, strlen(sources_end), sources, strcspn(sources, " ,:")))
-        *sources_end = '\0';
-    json_out_key_str(out, "requirements", text);
-}
-
 static void put_project(struct json_out *out, const struct view *view,
                         const struct summary_project *project, const struct host_live *live,
                         size_t p)
@@ -289,7 +276,8 @@ static void put_project(struct json_out *out, const struct view *view,
     json_out_key_str(out, "source", project->source);
     if (!view->is_student)
         repository_put(out, view->doc, project->p);
-    put_requirements(out, project->requirements);
+    owned_mem char *requirements = doc_recipe_shorten(project->requirements);
+    json_out_key_str(out, "requirements", requirements);
     if (project->python)
         json_out_key_str(out, "python", project->python);
     put_optional(out, "recipe", project->recipe);

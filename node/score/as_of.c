@@ -106,8 +106,7 @@ void as_of_fill(struct summary_project *project, const struct summary_module *mo
     if (source.committed_s > 0 && !(is_old && req->options.has_strict_verdicts))
         return; /* The commit is recent, or its preparation has considered the date. */
     bool checks_cause = doc_installs_as_author(req);
-    bool is_locked = plan->requirements && (strstr(plan->requirements, ".lock") ||
-                                            strstr(plan->requirements, "pylock.toml"));
+    bool is_locked = doc_recipe_is_locked(&plan->recipe, plan->requirements);
     if (checks_cause && is_locked && !as_of_chooses_python(req))
         return;
     project->is_url = checks_cause && req->kind == DOC_GIT;

@@ -1,7 +1,7 @@
 """Builds the "grouped" requirement list, with all groups and extras that the project's own tool installs for tests.
 
 The "extended" list adds the extras of a workflow. A node installs each of the two completely, or else falls back to a
-shorter list (node/prepare/recipe.c).
+shorter list (node/prepare/setup.h).
 """
 import re
 from typing import Dict, Iterator, List, Optional

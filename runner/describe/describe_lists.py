@@ -1,4 +1,4 @@
-"""Chooses the lists of packages of a project. A node installs the longest one that works (node/prepare/recipe.c).
+"""Chooses the lists of packages of a project. A node installs the longest one that works (node/prepare/setup.h).
 
 This is the one place that decides which sources count. The other modules read a source, or build one list.
 """

@@ -173,13 +173,11 @@ int describe_decode(struct describe *self, const char *json, size_t len, struct 
     self->may_need_newer = json_in_bool(root, "may_need_newer", false);
     self->is_python_wish = json_in_bool(root, "is_python_wish", false);
     self->pytest_config = dup_or_null(json_object_get(root, "pytest"), "config_file");
-    self->list = take_list(wanted);
-    if (json_is_object(json_object_get(root, "full")))
-        self->full = take_list(json_object_get(root, "full"));
-    if (json_is_object(json_object_get(root, "grouped")))
-        self->grouped = take_list(json_object_get(root, "grouped"));
-    if (json_is_object(json_object_get(root, "extended")))
-        self->extended = take_list(json_object_get(root, "extended"));
+    static const char *const keys[LIST_KINDS] = {NULL, "extended", "grouped", "full",
+                                                 "requirements"};
+    for (size_t kind = LIST_EXTENDED; kind < LIST_KINDS; kind++)
+        if (json_is_object(json_object_get(root, keys[kind])))
+            self->lists[kind] = take_list(json_object_get(root, keys[kind]));
     self->facts = dup_or_null(root, "facts");
     self->run = take_json(json_object_get(root, "run"), JSON_OBJECT);
     self->services = take_json(json_object_get(root, "services"), JSON_ARRAY);
@@ -220,6 +218,18 @@ int describe_decode(struct describe *self, const char *json, size_t len, struct 
     return 0;
 }
 
+enum list_kind describe_find_list(const struct describe *self, enum list_kind kind)
+{
+    while (kind < LIST_KINDS && !self->lists[kind].requirements)
+        kind++;
+    return kind < LIST_KINDS ? kind : LIST_NONE;
+}
+
+const char *describe_name_source(const struct describe_list *list)
+{
+    return list->source && strcmp(list->source, "none") != 0 ? list->source : NULL;
+}
+
 static void free_strings(char **strings, size_t count)
 {
     for (size_t i = 0; i < count; i++)
@@ -248,10 +258,8 @@ void describe_fini(struct describe *self)
     free(self->error_filter);
     free(self->near);
     free(self->refusal);
-    free_list(&self->list);
-    free_list(&self->full);
-    free_list(&self->grouped);
-    free_list(&self->extended);
+    for (size_t kind = 0; kind < LIST_KINDS; kind++)
+        free_list(&self->lists[kind]);
     free(self->facts);
     free(self->run);
     free(self->services);

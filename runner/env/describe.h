@@ -39,6 +39,19 @@ struct describe_row {
     char *hashes;       /* of a lock's index: constraints that only its files meet; may be "" */
 };
 
+/* A project's alternative lists of packages, the longest first. Plans store these numbers. */
+enum list_kind {
+    LIST_NONE,
+    LIST_EXTENDED, /* and the additions of its workflow */
+    LIST_GROUPED,  /* and all its groups for tests */
+    LIST_FULL,     /* and what else the project says */
+    LIST_BASIC,    /* what counts in any case */
+    LIST_KINDS
+};
+
+/* Says whether such a list is installed completely or else passed over, in any mode. */
+static inline bool list_is_optional(enum list_kind kind) { return kind < LIST_FULL; }
+
 /* A list of what is needed. */
 struct describe_list {
     char *requirements; /* text for requirements_check(); empty where nothing is asked for */
@@ -73,10 +86,7 @@ struct describe_question {
 /* Strings are never NULL unless said so. */
 struct describe {
     char *name;                /* the distribution's own name, normalised, or NULL */
-    struct describe_list list; /* what counts in any case */
-    struct describe_list full; /* and what else the project says; `requirements` NULL: no more */
-    struct describe_list grouped; /* and all its groups for tests; likewise */
-    struct describe_list extended; /* and the extras of its workflow; likewise */
+    struct describe_list lists[LIST_KINDS]; /* zeroed if absent; LIST_BASIC never is */
     char *facts;           /* lines for the recipe; or NULL */
     char *run;             /* JSON for payload.py: what a run of the tests needs besides; or NULL */
     char *services;        /* JSON: the list of describe_services.py; or NULL */
@@ -130,6 +140,12 @@ struct describe {
  * that are no relative path inside the project are left out. Errors: ERR_INVALID. */
 int describe_decode(struct describe *self, const char *json, size_t len,
                     struct err *err) ERR_CHECKED;
+
+/* Returns the longest of the project's lists that is not longer than `kind`; or LIST_NONE. */
+enum list_kind describe_find_list(const struct describe *self, enum list_kind kind);
+
+/* Returns the files of a list for display, borrowed; NULL if it has none. */
+const char *describe_name_source(const struct describe_list *list);
 
 void describe_fini(struct describe *self);
 

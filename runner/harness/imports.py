@@ -14,12 +14,12 @@ from . import records as r
 
 class Importer(plugin.Discoverer):
     """A pytest plugin. Its report counts all `modules`, the `imported` and the `failed` ones, and has the most frequent
-    `error`, and `has_syntax_error`."""
+    `error`, whether that `is_syntax_error`, and whether any module `has_syntax_error`."""
 
     def __init__(self, stream: Any, root: str, job: Dict[str, Any]) -> None:
         super().__init__(stream, root, job)
         self.outcomes: Dict[str, str] = {}  # by path
-        self.errors: List[str] = []
+        self.errors: List[BaseException] = []
 
     @pytest.hookimpl(hookwrapper=True)
     def pytest_make_collect_report(self, collector: Any) -> Generator[None, Any, None]:
@@ -35,7 +35,7 @@ class Importer(plugin.Discoverer):
             self.outcomes.update(dict.fromkeys(paths, report.outcome))
         raised = getattr(getattr(report, "call", None), "excinfo", None)
         if report.failed and raised:
-            self.errors.append(self.causes.of(raised.value)[0])
+            self.errors.append(raised.value)
 
     def finish(self, status: int, watcher: Any) -> None:
         """Sends the report to the node. If pytest could not start, `watcher` has sent that error (`told`), and the
@@ -43,10 +43,14 @@ class Importer(plugin.Discoverer):
         outcomes = list(self.outcomes.values()) or (["failed"] if watcher.told else [])
         report: Dict[str, object] = {"modules": len(outcomes), "imported": outcomes.count("passed"),
                                      "failed": outcomes.count("failed")}
+        errors = self.errors or list(filter(None, [watcher.error]))
+        is_syntax = [type(cause.unwrap(each)) is SyntaxError for each in errors]
+        report["has_syntax_error"] = report["is_syntax_error"] = any(is_syntax)
         if self.errors:
-            error = max(self.errors, key=self.errors.count)
+            messages = [self.causes.of(each)[0] for each in errors]
+            error = max(messages, key=messages.count)
             cause.send_code(self.stream, error)
-            report["has_syntax_error"] = any(each.startswith("SyntaxError: ") for each in self.errors)
+            report["is_syntax_error"] = is_syntax[messages.index(error)]
             report["error"] = r.cut(error, r.MESSAGE_MAX)
         self.stream.send_blob(json.dumps(report).encode())
         self.stream.send(r.END, int(status), 0, 0, 0)

@@ -219,6 +219,7 @@ class Watcher:
         self.causes = causes_
         self.outside = (os.path.join(root, OUTSIDE), os.path.join(root, MIRROR))
         self.told = False
+        self.error = None
         self.collected = False
         self.interruption = None
         self.has_failures = False
@@ -236,6 +237,7 @@ class Watcher:
         if not self.told:
             if not self.collected and not self.has_failures:
                 mismatch.end_if_ours(self.stream, error)
+            self.error = error
             message, detail = self.causes.of(error)
             causes.send_code(self.stream, message)
             self.say("%s\n\n%s" % (message, detail))

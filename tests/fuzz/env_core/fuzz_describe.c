@@ -41,14 +41,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     for (size_t i = 0; i < found.candidate_count; i++)
         assert(found.candidates[i][0] != '/' && strncmp(found.candidates[i], "../", 3) != 0 &&
                strstr(found.candidates[i], "/../") == NULL);
-    check_list(&found.list, false);
-    check_list(&found.list, true);
+    check_list(&found.lists[LIST_BASIC], false);
+    check_list(&found.lists[LIST_BASIC], true);
     check_list(&found.build, false);
     if (found.question.key != NULL) {
         assert(found.question.json != NULL && strpbrk(found.question.key, " \n") == NULL);
         check_list(&found.question.packages, false);
     }
-    if (found.full.requirements != NULL)
-        check_list(&found.full, true);
+    if (found.lists[LIST_FULL].requirements != NULL)
+        check_list(&found.lists[LIST_FULL], true);
     return 0;
 }

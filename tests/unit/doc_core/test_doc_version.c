@@ -164,6 +164,8 @@ static const struct {
     {"res", "own_ms", 9},
     {"res", "startup_ms", 9},
     {"res", "repeat_ms", 9},
+    {"plans", "list", 9},
+    {"plans", "locked", 9},
 };
 
 static unsigned version_of(const char *under, const char *key)

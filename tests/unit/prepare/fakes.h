@@ -28,7 +28,11 @@ static struct fake {
     unsigned slot;
     char python[16];
     char requirements[64];
-    const char *uv; /* the program; or NULL */
+    char as_of[16];
+    char args[4096]; /* of the job, each with a space after it */
+    bool counts_imports, is_strict, has_other_pythons;
+    const char *refused; /* the requirements that env_store_read() refuses; or NULL */
+    const char *uv;      /* the program; or NULL */
     bool lacks_tools;
     bool is_job_cancelled;
     bool refuses_jobs;
@@ -47,6 +51,11 @@ struct job *engine_start(struct engine *self, const struct job_spec *spec,
     fake.arg = arg;
     fake.kind = spec->kind;
     fake.slot = spec->slot;
+    fake.counts_imports = spec->asked.imports;
+    owned_buf args = BUF_INIT;
+    for (size_t i = 0; i < spec->arg_count; i++)
+        buf_printf(&args, "%s ", spec->args[i]);
+    snprintf(fake.args, sizeof fake.args, "%s", buf_str(&args));
     return (struct job *)&fake;
 }
 
@@ -78,7 +87,9 @@ static inline void fake_end_job(enum blame blame, const char *report)
 const struct python *env_store_pythons(const struct env_store *self, size_t *count)
 {
     static const struct python pythons[] = {{.version = "3.11.2", .abi = "311"},
-                                            {.version = "3.12.1", .abi = "312"}};
+                                            {.version = "3.12.1", .abi = "312"},
+                                            {.version = "3.9.1", .abi = "39"},
+                                            {.version = "3.14.0", .abi = "314"}};
     (void)self;
     *count = countof(pythons);
     return pythons;
@@ -113,7 +124,10 @@ void env_store_expect(struct env_store *self) { (void)self; }
 int env_store_read(const struct env_store *self, const struct describe_list *list, bool is_strict,
                    struct list_texts *out, struct err *err)
 {
-    (void)self, (void)is_strict, (void)err;
+    (void)self, (void)is_strict;
+    out->lacks_source = doc_choice_is_equal(list->requirements, fake.refused);
+    if (out->lacks_source)
+        return err_set(err, ERR_INVALID, "refused");
     buf_puts(&out->requirements, list->requirements);
     return 0;
 }
@@ -126,6 +140,9 @@ struct env_ticket *env_acquire(struct env_store *self, const struct env_request 
     fake.arg = arg;
     snprintf(fake.python, sizeof fake.python, "%s", request->python ? request->python : "3.11.2");
     snprintf(fake.requirements, sizeof fake.requirements, "%s", request->requirements);
+    snprintf(fake.as_of, sizeof fake.as_of, "%s", request->as_of ? request->as_of : "");
+    fake.is_strict = request->is_strict;
+    fake.has_other_pythons = request->other_pythons && *request->other_pythons;
     return (struct env_ticket *)&fake;
 }
 
@@ -150,22 +167,27 @@ void env_release(struct env_store *self, const struct env *env)
     free((void *)env);
 }
 
+static inline void fake_fail_env(enum blame blame, const char *reason, const char *message)
+{
+    const struct env_failure failure = {
+        .blame = blame, .reason = reason, .message = message, .log = "log\n"};
+    steal_ptr (&fake.env_done)(fake.arg, NULL, &failure);
+}
+
 static inline void fake_end_env(enum blame blame, const char *left_out)
 {
-    env_done_fn *done = steal_ptr(&fake.env_done);
     if (blame) {
-        done(
-            fake.arg, NULL,
-            &(struct env_failure){
-                .blame = blame, .reason = ENV_FAILED_BUILD, .message = "injected", .log = "log\n"});
+        fake_fail_env(blame, ENV_FAILED_BUILD, "injected");
         return;
     }
+    env_done_fn *done = steal_ptr(&fake.env_done);
     const char *version = mem_strdup(fake.python);
     struct env env = {.key = version,
                       .dir = "",
                       .root = ENV_ROOT,
                       .site_packages = ENV_ROOT "/absent",
                       .python_version = version,
+                      .missing = "",
                       .left_out = left_out};
     fake.envs_held++;
     done(fake.arg, mem_dup(&env, sizeof env), NULL);

@@ -675,7 +675,7 @@ static void test_the_set_up_tree_replaces_the_earlier_layers(void **state)
 
 static void fail_step_of_tox(enum order_row row, enum blame blame)
 {
-    while (!world.prepared->work->choices.is_without_tox && run_to(row))
+    while (!stage_get_setup(world.prepared->work)->is_without_tox && run_to(row))
         end_operation(blame);
     world.description = PROJECT("");
 }
@@ -702,7 +702,7 @@ static void test_only_the_projects_fault_gives_up_tox(void **state)
 
 static void open_with_plan(const char *description, struct doc_choices choices)
 {
-    static struct doc_plan plan = {.python = "3.11", .requirements = ""};
+    static struct doc_plan plan = {.python = "3.11", .requirements = "full.txt: "};
     open_world(description, false);
     plan.services = world.req.services;
     plan.recipe.choices = choices;
@@ -724,8 +724,33 @@ static void test_a_plan_binds_the_choice_of_tox(void **state)
 
     open_with_plan(PROJECT(""), (struct doc_choices){.tox_failure = "it failed"});
     expect_end(BLAME_NONE, "");
-    assert_true(world.prepared->work->choices.is_without_tox && has_note("it failed"));
+    assert_true(stage_get_setup(world.prepared->work)->is_without_tox && has_note("it failed"));
     close_world();
+}
+
+static void test_a_plan_has_one_list(void **state)
+{
+    (void)state;
+    static const struct {
+        struct doc_plan plan;
+        const char *list;
+    } rows[] = {
+        {{.python = "3.11", .requirements = "short.txt: in other words"}, "short"},
+        {{.python = "3.11", .requirements = "reworded", .recipe.list = LIST_FULL}, "full"},
+        {{.python = "3.11", .requirements = "other.txt: "}, NULL},
+        {{.python = "3.11", .requirements = "full.txt: ", .recipe.list = LIST_GROUPED}, NULL}};
+    for (size_t i = 0; i < countof(rows); i++) {
+        struct doc_plan plan = rows[i].plan;
+        open_world(PROJECT(""), false);
+        plan.services = world.req.services;
+        world.plan = &plan;
+        restart_node();
+        if (rows[i].list)
+            end_packages(rows[i].list, "3.11.2", BLAME_PROJECT, "");
+        expect_end(rows[i].list ? BLAME_PROJECT : BLAME_CLUSTER,
+                   rows[i].list ? "injected" : "does not find the list");
+        close_world();
+    }
 }
 
 static void test_tools_are_asked_again_for_another_python(void **state)
@@ -832,6 +857,7 @@ int main(void)
         cmocka_unit_test(test_the_set_up_tree_replaces_the_earlier_layers),
         cmocka_unit_test(test_only_the_projects_fault_gives_up_tox),
         cmocka_unit_test(test_a_plan_binds_the_choice_of_tox),
+        cmocka_unit_test(test_a_plan_has_one_list),
         cmocka_unit_test(test_a_failed_build_without_tools),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -27,20 +27,6 @@ static void test_the_second_half_comes_last(void **state)
             assert_int_equal(order_slot(&(struct order){.row = row + 1}), ORDER_SLOT_LENT);
 }
 
-static void test_a_rejected_list_falls_back_to_the_next(void **state)
-{
-    (void)state;
-    struct order order = {0};
-    expect_run(&order, STAGE_DONE, ORDER_ROW_packages, 0);
-    expect_run(&order, STAGE_AGAIN, ORDER_ROW_packages, 0);
-    assert_int_equal(order.attempt, 1);
-    expect_run(&order, STAGE_REJECTED, ORDER_ROW_packages, 1);
-    assert_int_equal(order.attempt, 0);
-    assert_int_equal(order_next(&order, &items, STAGE_REJECTED), ORDER_FAIL);
-    order = (struct order){.row = ORDER_ROW_packages};
-    assert_int_equal(order_next(&order, &items, STAGE_FAILED), ORDER_FAIL);
-}
-
 static void test_all_stages_share_one_restart(void **state)
 {
     (void)state;
@@ -81,7 +67,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_second_half_comes_last),
-        cmocka_unit_test(test_a_rejected_list_falls_back_to_the_next),
         cmocka_unit_test(test_all_stages_share_one_restart),
         cmocka_unit_test(test_all_stages_share_one_repetition),
         cmocka_unit_test(test_a_revision_runs_to_the_end_of_its_half),
