@@ -223,10 +223,7 @@ export function results(id, name, { chosen, isStudent } = {}) {
       );
       ownNotes = [
         own.recipe && 'Environment: ' + own.recipe,
-        own.requirements &&
-          !own.requirements.startsWith('none:') &&
-          !own.recipe?.includes(own.requirements) &&
-          'Packages from ' + own.requirements,
+        !own.recipe && own.requirements && 'Packages: ' + own.requirements,
         ...(own.skip_reasons ?? []).map(({ count, reason }) => `${count} skipped: ${reason ?? 'other reasons'}`),
         ...(own.notes ?? []).filter(note => !own.caveats?.some(({ why }) => why === note)),
       ];

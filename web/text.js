@@ -145,18 +145,17 @@ export const controls = {
 const withControls = text =>
   Object.entries(controls).reduce((done, [option, control]) => done.replaceAll(option, `“${control}”`), text);
 
-// Advice for a new evaluation, in the words of its form.
+// Advice for a new evaluation, in the words of its form. Only the names of options are matched.
 export const PACKAGES = 'Further packages';
 export const TOKEN = 'Access token';
 export const withFields = text =>
   text
-    .replace(/--with ([\w.-]+)(?= installs)/g, `$1 in “${PACKAGES}”`)
-    .replace(/--with PACKAGE|(?<=name it with )--with|--with(?= adds)/g, `“${PACKAGES}”`)
-    .replace(/(?<=private and needs )a token/, `an “${TOKEN}”`)
-    .replace(/(?<=put a token into )auth_token/, `“${TOKEN}”`);
+    .replace(/--with (?!PACKAGE)(\w[\w.-]*)/g, `$1 in “${PACKAGES}”`)
+    .replace(/--with\b(?: PACKAGE)?/g, `“${PACKAGES}”`)
+    .replace(/auth_token/, `“${TOKEN}”`);
 
 /** The clause with which the message of each failed import advises a package. */
-export const ADVICE = /; ([^;\n]*(?:--with PACKAGE adds \w+|name it with --with))/;
+export const ADVICE = /; ([^;\n]*--with(?: PACKAGE[^;\n]*|$))/m;
 
 const warningWithTests = ({ why, brief = why, tests }) => [
   warning(isolated(withControls(brief))),

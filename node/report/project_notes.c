@@ -36,15 +36,15 @@ static void put_date_note(struct notes *self, const struct summary_project *proj
 }
 
 /* `seen` has the lines that have been written, because modules often have the same note. */
-static void put_new_lines(struct notes *self, const char *text, struct buf *seen)
+static void put_new_lines(struct notes *self, const struct doc_rec *rec, struct buf *seen)
 {
-    for (const char *at = text ? text : ""; *at; at += *at == '\n') {
+    for (const char *at = rec->notes ? rec->notes : ""; *at; at += *at == '\n') {
         owned_mem char *line = mem_strndup(at, strcspn(at, "\n"));
         at += strlen(line);
         if (strstr(buf_str(seen), line))
             continue;
         buf_printf(seen, "%s\n", line);
-        put_note(self, MESSAGE_NONE, line);
+        put_note(self, message_of_note(rec->codes, line), line);
     }
 }
 
@@ -58,7 +58,7 @@ static void put_module_notes(struct notes *self, const struct summary *summary,
         size_t count;
         const struct doc_rec *const *recs = summary_records(module, &count);
         for (size_t i = 0; i < count; i++)
-            put_new_lines(self, recs[i]->notes, &seen);
+            put_new_lines(self, recs[i], &seen);
     }
 }
 
@@ -91,11 +91,12 @@ void project_notes_put(const struct summary *summary, const struct summary_proje
         put_owned(&self, MESSAGE_NONE, mem_printf("tests ran again because %s", project->repeated));
     uint64_t repeats_ms = repeat_cost_ms(summary, project);
     if (repeats_ms > 0)
-        put_owned(&self, MESSAGE_COSTLY_REPEATS,
-                  mem_printf("repeats took about %" PRIu64
-                             " s and changed no outcome; if each module can run by itself and "
-                             "harms no other, independent = yes in testmesh.ini avoids them",
-                             repeats_ms / 1000));
+        put_owned(
+            &self, MESSAGE_COSTLY_REPEATS,
+            mem_printf(
+                "repeats changed no outcome; if each module can run by itself and harms no other, "
+                "independent = yes in testmesh.ini avoids them, and saves about %" PRIu64 " s",
+                repeats_ms / 1000));
     if (project->elsewhere > 0)
         put_owned(&self, MESSAGE_LEFT_TO_CALLER,
                   mem_printf("tests left to the caller's machine: %" PRIu64, project->elsewhere));

@@ -5,6 +5,7 @@
 #include "node/doc/doc_options.h"
 #include "node/doc/put.h"
 #include "proto/base/mem.h"
+#include "proto/base/message.h"
 #include "proto/base/str.h"
 #include "runner/git/url.h"
 #include "runner/services/services.h"
@@ -64,7 +65,8 @@ void repository_put(struct json_out *out, const struct doc *doc, uint32_t p)
     cut_path(requested.name, tested.folder);
     for (size_t i = 0; clone && i < clone->remark_count; i++) {
         const char *path = strchr(clone->remarks[i].path, '/'); /* after the project's name */
-        if (path && strcmp(clone->remarks[i].why, GIT_URL_OF_FILE) == 0)
+        if (path &&
+            message_identify(clone->remarks[i].code, clone->remarks[i].why) == MESSAGE_URL_OF_FILE)
             cut_path(requested.name, path + 1);
     }
     if (requested.want == GIT_WANT_NAME)

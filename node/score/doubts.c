@@ -53,11 +53,9 @@ const char *doubts_rerun_advice(const struct doubts *self)
                : " Then use `testmesh rerun NAME --tests FIXED`.";
 }
 
-void doubts_distrust(struct doubts *self, const char *kind, const char *path, const char *finding,
-                     const char *advice)
+static void distrust(struct doubts *self, const char *kind, const char *path, const char *finding,
+                     const char *advice, const char *rerun)
 {
-    /* A rerun cannot change `folder`. */
-    const char *rerun = strstr(advice, "`folder = ") ? "" : doubts_rerun_advice(self);
     if (self->summary->grading->trusts_tests)
         doubts_warn(self, kind, path,
                     mem_printf("The marks are given as you asked, although %s.", finding));
@@ -68,6 +66,17 @@ void doubts_distrust(struct doubts *self, const char *kind, const char *path, co
                        "--trust-tests.",
                        finding, advice, rerun,
                        *doubts_rerun_advice(self) ? "rerun it" : "send the tests again"));
+}
+
+void doubts_distrust(struct doubts *self, const char *kind, const char *path, const char *finding,
+                     const char *advice)
+{
+    distrust(self, kind, path, finding, advice, doubts_rerun_advice(self));
+}
+
+void doubts_distrust_folder(struct doubts *self, const char *finding, const char *advice)
+{
+    distrust(self, "misplaced", "", finding, advice, "");
 }
 
 /* ---- tests that cannot be used --------------------------------------------------------------- */

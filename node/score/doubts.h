@@ -46,6 +46,9 @@ void doubts_withhold(struct doubts *self, const char *kind, const char *path, ch
 void doubts_distrust(struct doubts *self, const char *kind, const char *path, const char *finding,
                      const char *advice);
 
+/* The same if the advice is to set `folder`, which a rerun cannot change. */
+void doubts_distrust_folder(struct doubts *self, const char *finding, const char *advice);
+
 /* Returns the static sentence, after a space, with the command that marks a class again; "" for an
  * assignment or a check. */
 const char *doubts_rerun_advice(const struct doubts *self);

@@ -75,6 +75,8 @@ static void distrust_solution(struct doubts *self, const struct doc_rec *rec, co
     owned_mem char *lacking = lacking_find(failure ? rec->notes : rec->message);
     const char *module = failure && failure->lacks ? failure->lacks : lacking;
     const char *kind = "solution-fails";
+    owned_mem char *finding =
+        mem_printf("the solution fails %s (%s)", test, error ? error : "no message");
     owned_mem char *advice = NULL;
     if (module) {
         kind = "missing-package";
@@ -85,14 +87,13 @@ static void distrust_solution(struct doubts *self, const struct doc_rec *rec, co
         kind = "misplaced";
         advice = mem_printf("Perhaps %s. %s", plan->misplaced, plan->remedy);
     } else if (failure && failure->sought) {
-        kind = "misplaced";
         advice = explain_sought(failure->sought);
+        doubts_distrust_folder(self, finding, advice);
+        return;
     } else {
         advice = mem_strdup(
             "Correct the solution or the test, or give the test no points. " OTHER_CURES);
     }
-    owned_mem char *finding =
-        mem_printf("the solution fails %s (%s)", test, error ? error : "no message");
     doubts_distrust(self, kind, "", finding, advice);
 }
 
@@ -170,7 +171,7 @@ static void check_class(struct doubts *self)
             doubts_warn(self, "misplaced", "",
                         mem_printf("The marks may be too low: %s. %s", finding, advice));
         else
-            doubts_distrust(self, "misplaced", "", finding, advice);
+            doubts_distrust_folder(self, finding, advice);
         return;
     }
 }

@@ -18,7 +18,8 @@ static const bool is_caveat[countof(codes)] = {
 #undef MESSAGE
 };
 
-/* The sentences of releases before 0.4.0. They stay as they are when today's texts change. */
+/* The sentences that a release wrote without a code. They stay as they are when today's texts
+ * change. */
 static const struct sentence {
     enum message message;
     bool is_start; /* The text begins with the words; otherwise it contains them. */
@@ -30,6 +31,8 @@ static const struct sentence {
     {MESSAGE_LEFT_TO_CALLER, true, "tests left to the caller's machine"},
     {MESSAGE_NOT_IMPORTED, false, ": not imported, because "},
     {MESSAGE_NO_PYTHON, true, "contains no Python files"},
+    {MESSAGE_URL_OF_FILE, true, "the URL is that of a file; "},
+    {MESSAGE_MIGRATION, true, "migrate: pytest-django "},
     {MESSAGE_OLD_ORDER, false, " runs a release before 0.3.0, so a network partition may change"},
     {MESSAGE_VERSIONS_LOST, true, "the earlier versions of its packages could not be kept"},
     {MESSAGE_NO_EFFECT, false, " has no effect: a rerun keeps the earlier value"},
@@ -108,4 +111,14 @@ char *message_find(enum message message, const char *lines, const char *text)
         at += line_len;
     }
     return NULL;
+}
+
+enum message message_of_note(const char *lines, const char *note)
+{
+    for (size_t i = MESSAGE_NONE + 1; lines && i < countof(codes); i++) {
+        owned_mem char *argument = message_find((enum message)i, lines, NULL);
+        if (argument && strcmp(argument, note) == 0)
+            return (enum message)i;
+    }
+    return message_identify(NULL, note) == MESSAGE_MIGRATION ? MESSAGE_MIGRATION : MESSAGE_NONE;
 }

@@ -29,4 +29,7 @@ enum message message_identify(const char *code, const char *text);
  * release before 0.4.0. Both may be NULL. */
 char *message_find(enum message message, const char *lines, const char *text);
 
+/* Returns the message in `lines` whose argument is a module's `note`, or MESSAGE_NONE. */
+enum message message_of_note(const char *lines, const char *note);
+
 #endif

@@ -23,6 +23,7 @@ from describe_tools import TOOL_READERS, Group
 MISNAMED_FILE = re.compile(r"(requirements?|reqs|requeriments?|requisitos|dependencies)"
                            r"([ _-]*(\(\d+\)|copy|\d|final|v\d))?(\.txt)*$", re.I)
 IGNORED_FOLDER = re.compile(r"\.|(docs?|documentation|examples?|scripts|docker|deploy)$", re.I)
+DJANGO_SOURCES = ("manage.py", "DJANGO_SETTINGS_MODULE")  # These name no package; Django is a guess.
 LOCAL_FILE = "requirements/local.txt"
 
 
@@ -135,7 +136,7 @@ def find_full(project: Project, found: PackageList) -> Optional[PackageList]:
     is_managed = django_settings(project)
     if is_managed or for_pytest:
         django = [] if "django" in full.names else ["Django" if full.names else django_version(project)]
-        full.put(django + ["pytest-django"], "manage.py" if is_managed else "DJANGO_SETTINGS_MODULE")
+        full.put(django + ["pytest-django"], DJANGO_SOURCES[not is_managed])
     lock, pins = read_lock_pins(project)
     has_versions = any(name.lower().endswith((".txt", "uv.lock", "pylock.toml")) for name in basic_files)
     if not full.used and (has_versions or not pins or not found.text):
@@ -145,4 +146,4 @@ def find_full(project: Project, found: PackageList) -> Optional[PackageList]:
     named = ([found.source] if found.source != "none" else []) + full.used
     pinned = '#line 1 "%s"\n%s\n' % (lock, "\n".join(pins)) if pins else ""
     return PackageList(" + ".join(named[:4] + ([lock] if pins else [])), "%s in the project" % " and ".join(named[:4]),
-                       found.text + full.lines.text(), found.constraints + pinned)
+                       found.text + full.lines.text(), found.constraints + pinned, basic_files + full.lines.files)

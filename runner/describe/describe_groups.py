@@ -127,4 +127,5 @@ def extend(project: Project, fullest: PackageList, lines: ListBuilder) -> Option
     lines.put_settings()
     named = ([fullest.source] if fullest.source != "none" else []) + lines.files
     return PackageList(" + ".join(named), "%s in the project" % " and ".join(named), fullest.text + lines.text(),
-                       fullest.constraints + "".join(line + "\n" for line in lines.constraints))
+                       fullest.constraints + "".join(line + "\n" for line in lines.constraints),
+                       (fullest.files or []) + lines.files)

@@ -16,6 +16,7 @@ from collections import Counter
 from typing import Callable, List, Optional
 
 from describe_above import lacks_package
+from describe_full import DJANGO_SOURCES
 from describe_places import PYTEST_SETTINGS
 from describe_project import Project, abbreviate_list, table
 from describe_request import Request
@@ -62,7 +63,7 @@ def describe_upload(top: str, describe: Callable[[Project], Description], asked:
         found = merge_descriptions(project, describe_with_list(project, describe(project)), found, asked.given)
     else:
         found = describe_with_list(upload, found)
-    read = (found.lists.basic.files or []) + found.run.get("paths", [])
+    read = (found.lists.longest_first()[0].files or []) + found.run.get("paths", [])
     unread = [home + "/" for home in sorted(test_counts) if home and has_file(upload, home, PACKAGE_LISTS) and
               home != folder and not any((path + "/").startswith(home + "/") for path in read)]
     if unread:
@@ -83,7 +84,7 @@ def names_packages(project: Project) -> bool:
 def find_lender(project: Project, found: Description) -> str:
     """Returns the nearest folder with a list of packages above a linked folder that needs one; else "". `found` is its
     description without that list."""
-    is_guessed = not found.lists.full or found.lists.full.source in ("manage.py", "DJANGO_SETTINGS_MODULE")
+    is_guessed = not found.lists.full or set(found.lists.full.files or ()) <= set(DJANGO_SOURCES)
     if not project.above or has_own_packages(project, found) or not is_guessed or not lacks_package(project):
         return ""
     owners = {up: Project(os.path.join(project.root, up)) for up in project.above}

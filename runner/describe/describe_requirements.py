@@ -90,7 +90,7 @@ class PackageList:
     why: str
     text: str = ""
     constraints: str = ""
-    files: Optional[List[str]] = None  # the files and settings that were read; only a basic list has them
+    files: Optional[List[str]] = None  # the files and settings that were read
     overrides: Optional[str] = None    # these two come from describe_uv.py
     is_resolved: Optional[bool] = None
     has_torch_builds: Optional[bool] = None  # see describe_origins.py

@@ -434,7 +434,8 @@ static void publish_remarks(struct export *self)
         for (size_t k = 0; k < layout->ignored.count && !is_ignored; k++)
             is_ignored = path_is_in(row->path, layout->ignored.rows[k].path);
         if (!is_ignored)
-            layout_note_add(&layout->remarks, row->path, strlen(row->path), row->why);
+            layout_note_add_as(&layout->remarks, row->path, strlen(row->path), row->why,
+                               row->message);
     }
     layout->remarks.more += self->remarks.more;
 }
@@ -474,7 +475,9 @@ int export_run(struct export *self, const struct objects *objects, const struct 
     if (rc || self->layout.projects[0].failure)
         return rc;
     if (self->is_all)
-        remark(self, spec->folder, GIT_URL_OF_FILE);
+        layout_note_add_as(&self->remarks, spec->folder, strlen(spec->folder),
+                           "the URL is that of a file; the whole repository is used",
+                           MESSAGE_URL_OF_FILE);
     rc = write_bundle(self, objects, spec->out_fd, err);
     publish_remarks(self);
     return rc;

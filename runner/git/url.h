@@ -28,9 +28,6 @@
 #define GIT_OID_HEX      41  /* SHA-1, with the terminating zero */
 #define GIT_SHORT_OID    7   /* digits that an abbreviated one has at least */
 
-/* A remark on a clone, whose path is that of the file. */
-#define GIT_URL_OF_FILE "the URL is that of a file; the whole repository is used"
-
 enum git_want { GIT_WANT_DEFAULT, GIT_WANT_NAME, GIT_WANT_COMMIT };
 
 struct git_url {

@@ -89,7 +89,7 @@ def notes(document: Record, tests: list[Record], is_python_named: bool) -> list[
     found += [f"warning: {each['why']}" for each in document.get("warnings", ()) if each["kind"] in SHOWN_WARNINGS]
     found += [note for project in document["projects"].values()
               for note, code in zip(project.get("notes", ()), project.get("note_codes", ()))
-              if code == "costly-repeats" or note.startswith("migrate: ")]
+              if code in ("costly-repeats", "migration")]
     own = "%d.%d" % sys.version_info[:2]
     others = sorted({module["python"] for module in modules(document).values()
                      if module.get("python") and not (module["python"] + ".").startswith(own + ".")})

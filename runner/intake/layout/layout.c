@@ -8,7 +8,7 @@
 
 #define REFUSED(r, ...) err_refuse(err, ERR_UNPROCESSABLE, (r), __VA_ARGS__)
 
-static void add_message(struct layout_notes *notes, const char *path, size_t len, const char *why,
+void layout_note_add_as(struct layout_notes *notes, const char *path, size_t len, const char *why,
                         enum message message)
 {
     if (notes->count == LAYOUT_NOTES_MAX) {
@@ -21,7 +21,7 @@ static void add_message(struct layout_notes *notes, const char *path, size_t len
 
 void layout_note_add(struct layout_notes *notes, const char *path, size_t len, const char *why)
 {
-    add_message(notes, path, len, why, MESSAGE_NONE);
+    layout_note_add_as(notes, path, len, why, MESSAGE_NONE);
 }
 
 void layout_project_fail(struct layout_project *project, const char *reason, char *failure_owned)
@@ -81,8 +81,8 @@ static struct layout_project *add_project(struct layout *self, const struct arch
         layout_note_add(&self->remarks, named->path, named->len,
                         "the project was renamed to a simple and unique name");
     if (!layout_python_below(archive, folder))
-        add_message(&self->remarks, named->path, named->len, "contains no Python files",
-                    MESSAGE_NO_PYTHON);
+        layout_note_add_as(&self->remarks, named->path, named->len, "contains no Python files",
+                           MESSAGE_NO_PYTHON);
     struct layout_project *project = new_project(self, folder, name);
     project->student.name = strcmp(name, raw) != 0 ? steal_ptr(&raw) : NULL;
     return project;

@@ -135,6 +135,8 @@ void layout_fini(struct layout *self);
 
 /* Adds a row, copying `len` bytes of `path` and `why`; counts it only where the list is full. */
 void layout_note_add(struct layout_notes *notes, const char *path, size_t len, const char *why);
+void layout_note_add_as(struct layout_notes *notes, const char *path, size_t len, const char *why,
+                        enum message message);
 void layout_notes_fini(struct layout_notes *self);
 
 /* Refuses an upload of one project that failed by the archive's fault: ERR_UNPROCESSABLE with that
