@@ -190,19 +190,27 @@ static int open_envs(struct node *self, struct err *err)
     return 0;
 }
 
-static void find_newest_python(struct node *self, struct engine_config *config)
+static void add_python_bind(struct engine_pythons *all, const char *path)
+{
+    for (size_t i = 0; i < all->bind_count; i++)
+        if (strcmp(all->binds[i].source, path) == 0)
+            return;
+    all->binds[all->bind_count++] = (struct job_bind){path, path};
+}
+
+static void list_pythons(struct node *self, struct engine_pythons *all)
 {
     size_t count;
-    const struct python *pythons = env_store_pythons(self->envs, &count), *newest = pythons;
-    for (size_t i = 1; i < count; i++)
-        newest = strverscmp(pythons[i].version, newest->version) > 0 ? &pythons[i] : newest;
-    for (size_t i = 0; i < newest->bind_count; i++)
-        self->newest_binds[i] = (struct job_bind){newest->binds[i], newest->binds[i]};
-    self->newest = (struct job_environment){.python = newest->executable,
-                                            .binds = self->newest_binds,
-                                            .bind_count = newest->bind_count};
-    config->newest = &self->newest;
-    config->newest_version = newest->version;
+    const struct python *pythons = env_store_pythons(self->envs, &count);
+    for (const struct python *each = pythons; each < pythons + count; each++) {
+        if (all->word_count == countof(all->words) ||
+            all->bind_count + each->bind_count > countof(all->binds))
+            break;
+        all->words[all->word_count++] = each->version;
+        all->words[all->word_count++] = each->executable;
+        for (size_t i = 0; i < each->bind_count; i++)
+            add_python_bind(all, each->binds[i]);
+    }
 }
 
 static int open_engine(struct node *self, struct err *err)
@@ -216,7 +224,7 @@ static int open_engine(struct node *self, struct err *err)
                                    .cores = self->slots.gauge.cores,
                                    .uid_first = (unsigned)self->options.uid_base,
                                    .helper = self->program};
-    find_newest_python(self, &config);
+    list_pythons(self, &config.pythons);
     if (!self->is_sandboxed) {
         env_store_probe_tests(self->envs, self->runtime_dir, config.uid_first,
                               &self->unsandboxed.tests);

@@ -45,8 +45,6 @@ struct node {
     struct way_out way_out;
     struct env_store *envs;
     struct engine *engine;
-    struct job_environment newest; /* for `engine_config`; it borrows from `envs` */
-    struct job_bind newest_binds[PYTHON_BINDS_MAX];
     struct prepare_host *prepare;
     struct host *host;
     struct space *space;

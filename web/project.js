@@ -2,6 +2,7 @@
 import {
   address,
   ADVICE,
+  button,
   byName,
   counted,
   counts,
@@ -22,6 +23,7 @@ import {
   withFields,
 } from './text.js';
 import { ask, latest, watch } from './data.js';
+import { may } from './account.js';
 import { doubted, finished, reasons } from './attention.js';
 import { adjustment } from './adjust.js';
 import { earlyTests } from './early.js';
@@ -169,7 +171,16 @@ export function project(main, id, name) {
     if (!body.isConnected) main.append(...(finished(doc) ? [body, times] : [times, body]));
     if (own.failed + own.errors > 0 && times.nextSibling === body) body.after(times);
     if (names.length === 1) showTimes(doc);
-    fill(check, doc.order_check && make('p', { className: 'takeover' }, doc.order_check.message));
+    fill(
+      check,
+      doc.order_check && make('p', { className: 'takeover' }, doc.order_check.message),
+      own.suggested_as_of &&
+        doc.options &&
+        may('evaluate', 'submit') &&
+        button(`Test with the packages of ${own.suggested_as_of} …`, () =>
+          location.assign('/?' + new URLSearchParams({ like: id, dated: name })),
+        ),
+    );
     updateEarly(doc.module_results[name]);
     update(doc);
   }

@@ -12,6 +12,7 @@ import {
   plural,
   quiet,
   TOKEN,
+  view,
   warning,
 } from './text.js';
 import { ask, latest, upload } from './data.js';
@@ -116,6 +117,8 @@ function valuesLike(doc) {
 async function fillLike(form, id) {
   const doc = await ask(address('evaluation', id));
   if (!doc.options) throw new Error('This form cannot repeat that evaluation.');
+  const aged = doc.projects[view.get('dated')]; // only this project, with the packages of its commit's day
+  if (aged) Object.assign(doc, { projects: [aged], options: { ...doc.options, as_of: aged.suggested_as_of } });
   for (const [name, value] of Object.entries(valuesLike(doc)))
     if (value) form.elements[name][value === true ? 'checked' : 'value'] = value;
   for (const control of [form.elements.with, doc.options.scale && form.elements.scale])

@@ -145,13 +145,14 @@ export const controls = {
 const withControls = text =>
   Object.entries(controls).reduce((done, [option, control]) => done.replaceAll(option, `“${control}”`), text);
 
-// Advice for a new evaluation, in the words of its form. Only the names of options are matched.
+// Advice for a new evaluation, in the words of its form. It goes by the names of options and by codes.
 export const PACKAGES = 'Further packages';
 export const TOKEN = 'Access token';
 export const withFields = text =>
   text
     .replace(/--with (?!PACKAGE)(\w[\w.-]*)/g, `$1 in “${PACKAGES}”`)
     .replace(/--with\b(?: PACKAGE)?/g, `“${PACKAGES}”`)
+    .replace(/a token(?= \(repo-not-found\))/, `an “${TOKEN}”`)
     .replace(/auth_token/, `“${TOKEN}”`);
 
 /** The clause with which the message of each failed import advises a package. */

@@ -55,6 +55,8 @@ struct doc_recipe {
     /* These two need RULE_LIST_KINDS. Read them through the functions for sentences below. */
     uint32_t list;  /* an enum list_kind (runner/env/describe.h); or 0 */
     bool is_locked; /* a lock file has chosen the versions */
+    /* No setting has decided on `as_of`, and no date was tried. Needs RULE_AS_DECLARED. */
+    bool is_date_open;
 };
 
 /* A set-up that a rerun keeps from the earlier evaluation. Projects refer to it by its number. */

@@ -118,6 +118,7 @@ static const struct field doc_recipe_rows[] = {
     {"migration", FIELD_HASH(migration)},
     {"list", FIELD_UINT(list, UINT8_MAX)},
     {"locked", FIELD_BOOL(is_locked)},
+    {"date_open", FIELD_BOOL(is_date_open)},
 };
 static FIELD_TABLE(doc_recipe);
 #undef FIELD_STRUCT

@@ -319,6 +319,8 @@ static void tell_plan(struct project *project, const struct prepared *prepared, 
         plan.recipe.list = prepared->list;
         plan.recipe.is_locked = prepared->describe.is_locked;
     }
+    plan.recipe.is_date_open =
+        has_rule(project, RULE_AS_DECLARED) && prepare_is_date_open(prepared);
     plan.is_over_limit = prepared->is_over_limit && plan.setup.message && has_rule(project, RULE_UNMARKED_LIMITS);
     add_rules(project, prepared, &plan);
     __attribute__((cleanup(divide_fini))) struct division division = {0};

@@ -104,10 +104,18 @@ static bool try_shorter_list(const struct setup_search *search, struct setup *ne
 {
     const struct setup_report *report = &search->current->report;
     next->list = report->shorter_list;
-    if (!has_failed_list(report) || next->list == LIST_NONE || search->facts.keeps_list)
+    if (!has_failed_list(report) || next->list == LIST_NONE || next->list == LIST_OWN ||
+        search->facts.keeps_list)
         return false;
     return list_is_optional(report->list) ||
            (report->failure != SETUP_REFUSED && !search->facts.is_strict);
+}
+
+static bool try_own_list(const struct setup_search *search, struct setup *next)
+{
+    const struct setup_report *report = &search->current->report;
+    next->list = LIST_OWN;
+    return has_failed_list(report) && report->is_borrowed && !search->facts.keeps_list;
 }
 
 static bool try_without_tox(const struct setup_search *search, struct setup *next)
@@ -181,7 +189,8 @@ static bool try_first_python(const struct setup_search *search, struct setup *ne
                       next);
 }
 
-/* Takes the newest Python that existed at the time of the commit, or else the oldest. */
+/* Before RULE_AS_DECLARED, it takes the newest Python that existed at the time of the commit, or
+ * else the oldest. */
 static bool try_newer_python(const struct setup_search *search, struct setup *next)
 {
     const struct setup_facts *facts = &search->facts;
@@ -193,20 +202,25 @@ static bool try_newer_python(const struct setup_search *search, struct setup *ne
         return false;
     unsigned chosen = 0;
     for (unsigned minor = 0; minor < 64; minor++) {
+        if (rules_have(facts->rules, RULE_AS_DECLARED) && minor != report->imports.parsing_python)
+            continue;
         bool existed =
             facts->committed_s == 0 || OCTOBER_2011_S + minor * YEAR_S <= facts->committed_s;
         if ((report->newer_pythons >> minor & 1) && (existed || chosen == 0))
             chosen = minor;
     }
-    return fix_python(search, format(search, "3.%u", chosen),
+    return chosen > 0 &&
+           fix_python(search, format(search, "3.%u", chosen),
                       "because test modules meet a SyntaxError with the default version", next);
 }
 
 static bool try_commit_date(const struct setup_search *search, struct setup *next)
 {
     const struct setup_report *report = &search->current->report;
-    bool is_bad_syntax = report->imports.is_syntax_error &&
-                         (report->newer_pythons || !may_retry(search, FALLBACK_newer_python));
+    bool is_bad_syntax =
+        report->imports.is_syntax_error &&
+        (report->newer_pythons || rules_have(search->facts.rules, RULE_AS_DECLARED) ||
+         !may_retry(search, FALLBACK_newer_python));
     next->date = search->facts.date;
     next->todays_error = report->imports.error;
     next->python = next->python_note = NULL;
@@ -266,14 +280,20 @@ static void explain_source(const struct setup_report *report, setup_note_fn *not
 
 static void explain_lists(const struct setup_search *self, setup_note_fn *note, void *arg)
 {
-    const struct setup_report *failed[LIST_KINDS];
+    const struct setup_trial *shortened[LIST_KINDS];
     size_t count = 0;
     for (const struct setup_trial *each = self->current;
          each->base && each->fallback->start == SETUP_TRY_PACKAGES; each = each->base)
-        if (is_by(each, FALLBACK_shorter_list))
-            failed[count++] = &each->base->report;
-    while (count > 0) {
-        const struct setup_report *report = failed[--count];
+        if (each->setup.list != each->base->setup.list)
+            shortened[count++] = each;
+    while (count-- > 0) {
+        const struct setup_report *report = &shortened[count]->base->report;
+        if (is_by(shortened[count], FALLBACK_own_list)) {
+            note(arg, MESSAGE_DROPPED_LIST,
+                 format(self, "%s could not be installed, so the folder runs without it: %.400s",
+                        report->source, report->error));
+            continue;
+        }
         explain_source(report, note, arg);
         note(arg, MESSAGE_CHANGED_REQUIREMENT,
              format(self, "%s could not be installed, so the tests get %s: %.400s", report->source,
@@ -291,7 +311,7 @@ void setup_explain(const struct setup_search *self, setup_note_fn *note, void *a
     explain_python_and_date(self, note, arg);
     explain_lists(self, note, arg);
     if (has_replaced_wish(trial))
-        note(arg, MESSAGE_NONE,
+        note(arg, report->is_python_declared ? MESSAGE_OTHER_PYTHON : MESSAGE_NONE,
              format(self,
                     "Python %s is used: some requirements cannot be installed for %s, which the "
                     "project names",

@@ -16,7 +16,6 @@
 #include "node/prepare/stage.h"
 #include "node/prepare/unit_name.h"
 #include "node/prepare/units.h"
-#include "node/score/as_of.h"
 #include "proto/base/file.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
@@ -375,8 +374,6 @@ static void keep_request(struct prepare_work *work, const struct prepare_spec *s
     work->owner = arena_text(work->arena, spec->owner ? spec->owner : "", DOC_TEXT_MAX);
     work->plan.services = req.services;
     setup_init(&work->setups, work->arena, spec->req, spec->committed_s);
-    if (spec->req)
-        (void)as_of_day(spec->committed_s, spec->req->created_ms, work->commit_day);
     if (spec->kept)
         keep_earlier(work, spec);
     if (spec->plan && spec->plan->python) {
@@ -502,6 +499,11 @@ struct doc_choices prepare_choices(const struct prepared *self)
                                 .as_of = self->recipe.packages.as_of,
                                 .todays_error = setup->todays_error,
                                 .unanswered = self->work->answers.unanswered.data};
+}
+
+bool prepare_is_date_open(const struct prepared *self)
+{
+    return self->describe.is_date_open && !setup_has_tried_date(&self->work->setups);
 }
 
 bool prepare_is_damaged(const struct prepared *self)

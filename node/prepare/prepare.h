@@ -159,6 +159,9 @@ bool prepare_fits_plan(const struct prepared *self, const struct doc_plan *plan)
 /* After the second half: `doc_recipe.is_built` for its plan. */
 bool prepare_is_built(const struct prepared *self);
 
+/* Likewise `doc_recipe.is_date_open`. */
+bool prepare_is_date_open(const struct prepared *self);
+
 /* The choices for its plan. Borrows from `self`. */
 struct doc_choices prepare_choices(const struct prepared *self);
 

@@ -97,7 +97,6 @@ struct prepare_work {
     struct rules rules;    /* of the request; `req` has none */
     bool is_as_author;     /* doc_installs_as_author() */
     const char *tags;      /* as in struct doc_project; in `arena` */
-    char commit_day[DOC_DATE_TEXT]; /* empty for an archive, and for a commit of the last day */
     bool is_search;
     bool was_planned_with_tools; /* it has a plan, and that has no `lacks_tools` */
     const char *folder;    /* as in struct doc_grading; or NULL */

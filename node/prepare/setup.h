@@ -33,6 +33,7 @@ struct setup_imports {
     const char *error;          /* the first line of the most frequent one; or "" */
     bool is_syntax_error;       /* `error` is one */
     bool has_syntax_error;      /* in any module */
+    unsigned parsing_python;    /* the oldest newer 3.N that accepts the failing files; or 0 */
     bool may_need_older_python; /* by `error`, even with the same packages */
 };
 
@@ -50,8 +51,8 @@ enum setup_failure {
 /* The things that happened in a trial. Texts are NULL until their stage has run. */
 struct setup_report {
     const char *tox, *tox_commands; /* the environment, if any, and "`COMMAND`, " for each */
-    bool is_locked, is_date_open;   /* as in struct describe */
-    bool has_answers;               /* of tools, which hold for one Python */
+    bool is_locked, is_date_open, is_python_declared; /* as in struct describe */
+    bool has_answers;                                 /* of tools, which hold for one Python */
     const char *described_python;
     const char *default_python; /* only if it may replace the described one */
     uint64_t newer_pythons;     /* bit N: Python 3.N may cure a SyntaxError */
@@ -59,6 +60,7 @@ struct setup_report {
     enum list_kind list, shorter_list;
     const char *source, *shorter_source; /* their files, for notes */
     bool lacks_source;                   /* the list names a source that no node can use */
+    bool is_borrowed; /* it is from above a linked folder, which has a LIST_OWN */
     bool is_installed;
     size_t left_out_count;
 

@@ -89,15 +89,24 @@ static void put_tox(const struct prepare_work *work, struct buf *out)
             buf_printf(out, "--path=%s\n", options->paths[i]);
 }
 
+static bool has_arguments(const struct prepare_work *work)
+{
+    static const char name[] = "PYTEST_ADDOPTS=";
+    const struct doc_options *options = &work->req->options;
+    bool found =
+        work->secrets.len > 0 && memmem(work->secrets.bytes, work->secrets.len, name, strlen(name));
+    for (size_t i = 0; i < options->variables.count; i++)
+        found |= strncmp(options->variables.items[i], name, strlen(name)) == 0;
+    return found || options->pytest_arg_count > 0;
+}
+
 static void put_rules(const struct prepare_work *work, struct buf *out)
 {
     buf_puts(out, "--rules=");
     rules_put_names(work->rules, out);
     buf_puts(out, "\n");
-    if (work->is_as_author && work->req->options.pytest_arg_count > 0)
+    if (work->is_as_author && has_arguments(work))
         buf_puts(out, "--has-arguments\n");
-    if (work->is_as_author && *work->commit_day && !setup_has_tried_date(&work->setups))
-        buf_printf(out, "--commit-day=%s\n", work->commit_day);
 }
 
 /* Appends the arguments of describe.py, one on each line: the available interpreters, then the

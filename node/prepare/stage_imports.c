@@ -39,6 +39,7 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
         .error = arena_text(work->arena, error, u64_min(strcspn(error, "\r\n"), ERROR_MAX)),
         .is_syntax_error = json_in_bool(report, "is_syntax_error", false),
         .has_syntax_error = json_in_bool(report, "has_syntax_error", false),
+        .parsing_python = (unsigned)json_in_int(report, "parsing_python", 0),
         .may_need_older_python = as_of_could_help(error, result->verdict.codes, true)};
     return STAGE_DONE;
 }

@@ -94,6 +94,8 @@ static void report_project(struct prepare_work *work)
     report->tox_commands = stage_keep_text(work, buf_str(&commands));
     report->is_locked = project->is_locked;
     report->is_date_open = project->is_date_open;
+    report->is_python_declared = project->is_python_declared;
+    report->is_borrowed = project->lists[LIST_OWN].requirements && work->self.list != LIST_OWN;
     report->has_answers = work->answers.count > 0;
     report->newer_pythons = find_newer_pythons(work);
     report->list = work->self.list;

@@ -285,6 +285,8 @@ static void put_project(struct json_out *out, const struct view *view,
     put_mirror_comparison(out, project->compared);
     if (project->as_of)
         json_out_key_str(out, "as_of", project->as_of);
+    if (project->is_aged)
+        json_out_key_str(out, "suggested_as_of", project->suggested_date);
     project_notes_put(summary, project, out);
     put_faults(out, project);
     if (project->coverage > 0)

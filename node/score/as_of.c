@@ -1,6 +1,6 @@
 /* Decides from error messages whether a project would work with older packages (--as-of DATE). A
- * date is suggested only if more than half of the project's test modules fail to import, and never
- * with an instructor's tests. */
+ * date is suggested for an old repository with any unexplained failure, and for other projects if
+ * more than half of the test modules fail to import; never with an instructor's tests. */
 #include "node/score/as_of.h"
 
 #include "proto/base/mem.h"
@@ -14,9 +14,10 @@
 #define YEAR_S     (365 * DAY_S)
 #define EARLIEST_S 1561939200 /* 2019-07-01 */
 
-bool as_of_day(uint32_t committed_s, uint64_t now_ms, char out[static DOC_DATE_TEXT])
+static bool write_day(uint32_t committed_s, uint64_t least_age_s, uint64_t now_ms,
+                      char out[static DOC_DATE_TEXT])
 {
-    if (committed_s == 0 || committed_s + DAY_S >= now_ms / 1000)
+    if (committed_s == 0 || committed_s + least_age_s >= now_ms / 1000)
         return false;
     time_t at = committed_s > EARLIEST_S ? committed_s : EARLIEST_S;
     struct tm day;
@@ -25,7 +26,7 @@ bool as_of_day(uint32_t committed_s, uint64_t now_ms, char out[static DOC_DATE_T
 
 bool as_of_commit(uint32_t committed_s, uint64_t now_ms, char out[static DOC_DATE_TEXT])
 {
-    return committed_s + YEAR_S < now_ms / 1000 && as_of_day(committed_s, now_ms, out);
+    return write_day(committed_s, YEAR_S, now_ms, out);
 }
 
 void as_of_put(const struct summary_project *project, struct buf *out)
@@ -88,6 +89,19 @@ static bool has_failed_import(const struct summary_module *module, bool is_old)
            module->rec->message && (is_old || is_removed_name_error(module->rec->message));
 }
 
+static bool has_unexplained_failure(const struct summary_project *project,
+                                    const struct summary_module *modules)
+{
+    for (size_t m = 0; project->phase == SUMMARY_FINISHED && m < project->module_count; m++) {
+        const struct doc_rec *rec = modules[m].rec;
+        bool is_red = modules[m].outcome == OUTCOME_FAILED || modules[m].outcome == OUTCOME_ERROR;
+        if (is_red && rec && modules[m].blame != BLAME_CLUSTER && !rec->limit.name &&
+            as_of_could_help(rec->message ? rec->message : "", rec->codes, false))
+            return true;
+    }
+    return false;
+}
+
 void as_of_fill(struct summary_project *project, const struct summary_module *modules,
                 const struct doc *doc)
 {
@@ -101,6 +115,13 @@ void as_of_fill(struct summary_project *project, const struct summary_module *mo
         return;
     struct doc_project source;
     doc_project(doc, project->p, &source);
+    if (source.committed_s > 0 && rules_apply(req, RULE_AS_DECLARED) && !plan->recipe.is_locked) {
+        project->is_aged =
+            plan->recipe.is_date_open && rules_apply(req, RULE_DATE_ADVICE) &&
+            has_unexplained_failure(project, modules) &&
+            write_day(source.committed_s, YEAR_S / 2, req->created_ms, project->suggested_date);
+        return;
+    }
     char date[DOC_DATE_TEXT] = "DATE";
     bool is_old = as_of_commit(source.committed_s, req->created_ms, date);
     if (source.committed_s > 0 && !(is_old && req->options.has_strict_verdicts))
@@ -125,12 +146,17 @@ enum message as_of_put_note(const struct summary_project *project, struct buf *o
     const char *date = project->suggested_date;
     if (project->as_of && project->todays_error)
         as_of_put(project, out);
+    else if (project->is_aged)
+        buf_printf(out,
+                   "no lock file fixes the packages, and they may have changed since the commit; "
+                   "to get those of its day, try --as-of %s",
+                   date);
     else if (*date != '\0')
         buf_printf(out,
                    "most test modules cannot be imported; if the project was written for older "
                    "packages, try --as-of %s",
                    date);
-    if (*date != '\0' && !project->is_url)
+    if (*date != '\0' && !project->is_url && !project->is_aged)
         buf_printf(out, ", or as_of = %s in testmesh.ini", date);
     return project->as_of && project->todays_error ? MESSAGE_AS_OF : MESSAGE_NONE;
 }

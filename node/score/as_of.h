@@ -8,10 +8,7 @@
 #include "proto/base/message.h"
 
 /* Writes the day of the commit in UTC, but none before mid-2019: earlier packages rarely run on a
- * supported Python. Returns false if `committed_s` is 0, or at most a day before `now_ms`. */
-bool as_of_day(uint32_t committed_s, uint64_t now_ms, char out[static DOC_DATE_TEXT]);
-
-/* The same, but only for a commit that is more than a year old. */
+ * supported Python. Returns false if `committed_s` is 0, or at most a year before `now_ms`. */
 bool as_of_commit(uint32_t committed_s, uint64_t now_ms, char out[static DOC_DATE_TEXT]);
 
 /* Appends "packages as of 2020-08-07", and "; with today's: ImportError …" if testmesh chose the
@@ -27,8 +24,8 @@ bool as_of_could_help(const char *message, const char *codes, bool is_locked);
  * names none. */
 bool as_of_chooses_python(const struct doc_req *req);
 
-/* Sets the package date that `project` was installed with. If it had none and most of its `modules`
- * failed to import, may set a suggested date instead. */
+/* Sets the package date that `project` was installed with. If it had none and its `modules` have
+ * failed, may set a suggested date instead. */
 void as_of_fill(struct summary_project *project, const struct summary_module *modules,
                 const struct doc *doc);
 

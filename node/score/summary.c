@@ -387,15 +387,22 @@ static bool is_unsupported(const char *codes)
     return found != NULL;
 }
 
-/* Nor does a package that the mesh cannot install, if no test passes without it. */
+static bool has_note(const struct summary_project *self, enum message message)
+{
+    for (size_t i = 0; i < self->note_codes.count; i++)
+        if (message_identify(self->note_codes.items[i], NULL) == message)
+            return true;
+    return false;
+}
+
+/* Nor does a package that the mesh cannot install, if no test passes without it, or if its whole
+ * list was dropped. */
 static void check_unsupported(struct summary_project *self, const struct summary_module *modules)
 {
-    const char *why = NULL;
-    if (self->phase != SUMMARY_FINISHED || !self->has_nota || self->tally.passed > 0)
+    if (self->phase != SUMMARY_FINISHED || !self->has_nota ||
+        (self->tally.passed > 0 && !has_note(self, MESSAGE_DROPPED_LIST)))
         return;
-    for (size_t i = 0; i < self->note_codes.count; i++)
-        if (message_identify(self->note_codes.items[i], NULL) == MESSAGE_UNSUPPORTED)
-            why = self->message;
+    const char *why = has_note(self, MESSAGE_UNSUPPORTED) ? self->message : NULL;
     for (size_t i = 0; !why && i < self->module_count; i++)
         if (modules[i].rec && is_unsupported(modules[i].rec->codes))
             why = "the tests import something that the mesh cannot install";

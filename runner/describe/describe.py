@@ -20,7 +20,8 @@
                       "overrides": str, "is_resolved": bool},   optional, see describe_uv.py
      "full": the same with what else the project says; null for no more
      "grouped": the same with all groups for tests, see describe_groups.py; null for no more
-     "extended": the same with the extras of a workflow; null for no more
+     "extended": the same with the additions of a workflow; null for no more
+     "unborrowed": the list that is left if the others are from above a linked folder, and fail; or null
      "run": {"paths": [str],        folders of the upload with packages that others of it import
              "env": {str: str}, "tests": [str], "own": {},   see describe_run.py; null for nothing
              "locals": [{}],        like "own", for the other packages of the upload
@@ -36,6 +37,7 @@
      "requires_python": str|null,
      "python": str|null,            one of the VERSIONS, see describe_python.py
      "is_python_wish": bool,        another one may do: it is of the tools that the project uses
+     "is_python_declared": bool,    a pin or the workflow names it
      "other_pythons": [str],        that may replace it, if more of the packages have wheels for them
      "may_need_newer": bool,        it names no Python, and has a syntax error that a newer one might accept
      "as_of": str|null, "is_date_open": bool, "is_locked": bool,     see describe_date.py

@@ -7,3 +7,15 @@ class ChangedRequirement(str):
 
 class OtherPython(str):
     code = "other-python"
+
+
+class OtherOptions(str):
+    code = "other-options"
+
+
+class UncalledHook(str):
+    code = "uncalled-hook"
+
+
+class ModuleAbove(str):
+    code = "module-above"

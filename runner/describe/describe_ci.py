@@ -1,94 +1,138 @@
-"""Uses the test job of a GitHub workflow, for a project without tox. The job only adds: packages that no list names,
-extras, and a newer Python. Its command is never followed; a note names the options that come closest.
+"""Uses the test job of a GitHub workflow, for a project without tox. The job chooses the Python and adds packages. Its
+test command is never followed; notes say how the run differs from it.
 """
 import os
 import re
 import shlex
-from typing import Iterator, List, Optional, Set, Tuple
+from typing import Dict, List, NamedTuple, Optional, Set
 
-from describe_command import VALUED_PYTEST, parse_invocation, split_arguments
-from describe_project import Project, normalise
-from describe_request import Request, extras_of
+from describe_caveats import OtherOptions
+from describe_command import DJANGO_REPORTING, VALUED_DJANGO, Argument, Invocation, read_pytest, split_arguments
+from describe_job import (
+    Command, Installs, find_checkout, find_invocation, list_commands, read_installs, read_installs_as_released,
+    split_commands,
+)
+from describe_project import Project
+from describe_request import Request, extras_of, groups_of
 from describe_sources import name_of
-from describe_workflow import Job, find_test_jobs
+from describe_tests import pytest_settings
+from describe_workflow import Job, find_test_jobs, rank_script
 
-VALUED_PIP = re.compile(r"-[rceift]|--(requirement|constraint|editable|(extra-)?index-url|index|find-links|target|group"
-                        r"|extra|python|(no|only)-binary|upgrade-strategy|trusted-host)")
-PACKAGE = re.compile(r"[A-Za-z0-9][\w.-]*(?<!\.whl)(?<!\.gz)(?<!\.txt)(\[[\w, -]*\])?\s*([<>=!~][\w.*,<>=!~ ]+)?")
-TOOLS = ("pip", "setuptools", "wheel", "build", "uv", "poetry", "pdm", "hatch", "pipenv", "flit", "tox", "nox")
-CHOOSES_TESTS = ("--ignore", "--ignore-glob", "--deselect", "--doctest-modules", "--doctest-glob", "--pyargs")
+# Besides REPORTING, these options change no outcome. tox's command keeps them.
+HARMLESS = re.compile(r"(-s|--(capture|cov-config|no-cov|cache-clear|full-trace|ff|failed-first|emoji|instafail"
+                      r"|log-(cli|file|format|date)[\w-]*|(json|md)[\w-]*))=.*|-o=(junit|log|console)_.*"
+                      r"|-p=no:(cacheprovider|sugar)|--cov-fail-under=0")
 
 
-def find_job(project: Project) -> Optional[Job]:
-    """Returns the first job that runs tests in the project's folder, or above or below it."""
-    def is_near(job: Job) -> bool:
+class Ci(NamedTuple):
+    """The first job that tests the project."""
+    job: Job
+    commands: List[Command]
+    installs: Installs
+    declared_pythons: List[int]  # the minor versions of all such jobs that call a test runner themselves
+
+
+def is_within(path: str, folder: str) -> bool:
+    return (path + "/").startswith(folder + "/")
+
+
+def read_arguments(command: Command, call: Invocation) -> List[Argument]:
+    """Returns the arguments of a call, without those that only report."""
+    if call.is_django:
+        return [each for each in split_arguments(call.words[1:], lambda name, _: VALUED_DJANGO.fullmatch(name))
+                if not DJANGO_REPORTING.fullmatch(each.name)]
+    return [each for each in read_pytest(call, lambda path: os.path.lexists(command.locate(path))).arguments
+            if not HARMLESS.fullmatch(each.name + "=" + each.value)]
+
+
+def list_paths(command: Command) -> List[str]:
+    """Returns the absolute paths that a test command names."""
+    call = find_invocation(command)
+    if call and not call.is_django:
+        words = [each.value.partition("::")[0] for each in read_arguments(command, call) if not each.name]
+    else:
+        words = [os.path.dirname(word) if word.endswith(".py") else word for word in command.words[1:]]
+    return list(filter(os.path.lexists, map(command.locate, filter(None, words))))
+
+
+def covers(project: Project, command: Command) -> bool:
+    """Whether the command runs tests of the project's folder. A computed folder may be any."""
+    start = command.locate(".")
+    paths = list_paths(command)
+    if not paths and start != project.root and is_within(project.root, start) and project.above:
+        if command.rank < 2:  # Such as `make test`, which may be about any part of the repository.
+            return False
+        paths = [command.locate(path) for path in pytest_settings(Project(start))["testpaths"]]
+    return any(is_within(project.root, path) or is_within(path, project.root)
+               for path in (re.sub(r"/[^/]*[$*].*", "", each) for each in paths or [start]))
+
+
+def find_ci(project: Project, owner: Project) -> Optional[Ci]:
+    """`owner` is the folder that has the project's lists of packages."""
+    is_declared = "AS_DECLARED" in project.rules
+
+    def is_near(job: Job, commands: List[Command]) -> bool:
+        if is_declared:
+            return find_checkout(project, job) == project.root or \
+                any(each.rank == commands[-1].rank and covers(project, each) for each in commands)
         folder = os.path.normpath(job.folder).rstrip(".")
-        return not folder or not project.folder or (folder + "/").startswith(project.folder + "/")
+        return not folder or not project.folder or is_within(folder, project.folder)
 
-    return next((job for job in find_test_jobs(project, "steps") if job.test_script and is_near(job)), None)
-
-
-def split_commands(script: str) -> Iterator[List[str]]:
-    """Yields the words of each command. Those with a broken quotation are left out."""
-    for command in re.split(r"\n|&&|\|\|?|;(?=\s*(?:then|fi|do|pip|python|pytest|cd)\b)", script.replace("\\\n", " ")):
-        try:
-            yield shlex.split(re.sub(r"\$\{\{.*?\}\}", "$VALUE", command), comments=True)
-        except ValueError:
-            continue
-
-
-def list_packages(job: Job) -> List[str]:
-    """Returns the requirements that the job's `pip install` commands name."""
-    found = []
-    for words in (words for script in job.scripts for words in split_commands(script)):
-        at = next((at for at, word in enumerate(words) if re.fullmatch(r"pip[\d.]*", word)), len(words))
-        if words[at + 1:at + 2] == ["install"]:
-            arguments = split_arguments(words[at + 2:], lambda option, _: VALUED_PIP.fullmatch(option))
-            found += [each.value for each in arguments if not each.name and PACKAGE.fullmatch(each.value)]
-    return [line for line in dict.fromkeys(found) if name_of(line) not in TOOLS]
+    jobs = [(job, list_commands(project, job)) for job in find_test_jobs(project, "steps") if job.test_script]
+    jobs = [pair for pair in jobs if is_near(*pair)]
+    if not jobs:
+        return None
+    job, commands = jobs[0]
+    extras = list(extras_of(owner))
+    if not is_declared:
+        return Ci(job, commands, read_installs_as_released(job, extras), [])
+    note_count = len(owner.notes)
+    groups = list(groups_of(owner))
+    del owner.notes[note_count:]  # Most groups are not installed, so their flaws do not matter.
+    return Ci(job, commands, read_installs(commands, extras, groups),
+              sorted({minor for each, _ in jobs if rank_script(each.test_script) == 2 for minor in each.pythons}))
 
 
-def list_extras(project: Project, job: Job, listed: Set[str]) -> List[str]:
+def list_extras(project: Project, ci: Ci, listed: Set[str]) -> List[str]:
     """Returns the extras that the job installs and that have a package besides those `listed`."""
-    text, extras = "\n".join(job.scripts), extras_of(project)
-    named = re.findall(r"(?:\.[\"']?\[|--extras?[= ][\"']?|install .*-E )([\w, -]+?)(?=\]| -|[\"']|$)", text, re.M)
-    wanted = extras if "--all-extras" in text else map(normalise, re.split(r"[, ]+", " ".join(named)))
-    return [name for name in dict.fromkeys(wanted) if set(map(name_of, extras.get(name, ()))) - listed - {""}]
+    extras = extras_of(project)
+    return [name for name in ci.installs.extras if set(map(name_of, extras.get(name, ()))) - listed - {""}]
 
 
-def find_command(job: Job) -> Tuple[str, List[str]]:
-    """Returns the folder and the arguments of the job's call of pytest."""
-    folder = job.folder
-    for words in split_commands(job.test_script):
-        folder = os.path.join(folder, words[1]) if words[:1] == ["cd"] and words[1:] else folder
-        for at in range(len(words)):  # skips launchers such as `uv run`
-            if "install" not in words[:at] and words[at - 1:at] != ["--with"] and parse_invocation(words[at:]).is_test:
-                invocation = parse_invocation(words[at:])
-                return folder, [] if invocation.is_django else invocation.words
-    return "", []
-
-
-def note_differences(project: Project, request: Request, job: Job, listed: Set[str], modules: List[str]) -> None:
+def note_paths(project: Project, request: Request, ci: Ci, listed: Set[str], modules: List[str]) -> None:
     """`listed` are the names of the installed packages, and `modules` the test modules that will run."""
-    def leaves_out(paths: List[str]) -> bool:
-        return bool(paths) and "." not in paths and not all(
-            any((os.path.join(project.folder, module) + "/").startswith(path + "/") for path in paths)
-            for module in modules)
-
-    extras = list_extras(project, job, listed)
+    extras = list_extras(project, ci, listed)
     options = ["--extra " + name for name in extras]
-    folder, words = ("", []) if request.paths or request.has_arguments else find_command(job)
-    arguments = list(split_arguments(words, lambda option, _: VALUED_PYTEST.fullmatch(option)))
-    paths = [os.path.normpath(os.path.join(folder, each.value)) for each in arguments if not each.name and
-             project.exists(project.ancestors[-1] + os.path.join(folder, each.value)) or not each.name and
-             os.path.isdir(os.path.join(project.top, folder, each.value))] or [os.path.normpath(folder)]
-    options += ["--path " + shlex.quote(path) for path in paths if leaves_out(paths) and "$" not in path]
-    options += ["%s %s" % (each.name, shlex.quote(each.value)) for each in arguments if each.name in ("-k", "-m")]
-    others = ["=".join(each.words) for each in arguments
-              if each.name in CHOOSES_TESTS or not each.name and "--pyargs" in words]
-    options += ["--env " + shlex.quote("PYTEST_ADDOPTS=" + " ".join(others))] * bool(others)
-    if options:
-        facts = ["installs the extra " + ", ".join(extras)] * bool(extras) + \
-            ["runs `pytest %s`" % shlex.join(words)] * bool(words) + ["starts in " + folder] * bool(folder)
+    facts = ["installs the extra " + ", ".join(extras)] * bool(extras)
+    calls = [] if request.paths or request.has_arguments else list(filter(find_invocation, ci.commands))
+    paths = list(dict.fromkeys(path for each in calls for path in list_paths(each) or [each.locate(".")]))
+    if not all(any(is_within(os.path.join(project.root, module), path) for path in paths) for module in modules):
+        options += ["--path " + shlex.quote(os.path.relpath(path, project.top)) for path in paths
+                    if "$" not in path and is_within(path, project.top)]
+    for command in calls[:1]:
+        call, folder = find_invocation(command), os.path.relpath(command.folder, find_checkout(project, ci.job))
+        facts += ["runs `pytest %s`" % shlex.join(call.words)] if call and call.words and not call.is_django else []
+        facts += ["starts in " + folder] * (folder != ".")
+    if options and facts:
         project.note("the job %s of %s %s, which is not followed; the closest options are %s" % (
-            job.name, job.file, " and ".join(facts), " ".join(options)))
+            ci.job.name, ci.job.file, " and ".join(facts), " ".join(options)))
+
+
+def note_options(project: Project, ci: Ci, addopts: str, env: Dict[str, str]) -> None:
+    """Quotes the options of the job's test command that pytest's `addopts` and the variables `env` do not have."""
+    command = next((each for each in ci.commands if find_invocation(each) and
+                    (not project.above or covers(project, each))), None)
+    call = command and find_invocation(command)
+    if not command or not call:
+        return
+    own = [word for words in split_commands(addopts + "\n" + env.get("PYTEST_ADDOPTS", "")) for word in words]
+    in_effect = {each[:2] for each in read_arguments(command, Invocation("pytest", own, []))}
+    in_effect |= {(name, env.get("DJANGO_SETTINGS_MODULE", "")) for name in ("--ds", "--settings")}
+    words = [flag for flag in call.flags if flag.startswith("-W")] + [
+        word for each in read_arguments(command, call) for word in each.words
+        if (each.name or "--pyargs" in call.words) and each[:2] not in in_effect]
+    if words:
+        text = " ".join('"%s"' % word if re.search(r"\s", word) else word for word in words)
+        remedy = "" if call.is_django or "$" in text else "; to add that, use --env PYTEST_ADDOPTS=" + shlex.quote(text)
+        project.note(OtherOptions("the tests run without `%s` of the job %s of %s%s" % (
+            text, ci.job.name, ci.job.file, remedy)))

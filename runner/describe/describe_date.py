@@ -41,15 +41,28 @@ def is_locked(lists: List[PackageList]) -> bool:
     return any(name in found.source for found in lists for name in LOCK_FILES)
 
 
+def is_later(version: str, day: str) -> bool:
+    minor = minor_of(version)
+    return "%d-10-%02d" % (2011 + minor, RELEASE_DAYS.get(minor, USUAL_RELEASE_DAY)) > day
+
+
 def order_pythons(request: Request, day: str) -> List[str]:
     """Sorts the available versions: those that existed on `day`, newest first, and then the later ones, oldest first.
-    Versions outside of `request.dated_pythons` come last."""
-    def rank(version: str) -> Tuple[bool, bool, int]:
-        minor = minor_of(version)
-        is_later = "%d-10-%02d" % (2011 + minor, RELEASE_DAYS.get(minor, USUAL_RELEASE_DAY)) > day
-        return minor not in map(minor_of, request.dated_pythons), is_later, minor if is_later else -minor
+    Under AS_DECLARED, the default leads the former. Versions outside of `request.dated_pythons` come last."""
+    def rank(version: str) -> Tuple[bool, bool, bool, int]:
+        minor, later = minor_of(version), is_later(version, day)
+        leads = version == request.versions[0] and "AS_DECLARED" in request.author_rules and not later
+        return minor not in map(minor_of, request.dated_pythons), later, not leads, minor if later else -minor
 
     return sorted(request.versions, key=rank)
+
+
+def cap_pythons(request: Request, date: Date, versions: List[str]) -> List[str]:
+    """Returns those of `versions` that suit the date, or else the first. They are in the order of `date.pythons`."""
+    if not date.day or "AS_DECLARED" not in request.author_rules:
+        return versions
+    usable = set(map(minor_of, request.dated_pythons or versions))
+    return [each for each in versions if minor_of(each) in usable and not is_later(each, date.day)] or versions[:1]
 
 
 def minor_of(version: str) -> int:

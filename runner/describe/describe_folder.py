@@ -2,10 +2,11 @@
 import os
 from typing import Any, Dict, List, Optional, Sequence
 
+from describe_above import note_modules_above
 from describe_advice import find_advice
 from describe_backend import find_metadata
 from describe_build import choose_tag, find_build, name_versions
-from describe_ci import find_job, note_differences
+from describe_ci import Ci, find_ci, note_options, note_paths
 from describe_date import find_date, is_locked, minor_of
 from describe_full import package_names
 from describe_lists import add_versions, choose_lists, choose_rules, in_plain_form, keep_own
@@ -18,7 +19,7 @@ from describe_recipe import quote_settings
 from describe_request import Request, add_requested, expand_self_install
 from describe_requirements import own_dependencies
 from describe_result import Description, Source, Tests
-from describe_run import find_run, find_tests, manifest_command, own_metadata
+from describe_run import find_run, find_tests, manifest_command, note_load_tests, own_metadata
 from describe_services import find_services
 from describe_settings import read_settings
 from describe_setup import find_migration, find_setup
@@ -26,7 +27,6 @@ from describe_simple import count_source_bytes, is_simple
 from describe_tests import explain_no_tests, find_candidates, find_error_filter, find_test_files, pytest_settings
 from describe_tox import Tox, find_file, find_tox
 from describe_variables import find_variables
-from describe_workflow import Job
 
 
 def has_src_layout(project: Project) -> bool:
@@ -53,9 +53,9 @@ def start_run(project: Project, asked: Request, tox: Optional[Tox], settings: Di
     return run
 
 
-def choose_other_pythons(asked: Request, python: PythonChoice, job: Optional[Job]) -> Sequence[str]:
+def choose_other_pythons(asked: Request, python: PythonChoice, ci: Optional[Ci]) -> Sequence[str]:
     """Returns the Python versions to try for wheels: only the workflow's versions, if a node has one."""
-    minors = job.pythons if job and "AS_IN_CI" in asked.rules else ()
+    minors = ci.job.pythons if ci and "AS_IN_CI" in asked.rules and not python.is_declared else ()
     tested = [version for version in (python.version, *python.others) if version and minor_of(version) in minors]
     return [version for version in python.others if version in tested or not tested]
 
@@ -79,9 +79,9 @@ def describe_folder(project: Project, asked: Request, packages: List[str],
         settings["testpaths"] = tox.run.test_paths
     candidates, is_cut = find_candidates(project, settings)
 
-    job = find_job(project) if "WORKFLOWS" in asked.rules and rules.is_as_author else None
     owner = project.enter(project.lender) if project.lender else project  # of the lists of packages
-    lists = choose_lists(owner, rules, tox, job)
+    ci = find_ci(project, owner) if "WORKFLOWS" in asked.rules and rules.is_as_author else None
+    lists = choose_lists(owner, rules, tox, ci)
     for each in lists.longest_first() if project.lender else ():
         each.source, each.why = project.lender + ": " + each.source, "the nearest list above the folder"
     own = own_dependencies(project)
@@ -106,8 +106,8 @@ def describe_folder(project: Project, asked: Request, packages: List[str],
     if (settings["config_file"] or "").startswith("../"):
         run["inherits_settings"] = True
 
-    python = find_python(project, asked, testmesh, own_dependencies(owner).python, date.pythons,
-                         job.pythons if job and not find_file(project) else ())
+    python = find_python(project, asked, testmesh, own_dependencies(owner).python, date,
+                         None if find_file(project) else ci)
     in_use = python.version or "".join(date.pythons[:1])
     add_versions(project, rules, lists, testmesh, in_use)
     plain = in_plain_form(owner, lists)
@@ -122,13 +122,18 @@ def describe_folder(project: Project, asked: Request, packages: List[str],
     if rules.is_as_author:
         run["advice"] = find_advice(owner, asked, (plain.full or plain.basic).text, in_use)
     locked = is_locked([plain.basic, plain.full or plain.basic])
-    advises_date = rules.is_as_author and "DATE_ADVICE" in asked.rules
-    if advises_date and asked.commit_day and date.is_open and not date.day and not locked:
-        run["advice"]["commit_day"] = asked.commit_day
 
     modules = run["tests"] or candidates
-    if job and not tox:
-        note_differences(project, asked, job, package_names(lists.longest_first()[0].text), modules)
+    listed = package_names(lists.longest_first()[0].text)
+    is_as_declared = "AS_DECLARED" in asked.author_rules
+    if ci and not tox:
+        note_paths(project, asked, ci, listed, modules)
+    if ci and not tox and not asked.has_arguments:
+        note_options(project, ci, settings["addopts"], run["env"])
+    if is_as_declared:
+        note_load_tests(project, modules, asked.paths)
+    if is_as_declared and project.above:
+        note_modules_above(project, listed | {part.name for part in parts if part.name})
     may_be_dated = "PACKAGE_DATES" in asked.rules and not asked.given
     tests = Tests(
         settings=settings, candidates=modules, is_cut=is_cut, divides=testmesh.divides,
@@ -138,7 +143,7 @@ def describe_folder(project: Project, asked: Request, packages: List[str],
         is_simple(project, settings, run, lists._replace(basic=plain.basic).longest_first()),
         error_filter=find_error_filter(project, modules) if may_be_dated else None,
         near=explain_no_tests(project, settings, modules))
-    follows_wheels = "PYTHON_BY_WHEELS" in asked.author_rules and not tox and not date.day
+    follows_wheels = "PYTHON_BY_WHEELS" in asked.author_rules and not tox and (is_as_declared or not date.day)
     source = Source(
         name=own.name, python_bytes=count_source_bytes(project), has_src_layout=has_src_layout(project),
         may_need_newer=not project.questions and may_need_newer(project, asked, python),
@@ -149,7 +154,7 @@ def describe_folder(project: Project, asked: Request, packages: List[str],
     return Description(
         source=source, tests=tests, lists=plain, is_locked=locked,
         python=python._replace(is_wish=python.is_wish and not (tox and python.version),
-                               others=choose_other_pythons(asked, python, job) if follows_wheels else ()),
+                               others=choose_other_pythons(asked, python, ci) if follows_wheels else ()),
         date=date, tox=tox.name if tox else None, run=run if any(run.values()) else {}, services=services.wanted,
         settings=quote_settings(project, testmesh, asked.given), questions=list(project.questions.values()),
         refusal=None if project.questions else refusal, notes=project.notes, facts=project.facts)

@@ -1,20 +1,22 @@
 """Builds the "grouped" requirement list, with all groups and extras that the project's own tool installs for tests.
 
-The "extended" list adds the extras of a workflow. A node installs each of the two completely, or else falls back to a
-shorter list (node/prepare/setup.h).
+The "extended" list adds the extras, lists and groups of a workflow. A node installs each of the two completely, or else
+falls back to a shorter list (node/prepare/setup.h).
 """
+import os
 import re
 from typing import Dict, Iterator, List, Optional
 
-from describe_ci import list_extras, list_packages
+from describe_ci import Ci, list_extras
 from describe_full import package_names
 from describe_developers import select_needed
 from describe_project import INPUT_ERRORS, Project, find_workspace, normalise, strings, table
+from describe_reader import HASH, INDEX_OPTIONS, logical_lines
+from describe_request import groups_of
 from describe_requirements import ListBuilder, PackageList, dependency_groups, expand_group, own_dependencies
 from describe_sources import name_of, uv_settings, with_sources
 from describe_tests import find_pytest_settings
 from describe_tools import TEST_NAMES, Group, poetry_extras
-from describe_workflow import Job
 from packaging.requirements import Requirement
 
 
@@ -98,13 +100,13 @@ def implies(line: str, other: str) -> bool:
 
 
 def find_grouped(project: Project, basic: PackageList, fullest: PackageList,
-                 job: Optional[Job]) -> Optional[PackageList]:
+                 ci: Optional[Ci]) -> Optional[PackageList]:
     """Returns the grouped list, or None if it would add nothing to `fullest`, which is the full or the basic list."""
     lines = ListBuilder(project)
     present: Dict[str, List[str]] = {}
     for line in fullest.text.splitlines():
         present.setdefault(name_of(line), []).append(line)
-    of_job = Group("the packages of " + job.file, list_packages(job), "dev") if job else Group("", [], "dev")
+    of_job = Group("the packages of " + ci.job.file, list(ci.installs.packages), "dev") if ci else Group("", [], "dev")
     for group in choose_groups(project, basic, fullest.text, of_job):
         if not all(any(other == line or implies(other, line) for other in present.get(name_of(line), ()))
                    for line in group.lines):
@@ -112,11 +114,34 @@ def find_grouped(project: Project, basic: PackageList, fullest: PackageList,
     return extend(project, fullest, lines)
 
 
-def find_extended(project: Project, fullest: PackageList, job: Job) -> Optional[PackageList]:
-    """Returns `fullest` with the extras that the job installs, or None if they add nothing."""
+def read_list(project: Project, name: str) -> Group:
+    """Returns the packages of a requirements file, without hashes, which the other lines would need too. A file that
+    names an index keeps it, or else a public namesake could be installed."""
+    file = ListBuilder(project)
+    if project.exists(name):
+        file.put_file(name)
+    return Group(name, [HASH.sub("", line).strip() for line, _ in logical_lines(file.text())
+                        if name_of(line) or line.startswith(INDEX_OPTIONS)], "dev")
+
+
+def find_extended(project: Project, fullest: PackageList, ci: Ci) -> Optional[PackageList]:
+    """Returns `fullest` with the job's extras and the needed packages of its lists and groups, or None if they add
+    nothing."""
     lines = ListBuilder(project)
-    for name in list_extras(project, job, package_names(fullest.text)):
+    for name in list_extras(project, ci, package_names(fullest.text)):
         lines.put_list(read_extra(project, name).lines, "extra " + name)
+    files = [os.path.relpath(path, project.root) for path in ci.installs.files]
+    groups = [read_list(project, name) for name in files if name not in (fullest.files or ())]
+    groups += [Group("group " + name, groups_of(project)[name], name) for name in ci.installs.groups]
+    listed = package_names(fullest.text + lines.text())
+    new = [line for group in groups for line in group.lines if name_of(line) not in listed]
+    needed = set(new and select_needed(project, new, listed, str(find_pytest_settings(project)[2])))
+    project.unneeded.update(map(name_of, new))
+    for group in groups:
+        kept = [line for line in group.lines if line in needed and name_of(line) not in listed]
+        if any(map(name_of, kept)):
+            lines.put_list(kept, group.source)
+            listed |= package_names("\n".join(kept))
     return extend(project, fullest, lines)
 
 

@@ -23,6 +23,7 @@ from describe_request import Request
 from describe_requirements import find_requirements, own_dependencies
 from describe_result import Description
 from describe_settings import read_settings
+from describe_sources import name_of
 from describe_tests import list_sources
 
 PACKAGE_LISTS = re.compile(
@@ -31,6 +32,7 @@ PACKAGE_LISTS = re.compile(
 # Together with PACKAGE_LISTS, this must cover the names by which runner/intake/ recognises settings files.
 SETTINGS = re.compile("|".join(map(re.escape, (*PYTEST_SETTINGS, "testmesh.ini", "noxfile.py", "manage.py"))), re.I)
 TESTS = re.compile(r"(?:.*/)?(test_[^/]*|[^/]*_test|tests)\.py")
+BORROWED_CHECKED = 20  # packages; more than come with pytest, so the loss of the list shows
 INNER_FOLDERS = ("src", "test", "tests")  # These are parts of a project, and never a project themselves.
 
 
@@ -56,7 +58,8 @@ def describe_upload(top: str, describe: Callable[[Project], Description], asked:
             return alone
         borrower = Project(top, project.folder, asked.is_url)
         borrower.lender = lender
-        return describe(borrower)
+        borrowed = describe(borrower)
+        return make_droppable(borrowed, alone) if "AS_DECLARED" in asked.author_rules else borrowed
 
     if folder:
         project = Project(top, folder, asked.is_url)
@@ -89,6 +92,17 @@ def find_lender(project: Project, found: Description) -> str:
         return ""
     owners = {up: Project(os.path.join(project.root, up)) for up in project.above}
     return next((up for up, owner in owners.items() if names_packages(owner) or find_requirements(owner).files), "")
+
+
+def make_droppable(borrowed: Description, alone: Description) -> Description:
+    """Lets the node do without the borrowed lists. If an import then fails, the harness finds their packages missing
+    (describe_origins.py), and there is no mark."""
+    found = borrowed.lists.full or borrowed.lists.basic
+    names = [name_of(line) for line in found.text.splitlines() if name_of(line) and ";" not in line]
+    facts = borrowed.run.get("unsupported", {})
+    facts["bound"] = {**dict.fromkeys(names[:BORROWED_CHECKED], found.source), **facts.get("bound", {})}
+    return borrowed._replace(unborrowed=alone.lists.full or alone.lists.basic,
+                             run=dict(borrowed.run, unsupported=facts))
 
 
 def has_file(upload: Project, folder: str, names: "re.Pattern[str]") -> bool:

@@ -3,8 +3,9 @@
 This is the one place that decides which sources count. The other modules read a source, or build one list.
 """
 from dataclasses import replace
-from typing import List, NamedTuple, Optional
+from typing import List, NamedTuple, Optional, Tuple
 
+from describe_ci import Ci
 from describe_full import find_full, note_unneeded
 from describe_groups import find_extended, find_grouped
 from describe_local import LocalPackage, drop_local_lines, find_local_packages, has_module
@@ -18,7 +19,6 @@ from describe_settings import Settings
 from describe_tox import Tox
 from describe_tox_packages import tox_requirements
 from describe_uv import follow_uv
-from describe_workflow import Job
 
 
 class Rules(NamedTuple):
@@ -46,13 +46,13 @@ class Lists(NamedTuple):
         return [each for each in reversed(self) if each]
 
 
-def choose_lists(project: Project, rules: Rules, tox: Optional[Tox], job: Optional[Job]) -> Lists:
+def choose_lists(project: Project, rules: Rules, tox: Optional[Tox], ci: Optional[Ci]) -> Lists:
     if tox:
         return Lists(tox_requirements(project, tox))
     basic = find_requirements(project)
     full = find_full(project, basic) if rules.detects_packages else None
-    grouped = find_grouped(project, basic, full or basic, job) if rules.is_as_author else None
-    extended = find_extended(project, grouped or full or basic, job) if job and "AS_IN_CI" in project.rules else None
+    grouped = find_grouped(project, basic, full or basic, ci) if rules.is_as_author else None
+    extended = find_extended(project, grouped or full or basic, ci) if ci and "AS_IN_CI" in project.rules else None
     note_unneeded(project)
     return Lists(basic, full, grouped, extended)
 
@@ -95,9 +95,9 @@ def in_plain_form(project: Project, lists: Lists) -> Lists:
             add_origins(project, plain, found.text + found.constraints)
         return plain
 
-    def check_longer(found: PackageList) -> PackageList:
+    def check_longer(found: PackageList, kept: Tuple[str, ...] = ("offer",)) -> PackageList:
         plain = check(found, [])
-        return replace(plain, rows=[row if row in (basic.rows or ()) or row["kind"] == "offer" else
+        return replace(plain, rows=[row if row in (basic.rows or ()) or row["kind"] in kept else
                                     dict(row, kind="spare") for row in plain.rows or ()])
 
     basic = check(lists.basic, project.notes)
@@ -105,5 +105,6 @@ def in_plain_form(project: Project, lists: Lists) -> Lists:
     if full:  # If not all of its lines go together, the first ones have the most weight.
         first = basic.text.splitlines(True)
         full.text = "".join(first + [line for line in full.text.splitlines(True) if line not in first])
+    of_job = ("offer", "index") if "AS_DECLARED" in project.rules else ("offer",)
     return Lists(basic, full, lists.grouped and check_longer(lists.grouped),
-                 lists.extended and check_longer(lists.extended))
+                 lists.extended and check_longer(lists.extended, of_job))

@@ -15,6 +15,8 @@ from describe_sources import PUBLIC_INDEX, name_of, tables
 
 TORCH_BUILD = re.compile(r"==[\w.!]+\+(cpu|cu\d|rocm|xpu)")  # as in runner/env/list_policy.c
 SHA256 = re.compile(r"sha256:[0-9a-f]{64}")
+# Any address that is not the public index's, or an escape that could hide one.
+MAY_HAVE_INDEX = re.compile(r"://(?!pypi\.org/|files\.pythonhosted\.org/packages/)|\\[uUx\s]")
 NO_HASH = "sha256:" + "0" * 64  # No file matches it.
 RUST_BACKEND = re.compile(r"maturin|setuptools[-_]rust")
 
@@ -28,8 +30,7 @@ class Locked(NamedTuple):
 
 def read_toml_locks(project: Project) -> Iterator[Locked]:
     for lock, path in ("uv.lock", project.uv_lock()), ("pylock.toml", "pylock.toml"), ("poetry.lock", "poetry.lock"):
-        indexes = re.findall(r'(?m)(?:registry|^index|^url) = "([^"]*)', project.read(path) or "") if path else []
-        if not path or all(map(PUBLIC_INDEX.match, indexes)):  # Parsing a lock takes long.
+        if not path or not MAY_HAVE_INDEX.search(project.read(path) or ""):  # Parsing a lock takes long.
             continue
         parsed = table(project.toml(path))
         for package in valid_packages(parsed.get("package") or parsed.get("packages")):

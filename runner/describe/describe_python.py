@@ -2,19 +2,20 @@
 
 A version from the request, from the name of a selected tox environment or from the instructor comes first. Otherwise
 the project's version ranges filter the available versions. Among these, a pin such as .python-version decides, or else
-the cutoff date of the packages, or else a workflow that tests only newer versions than the default, or else the
-default. Without a pin, the node may still take another allowed version for its wheels (runner/env/fit.py).
+the versions that the workflow tests, or else the default. Without a pin, the cutoff date of the packages caps the
+version, and the node may still take another candidate for its wheels (runner/env/fit.py).
 """
 import os
 import re
 import symtable
 import warnings
-from typing import List, NamedTuple, Optional, Sequence
+from typing import List, NamedTuple, Optional, Sequence, Tuple
 
 from describe_request import Request, requested_python
 from describe_caveats import OtherPython
+from describe_ci import Ci
 from describe_conda import read_conda_environment
-from describe_date import minor_of
+from describe_date import Date, cap_pythons, minor_of
 from describe_poetry import to_specifier
 from describe_project import INPUT_ERRORS, Project, table
 from describe_reader import choose_python
@@ -32,12 +33,12 @@ class PythonChoice(NamedTuple):
     is_wish: bool            # The version is only a preference, so the node's default may replace it.
     is_unnamed: bool         # Neither the request, the instructor nor the project says anything about the version.
     others: Sequence[str] = ()  # allowed versions that may replace it, if more of the packages have wheels for them
+    is_declared: bool = False   # A pin or the workflow names it, so a replacement is a caveat.
 
 
 def find_python(project: Project, request: Request, settings: Settings, declared: Optional[str],
-                versions: List[str], tested: Sequence[int]) -> PythonChoice:
-    """Chooses among `versions`, which are in the order of preference. `declared` is the project's requires-python, and
-    `tested` has the minor versions of its workflow."""
+                date: Date, ci: Optional[Ci]) -> PythonChoice:
+    """Chooses among `date.pythons`. `declared` is the project's requires-python."""
     project_range = settings.python or declared
     is_class = request.class_python is not None
     required = read_python(request.class_python or "") or None if is_class else project_range
@@ -45,9 +46,9 @@ def find_python(project: Project, request: Request, settings: Settings, declared
     if version or request.python:
         found = PythonChoice(version, None, False, False)
     elif is_class or settings.python or required and "PINNED_PYTHON" not in request.rules:
-        found = PythonChoice(choose_python(required, versions), required, False, False)
+        found = PythonChoice(choose_python(required, date.pythons), required, False, False)
     else:
-        found = choose_by_project(project, request, required, versions, tested)
+        found = choose_by_project(project, request, required, date, ci)
 
     releases = [release for release in request.here if release.startswith(found.version + ".")]
     if releases and not choose_python(required, releases):
@@ -69,13 +70,13 @@ def python_of_tox(request: Request, settings: Settings, required: Optional[str])
     return requested_python(request._replace(prefer_python="3." + factor[1]), required)
 
 
-def choose_by_project(project: Project, request: Request, required: Optional[str], versions: List[str],
-                      tested: Sequence[int]) -> PythonChoice:
-    """Chooses a version that `required` and Poetry's range allow: the nearest to the project's pin, or else the
-    first."""
+def choose_by_project(project: Project, request: Request, required: Optional[str], date: Date,
+                      ci: Optional[Ci]) -> PythonChoice:
+    """Chooses a version that `required` and Poetry's range allow: the nearest to the project's pin, or else by its
+    workflow."""
     poetry = table(project.pyproject, "tool", "poetry", "dependencies").get("python")
     ranges = ",".join(filter(None, (required, to_specifier(poetry)[0].strip() if isinstance(poetry, str) else "")))
-    allowed = [version for version in versions if choose_python(ranges, [version])]
+    allowed = [version for version in date.pythons if choose_python(ranges, [version])]
     if ranges and not allowed:
         return PythonChoice("", ranges, not required, False)
     pin = read_pin(project) if "PINNED_PYTHON" in request.rules or not ranges else None
@@ -84,25 +85,47 @@ def choose_by_project(project: Project, request: Request, required: Optional[str
         project.note("the pinned Python 3.%d is ignored, because the project requires %s" % (pin, ranges))
         pin = None
     if pin is None:
-        newer = [version for version in allowed if tested and minor_of(version) >= min(tested) > minor_of(versions[0])]
-        first = min(newer, key=minor_of, default="".join(allowed[:1]))
-        if [first] != allowed[:1] and allowed:
-            project.note("Python 3.%d is preferred, because the project's workflow tests none before 3.%d; --python "
-                         "chooses another" % (minor_of(first), min(tested)))
-        return PythonChoice(first, ranges or None, is_wish, not ranges, [each for each in allowed if each != first])
+        (first, *others), is_named = choose_by_workflow(project, request, date, allowed, ci)
+        return PythonChoice(first, ranges or None, is_wish, not ranges and not is_named, others, is_named)
     wanted = pin
     nearest = min(map(minor_of, allowed), key=lambda minor: (abs(minor - wanted), -minor), default=pin)
     if nearest != pin:
         project.note("the project asks for Python 3.%d; the nearest available version is 3.%d" % (pin, nearest))
     exact = "==3.%d.*" % nearest
-    return PythonChoice(choose_python(exact, allowed), exact, is_wish, False)
+    return PythonChoice(choose_python(exact, allowed), exact, is_wish, False, is_declared=True)
+
+
+def choose_by_workflow(project: Project, request: Request, date: Date, allowed: List[str],
+                       ci: Optional[Ci]) -> Tuple[List[str], bool]:
+    """Returns the candidates among the `allowed` versions, the best first, and whether the workflow names them."""
+    minors = ci.declared_pythons if ci else []
+    shown = ", ".join("3.%d" % minor for minor in minors)
+    named = cap_pythons(request, date, [each for each in allowed if minor_of(each) in minors])
+    if named:
+        default = minor_of(request.versions[0])
+        named.sort(key=lambda each: (abs(minor_of(each) - default), -minor_of(each)))
+        if default not in minors:
+            project.note("Python 3.%d is preferred, because the project's workflow tests only %s; --python chooses "
+                         "another" % (minor_of(named[0]), shown))
+        return named, True
+    if minors and allowed:
+        project.note(OtherPython("the project's workflow tests only Python %s, which %s" % (
+            shown, "the project does not allow" if set(minors) & set(map(minor_of, date.pythons)) else "no node has")))
+    allowed, oldest = cap_pythons(request, date, allowed), min(ci.job.pythons if ci else (), default=0)
+    newer = [each for each in allowed if minor_of(each) >= oldest > minor_of(date.pythons[0])]
+    first = min(newer, key=minor_of, default="".join(allowed[:1]))
+    if [first] != allowed[:1] and allowed:
+        project.note("Python 3.%d is preferred, because the project's workflow tests none before 3.%d; --python "
+                     "chooses another" % (minor_of(first), oldest))
+    return [first] + [each for each in allowed if each != first], False
 
 
 def read_pin(project: Project) -> Optional[int]:
     """Returns the minor version that a file of Pipenv, pyenv, uv, Heroku or Conda pins; else None."""
     requires = table(read_pipfile(project), "requires")
+    files = (project.nearest(name, project.lineage) for name in (".python-version", "runtime.txt"))
     texts = [str(requires.get("python_version") or requires.get("python_full_version") or "")] + [
-        project.read(name) or "" for name in map(project.nearest, (".python-version", "runtime.txt")) if name]
+        project.read(name) or "" for name in files if name]
     texts += re.findall(r"(?m)^python[ =]+(3.*)", "\n".join(read_conda_environment(project)[1]))
     found = next(filter(None, (re.search(r"(?m)^[^\S\n]*(?:c?python-)?3\.(\d{1,3})", text) for text in texts)), None)
     return int(found[1]) if found else None

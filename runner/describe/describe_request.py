@@ -42,7 +42,6 @@ class Request(NamedTuple):
     tags: List[str]      # with `is_url`: the git tags of its commit
     packages: List[str]  # further requirements
     has_arguments: bool  # with `is_as_author`: the request has arguments for pytest
-    commit_day: str      # with `is_as_author`: a date for packages that may be suggested
 
     @property
     def author_rules(self) -> FrozenSet[str]:
@@ -68,8 +67,7 @@ def read_request(args: Sequence[str]) -> Request:
                    "".join(values("settings")), "".join(values("answers")),
                    frozenset("".join(values("rules")).split(",")), "--mirror" in args, "".join(values("directory")),
                    "--as-author" in args, "--url" in args, "".join(values("folder")),
-                   "".join(values("tags")).split(), values("with"), "--has-arguments" in args,
-                   "".join(values("commit-day")))
+                   "".join(values("tags")).split(), values("with"), "--has-arguments" in args)
 
 
 def requested_python(request: Request, required: Optional[str]) -> str:

@@ -48,6 +48,7 @@ class Description(NamedTuple):
     refusal: Optional[str]
     notes: List[str]
     facts: Sequence[str] = ()
+    unborrowed: Optional[PackageList] = None
 
 
 def list_as_json(found: Optional[PackageList]) -> Optional[Dict[str, Any]]:
@@ -68,9 +69,11 @@ def as_json(found: Description) -> Dict[str, Any]:
 
         "requirements": list_as_json(lists.basic), "full": list_as_json(lists.full),
         "grouped": list_as_json(lists.grouped), "extended": list_as_json(lists.extended), "is_locked": found.is_locked,
+        "unborrowed": list_as_json(found.unborrowed),
 
         "requires_python": python.requires, "python": python.version or None, "is_python_wish": python.is_wish,
         "other_pythons": list(python.others), "as_of": found.date.day, "is_date_open": found.date.is_open,
+        "is_python_declared": python.is_declared,
 
         "tox": found.tox, "run": found.run or None, "services": found.services or None, "settings": found.settings,
         "questions": found.questions, "refusal": found.refusal, "notes": found.notes,

@@ -8,7 +8,8 @@ import os
 import re
 from typing import Any, Dict, List, Optional
 
-from describe_project import Project, strings, table, text_or_none
+from describe_caveats import UncalledHook
+from describe_project import Project, abbreviate_list, strings, table, text_or_none
 from describe_tests import (PYTHON_FILES, CONFIG_FILES, TEST_FUNCTION, count_tests, find_candidates,
                             find_pytest_settings,
                             list_sources, without_imported)
@@ -149,6 +150,18 @@ def find_tests(project: Project, settings: Dict[str, Any], candidates: List[str]
     else:
         found = unittest_files(project, settings, candidates) if settings["section"] is None else []
     return sorted({*candidates, *found}) if found else []
+
+
+def note_load_tests(project: Project, modules: List[str], chosen: List[str]) -> None:
+    """Names the test modules, and their packages, that have unittest's hook. `chosen` are the request's paths."""
+    starts = tuple(os.path.normpath(path).rstrip(".") for path in chosen or ["."])
+    modules = [path for path in modules if os.path.join(project.folder, path).startswith(starts)]
+    packages = sorted({os.path.join(os.path.dirname(path), "__init__.py") for path in modules} - set(modules))
+    found = [path for path in modules + packages if "load_tests" in (project.read(path) or "") and
+             re.search(r"(?m)^(def load_tests *\(|load_tests *=)", project.read(path) or "")]
+    if found:
+        project.note(UncalledHook("pytest does not call load_tests() of %s, so the tests that it adds do not run" %
+                                  abbreviate_list(found)))
 
 
 def is_made_for_pytest(project: Project, settings: Dict[str, Any]) -> bool:

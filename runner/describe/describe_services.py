@@ -141,7 +141,7 @@ def find_containers(project: Project) -> List[Container]:
 def compose_files(project: Project) -> List[str]:
     """Returns the compose files. In each folder shorter names come first, so a main file precedes its overrides."""
     paths: List[str] = []
-    for folder in (up + name for up in project.ancestors for name in COMPOSE_FOLDERS):
+    for folder in (up + name for up in project.lineage for name in COMPOSE_FOLDERS):
         try:
             names = os.listdir(os.path.join(project.root, folder))
         except OSError:

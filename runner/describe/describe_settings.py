@@ -26,6 +26,7 @@ import os
 import re
 from typing import Any, Dict, List, NamedTuple, Optional, Sequence, Tuple
 
+from describe_places import REPOSITORY, SLASH, find_linked_folder
 from describe_project import Project, read_once, strings
 from describe_reader import read_lines
 from packaging.requirements import InvalidRequirement, Requirement
@@ -113,10 +114,25 @@ def read_own_key(project: Project, key: str) -> Optional[str]:
     return next((row.text for row in rows if row), None)
 
 
+def read_above(project: Project) -> Tuple[Dict[str, str], Dict[str, str]]:
+    """As read_values(), for the nearest file above a linked folder. Its other keys are for the folder that has it."""
+    stored = os.path.join(REPOSITORY, find_linked_folder(project.top).replace("/", SLASH))
+    for up in project.lineage[len(project.ancestors):]:
+        path = os.path.join(stored, os.path.relpath(os.path.join(project.root, up + NAME), project.repository))
+        for file in (file for file in project.ini_files if file["path"] == path):
+            found, env = read_values(project, dict(file, path=up + NAME))
+            ignored = [key for key in found if key not in ("services", "python")]
+            if ignored:
+                project.note("%s is above the linked folder, so these keys are ignored: %s" % (
+                    up + NAME, ", ".join(ignored)))
+            return {key: text for key, text in found.items() if key not in ignored}, env
+    return {}, {}
+
+
 @read_once
 def read_settings(project: Project) -> Settings:
     parsed = nearest_files(project)
-    found, env = read_values(project, parsed[-1]) if parsed else ({}, {})
+    found, env = read_values(project, parsed[-1]) if parsed else read_above(project)
     if any(read_own_key(project, key) not in (None, "", found.get(key)) for key in PACKAGE_KEYS):
         project.note("testmesh.ini: its packages are ignored, because the instructor's testmesh.ini replaces it")
     files, items = read_requirements(project, found.get("requirements", ""))

@@ -8,6 +8,7 @@ import os
 import re
 from typing import Callable, Dict, Iterable, List, NamedTuple, Optional, Sequence, Set
 
+from describe_above import read_imported
 from describe_environ import TESTED, DEFAULT, NEEDED, SWITCH, Code, find_uses
 from describe_project import Project, strings, table
 from describe_servers import Server
@@ -99,7 +100,11 @@ def server_variables(values: Dict[str, str], servers: Sequence[Server]) -> Set[s
 
 
 def python_texts(project: Project, end: str = ".py") -> List[str]:
-    return [project.read(path) or "" for path in list_sources(project) if path.endswith(end)]
+    """A linked folder also has the code above it that it imports."""
+    texts = [project.read(path) or "" for path in list_sources(project) if path.endswith(end)]
+    is_linked = project.lineage != project.ancestors
+    return texts + [text for path, text in (read_imported(project).texts if is_linked else {}).items()
+                    if path.endswith(end)]
 
 
 def find_sources(project: Project, passes: Optional[Callable[[str], bool]]) -> List[Source]:
@@ -125,7 +130,7 @@ def list_folder(project: Project, folder: str) -> List[str]:
 def env_folders(project: Project) -> List[str]:
     """Returns the folders that may hold .env files: the project's folder, those above it, and its folders of code."""
     below = {path.partition("/")[0] + "/" for path in list_sources(project) if CODE_PATH.match(path)}
-    return project.ancestors + sorted(below)
+    return project.lineage + sorted(below)
 
 
 def example_files(project: Project) -> List[str]:

@@ -31,13 +31,18 @@ class Service(NamedTuple):
     ports: List[str]  # as written: "5432:5432"
 
 
+class Step(NamedTuple):
+    script: str
+    folder: str  # in which it starts
+
+
 class Job(NamedTuple):
     file: str
     name: str
     env: Dict[str, str]  # literal values that the command of the tests gets
     services: List[Service]
     # The rest is read only for GitHub Actions.
-    scripts: Sequence[str] = ()  # of all steps
+    steps: Sequence[Step] = ()
     test_script: str = ""
     folder: str = ""             # in which that starts
     pythons: Sequence[int] = ()  # minor versions
@@ -107,12 +112,12 @@ def find_test_jobs(project: Project, sign: str = "env|variables|services") -> Li
 
 def workflow_files(project: Project) -> List[str]:
     paths = []
-    for up in project.ancestors:
+    for up in project.lineage:
         with contextlib.suppress(OSError):
             names = os.listdir(os.path.join(project.root, up + WORKFLOWS))
             paths += [up + WORKFLOWS + "/" + name for name in names if name.endswith((".yml", ".yaml"))]
     paths.sort(key=lambda path: ("test" not in path, path))
-    return [path for path in paths + [up + GITLAB for up in project.ancestors] if project.exists(path)]
+    return [path for path in paths + [up + GITLAB for up in project.lineage] if project.exists(path)]
 
 
 class Ranked(NamedTuple):
@@ -150,11 +155,11 @@ def github_jobs(file: str, workflow: Dict[str, Any]) -> Iterator[Ranked]:
                              computed="${{")
         services = [Service(host, text_of(service, "image"), literal_values(table(service, "env"), computed="${{"),
                             strings(table(service).get("ports"))) for host, service in table(job, "services").items()]
-        folders = (step, table(job, "defaults", "run"), table(workflow, "defaults", "run"))
-        yield Ranked(rank_script(text_of(step, "run")), Job(
-            file, name, env, services, [text_of(table(each), "run") for each in as_list(job.get("steps"))],
-            text_of(step, "run"), next(filter(None, (text_of(each, "working-directory") for each in folders)), ""),
-            list_pythons(workflow, job)))
+        folder = text_of({**table(workflow, "defaults", "run"), **table(job, "defaults", "run")}, "working-directory")
+        test, *steps = (Step(text_of(each, "run"), text_of(each, "working-directory") or folder)
+                        for each in map(table, [step, *as_list(job.get("steps"))]))
+        yield Ranked(rank_script(test.script), Job(file, name, env, services, steps, test.script, test.folder,
+                                                   list_pythons(workflow, job)))
 
 
 def list_pythons(workflow: Dict[str, Any], job: Dict[str, Any]) -> List[int]:

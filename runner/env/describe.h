@@ -46,6 +46,7 @@ enum list_kind {
     LIST_GROUPED,  /* and all its groups for tests */
     LIST_FULL,     /* and what else the project says */
     LIST_BASIC,    /* what counts in any case */
+    LIST_OWN,      /* what a linked folder gets without the lists above it */
     LIST_KINDS
 };
 
@@ -96,6 +97,7 @@ struct describe {
     char **other_pythons;  /* that may replace `python` for their wheels, best first */
     size_t other_python_count;
     bool is_python_wish;   /* another one may do: `python` is of the tools that the project uses */
+    bool is_python_declared; /* a pin or its workflow names `python` */
     char *pytest_config;   /* the file that pytest takes its settings from, or NULL */
     bool editable;         /* testmesh.ini: install = editable */
     char as_of[sizeof "2020-08-07"]; /* the date of the packages; "" for today's */

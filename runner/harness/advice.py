@@ -14,6 +14,7 @@ from typing import Any, Iterable
 from . import records
 
 CATEGORY = "testmesh.advice"  # as in runner/job/record.h
+KNOWN_CAUSE = "known-cause"  # as in proto/base/messages.tbl
 INSTALLS = "%s installs it"
 NO_GIT = "git failed in a test: the tests get the project's files, but no .git folder"
 SOURCE_MAX = 1 << 18  # bytes
@@ -42,11 +43,6 @@ OPTION_PLUGINS = (
     ("--snapshot-update", "syrupy"), ("--hypothesis", "hypothesis"), ("--alluredir", "allure-pytest"),
 )
 NO_ASYNC = r"async def function(s are not natively supported| and no async plugin)|requested an async fixture"
-FRAME = r"(?m)^(\S+\.py):\d+:|^ *File \"(.+?)\", line \d"  # in pytest's tracebacks, and in Python's
-LACKING_MODULE = r"module '(\w+)[\w.]*' has no attribute|No module named '(\w+)\."
-CHANGED = r"unexpected keyword argument|(positional|keyword-only) argument|(was|been) (re)?moved|" \
-          r"'(?!NoneType)[A-Z]\w*'( object)? has no attribute"
-IN_PACKAGE = r"/site-packages/(?!_pytest/|pluggy/)(\w+)"
 IMPORTED = r"""(?m)(?:^[ \t]*(?:try: *)?(?:import|from) +|(?:importorskip|find_spec|import_module)\(\s*["'])(\w+)"""
 
 
@@ -57,8 +53,8 @@ class Adviser:
     def __init__(self, settings: dict[str, Any], stream: Any) -> None:
         self.options: dict[str, str] = settings["options"]
         self.is_url: bool = settings["is_url"]
-        self.commit_day: str = settings.get("commit_day", "")  # if packages of that day might help
         self.stream = stream
+        self.note_count = 0
         self.skips: set[tuple[str, str]] = set()  # the files and reasons that have been read
 
     def remedy(self, module: str) -> str:
@@ -77,6 +73,7 @@ class Adviser:
             self._send_note(NO_GIT)
 
     def read_failure(self, text: str) -> None:
+        notes_before = self.note_count
         self._suggest_options(re.findall(MISSING, text), "failed")
         for plugin in filter(is_missing, find_plugins_of_options(text)):
             self._send_note("tests failed, and %s is missing: %s" % (plugin, self._plugin_remedy(plugin)))
@@ -84,12 +81,10 @@ class Adviser:
         for fixture in filter(PLUGINS.__contains__, re.findall(NO_FIXTURE, text)[:1]):
             if is_missing(PLUGINS[fixture]):
                 self._send_note("the fixture %s is missing: %s" % (fixture, self._plugin_remedy(PLUGINS[fixture])))
-        package = self.commit_day and find_changed_package(text)
-        if package:
-            self._send_note("the package %s may have changed, and no lock file fixes the versions; --as-of %s "
-                            "takes those of the commit's day" % (package, self.commit_day))
         if re.search(GIT_ERROR, text):
             self._send_note(NO_GIT)
+        if self.note_count > notes_before:
+            self.stream.send(records.CODED, KNOWN_CAUSE + " ")
 
     def _read_skip(self, path: str, reason: str) -> None:
         """Sends the notes for a skip. If the reason names no module, an optional import of the file may be the
@@ -119,6 +114,7 @@ class Adviser:
         return bool(missing)
 
     def _send_note(self, text: str) -> None:
+        self.note_count += 1
         send_note(self.stream, text)
 
 
@@ -131,21 +127,6 @@ def find_plugins_of_options(text: str) -> list[str]:
     found = re.match(r"unrecognized arguments: (.*)", text)
     words = found[1].split() if found else []
     return list({plugin: None for word in words for start, plugin in OPTION_PLUGINS if word.startswith(start)})
-
-
-def find_changed_package(text: str) -> str:
-    """Returns the installed package behind an error about a removed name or a changed signature; else "". The first
-    line of `text` has the error, and the rest its traceback."""
-    error = text.partition("\n")[0]
-    module = re.search(LACKING_MODULE, error)
-    if module:
-        place = str(getattr(sys.modules.get(module[1] or module[2]), "__file__", ""))
-    elif "cannot import name " in error:
-        place = error
-    else:
-        place = "".join("".join(each) for each in re.findall(FRAME, text)[-1:]) if re.search(CHANGED, error) else ""
-    found = re.search(IN_PACKAGE, place)
-    return found[1] if found else ""
 
 
 def is_missing(name: str) -> bool:

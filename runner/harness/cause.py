@@ -65,7 +65,7 @@ adviser: Optional[advice.Adviser] = None
 
 class Known(str):
     """A hint, or a message with such a hint, on a cause that older packages cannot cure."""
-    code = "known-cause"
+    code = advice.KNOWN_CAUSE
 
 
 class Unsupported(Known):
@@ -228,8 +228,9 @@ class Causes:
                 return Unsupported("; the mesh cannot build Rust: upload the project with its compiled extension")
         except Exception:  # a test may have replaced the functions for files
             return ""
-        return Unsupported("; the mesh cannot install %s: `pytest --mesh` uses the packages of your own environment" %
-                           " or ".join(missing[:3])) if missing else ""
+        return Unsupported("; the mesh cannot install %s: `pytest --mesh` uses the packages of your own environment; "
+                           "if %s is from a public package, --with PACKAGE adds it" % (
+                               " or ".join(missing[:3]), name)) if missing else ""
 
     def _hint_for_module(self, error: BaseException) -> str:
         """Says whether a missing module is in another folder, has a similar file name, or must be installed."""
@@ -472,7 +473,8 @@ def hint_for_limit(error: BaseException) -> str:
     """Names the node's limit that caused an exception or one in its chain; "" if no limit did."""
     try:
         if any(isinstance(each, OSError) and each.errno == errno.EXDEV and each.filename2 for each in chain(error)):
-            return "; on the node, the project and /tmp are on different file systems: shutil.move() works across them"
+            return "; on the node, the project and /tmp are on different file systems: " \
+                   "--env TMPDIR=.. puts temporary files beside the project, and shutil.move() works across them"
         limit = next(filter(None, map(find_limit, chain(error))), None)
     except Exception:  # an exception of the project's may have any attributes
         return ""

@@ -8,13 +8,13 @@ from typing import Any, Dict, Generator, List
 
 import pytest
 
-from . import cause, plugin
+from . import cause, interpreter, plugin
 from . import records as r
 
 
 class Importer(plugin.Discoverer):
     """A pytest plugin. Its report counts all `modules`, the `imported` and the `failed` ones, and has the most frequent
-    `error`, whether that `is_syntax_error`, and whether any module `has_syntax_error`."""
+    `error`, whether that `is_syntax_error`, whether any module `has_syntax_error`, and the `parsing_python`."""
 
     def __init__(self, stream: Any, root: str, job: Dict[str, Any]) -> None:
         super().__init__(stream, root, job)
@@ -46,6 +46,7 @@ class Importer(plugin.Discoverer):
         errors = self.errors or list(filter(None, [watcher.error]))
         is_syntax = [type(cause.unwrap(each)) is SyntaxError for each in errors]
         report["has_syntax_error"] = report["is_syntax_error"] = any(is_syntax)
+        report["parsing_python"] = max(map(interpreter.find_parsing_python, map(cause.unwrap, errors)), default=0)
         if self.errors:
             messages = [self.causes.of(each)[0] for each in errors]
             error = max(messages, key=messages.count)

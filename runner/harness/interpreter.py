@@ -4,7 +4,7 @@ cause.py appends them to the message of a failure.
 """
 import functools
 import sys
-from typing import Iterable, Tuple
+from typing import Dict, Iterable, Sequence
 
 # Standard modules that a build or a distribution may leave out, each with the Debian package that has it.
 PACKAGED = {"tkinter": "python3-tk", "_tkinter": "python3-tk", "turtle": "python3-tk", "_gdbm": "python3-gdbm",
@@ -17,24 +17,35 @@ VERSION = "%d.%d" % sys.version_info[:2]
 
 PARSE = "import sys; compile(open(sys.argv[1], 'rb').read(), sys.argv[1], 'exec')"
 
-newer: Tuple[str, ...] = ()  # the program and the minor version of the node's newest Python, unless this one is as new
+newer: Dict[int, str] = {}  # the programs of the node's Pythons that are newer than this one, by minor version
+is_alone = True  # The node has no other Python.
 
 
-def use_newest(program: str, version: str) -> None:
-    global newer
-    newer = (program, "3." + version.split(".")[1]) if program and int(version.split(".")[1]) > sys.version_info[1] \
-        else ()
+def use_pythons(words: Sequence[str]) -> None:
+    """`words` are a version and its program, in turns."""
+    global newer, is_alone
+    programs = {int(version.split(".")[1]): program for version, program in zip(words[::2], words[1::2])}
+    newer = {minor: programs[minor] for minor in sorted(programs) if minor > sys.version_info[1]}
+    is_alone = len(programs) < 2
 
 
 @functools.lru_cache(maxsize=None)
-def is_parsed_by_newer(path: str) -> bool:
+def is_parsed_by(minor: int, path: str) -> bool:
     try:
         import subprocess
 
-        return subprocess.run([newer[0], "-I", "-S", "-c", PARSE, path], stdin=subprocess.DEVNULL, env={},
+        return subprocess.run([newer[minor], "-I", "-S", "-c", PARSE, path], stdin=subprocess.DEVNULL, env={},
                               capture_output=True, timeout=10).returncode == 0
     except Exception:  # a test may have replaced these functions, or used up a limit
         return False
+
+
+def find_parsing_python(error: BaseException) -> int:
+    """Returns the minor version of the oldest newer Python that accepts the file of a SyntaxError; else 0. The newest
+    is asked first, because most such errors are plain mistakes."""
+    if type(error) is not SyntaxError or not newer or not is_parsed_by(max(newer), error.filename):
+        return 0
+    return next(minor for minor in newer if is_parsed_by(minor, error.filename))
 
 
 def explain_syntax(error: BaseException, is_given: bool) -> str:
@@ -42,12 +53,12 @@ def explain_syntax(error: BaseException, is_given: bool) -> str:
     student reads the message."""
     if type(error) is not SyntaxError or not str(error.filename).endswith(".py"):
         return ""
-    if newer:
+    minor = find_parsing_python(error)
+    if minor:
         choice = "the instructor chooses it with `python` in testmesh.ini" if is_given else "choose it with --python"
-        return "; the code needs a newer Python than %s, such as %s: %s" % (VERSION, newer[1], choice) \
-            if is_parsed_by_newer(error.filename) else ""
-    return "" if is_given else "; the code may need a newer Python than %s: the operator adds one with `uv python " \
-        "install` and a restart of the node, and --python chooses it" % VERSION
+        return "; the code needs a newer Python than %s, such as 3.%d: %s" % (VERSION, minor, choice)
+    return "" if is_given or not is_alone else "; the code may need a newer Python than %s: the operator adds one " \
+        "with `uv python install` and a restart of the node, and --python chooses it" % VERSION
 
 
 def explain_import(errors: Iterable[BaseException]) -> str:

@@ -31,7 +31,7 @@ def run(job, fds, root):
     if job["script"]:
         script.run(job, root)
     stream = records.Stream(fds[0], job.get("sent", 0))
-    interpreter.use_newest(*job["newest_python"])
+    interpreter.use_pythons(job["pythons"])
     status = 3
     if job["kind"] in NEED_PYTEST:
         mismatch.watch(job, root)

@@ -629,6 +629,8 @@ class Recorder:
                 causes.hint_for_service(excinfo[1]) or self.causes.hint_for_missing(excinfo[1])
             if isinstance(self.missing[item.nodeid, call.when], causes.Unsupported):
                 causes.send_code(self.stream, self.missing[item.nodeid, call.when])
+            elif self.missing[item.nodeid, call.when] and causes.is_url():
+                causes.send_code(self.stream, causes.Known())
             note = self.causes.is_given and self.causes.note_line_ends(excinfo[1])
             if note:
                 self.stream.send(r.WARNED, "", "Note", r.cut(note, r.MESSAGE_MAX), "", 0)

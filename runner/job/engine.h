@@ -38,6 +38,20 @@ enum engine_isolation {
 
 struct job_environment;
 
+struct job_bind {
+    const char *source; /* host */
+    const char *target; /* in the jail, read-only there */
+};
+
+/* The node's Pythons, without packages. Every job can run them, to see which accept a file with a
+ * syntax error. The texts must outlive the engine. */
+struct engine_pythons {
+    const char *words[32]; /* a version and its program, in turns */
+    size_t word_count;
+    struct job_bind binds[48];
+    size_t bind_count;
+};
+
 struct engine_config {
     const char *runtime_dir; /* where the harness is written to; absolute; read-only later */
     const char *temp_dir;    /* for unsandboxed copies; NULL: /tmp */
@@ -52,15 +66,7 @@ struct engine_config {
     unsigned uid_first;   /* as root: servers run as uids from here; 0: JAIL_UID_BASE */
     const char *helper;   /* jailed, as root: path of the program that has `--helper jail` */
     const struct restrictions *restrictions; /* unsandboxed, or NULL; must outlive the engine */
-    /* The node's newest Python, without packages, and its version; or NULL. Every job can run it, to
-     * see whether it accepts a file with a syntax error. Both must outlive the engine. */
-    const struct job_environment *newest;
-    const char *newest_version;
-};
-
-struct job_bind {
-    const char *source; /* host */
-    const char *target; /* in the jail, read-only there */
+    struct engine_pythons pythons;
 };
 
 /* Where a job's Python comes from. Equal `key` means the same environment: its jobs share a server,

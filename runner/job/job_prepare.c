@@ -130,14 +130,13 @@ static int give_file_rules(struct job *self, struct err *err)
     const struct job_environment *environment = &self->spec.environment;
     if (!restrictions_have(config->restrictions, RESTRICTION_FILES))
         return 0;
-    size_t newest_count = config->newest ? config->newest->bind_count : 0;
     owned_mem struct jail_bind *paths =
-        mem_new_array(environment->bind_count + newest_count + 3, sizeof *paths);
+        mem_new_array(environment->bind_count + config->pythons.bind_count + 3, sizeof *paths);
     size_t count = 0;
     for (; count < environment->bind_count; count++)
         paths[count].source = environment->binds[count].source;
-    for (size_t i = 0; i < newest_count; i++)
-        paths[count++].source = config->newest->binds[i].source;
+    for (size_t i = 0; i < config->pythons.bind_count; i++)
+        paths[count++].source = config->pythons.binds[i].source;
     paths[count++].source = config->runtime_dir;
     paths[count++] = (struct jail_bind){.source = config->temp_dir, .writable = true};
     if (self->spec.output_dir)
@@ -312,8 +311,8 @@ int job_prepare(struct job *self, struct err *err)
         .whole = job_is_whole(self) ? &self->together : NULL,
         .mark = self->outputs.token,
         .temp_dir = in_jail ? NULL : config->temp_dir,
-        .newest_python = config->newest ? config->newest->python : NULL,
-        .newest_version = config->newest_version,
+        .pythons = config->pythons.words,
+        .python_word_count = config->pythons.word_count,
         .may_move = self->preload.may_move,
         .has_cgroup = self->has_cgroup,
         .cgroup_count = self->cgroup_count,

@@ -206,9 +206,9 @@ static struct child *start_jailed(struct server *self, struct event_base *base, 
     struct jail_bind binds[64];
     const char *argv[ARGUMENTS_MAX];
     char script[1024];
-    const struct job_environment *newest = self->config->newest;
+    const struct engine_pythons *others = &self->config->pythons;
     size_t count = from->bind_count + 1;
-    if (count + (newest ? newest->bind_count : 0) > countof(binds)) {
+    if (count + others->bind_count > countof(binds)) {
         err_set(err, ERR_INVALID, "an environment of too many folders");
         return NULL;
     }
@@ -217,13 +217,13 @@ static struct child *start_jailed(struct server *self, struct event_base *base, 
             (struct jail_bind){.source = from->binds[i].source, .target = from->binds[i].target};
     binds[from->bind_count] =
         (struct jail_bind){.source = self->config->runtime_dir, .target = JAIL_RUNTIME};
-    for (size_t i = 0; newest && i < newest->bind_count; i++) {
+    for (size_t i = 0; i < others->bind_count; i++) {
         size_t at = 0;
-        while (at < count && strcmp(binds[at].target, newest->binds[i].target) != 0)
+        while (at < count && strcmp(binds[at].target, others->binds[i].target) != 0)
             at++;
         if (at == count)
-            binds[count++] = (struct jail_bind){.source = newest->binds[i].source,
-                                                .target = newest->binds[i].target};
+            binds[count++] = (struct jail_bind){.source = others->binds[i].source,
+                                                .target = others->binds[i].target};
     }
     fill_arguments(self, from->python, JAIL_RUNTIME, script, argv);
     struct jail_spec spec = {

@@ -212,10 +212,7 @@ void wire_encode_job(const struct wire_job *job, struct buf *out)
     msgpack_packer packer;
     msgpack_packer_init(&packer, out, append);
     msgpack_pack_map(&packer, 23);
-    put_key_texts(&packer, "newest_python",
-                  (const char *const[]){job->newest_python ? job->newest_python : "",
-                                        job->newest_version ? job->newest_version : ""},
-                  2);
+    put_key_texts(&packer, "pythons", job->pythons, job->python_word_count);
     put_key_count(&packer, "id", job->id);
     put_key_text(&packer, "kind", kind_name(spec->kind));
     put_key_text(&packer, "project", spec->project);

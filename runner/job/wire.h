@@ -30,7 +30,8 @@ struct wire_job {
     const struct together *whole; /* the modules of a job with `job_given.is_whole`; or NULL */
     const char *mark;          /* of modules that share a process: outputs.h */
     const char *temp_dir;      /* unsandboxed: where copies are made; NULL in a jail */
-    const char *newest_python, *newest_version; /* of `engine_config.newest`; or NULL */
+    const char *const *pythons; /* the words of `engine_config.pythons` */
+    size_t python_word_count;
     bool may_move;             /* the process may ask for another server (job_preload.c) */
     bool has_cgroup;           /* one counts its memory */
     unsigned cgroup_count;     /* to join: 0, 1, or 2 where another one counts processes */

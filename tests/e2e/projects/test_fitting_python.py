@@ -1,7 +1,6 @@
 """A project that leaves its Python open gets one for which its packages have wheels, before anything is built."""
 from __future__ import annotations
 
-import glob
 import itertools
 import json
 import os
@@ -12,15 +11,13 @@ import pytest
 import zips
 from node import Node
 from packages import Index
+from pythons import find_python
 
 pytestmark = pytest.mark.ci
 
 Files = dict[str, str]
 FIRST, NEWER, OLDER = MINORS = 11, 12, 9
-PLACES = ("~/.pyenv/versions/3.%d.*/bin/python3", "~/.local/share/uv/python/cpython-3.%d.*/bin/python3",
-          "/usr/bin/python3.%d")
-PYTHONS = [next((path for place in PLACES for path in glob.glob(os.path.expanduser(place % minor))), None)
-           for minor in MINORS]
+PYTHONS = list(map(find_python, MINORS))
 if None in PYTHONS or not (os.environ.get("TESTMESH_UV") or shutil.which("uv")):
     pytest.skip("needs uv, and Python 3.9, 3.11 and 3.12", allow_module_level=True)
 

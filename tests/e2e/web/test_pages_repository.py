@@ -165,3 +165,15 @@ def test_advice_names_the_field_that_helps(chromium: Browser, git: GitServer, fr
     with_secret = front.request("POST", "/evaluation?wait=60", body, {"Content-Type": kind}).json()
     assert "projects" in with_secret and "options" not in with_secret
     chromium.check_quiet()
+
+
+def test_a_button_offers_the_packages_of_an_old_commit(chromium: Browser, git: GitServer, front: Node,
+                                                       monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(git, "date", "2024-06-24T12:00:00Z")
+    git.repository("ana/aged", {"test_sum.py": BAD})
+    page = chromium.open(f"http://{front.address}{evaluate(front, git.url('ana/aged'))['links']['page']}")
+    press(page, "Test with the packages of 2024-06-24 …")
+    page.get_by_label("Further packages").wait_for()
+    press(page, "Run")
+    page.get_by_text("versions as of 2024-06-24").wait_for(state="attached")
+    chromium.check_quiet()

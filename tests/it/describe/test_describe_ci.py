@@ -11,6 +11,7 @@ from plugin_runs import write
 pytestmark = pytest.mark.harmless
 
 FLAGS = "3.11 3.13 3.12 3.9 --recipes --as-author --fitting"
+DECLARED = FLAGS + " --origins --declared"
 TEST = "import six\ndef test_it(mocker): pass\n"
 FILES = {"tests/test_a.py": TEST, "lab/test_b.py": TEST,
          "pyproject.toml": '[project]\nname = "shop"\nversion = "1"\ndependencies = ["six"]\n'
@@ -45,13 +46,9 @@ def test_the_oldest_python_is_preferred_if_all_are_newer(tmp_path: Path, version
 
 
 @pytest.mark.parametrize("steps, options", [
-    (["run: pytest tests -m 'not slow' --cov shop -q"], "--path tests -m 'not slow'"),
+    (["run: pytest tests --cov shop -q"], "--path tests"),
     (["run: pip install -e '.[test,fast]'", "run: coverage run -m pytest"], "--extra fast"),
-    (["run: uv sync --all-extras", "run: uv run pytest -k fast"], "--extra fast -k fast"),
-    (["run: pytest . --doctest-modules --doctest-glob '*.md' -v"],
-     "--env 'PYTEST_ADDOPTS=--doctest-modules --doctest-glob=*.md'"),
-    (["run: pytest -k fast --ignore lab"], "-k fast --env PYTEST_ADDOPTS=--ignore=lab"),
-    (["run: pytest --pyargs shop"], "--env 'PYTEST_ADDOPTS=--pyargs shop'"),
+    (["run: uv sync --all-extras", "run: uv run pytest"], "--extra fast"),
     (["run: cd lab && python -m pytest"], "--path lab"),
     (["{run: pytest test_a.py, working-directory: tests}"], "--path tests/test_a.py"),
     (["run: pip install .[test]", "run: pytest -v tests lab/ --junitxml out.xml"], None), (["run: pytest ."], None)])
@@ -69,3 +66,63 @@ def test_tests_require_is_for_developers_if_another_list_has_pytest(tmp_path: Pa
         "from setuptools import setup\nsetup(name='a', tests_require=['pytest-pep8', 'pytest-mock', 'six', 'sphinx'])\n"
     write(tmp_path, {"setup.py": setup, "requirements.txt": listed, "test_a.py": TEST})
     assert sorted(longest(describe(str(tmp_path), FLAGS.split()))) == wanted
+
+
+@pytest.mark.parametrize("command, quoted", [
+    ("pytest -m 'not slow' --cov shop -qs", '-m "not slow"'), ("uv run pytest --runslow .", "--runslow"),
+    ("pytest --doctest-modules --doctest-glob '*.md' -v", "--doctest-modules --doctest-glob *.md"),
+    ("python -W error -m pytest --ignore lab", "-Werror --ignore lab"), ("pytest --pyargs shop", "--pyargs shop"),
+    ("python manage.py test --exclude-tag slow -v 2", "--exclude-tag slow"),
+    ("pytest -s --cov-config .coveragerc --strict-markers --timeout 9 -n auto > log 2>&1", None)])
+def test_options_that_are_not_in_effect_are_a_caveat(tmp_path: Path, command: str, quoted: str | None) -> None:
+    write(tmp_path, {"pytest.ini": "[pytest]\naddopts = --strict-markers\n  --timeout=9\n"})
+    found = with_job(tmp_path, "run: " + command, flags=DECLARED)
+    assert [(code, note.split("`")[1]) for code, note in zip(found["note_codes"], found["notes"])] == (
+        [("other-options", quoted)] if quoted else [])
+    assert not with_job(tmp_path, "run: " + command, flags=DECLARED + " --has-arguments")["notes"]
+
+
+@pytest.mark.parametrize("versions, more, wanted, has_caveat", [
+    ("3.9", "", "3.9", False), ("3.9, 3.11, 3.12", "", "3.11 3.12 3.9", False), ("3.9, 3.13", "", "3.13 3.9", False),
+    ("3.7", "", "3.11 3.13 3.12 3.9", True), ("3.9", "--python=3.12", "3.12", False),
+    ("3.x", "--as-of=2024-06-01", "3.11 3.12 3.9", False), ("3.x", "--as-of=2021-09-01", "3.9", False),
+    ("3.9, 3.13", "--as-of=2024-06-01", "3.9", False), ("3.13, 3.12", "--as-of=2021-09-01", "3.12", False)])
+def test_the_job_names_the_candidates_and_a_date_caps_them(tmp_path: Path, versions: str, more: str, wanted: str,
+                                                           has_caveat: bool) -> None:
+    found = with_job(tmp_path, "with: {python-version: '${{ matrix.py }}'}", "run: python -m unittest",
+                     job="    strategy: {matrix: {py: [%s]}}\n" % versions, flags=DECLARED + " " + more)
+    assert [found["python"], *found["other_pythons"]] == wanted.split()
+    assert ("other-python" in found["note_codes"]) == has_caveat
+
+
+@pytest.mark.parametrize("script, added", [
+    ("pip install -r ci/all.txt && pytest", "pytest-mock"),
+    ("cd ci && uv pip sync all.txt && pytest ..", "pytest-mock"),
+    ("if [ -f ci/all.txt ]; then pip install -Ur ci/all.txt; fi; pytest", "pytest-mock"),
+    ("pytest && pip install .[fast] -r ci/all.txt", ""), ("pytest lab && pip install .[fast] && pytest", "ujson"),
+    ("uv sync --all-extras --no-extra fast --no-extra test && uv run pytest", ""),
+    ("uv run --extra fast --with pytest-cov,faker pytest", "faker pytest-cov ujson"),
+    ("uv run pytest -r a --extra fast", ""), ("poetry install -E 'fast test' --with ci && pytest", "faker ujson"),
+    ("pdm install -G :all --without ci && pytest", "ujson"), ("uv sync --all-groups && pytest", "faker")])
+def test_the_job_only_adds_packages(tmp_path: Path, script: str, added: str) -> None:
+    with_job(tmp_path, "run: " + script)
+    write(tmp_path, {"ci/all.txt": "six==1.0\nsphinx\npytest-mock \\\n  --hash=sha256:" + "0" * 64,
+                     "pyproject.toml": FILES["pyproject.toml"] + '[dependency-groups]\nci = ["faker", "ruff"]\n'})
+    found = describe(str(tmp_path), DECLARED.split())
+    lines = found["extended"]["text"].split() if found["extended"] else longest(found)
+    assert sorted(lines) == sorted(["pytest", "six", *added.split()])
+
+
+@pytest.mark.parametrize("key", ['registry = "%s"', "registry = '%s'", '"registry"="%s"'])
+def test_the_index_of_a_lock_is_found_in_any_quotes(tmp_path: Path, key: str) -> None:
+    url = "https://packages.invalid/simple"
+    write(tmp_path, {**FILES, "uv.lock": 'version = 1\n[[package]]\nname = "six"\nversion = "1.0"\n'
+                                         "source = { %s }\n" % (key % url)})
+    assert [row["value"] for row in describe(str(tmp_path), DECLARED.split())["requirements"]["rows"]] == [url]
+
+
+def test_no_note_denies_an_installed_list(tmp_path: Path) -> None:
+    write(tmp_path, {f"{part}/{path}": text for part in ("client", "server")
+                     for path, text in {"requirements.txt": "six\n", "test_a.py": TEST}.items()})
+    found = describe(str(tmp_path), DECLARED.split())
+    assert longest(found) == ["six"] and "not installed" not in str(found["notes"])

@@ -165,6 +165,7 @@ static const struct {
     {"res", "startup_ms", 9},
     {"res", "repeat_ms", 9},
     {"plans", "list", 9},
+    {"plans", "date_open", 9},
     {"plans", "locked", 9},
 };
 
