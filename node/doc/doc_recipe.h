@@ -55,7 +55,7 @@ struct doc_recipe {
     /* These two need RULE_LIST_KINDS. Read them through the functions for sentences below. */
     uint32_t list;  /* an enum list_kind (runner/env/describe.h); or 0 */
     bool is_locked; /* a lock file has chosen the versions */
-    /* No setting has decided on `as_of`, and no date was tried. Needs RULE_AS_DECLARED. */
+    /* A date could be tried, and no setting has decided on one. Needs RULE_AS_DECLARED. */
     bool is_date_open;
 };
 

@@ -162,8 +162,9 @@ static bool may_try_first_python(const struct setup_search *search)
 static bool may_try_newer_python(const struct setup_search *search)
 {
     const struct setup_report *report = &search->current->report;
-    return may_retry(search, FALLBACK_newer_python) && report->is_date_open && !report->is_locked &&
-           report->newer_pythons;
+    return may_retry(search, FALLBACK_newer_python) &&
+           (report->is_date_open || rules_have(search->facts.rules, RULE_AS_DECLARED)) &&
+           !report->is_locked && report->newer_pythons;
 }
 
 static bool may_try_date(const struct setup_search *search)

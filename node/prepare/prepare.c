@@ -19,6 +19,7 @@
 #include "proto/base/file.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
+#include "runner/env/env_uv.h"
 #include "runner/services/services.h"
 
 #include <assert.h>
@@ -503,7 +504,8 @@ struct doc_choices prepare_choices(const struct prepared *self)
 
 bool prepare_is_date_open(const struct prepared *self)
 {
-    return self->describe.is_date_open && !setup_has_tried_date(&self->work->setups);
+    return self->describe.is_date_open && !setup_has_tried_date(&self->work->setups) &&
+           env_store_uv(self->work->host->config.envs).source; /* pip knows no dates */
 }
 
 bool prepare_is_damaged(const struct prepared *self)

@@ -63,6 +63,8 @@ def lacks_package(project: Project) -> bool:
 
 def note_modules_above(project: Project, packages: Set[str]) -> None:
     """`packages` are those that the project lists, including the members of its workspace."""
+    if os.path.basename(project.root).lower() in ("test", "tests"):  # Such a folder has no code of its own.
+        return
     owners = [Project(os.path.join(project.root, up)) for up in project.above]
     names = {own_dependencies(each).name or str(table(each.pyproject, "tool", "poetry").get("name")) for each in owners}
     expected = {"conftest"}.union(*(modules_of(normalise(name)) for name in packages | names))

@@ -4,7 +4,7 @@ test command is never followed; notes say how the run differs from it.
 import os
 import re
 import shlex
-from typing import Dict, List, NamedTuple, Optional, Set
+from typing import Dict, List, NamedTuple, Optional, Set, Tuple
 
 from describe_caveats import OtherOptions
 from describe_command import DJANGO_REPORTING, VALUED_DJANGO, Argument, Invocation, read_pytest, split_arguments
@@ -12,14 +12,15 @@ from describe_job import (
     Command, Installs, find_checkout, find_invocation, list_commands, read_installs, read_installs_as_released,
     split_commands,
 )
-from describe_project import Project
+from describe_project import Project, strings
 from describe_request import Request, extras_of, groups_of
 from describe_sources import name_of
-from describe_tests import pytest_settings
-from describe_workflow import Job, find_test_jobs, rank_script
+from describe_tests import find_pytest_settings, pytest_settings
+from describe_workflow import Job, find_test_jobs
 
 # Besides REPORTING, these options change no outcome. tox's command keeps them.
 HARMLESS = re.compile(r"(-s|--(capture|cov-config|no-cov|cache-clear|full-trace|ff|failed-first|emoji|instafail"
+                      r"|code-highlight|rootdir"
                       r"|log-(cli|file|format|date)[\w-]*|(json|md)[\w-]*))=.*|-o=(junit|log|console)_.*"
                       r"|-p=no:(cacheprovider|sugar)|--cov-fail-under=0")
 
@@ -29,7 +30,7 @@ class Ci(NamedTuple):
     job: Job
     commands: List[Command]
     installs: Installs
-    declared_pythons: List[int]  # the minor versions of all such jobs that call a test runner themselves
+    declared_pythons: List[int]  # minor versions, of this job and of others
 
 
 def is_within(path: str, folder: str) -> bool:
@@ -67,8 +68,27 @@ def covers(project: Project, command: Command) -> bool:
                for path in (re.sub(r"/[^/]*[$*].*", "", each) for each in paths or [start]))
 
 
-def find_ci(project: Project, owner: Project) -> Optional[Ci]:
-    """`owner` is the folder that has the project's lists of packages."""
+def list_declared_pythons(project: Project, jobs: List[Tuple[Job, List[Command]]], modules: List[str]) -> List[int]:
+    """Only the jobs that must pass and run the most `modules` count. If one of them leaves its version open, as with
+    "3.x", nothing is declared."""
+    def count_modules(commands: List[Command]) -> int:
+        paths = [path for each in commands if each.rank for path in each.rank == 2 and list_paths(each) or
+                 [each.locate(".")]]
+        return sum(any(is_within(os.path.join(project.root, module), path) for path in paths) for module in modules)
+
+    def is_open(job: Job, commands: List[Command]) -> bool:
+        return not job.versions or not all(re.match(r"3\.\d|2\.|[a-z]", each) for each in job.versions) or \
+            any(re.search(r"\buv .*(--python|-p)[ =]3", " ".join(each.words)) for each in commands)
+
+    counted = [(count_modules(commands), job, commands) for job, commands in jobs if commands and not job.may_fail]
+    main = [each[1:] for each in counted if each[0] == max(count for count, _, _ in counted)]
+    if any(is_open(*each) for each in main) or not any(commands[-1].rank == 2 for _, commands in main):
+        return []
+    return sorted({minor for job, _ in main for minor in job.pythons})
+
+
+def find_ci(project: Project, owner: Project, modules: List[str]) -> Optional[Ci]:
+    """`owner` is the folder that has the project's lists of packages, and `modules` are its tests."""
     is_declared = "AS_DECLARED" in project.rules
 
     def is_near(job: Job, commands: List[Command]) -> bool:
@@ -89,8 +109,8 @@ def find_ci(project: Project, owner: Project) -> Optional[Ci]:
     note_count = len(owner.notes)
     groups = list(groups_of(owner))
     del owner.notes[note_count:]  # Most groups are not installed, so their flaws do not matter.
-    return Ci(job, commands, read_installs(commands, extras, groups),
-              sorted({minor for each, _ in jobs if rank_script(each.test_script) == 2 for minor in each.pythons}))
+    return Ci(job, commands, read_installs(commands, owner.root, extras, groups),
+              list_declared_pythons(project, jobs, modules))
 
 
 def list_extras(project: Project, ci: Ci, listed: Set[str]) -> List[str]:
@@ -118,21 +138,31 @@ def note_paths(project: Project, request: Request, ci: Ci, listed: Set[str], mod
             ci.job.name, ci.job.file, " and ".join(facts), " ".join(options)))
 
 
-def note_options(project: Project, ci: Ci, addopts: str, env: Dict[str, str]) -> None:
-    """Quotes the options of the job's test command that pytest's `addopts` and the variables `env` do not have."""
-    command = next((each for each in ci.commands if find_invocation(each) and
-                    (not project.above or covers(project, each))), None)
-    call = command and find_invocation(command)
-    if not command or not call:
-        return
+def list_in_effect(project: Project, command: Command, addopts: str, env: Dict[str, str]) -> Set[Tuple[str, str]]:
+    """Returns the options, with their values, that pytest's settings and the variables `env` stand for."""
     own = [word for words in split_commands(addopts + "\n" + env.get("PYTEST_ADDOPTS", "")) for word in words]
-    in_effect = {each[:2] for each in read_arguments(command, Invocation("pytest", own, []))}
-    in_effect |= {(name, env.get("DJANGO_SETTINGS_MODULE", "")) for name in ("--ds", "--settings")}
-    words = [flag for flag in call.flags if flag.startswith("-W")] + [
-        word for each in read_arguments(command, call) for word in each.words
-        if (each.name or "--pyargs" in call.words) and each[:2] not in in_effect]
+    file, _, keys = find_pytest_settings(project)
+    return {*(each[:2] for each in read_arguments(command, Invocation("pytest", own, []))), ("-c", file or ""),
+            *((name, env.get("DJANGO_SETTINGS_MODULE", "")) for name in ("--ds", "--settings")),
+            *(("-W", line) for line in strings(keys.get("filterwarnings"))),
+            *(("--" + key.replace("_", "-"), re.sub("(?i)^true$", "", str(value))) for key, value in keys.items())}
+
+
+def note_options(project: Project, ci: Ci, addopts: str, env: Dict[str, str]) -> None:
+    """Quotes the options that all test commands of the job have, and that are not in effect."""
+    calls = [(each, call) for each, call in zip(ci.commands, map(find_invocation, ci.commands))
+             if call and (not project.above or covers(project, each))]
+    if not calls:
+        return
+    first, *others = ([Argument("-W", flag[2:], [flag]) for flag in call.flags if flag.startswith("-We")] +
+                      read_arguments(command, call) for command, call in calls)
+    command, call = calls[0]
+    in_effect = list_in_effect(project, command, addopts, env)
+    words = [word for each in first for word in each.words if (each.name or "--pyargs" in call.words) and
+             "$" not in each.name and each[:2] not in in_effect and all(each in other for other in others)]
     if words:
         text = " ".join('"%s"' % word if re.search(r"\s", word) else word for word in words)
-        remedy = "" if call.is_django or "$" in text else "; to add that, use --env PYTEST_ADDOPTS=" + shlex.quote(text)
+        remedy = "" if call.is_django or re.search(r"\$|--cov", text) else \
+            "; to add that, use --env PYTEST_ADDOPTS=" + shlex.quote(text)
         project.note(OtherOptions("the tests run without `%s` of the job %s of %s%s" % (
-            text, ci.job.name, ci.job.file, remedy)))
+            text.replace("$VALUE", "…"), ci.job.name, ci.job.file, remedy)))

@@ -48,10 +48,13 @@ def is_later(version: str, day: str) -> bool:
 
 def order_pythons(request: Request, day: str) -> List[str]:
     """Sorts the available versions: those that existed on `day`, newest first, and then the later ones, oldest first.
-    Under AS_DECLARED, the default leads the former. Versions outside of `request.dated_pythons` come last."""
+    Versions outside of `request.dated_pythons` come last. Under AS_DECLARED, the default leads if it existed, except
+    in the retry after its failure."""
+    keeps_default = "AS_DECLARED" in request.author_rules and not request.dated_pythons
+
     def rank(version: str) -> Tuple[bool, bool, bool, int]:
         minor, later = minor_of(version), is_later(version, day)
-        leads = version == request.versions[0] and "AS_DECLARED" in request.author_rules and not later
+        leads = keeps_default and version == request.versions[0] and not later
         return minor not in map(minor_of, request.dated_pythons), later, not leads, minor if later else -minor
 
     return sorted(request.versions, key=rank)

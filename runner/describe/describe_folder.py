@@ -80,7 +80,7 @@ def describe_folder(project: Project, asked: Request, packages: List[str],
     candidates, is_cut = find_candidates(project, settings)
 
     owner = project.enter(project.lender) if project.lender else project  # of the lists of packages
-    ci = find_ci(project, owner) if "WORKFLOWS" in asked.rules and rules.is_as_author else None
+    ci = find_ci(project, owner, candidates) if "WORKFLOWS" in asked.rules and rules.is_as_author else None
     lists = choose_lists(owner, rules, tox, ci)
     for each in lists.longest_first() if project.lender else ():
         each.source, each.why = project.lender + ": " + each.source, "the nearest list above the folder"

@@ -1,7 +1,7 @@
 """Builds the "grouped" requirement list, with all groups and extras that the project's own tool installs for tests.
 
-The "extended" list adds the extras, lists and groups of a workflow. A node installs each of the two completely, or else
-falls back to a shorter list (node/prepare/setup.h).
+The "extended" list adds the extras of a workflow, and "of_job" its lists and groups. A node installs each of the three
+completely, or else falls back to a shorter list (node/prepare/setup.h).
 """
 import os
 import re
@@ -125,15 +125,20 @@ def read_list(project: Project, name: str) -> Group:
 
 
 def find_extended(project: Project, fullest: PackageList, ci: Ci) -> Optional[PackageList]:
-    """Returns `fullest` with the job's extras and the needed packages of its lists and groups, or None if they add
-    nothing."""
+    """Returns `fullest` with the extras that the job installs, or None if they add nothing."""
     lines = ListBuilder(project)
     for name in list_extras(project, ci, package_names(fullest.text)):
         lines.put_list(read_extra(project, name).lines, "extra " + name)
+    return extend(project, fullest, lines)
+
+
+def find_of_job(project: Project, fullest: PackageList, ci: Ci) -> Optional[PackageList]:
+    """Returns `fullest` with the needed packages of the job's lists and groups, or None if they add nothing."""
+    lines = ListBuilder(project)
     files = [os.path.relpath(path, project.root) for path in ci.installs.files]
     groups = [read_list(project, name) for name in files if name not in (fullest.files or ())]
     groups += [Group("group " + name, groups_of(project)[name], name) for name in ci.installs.groups]
-    listed = package_names(fullest.text + lines.text())
+    listed = package_names(fullest.text)
     new = [line for group in groups for line in group.lines if name_of(line) not in listed]
     needed = set(new and select_needed(project, new, listed, str(find_pytest_settings(project)[2])))
     project.unneeded.update(map(name_of, new))

@@ -2,7 +2,8 @@
 import os
 import re
 import shlex
-from typing import Dict, Iterator, List, NamedTuple, Optional, Sequence
+from itertools import groupby, takewhile
+from typing import Dict, Iterator, List, NamedTuple, Optional, Sequence, Tuple
 
 from describe_command import Argument, Invocation, parse_invocation, split_arguments
 from describe_project import Project, normalise
@@ -11,9 +12,14 @@ from describe_workflow import WORKFLOWS, Job, rank_script
 
 ALL = ":all"  # stands for every extra or group, as in PDM
 PACKAGE = re.compile(r"[A-Za-z0-9][\w.-]*(?<!\.whl)(?<!\.gz)(?<!\.txt)(\[[\w, -]*\])?\s*([<>=!~][\w.*,<>=!~ ]+)?")
-LOCAL_EXTRAS = re.compile(r"(?:[.$]|.*/).*\[([\w, .-]+)\]")  # .[web], ./app[web], dist/a.whl[web]
+LOCAL_EXTRAS = re.compile(r"((?:[.$]|.*/).*)\[([\w, .-]+)\]")  # .[web], ./app[web], dist/a.whl[web]
 TOOLS = ("pip", "setuptools", "wheel", "build", "uv", "poetry", "pdm", "hatch", "pipenv", "flit", "tox", "nox")
-INSTALLS = re.compile(r"(pip)[\d.]* (install|sync)|(uv|poetry|pdm|flit) (install|sync|add)|(uv) (run|export)")
+INSTALLER = re.compile(r"(?:-m|\$\{?)?(pip|pipenv|uv|poetry|pdm|flit)[\d.}]*", re.I)
+SEPARATOR = re.compile(r"[();|&]+")
+ACTIONS = ("install", "sync", "add", "export", "compile", "run")
+PROGRAM = re.compile(r"py\.?test|python[\d.]*|coverage|make|.*\.(py|sh)")  # which ends the options of `uv run`
+NO_TEST = re.compile(r"(^| )(--version|-V|pip[\d.]* show|which|grep)( |$)")
+OTHER_SYSTEM = re.compile(r"(?i)(?!.*(!|\|\||ubuntu|linux)).*(windows|macos)")  # in the condition of a step
 VALUED_PIP = re.compile(r"-[rceift]|--(requirement|constraint|editable|(extra-)?index-url|index|find-links|target|group"
                         r"|extra|python|(no|only)-binary|upgrade-strategy|trusted-host)")
 VALUED = re.compile(VALUED_PIP.pattern + r"|-[pC]|--(package|project|directory|resolution|prerelease|env-file|timeout"
@@ -35,7 +41,8 @@ class Command(NamedTuple):
 
     @property
     def rank(self) -> int:
-        return rank_script(" ".join(self.words))
+        text = " ".join(self.words)
+        return 0 if NO_TEST.search(text) else rank_script(text)
 
     def locate(self, path: str) -> str:
         return os.path.normpath(os.path.join(self.folder, path))
@@ -49,12 +56,17 @@ class Installs(NamedTuple):
 
 
 def split_commands(script: str) -> Iterator[List[str]]:
-    """Yields the words of each command. Those with a broken quotation are left out."""
-    for command in re.split(r"\n|&&|\|\|?|;(?=\s*(?:then|fi|do|pip|python|pytest|cd)\b)", script.replace("\\\n", " ")):
+    """Yields the words of each command, without redirections. A line with a broken quotation is left out."""
+    for line in re.sub(r"(?s)\$\{\{.{0,500}?\}\}", "$VALUE", script).replace("\\\n", " ").splitlines():
+        lexer = shlex.shlex(line, posix=True, punctuation_chars="();|&")
+        lexer.whitespace_split = True
         try:
-            yield shlex.split(re.sub(r"\$\{\{.*?\}\}", "$VALUE", command), comments=True)
+            runs = [list(words) for separator, words in groupby(lexer, SEPARATOR.fullmatch) if not separator]
         except ValueError:
             continue
+        for words in (list(takewhile(lambda word: not re.match(r"\d?[<>]", word), run)) for run in runs):
+            yield from split_commands(words[2]) if words[2:] and words[0] in ("sh", "bash") and words[1] == "-c" \
+                else [words]
 
 
 def find_checkout(project: Project, job: Job) -> str:
@@ -67,7 +79,7 @@ def list_commands(project: Project, job: Job) -> List[Command]:
         return re.sub(r"\$\{\{ *github\.workspace *\}\}|\$\{?GITHUB_WORKSPACE\}?", lambda _: top, text)
 
     top, found = find_checkout(project, job), []
-    for step in job.steps:
+    for step in (step for step in job.steps if not OTHER_SYSTEM.match(step.condition)):
         folder = os.path.join(top, expand(step.folder))
         for words in split_commands(expand(step.script)):
             found.append(Command(words, folder))
@@ -79,38 +91,47 @@ def list_commands(project: Project, job: Job) -> List[Command]:
 def find_invocation(command: Command) -> Optional[Invocation]:
     """Returns the call of pytest or of Django's runner, behind launchers such as `uv run`; else None."""
     words = command.words if command.rank else []
-    calls = (parse_invocation(words[at:]) for at in range(len(words)) if words[at - 1:at] != ["--with"])
+    calls = (parse_invocation(words[at:]) for at in range(len(words)) if at == 0 or words[at - 1] not in OPTIONS)
     return next((each for each in calls if each.is_test), None)
 
 
-def read_installer(words: List[str]) -> Iterator[Argument]:
+def find_installer(words: List[str]) -> Tuple[str, str, List[str]]:
+    """Returns the tool, its action and the words after that; or empty values."""
+    tool, found = "", ("", "", words[:0])
+    for at, word in enumerate(words if words[:1] != ["echo"] else ()):
+        name = INSTALLER.fullmatch(os.path.basename(word))
+        tool = name[1].lower() if name else tool
+        if tool and word in ACTIONS and word != "run":
+            return tool, word, words[at + 1:]
+        if word == "uvx" or (tool, word) == ("uv", "run") and not found[0]:
+            found = "uv", "run", words[at + 1:]
+    return found
+
+
+def read_installer(command: Command, root: str) -> Iterator[Argument]:
     """Yields the arguments that name something to install. Each `name` is a word of a value of OPTIONS."""
-    starts = ((at, INSTALLS.fullmatch(os.path.basename(words[at]) + " " + words[at + 1]))
-              for at in range(len(words) - 1) if words[0] != "echo")
-    at, start = next((pair for pair in starts if pair[1]), (0, None))
-    if not start:
-        return
-    tool, action = filter(None, start.groups())
-    rest = [SHORTHANDS.get(word) or re.sub(r"^-[Udqv]+(?=[reG])", "-", word) for word in words[at + 2:]]
+    tool, action, rest = find_installer(command.words)
+    rest = [SHORTHANDS.get(word) or re.sub(r"^-[Udqv]+(?=[reG])", "-", word) for word in rest]
     for each in split_arguments(rest, lambda name, _: name in OPTIONS or VALUED.fullmatch(name)):
-        extras = LOCAL_EXTRAS.fullmatch(each.value)
-        if not each.name and action == "run":
+        local = LOCAL_EXTRAS.fullmatch(each.value)
+        if not each.name and action == "run" and PROGRAM.fullmatch(each.value):
             return
-        if extras:
-            yield Argument("extras", extras[1], [])
+        if local:
+            is_other = command.locate(local[1]) != root and os.path.isdir(command.locate(local[1]))
+            yield Argument("extras", "" if is_other else local[2], [])
         elif each.name:
             fields = OPTIONS.get(tool + " " + each.name) or OPTIONS.get(each.name, "")
             yield from (each._replace(name=field) for field in fields.split())
         elif tool == "pip" or action == "add":
-            yield each._replace(name="files" if action == "sync" else "packages")
+            yield each._replace(name="files" if action in ("sync", "compile") else "packages")
 
 
-def read_installs(commands: List[Command], extras: List[str], groups: List[str]) -> Installs:
-    """`extras` and `groups` are the project's. A negation counts only in its own command."""
+def read_installs(commands: List[Command], root: str, extras: List[str], groups: List[str]) -> Installs:
+    """`extras` and `groups` are those of the project in `root`. A negation counts only in its own command."""
     found: Dict[str, List[str]] = {field: [] for field in Installs._fields}
     for command in commands:
         named: Dict[str, List[str]] = {}
-        for each in read_installer(command.words):
+        for each in read_installer(command, root):
             named.setdefault(each.name, []).append(each.value)
         lines = (line for text in named.get("packages", ()) for line in re.split(r",(?=[A-Za-z])(?![^\[]*\])", text))
         found["packages"] += [line for line in lines if PACKAGE.fullmatch(line) and name_of(line) not in TOOLS]
@@ -124,10 +145,18 @@ def read_installs(commands: List[Command], extras: List[str], groups: List[str])
     return Installs(*(list(dict.fromkeys(values)) for values in found.values()))
 
 
+def split_as_released(script: str) -> Iterator[List[str]]:
+    for command in re.split(r"\n|&&|\|\|?|;(?=\s*(?:then|fi|do|pip|python|pytest|cd)\b)", script.replace("\\\n", " ")):
+        try:
+            yield shlex.split(re.sub(r"\$\{\{.*?\}\}", "$VALUE", command), comments=True)
+        except ValueError:
+            continue
+
+
 def read_installs_as_released(job: Job, extras: List[str]) -> Installs:
     """For requests without AS_DECLARED, which must get the same packages on the nodes of 0.4.0 and 0.5.0."""
     packages = []
-    for words in (words for step in job.steps for words in split_commands(step.script)):
+    for words in (words for step in job.steps for words in split_as_released(step.script)):
         at = next((at for at, word in enumerate(words) if re.fullmatch(r"pip[\d.]*", word)), len(words))
         if words[at + 1:at + 2] == ["install"]:
             arguments = split_arguments(words[at + 2:], lambda option, _: VALUED_PIP.fullmatch(option))

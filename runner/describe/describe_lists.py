@@ -7,7 +7,7 @@ from typing import List, NamedTuple, Optional, Tuple
 
 from describe_ci import Ci
 from describe_full import find_full, note_unneeded
-from describe_groups import find_extended, find_grouped
+from describe_groups import find_extended, find_grouped, find_of_job
 from describe_local import LocalPackage, drop_local_lines, find_local_packages, has_module
 from describe_origins import add_origins, yield_torch_index
 from describe_project import Project
@@ -41,6 +41,7 @@ class Lists(NamedTuple):
     full: Optional[PackageList] = None
     grouped: Optional[PackageList] = None
     extended: Optional[PackageList] = None
+    of_job: Optional[PackageList] = None
 
     def longest_first(self) -> List[PackageList]:
         return [each for each in reversed(self) if each]
@@ -53,8 +54,9 @@ def choose_lists(project: Project, rules: Rules, tox: Optional[Tox], ci: Optiona
     full = find_full(project, basic) if rules.detects_packages else None
     grouped = find_grouped(project, basic, full or basic, ci) if rules.is_as_author else None
     extended = find_extended(project, grouped or full or basic, ci) if ci and "AS_IN_CI" in project.rules else None
+    of_job = find_of_job(project, extended or grouped or full or basic, ci) if ci else None
     note_unneeded(project)
-    return Lists(basic, full, grouped, extended)
+    return Lists(basic, full, grouped, extended, of_job)
 
 
 def keep_own(project: Project, lists: Lists) -> List[LocalPackage]:
@@ -105,6 +107,6 @@ def in_plain_form(project: Project, lists: Lists) -> Lists:
     if full:  # If not all of its lines go together, the first ones have the most weight.
         first = basic.text.splitlines(True)
         full.text = "".join(first + [line for line in full.text.splitlines(True) if line not in first])
-    of_job = ("offer", "index") if "AS_DECLARED" in project.rules else ("offer",)
     return Lists(basic, full, lists.grouped and check_longer(lists.grouped),
-                 lists.extended and check_longer(lists.extended, of_job))
+                 lists.extended and check_longer(lists.extended),
+                 lists.of_job and check_longer(lists.of_job, ("offer", "index")))

@@ -94,13 +94,13 @@ class Project:
 
     @property
     def lineage(self) -> List[str]:
-        """The prefixes of the folders whose workflows, services, variables and pinned Python apply."""
+        """The prefixes of the folders whose workflows, services and variables apply."""
         return self.ancestors + (self.above if "AS_DECLARED" in self.author_rules else [])
 
     def uv_lock(self) -> Optional[str]:
         """Returns the path of uv.lock. A workspace has one lock, above its members."""
         path = find_workspace(self) + "uv.lock"
-        return self.nearest("uv.lock", self.ancestors) or (path if self.exists(path) else None)
+        return self.nearest("uv.lock") or (path if self.exists(path) else None)
 
     def note(self, text: str) -> None:
         """Adds a remark for the user, once. A long one loses its middle, because its reason is at the end."""
@@ -205,9 +205,9 @@ class Project:
         path = self.resolve(name)
         return path is not None and os.path.isfile(path)
 
-    def nearest(self, name: str, prefixes: List[str]) -> Optional[str]:
-        """Returns the path of the file `name` behind the first of the prefixes that has one."""
-        return next((up + name for up in prefixes if self.exists(up + name)), None)
+    def nearest(self, name: str) -> Optional[str]:
+        """Returns the path of the file `name` in the project's folder, or else in the nearest folder above it."""
+        return next((up + name for up in self.ancestors if self.exists(up + name)), None)
 
     def find(self, name: str) -> Optional[str]:
         """Looks up a file without regard to case. Returns its actual name, or None."""

@@ -123,9 +123,8 @@ def choose_by_workflow(project: Project, request: Request, date: Date, allowed: 
 def read_pin(project: Project) -> Optional[int]:
     """Returns the minor version that a file of Pipenv, pyenv, uv, Heroku or Conda pins; else None."""
     requires = table(read_pipfile(project), "requires")
-    files = (project.nearest(name, project.lineage) for name in (".python-version", "runtime.txt"))
     texts = [str(requires.get("python_version") or requires.get("python_full_version") or "")] + [
-        project.read(name) or "" for name in files if name]
+        project.read(name) or "" for name in map(project.nearest, (".python-version", "runtime.txt")) if name]
     texts += re.findall(r"(?m)^python[ =]+(3.*)", "\n".join(read_conda_environment(project)[1]))
     found = next(filter(None, (re.search(r"(?m)^[^\S\n]*(?:c?python-)?3\.(\d{1,3})", text) for text in texts)), None)
     return int(found[1]) if found else None

@@ -19,6 +19,7 @@ DJANGO_SETTINGS = re.compile(r"['\"]DJANGO_SETTINGS_MODULE['\"]\s*(?:,|\]\s*=)\s
 DEFINITION = re.compile(r"(?m)^[^\S\n]*(class|(async\s+)?def)\s")  # Any class counts, as it may inherit its tests.
 TEST_LIKE_NAME = re.compile(r"(?i:tests?|pruebas?)|.*([^A-Za-z](?i:tests?|pruebas?)|Tests?|Pruebas?)\.py$")
 TEST_COMMAND = re.compile(r"manage\.py\s+test\b[^\n]*--settings[=\s]+([\w.]+)")
+LOAD_TESTS = re.compile(r"(?m)^(def load_tests *\(([^),]*,[^),]*,|[^)]*\*)|load_tests *=).*(\n(?![^\s)]).*)*")
 COMMAND_FILES = ("tox.ini", "Makefile", "makefile", ".travis.yml", ".gitlab-ci.yml", "README.md", "README.rst")
 VERSION = re.compile(r"\d+(\.\d+)*[\w.+-]*$")
 
@@ -157,8 +158,10 @@ def note_load_tests(project: Project, modules: List[str], chosen: List[str]) -> 
     starts = tuple(os.path.normpath(path).rstrip(".") for path in chosen or ["."])
     modules = [path for path in modules if os.path.join(project.folder, path).startswith(starts)]
     packages = sorted({os.path.join(os.path.dirname(path), "__init__.py") for path in modules} - set(modules))
-    found = [path for path in modules + packages if "load_tests" in (project.read(path) or "") and
-             re.search(r"(?m)^(def load_tests *\(|load_tests *=)", project.read(path) or "")]
+    texts = {path: project.read(path) or "" for path in modules + packages}
+    hooks = {path: LOAD_TESTS.search(text) for path, text in texts.items() if "load_tests" in text}
+    # A hook that only discovers modules does what pytest does.
+    found = [path for path, hook in hooks.items() if hook and (".discover(" not in hook[0] or "Doc" in hook[0])]
     if found:
         project.note(UncalledHook("pytest does not call load_tests() of %s, so the tests that it adds do not run" %
                                   abbreviate_list(found)))

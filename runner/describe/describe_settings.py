@@ -121,7 +121,7 @@ def read_above(project: Project) -> Tuple[Dict[str, str], Dict[str, str]]:
         path = os.path.join(stored, os.path.relpath(os.path.join(project.root, up + NAME), project.repository))
         for file in (file for file in project.ini_files if file["path"] == path):
             found, env = read_values(project, dict(file, path=up + NAME))
-            ignored = [key for key in found if key not in ("services", "python")]
+            ignored = [key for key in found if key != "services"]
             if ignored:
                 project.note("%s is above the linked folder, so these keys are ignored: %s" % (
                     up + NAME, ", ".join(ignored)))

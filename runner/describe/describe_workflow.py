@@ -34,6 +34,7 @@ class Service(NamedTuple):
 class Step(NamedTuple):
     script: str
     folder: str  # in which it starts
+    condition: str
 
 
 class Job(NamedTuple):
@@ -45,7 +46,13 @@ class Job(NamedTuple):
     steps: Sequence[Step] = ()
     test_script: str = ""
     folder: str = ""             # in which that starts
-    pythons: Sequence[int] = ()  # minor versions
+    versions: Sequence[str] = ()  # of Python, as they are written
+    may_fail: bool = False
+
+    @property
+    def pythons(self) -> List[int]:
+        """The minor versions."""
+        return [int(found[1]) for found in (re.match(r"3\.(\d{1,2})\b", each) for each in self.versions) if found]
 
 
 def load_yaml(project: Project, name: str) -> Dict[str, Any]:
@@ -156,14 +163,14 @@ def github_jobs(file: str, workflow: Dict[str, Any]) -> Iterator[Ranked]:
         services = [Service(host, text_of(service, "image"), literal_values(table(service, "env"), computed="${{"),
                             strings(table(service).get("ports"))) for host, service in table(job, "services").items()]
         folder = text_of({**table(workflow, "defaults", "run"), **table(job, "defaults", "run")}, "working-directory")
-        test, *steps = (Step(text_of(each, "run"), text_of(each, "working-directory") or folder)
+        test, *steps = (Step(text_of(each, "run"), text_of(each, "working-directory") or folder, text_of(each, "if"))
                         for each in map(table, [step, *as_list(job.get("steps"))]))
         yield Ranked(rank_script(test.script), Job(file, name, env, services, steps, test.script, test.folder,
-                                                   list_pythons(workflow, job)))
+                                                   list_pythons(workflow, job), job.get("continue-on-error") == "true"))
 
 
-def list_pythons(workflow: Dict[str, Any], job: Dict[str, Any]) -> List[int]:
-    """Returns the minor versions that the job's steps set up, literally or from its matrix or its variables."""
+def list_pythons(workflow: Dict[str, Any], job: Dict[str, Any]) -> List[str]:
+    """Returns the versions that the job's steps set up, literally or from its matrix or its variables."""
     matrix = table(job, "strategy", "matrix")
     sources = [matrix, *map(table, as_list(matrix.get("include"))), table(job, "env"), table(workflow, "env")]
     versions = []
@@ -171,7 +178,7 @@ def list_pythons(workflow: Dict[str, Any], job: Dict[str, Any]) -> List[int]:
         text = text_of(table(step, "with"), "python-version")
         key = re.search(r"\b(?:matrix|env)\.([\w-]+)", text)
         versions += [each for source in sources for each in strings(source.get(key[1]))] if key else text.split()
-    return [int(found[1]) for found in (re.match(r"3\.(\d{1,2})\b", each) for each in versions) if found]
+    return versions
 
 
 def gitlab_jobs(file: str, pipeline: Dict[str, Any]) -> Iterator[Ranked]:

@@ -174,9 +174,9 @@ int describe_decode(struct describe *self, const char *json, size_t len, struct 
     self->is_python_wish = json_in_bool(root, "is_python_wish", false);
     self->is_python_declared = json_in_bool(root, "is_python_declared", false);
     self->pytest_config = dup_or_null(json_object_get(root, "pytest"), "config_file");
-    static const char *const keys[LIST_KINDS] = {NULL, "extended", "grouped", "full",
-                                                 "requirements", "unborrowed"};
-    for (size_t kind = LIST_EXTENDED; kind < LIST_KINDS; kind++)
+    static const char *const keys[LIST_KINDS] = {
+        NULL, "of_job", "extended", "grouped", "full", "requirements", "unborrowed"};
+    for (size_t kind = LIST_NONE + 1; kind < LIST_KINDS; kind++)
         if (json_is_object(json_object_get(root, keys[kind])))
             self->lists[kind] = take_list(json_object_get(root, keys[kind]));
     self->facts = dup_or_null(root, "facts");

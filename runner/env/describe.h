@@ -42,7 +42,8 @@ struct describe_row {
 /* A project's alternative lists of packages, the longest first. Plans store these numbers. */
 enum list_kind {
     LIST_NONE,
-    LIST_EXTENDED, /* and the additions of its workflow */
+    LIST_OF_JOB,   /* and the lists and groups of its workflow */
+    LIST_EXTENDED, /* and the extras of its workflow */
     LIST_GROUPED,  /* and all its groups for tests */
     LIST_FULL,     /* and what else the project says */
     LIST_BASIC,    /* what counts in any case */

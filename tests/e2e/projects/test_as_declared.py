@@ -128,3 +128,7 @@ def test_an_unexplained_failure_suggests_the_date(run: Run, test: str, more: Any
     project = run({"test_a.py": test, **more})
     assert project.get("suggested_as_of") == ("2024-06-24" if is_suggested else None)
     assert str(project["notes"]).count("--as-of 2024-06-24") == is_suggested
+
+
+def test_a_date_leaves_the_retry_for_syntax(run: Run) -> None:
+    assert run(NEEDS_3_12, as_of="2024-06-24")["result"] == ("3.12", 20)

@@ -73,9 +73,11 @@ def test_tests_require_is_for_developers_if_another_list_has_pytest(tmp_path: Pa
     ("pytest --doctest-modules --doctest-glob '*.md' -v", "--doctest-modules --doctest-glob *.md"),
     ("python -W error -m pytest --ignore lab", "-Werror --ignore lab"), ("pytest --pyargs shop", "--pyargs shop"),
     ("python manage.py test --exclude-tag slow -v 2", "--exclude-tag slow"),
+    ("pytest --runslow > log; coverage xml -i", "--runslow"), ("uv run --group pytest --locked pytest", None),
+    ("pytest -m a --asyncio-mode=auto -c pytest.ini && pytest -m b --asyncio-mode=auto -c pytest.ini", None),
     ("pytest -s --cov-config .coveragerc --strict-markers --timeout 9 -n auto > log 2>&1", None)])
 def test_options_that_are_not_in_effect_are_a_caveat(tmp_path: Path, command: str, quoted: str | None) -> None:
-    write(tmp_path, {"pytest.ini": "[pytest]\naddopts = --strict-markers\n  --timeout=9\n"})
+    write(tmp_path, {"pytest.ini": "[pytest]\naddopts = --strict-markers\n  --timeout=9\nasyncio_mode = auto\n"})
     found = with_job(tmp_path, "run: " + command, flags=DECLARED)
     assert [(code, note.split("`")[1]) for code, note in zip(found["note_codes"], found["notes"])] == (
         [("other-options", quoted)] if quoted else [])
@@ -84,6 +86,7 @@ def test_options_that_are_not_in_effect_are_a_caveat(tmp_path: Path, command: st
 
 @pytest.mark.parametrize("versions, more, wanted, has_caveat", [
     ("3.9", "", "3.9", False), ("3.9, 3.11, 3.12", "", "3.11 3.12 3.9", False), ("3.9, 3.13", "", "3.13 3.9", False),
+    ("3.9, 3.x", "", "3.11 3.9", False),
     ("3.7", "", "3.11 3.13 3.12 3.9", True), ("3.9", "--python=3.12", "3.12", False),
     ("3.x", "--as-of=2024-06-01", "3.11 3.12 3.9", False), ("3.x", "--as-of=2021-09-01", "3.9", False),
     ("3.9, 3.13", "--as-of=2024-06-01", "3.9", False), ("3.13, 3.12", "--as-of=2021-09-01", "3.12", False)])
@@ -103,13 +106,20 @@ def test_the_job_names_the_candidates_and_a_date_caps_them(tmp_path: Path, versi
     ("uv sync --all-extras --no-extra fast --no-extra test && uv run pytest", ""),
     ("uv run --extra fast --with pytest-cov,faker pytest", "faker pytest-cov ujson"),
     ("uv run pytest -r a --extra fast", ""), ("poetry install -E 'fast test' --with ci && pytest", "faker ujson"),
+    *((command + " && make test", "ujson") for command in (
+        "pytest --version && pip show pytest && uv -q sync --all-extras", "python -mpip -q install .[fast]",
+        "poetry -C . export --all-extras", "uv pip compile pyproject.toml --extra fast", "$PIP install -e .[fast];",
+        "uv run ${{ a && b }} --with-editable . --extra fast pytest", "uvx --with .[fast] pytest",
+        "bash -c 'poetry run pip install .[fast] && pytest'")),
+    ("pip install ./lab[fast] && pytest", ""),
     ("pdm install -G :all --without ci && pytest", "ujson"), ("uv sync --all-groups && pytest", "faker")])
 def test_the_job_only_adds_packages(tmp_path: Path, script: str, added: str) -> None:
     with_job(tmp_path, "run: " + script)
     write(tmp_path, {"ci/all.txt": "six==1.0\nsphinx\npytest-mock \\\n  --hash=sha256:" + "0" * 64,
                      "pyproject.toml": FILES["pyproject.toml"] + '[dependency-groups]\nci = ["faker", "ruff"]\n'})
     found = describe(str(tmp_path), DECLARED.split())
-    lines = found["extended"]["text"].split() if found["extended"] else longest(found)
+    added_by_job = found["of_job"] or found["extended"]
+    lines = added_by_job["text"].split() if added_by_job else longest(found)
     assert sorted(lines) == sorted(["pytest", "six", *added.split()])
 
 
@@ -126,3 +136,19 @@ def test_no_note_denies_an_installed_list(tmp_path: Path) -> None:
                      for path, text in {"requirements.txt": "six\n", "test_a.py": TEST}.items()})
     found = describe(str(tmp_path), DECLARED.split())
     assert longest(found) == ["six"] and "not installed" not in str(found["notes"])
+
+
+@pytest.mark.parametrize("main, side, wanted", [
+    ("3.12", "steps: [{with: {python-version: 3.11}}, {run: cd tests && pytest}]", "3.12"),
+    ("3.9", "continue-on-error: true, steps: [{with: {python-version: 3.12}}, {run: pytest}]", "3.9"),
+    ("3.9", "steps: [{with: {python-version: 3.11}}, {run: make test}]", "3.11")])
+def test_a_side_job_does_not_choose_the_python(tmp_path: Path, main: str, side: str, wanted: str) -> None:
+    write(tmp_path, {".github/workflows/a.yml": "jobs: {side: {%s}}" % side})
+    assert with_job(tmp_path, "with: {python-version: %s}" % main, "run: pytest", flags=DECLARED)["python"] == wanted
+
+
+def test_the_extras_do_not_depend_on_the_lists_of_the_job(tmp_path: Path) -> None:
+    write(tmp_path, {"a.txt": "faker\n", "b.txt": "mock\n"})
+    found = with_job(tmp_path, "run: pip install .[fast] -r a.txt",
+                     "{if: runner.os == 'Windows', run: pip install -r b.txt}", "run: pytest", flags=DECLARED)
+    assert found["extended"]["text"] == "pytest\nsix\nujson\n" == found["of_job"]["text"][len("faker\n"):]
