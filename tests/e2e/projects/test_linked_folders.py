@@ -76,12 +76,15 @@ PASSING = {
                   "api/till.py": "def main(): pass\n",
                   "api/test_it.py": "import os, sys\ndef test_it(): assert not os.system(sys.prefix + '/bin/till')\n"},
 }
+FROM_ABOVE = ["the code imports ../calc.py from outside of the linked folder"]
+NOTES = {"a list for code above": FROM_ABOVE, "a needless list": FROM_ABOVE,
+         "other settings": ["../testmesh.ini is above the linked folder, so these keys are ignored: setup"]}
 
 
 @pytest.mark.parametrize("case", PASSING)
-def test_one_test_passes_without_a_note(run: Run, case: str) -> None:
+def test_one_test_passes(run: Run, case: str) -> None:
     project = run(PASSING[case], strict=True)
-    assert (project["passed"], project["nota"], project["notes"]) == (1, 20, []), project["text"]
+    assert (project["passed"], project["nota"], project["notes"]) == (1, 20, NOTES.get(case, [])), project["text"]
     assert project["tests"][0]["test"].startswith("test_it.py::")
 
 

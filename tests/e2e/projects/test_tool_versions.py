@@ -44,7 +44,7 @@ def test_a_pin_and_newer_syntax_get_the_newer_python(tmp_path: Path) -> None:
         rows = found["projects"]
         assert {name: row["passed"] for name, row in rows.items()} == {"pinned": 1, "newer": 1, "typo": 0, "named": 0}
         assert "Python 3.12 is used, because" in rows["newer"]["notes"][0]
-        assert "--python 3.12 did not help" in rows["typo"]["notes"][0]
+        assert not rows["typo"]["notes"]
         assert "newer Python than 3.11, such as 3." in str(found["module_results"]["named"])
         assert evaluate(node, {"newer": NEWER_SYNTAX}, strict=True)["projects"]["newer"]["passed"] == 0
 
