@@ -2,6 +2,15 @@
 #include "loadbalance/queue_inner.h"
 #include "proto/base/mem.h"
 
+/* What happened with an earlier plan says nothing about the next one. */
+static void forget_chores(struct queue_eval *eval, struct queue_project *project)
+{
+    project->chore = (struct queue_task){.n = project->chore.n};
+    project->failures = 0;
+    for (size_t i = 0; i < eval->link_count; i++)
+        queue_link_set(eval, eval->links[i], project->p, 0, LINK_READY | LINK_FAILED);
+}
+
 void queue_add_project(struct queue *self, const struct queue_event *event)
 {
     struct queue_eval *eval = queue_eval_find(self, event->eval);
@@ -11,6 +20,8 @@ void queue_add_project(struct queue *self, const struct queue_event *event)
         return;
     }
     struct queue_project *project = &eval->projects[event->p];
+    if (known && !event->has_plan)
+        forget_chores(eval, project);
     project->is_over = false;
     project->has_plan = event->has_plan;
     project->estimate_ms = event->estimate_ms;

@@ -171,6 +171,8 @@ static const struct opt_row rows[] = {
      .help = "Further package index, with those below its URL, for the projects that name it"},
     {ROW("env-timeout", "ENV_TIMEOUT", OPT_DURATION, env_timeout_ms), .min = SECOND, .max = DAY,
      .fallback = "600s", .help = "Time to install one set of requirements"},
+    {ROW("env-max-age", "ENV_MAX_AGE", OPT_DURATION, env_max_age_ms), .fallback = "24h",
+     .help = "Age after which a new evaluation looks for newer versions of its packages; 0: never"},
     {ROW("shared-envs", "SHARED_ENVS", OPT_STRING, shared_envs), .metavar = "PATH",
      .help = "Folder in which the nodes of one user on this machine share installed environments; "
              "on the file system of the data folders"},

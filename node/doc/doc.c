@@ -83,6 +83,8 @@ void doc_free(struct doc *self)
     free(self->plans);
     free(self->slots);
     free(self->bases);
+    free(self->sets);
+    arena_free(self->sets_arena);
     doc_free_facts(self);
     arena_free(self->past_arena);
     free(self);
@@ -102,6 +104,17 @@ int doc_rank_plans(const struct doc_plan *a, const struct doc_plan *b)
 {
     int order = compare_u64(!a->yields, !b->yields);
     return order ? order : ballot_compare(a->ballot, b->ballot);
+}
+
+int doc_compare_registers(const struct doc_plan *a, const struct doc_plan *b)
+{
+    int order = memcmp(&a->tree, &b->tree, sizeof a->tree);
+    order = order ? order : compare_u64(a->use_count, b->use_count);
+    for (size_t i = 0; order == 0 && i < a->use_count; i++) {
+        order = compare_u64(a->uses[i].list, b->uses[i].list);
+        order = order ? order : compare_u64(a->uses[i].set, b->uses[i].set);
+    }
+    return order;
 }
 
 static int compare_plans(const struct doc_plan *a, const struct doc_plan *b)
@@ -243,12 +256,11 @@ static struct doc_tree_plan *register_of(struct doc *self, const struct doc_plan
     make_room_for_plan(self, plan->p);
     struct doc_tree_plan **at = &self->tree_plans[plan->p];
     int order = -1;
-    while (*at && (order = memcmp(&(*at)->tree, &plan->tree, sizeof plan->tree)) < 0)
+    while (*at && (order = doc_compare_registers((*at)->plan, plan)) < 0)
         at = &(*at)->next;
     if (*at && order == 0)
         return *at;
     struct doc_tree_plan *fresh = mem_new(sizeof *fresh);
-    fresh->tree = plan->tree;
     fresh->next = *at;
     return *at = fresh;
 }
@@ -269,6 +281,15 @@ static void join_plan(struct doc *self, const struct doc_plan *plan, unsigned *c
         doc_part_dig(&text, 'p', &(struct delta){.id = self->id, .plans = copy, .plan_count = 1}));
     choose_plan(self, plan->p);
     *changed |= DOC_CHANGED_PLAN;
+}
+
+static void join_sets(struct doc *self, struct doc_sets sets, unsigned *changed)
+{
+    if (!doc_join_sets(self, sets))
+        return;
+    for (uint32_t p = 0; p < self->plan_room; p++)
+        choose_plan(self, p);
+    *changed |= DOC_CHANGED_SET | DOC_CHANGED_PLAN;
 }
 
 static void join_cancel(struct doc *self, unsigned *changed)
@@ -328,6 +349,7 @@ static void join_seal(struct doc *self, const struct doc_seal *seal, unsigned *c
     copy->dig = doc_part_dig(&text, 's', &(struct delta){.id = self->id, .seal = copy});
     for (size_t i = 0; i < copy->source_count; i++)
         join_source(self, &copy->sources[i], changed);
+    join_sets(self, copy->sets, changed);
     for (size_t i = 0; i < copy->plan_count; i++)
         join_plan(self, &copy->plans[i], changed);
     for (size_t i = 0; i < copy->vec_count; i++) {
@@ -368,6 +390,7 @@ int doc_apply(struct doc *self, const struct delta *delta, unsigned *changed, st
         join_fence(self, delta->fence, changed);
     for (size_t i = 0; i < delta->source_count; i++)
         join_source(self, &delta->sources[i], changed);
+    join_sets(self, delta->sets, changed);
     for (size_t i = 0; i < delta->plan_count; i++)
         join_plan(self, &delta->plans[i], changed);
     if (delta->cancel)

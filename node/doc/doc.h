@@ -9,7 +9,8 @@
  *   req               write once                        another one under the same id is refused
  *   fence             (epoch, owner, gen, reps)         who may dispatch and seal
  *   sources[p]        (epoch, owner, hash)              what a repository was found to hold
- *   plans[p][tree]    (!yields, epoch, owner, hash)     one register a project and commit
+ *   sets[list]        (-chosen_ms, dig)                 the versions of packages (doc_set.h)
+ *   plans[p][basis]   (!yields, epoch, owner, hash)     one register a project, commit and sets
  *   cancel            false < true
  *   res[p][plan][m]   (real, epoch, owner, -n, node, dig)   the result that counts so far
  *   seal              see enum doc_seal_state           the plans and results that count for ever
@@ -38,6 +39,7 @@
 #include "node/doc/doc_past.h"
 #include "node/doc/doc_recipe.h"
 #include "node/doc/doc_search.h"
+#include "node/doc/doc_set.h"
 #include "node/doc/rules.h"
 #include "proto/base/ballot.h"
 #include "proto/base/buf.h"
@@ -220,6 +222,7 @@ struct doc_req {
     const char *given_setup, *given_as_of; /* its keys of these names, as in `options`; or NULL */
     const struct doc_kept *kept;           /* of a rerun; at most DOC_PROJECTS_MAX */
     size_t kept_count;
+    struct doc_sets sets; /* inherited */
     const struct doc_project *projects; /* the controls (doc_grading.h) come last */
     size_t project_count;
     const struct doc_ignored *ignored; /* left out of every project */
@@ -315,6 +318,8 @@ struct doc_plan {
     const char *left_out; /* the lines of its requirements that are not installed; or NULL */
     uint32_t services;    /* that run beside its tests; a set as in `doc_options.services` */
     struct doc_recipe recipe; /* must be zeroed without RULE_RECIPES */
+    const struct doc_use *uses; /* the first is of its environment, if it has one */
+    size_t use_count;
     struct doc_words replacing; /* the instructor's files that replace or shadow different ones */
     /* For each of them the version of the project's Python module that it displaces, or ""
      * (runner/intake/given/clashes.h). Empty without RULE_FILE_EVIDENCE. */
@@ -428,6 +433,7 @@ struct doc_seal {
     bool cancelled;                   /* modules that are not in `vec` were never run */
     const struct doc_source *sources; /* one a project at most, in order of p */
     size_t source_count;
+    struct doc_sets sets;
     const struct doc_plan *plans; /* one a project at most, in order of p */
     size_t plan_count;
     const struct doc_rec *vec; /* of these plans; one per (p, m) at most, in this order */
@@ -447,6 +453,7 @@ struct delta {
     const struct doc_fence *fence;
     const struct doc_source *sources;
     size_t source_count;
+    struct doc_sets sets; /* here in any order */
     const struct doc_plan *plans;
     size_t plan_count;
     bool cancel;
@@ -510,6 +517,10 @@ struct doc {
     struct doc_fact_slot *facts;       /* in byte order of their keys */
     size_t fact_room;
     uint64_t bases_dig;
+    struct doc_set *sets; /* read them with doc_find_set() */
+    size_t set_count;
+    uint64_t sets_dig;
+    struct arena *sets_arena;
     struct arena *past_arena;
 };
 
@@ -532,6 +543,7 @@ enum doc_change {
     DOC_CHANGED_PAST = 1024,
     DOC_CHANGED_BASE = 2048,
     DOC_CHANGED_CONFLICTS = 4096,
+    DOC_CHANGED_SET = 8192, /* always with DOC_CHANGED_PLAN: any project may have another plan */
 };
 
 /* THE join: every change of a document goes through here. Copies what it keeps. `changed` gets the
@@ -560,6 +572,9 @@ bool doc_is_uncloned(const struct doc *self, uint32_t p);
  * project's tree (one of another tree counts for nothing: two owners cloned two commits), and none
  * while it is uncloned. Borrowed until the next doc_apply(); NULL where there is none. */
 const struct doc_plan *doc_plan(const struct doc *self, uint32_t p);
+
+/* Says whether a plan of the project's files has this hash, even if its sets do not count. */
+bool doc_knows_plan(const struct doc *self, uint32_t p, uint64_t hash);
 
 /* Returns the best record so far of a module of the project's present plan, borrowed until the next
  * doc_apply(); NULL where there is none. */

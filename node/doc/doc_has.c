@@ -26,7 +26,7 @@ static bool has_source(const struct doc *self, const struct doc_source *source)
 static bool has_plan(const struct doc *self, const struct doc_plan *plan)
 {
     const struct doc_tree_plan *at = doc_tree_plans(self, plan->p);
-    while (at && memcmp(&at->tree, &plan->tree, sizeof plan->tree) != 0)
+    while (at && doc_compare_registers(at->plan, plan) != 0)
         at = at->next;
     const struct doc_plan *old = at ? at->plan : NULL;
     int order = old ? doc_rank_plans(old, plan) : -1;
@@ -55,7 +55,7 @@ bool delta_is_empty(const struct delta *self)
     return !self->req && !self->fence && self->source_count == 0 && self->plan_count == 0 &&
            !self->cancel && self->res_count == 0 && !self->seal && self->com.epoch == 0 &&
            !self->degraded && !self->conflicts && self->base_count == 0 && self->fact_count == 0 &&
-           !self->past;
+           !self->past && self->sets.count == 0;
 }
 
 bool doc_has(const struct doc *self, const struct delta *delta)
@@ -70,6 +70,9 @@ bool doc_has(const struct doc *self, const struct delta *delta)
         return false;
     for (size_t i = 0; i < delta->source_count; i++)
         if (!has_source(self, &delta->sources[i]))
+            return false;
+    for (size_t i = 0; i < delta->sets.count; i++)
+        if (!doc_has_set(self, &delta->sets.items[i]))
             return false;
     for (size_t i = 0; i < delta->plan_count; i++)
         if (!has_plan(self, &delta->plans[i]))

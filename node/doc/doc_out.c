@@ -81,7 +81,7 @@ void doc_encode(const struct doc *doc, struct buf *out)
     json_out_open_object(&json);
     json_out_key_uint(&json, "id", doc->id);
     put_hex(&json, "digest", doc->digest);
-    put_parts(&json, &(struct delta){.req = doc->req, .fence = doc->fence});
+    put_parts(&json, &(struct delta){.req = doc->req, .fence = doc->fence, .sets = {doc->sets, doc->set_count}});
     put_sources_and_plans(&json, doc);
     put_flag(&json, "cancel", doc->cancel);
     put_results(&json, doc);

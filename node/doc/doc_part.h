@@ -12,10 +12,9 @@ struct doc_part {
     uint64_t dig;        /* its share of the digest; 0 while absent */
 };
 
-/* The largest plan of one project and tree. */
+/* The largest plan of one project, tree and use of sets. */
 struct doc_tree_plan {
-    struct doc_tree_plan *next; /* of the same project, in order of trees; owned */
-    struct hash tree;
+    struct doc_tree_plan *next; /* of the same project, by doc_compare_registers(); owned */
     struct doc_part part;
     const struct doc_plan *plan;
 };
@@ -44,6 +43,7 @@ uint64_t doc_rec_dig(struct buf *text, uint64_t id, const struct doc_rec *rec);
 /* Which of two is the larger: below 0, 0 or above 0. */
 int doc_compare_fences(const struct doc_fence *a, const struct doc_fence *b);
 int doc_rank_plans(const struct doc_plan *a, const struct doc_plan *b); /* ignores their hashes */
+int doc_compare_registers(const struct doc_plan *a, const struct doc_plan *b);
 int doc_compare_recs(const struct doc_rec *a, const struct doc_rec *b);
 int doc_compare_seals(const struct doc_seal *a, const struct doc_seal *b);
 

@@ -59,6 +59,7 @@ void doc_make_seal(const struct doc *self, struct ballot ballot, uint64_t gen, u
         seal->cancelled = self->cancel;
         seal->at_ms = at_ms;
         count_sources(self, out->arena, seal);
+        seal->sets = doc_own_sets(self);
         doc_work(self, &work);
         seal->plans = work.plans;
         seal->plan_count = work.plan_count;
@@ -137,6 +138,8 @@ static void split_content(const struct doc *self, doc_split_fn *fn, void *arg)
         if (self->sources[p] && !doc_seal_has_source(self, self->sources[p]))
             fn(arg,
                &(struct delta){.id = self->id, .sources = self->sources[p], .source_count = 1});
+    if (self->set_count > 0)
+        fn(arg, &(struct delta){.id = self->id, .sets = {self->sets, self->set_count}});
     for (size_t p = 0; p < self->plan_room; p++)
         for (const struct doc_tree_plan *at = self->tree_plans[p]; at; at = at->next)
             if (!doc_seal_has_plan(self, at->plan))

@@ -113,7 +113,7 @@ bool doc_plan_fits(const struct doc *self, const struct doc_plan *plan)
     const struct hash *tree = NULL;
     if (!self->req)
         return true;
-    if (p >= self->req->project_count)
+    if (p >= self->req->project_count || !doc_plan_fits_sets(self, plan))
         return false;
     if (!is_left_open(self, p))
         tree = &self->req->projects[p].tree;
@@ -128,6 +128,16 @@ const struct doc_plan *doc_plan(const struct doc *self, uint32_t p)
     if (seal)
         return sealed_of(seal->plans, seal->plan_count, sizeof *seal->plans, p);
     return p < self->plan_room ? self->plans[p] : NULL;
+}
+
+bool doc_knows_plan(const struct doc *self, uint32_t p, uint64_t hash)
+{
+    struct doc_project project;
+    doc_project(self, p, &project);
+    for (const struct doc_tree_plan *at = doc_tree_plans(self, p); at; at = at->next)
+        if (at->plan->hash == hash)
+            return memcmp(&at->plan->tree, &project.tree, sizeof project.tree) == 0;
+    return false;
 }
 
 const struct doc_rec *doc_result(const struct doc *self, uint32_t p, uint32_t m)

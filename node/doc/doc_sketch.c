@@ -84,6 +84,7 @@ static void side_of(struct side *self, const struct doc *doc, const struct doc_r
     for (size_t i = 0; i < DOC_PART_COUNT; i++)
         self->parts[i] = doc->parts[i].dig;
     self->parts[DOC_PART_COM] ^= doc->bases_dig ^ doc->conflicts; /* too rare for their own places */
+    self->parts[DOC_PART_COM] ^= doc->sets_dig;
     self->project_count = last > doc->plan_room ? last : doc->plan_room;
     self->projects = mem_new_array(self->project_count + 1, sizeof *self->projects);
     for (size_t p = 0; p < doc->source_room; p++)
@@ -305,6 +306,8 @@ static void split_sources(const struct split *self)
 static void split_plans(const struct split *self)
 {
     const struct doc *doc = self->doc;
+    if (doc->set_count > 0 && self->mine->parts[DOC_PART_COM] != self->theirs->parts[DOC_PART_COM])
+        self->fn(self->arg, &(struct delta){.id = doc->id, .sets = {doc->sets, doc->set_count}});
     for (size_t p = 0; p < doc->plan_room; p++) {
         if (self->mine->projects[p].plan_dig == theirs_of(self, p)->plan_dig)
             continue;

@@ -31,6 +31,7 @@ const struct doc *doc_view_new(const struct doc *doc)
     copy->plans = mem_dup(doc->plans, doc->plan_room * sizeof(void *));
     copy->slots = mem_dup(doc->slots, doc->slot_room * sizeof *doc->slots);
     copy->bases = mem_dup(doc->bases, doc->base_count * sizeof *doc->bases);
+    copy->sets = mem_dup(doc->sets, doc->set_count * sizeof *doc->sets);
     copy->facts = mem_dup(doc->facts, doc->fact_count * sizeof *doc->facts);
     copy->tree_plans = mem_new_array(doc->plan_room + 1, sizeof(void *));
     for (size_t p = 0; p < doc->plan_room; p++)
@@ -51,6 +52,7 @@ void doc_view_free(const struct doc *doc)
         }
     free(doc->tree_plans);
     free(doc->bases);
+    free(doc->sets);
     free(doc->facts);
     free(doc->slots);
     free(doc->plans);

@@ -73,3 +73,15 @@ static const struct field doc_base_rows[] = {
 };
 FIELD_TABLE(doc_base);
 #undef FIELD_STRUCT
+
+#define FIELD_STRUCT struct doc_set
+static const struct field doc_set_rows[] = {
+    {"list", FIELD_HEX(list)},
+    {"id", FIELD_HEX(id)},
+    {"chosen_ms", FIELD_UINT(chosen_ms, ID_EVAL_MAX), .flags = FIELD_CAPPED},
+    {"versions", FIELD_TEXT(versions, DOC_VERSIONS_MAX), .flags = FIELD_ALWAYS},
+    {"left_out", FIELD_TEXT(left_out, DOC_LEFT_OUT_MAX)},
+    {"lost", FIELD_TEXT(lost, DOC_TEXT_MAX)},
+};
+FIELD_TABLE(doc_set);
+#undef FIELD_STRUCT

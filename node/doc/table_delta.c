@@ -92,6 +92,7 @@ static const struct field doc_seal_rows[] = {
     {"taken_from", FIELD_POINTER(taken_from, doc_leader)},
     {"taken_by", FIELD_POINTER(taken_by, doc_leader)},
     {"sources", FIELD_ARRAY(sources, source_count, doc_source, DOC_PROJECTS_MAX)},
+    {"sets", FIELD_ARRAY(sets.items, sets.count, doc_set, DOC_SETS_MAX)},
     {"plans", FIELD_ARRAY(plans, plan_count, doc_plan, DOC_PROJECTS_MAX)},
     {"vec", FIELD_ARRAY(vec, vec_count, doc_rec, DOC_RESULTS_MAX), .flags = FIELD_ALWAYS},
 };
@@ -173,6 +174,7 @@ static const struct field delta_rows[] = {
     {"req", FIELD_POINTER(req, doc_req)},
     {"fence", FIELD_POINTER(fence, doc_fence)},
     {"sources", FIELD_ARRAY(sources, source_count, doc_source, DOC_PROJECTS_MAX)},
+    {"sets", FIELD_ARRAY(sets.items, sets.count, doc_set, DOC_SETS_MAX)},
     {"plans", FIELD_ARRAY(plans, plan_count, doc_plan, DOC_PROJECTS_MAX)},
     {"cancel", FIELD_BOOL(cancel)},
     {"res", FIELD_ARRAY(res, res_count, doc_rec, DOC_RESULTS_MAX)},

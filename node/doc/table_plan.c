@@ -123,6 +123,14 @@ static const struct field doc_recipe_rows[] = {
 static FIELD_TABLE(doc_recipe);
 #undef FIELD_STRUCT
 
+#define FIELD_STRUCT struct doc_use
+static const struct field doc_use_rows[] = {
+    {"list", FIELD_HEX(list)},
+    {"set", FIELD_HEX(set)},
+};
+static FIELD_TABLE(doc_use);
+#undef FIELD_STRUCT
+
 #define FIELD_STRUCT struct doc_module
 static const struct field doc_module_rows[] = {
     {"path", FIELD_TEXT(path, DOC_PATH_MAX), .flags = FIELD_ALWAYS},
@@ -218,6 +226,7 @@ static const struct field doc_plan_rows[] = {
     {"left_out", FIELD_TEXT(left_out, DOC_LEFT_OUT_MAX)},
     {"services", FIELD_UINT(services, UINT32_MAX)},
     {FIELD_INLINE(recipe, doc_recipe)},
+    {"uses", FIELD_ARRAY(uses, use_count, doc_use, DOC_USES_MAX)},
     {"replacing", FIELD_WORDS(replacing)},
     {"replaced", FIELD_WORDS(replaced)},
     {"misplaced", FIELD_TEXT(misplaced, DOC_TEXT_MAX)},

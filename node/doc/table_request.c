@@ -188,6 +188,7 @@ static const struct field doc_req_rows[] = {
     {"given_services", FIELD_UINT(given_services, UINT32_MAX)},
     {"given_setup", FIELD_TEXT(given_setup, DOC_TEXT_MAX)},
     {"given_as_of", FIELD_TEXT(given_as_of, DOC_NAME_MAX)},
+    {"sets", FIELD_ARRAY(sets.items, sets.count, doc_set, DOC_SETS_MAX)},
     {"kept", FIELD_ARRAY(kept, kept_count, doc_kept, DOC_PROJECTS_MAX), .flags = FIELD_ASSERTED},
     {"projects", FIELD_ARRAY(projects, project_count, doc_project, DOC_PROJECTS_MAX),
      .flags = FIELD_ALWAYS | FIELD_ASSERTED},

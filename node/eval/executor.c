@@ -192,9 +192,13 @@ static bool is_of(const struct project *project, const struct hash *tree)
 static bool is_as_planned(const struct project *project)
 {
     const struct doc_plan *plan = doc_plan(executor_doc(project->owner, project->eval), project->p);
-    return project->has_modules && !prepare_is_damaged(project->prepared) &&
+    struct versions_basis basis;
+    if (!project->has_modules)
+        return false;
+    project_find_basis(project, &basis);
+    return !basis.is_outdated && !prepare_is_damaged(project->prepared) &&
            !(project->own && prepare_is_damaged(project->own)) &&
-           (!plan || prepare_fits_plan(project->prepared, plan));
+           (!plan || (prepare_fits_plan(project->prepared, plan) && versions_fit(&basis, plan)));
 }
 
 void executor_prepare(struct executor *self, const struct work *work)

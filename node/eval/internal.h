@@ -126,6 +126,9 @@ void executor_settle(struct project *project);
 
 void project_prepare(struct project *project, const struct doc *doc);
 
+/* Compares what it has installed with the evaluation's sets of versions. `out` borrows from it. */
+void project_find_basis(const struct project *project, struct versions_basis *out);
+
 /* What a module of the project runs in. */
 struct prepared *project_prepared(const struct project *project, bool is_given);
 

@@ -164,7 +164,7 @@ static const char **list_notes(const struct prepared *prepared, const char *firs
 {
     const struct describe *describe = &prepared->describe;
     const char **all =
-        mem_new_array(prepared->placed.count + describe->note_count + 5, sizeof *all);
+        mem_new_array(prepared->placed.count + describe->note_count + 6, sizeof *all);
     all[0] = first;
     *count = first != NULL;
     for (size_t i = 0; i < prepared->placed.count; i++)
@@ -282,6 +282,22 @@ static const char *find_lack_of_tools(const struct project *project)
     return of_own ? of_own : project->prepared->lacks_tools;
 }
 
+void project_find_basis(const struct project *project, struct versions_basis *out)
+{
+    const struct doc *doc = executor_doc(project->owner, project->eval);
+    const struct prepared *halves[] = {project->prepared, project->own};
+    size_t count = !doc ? 0 : project->own ? 2 : 1;
+    *out = (struct versions_basis){0};
+    for (size_t i = 0; i < count; i++) {
+        struct doc_set outcome = halves[i]->installed;
+        outcome.chosen_ms = clock_wall_ms();
+        if (outcome.versions)
+            versions_add(out, doc, outcome);
+    }
+    for (size_t i = 0; i < count; i++)
+        prepare_add_failed_lists(halves[i], doc, out);
+}
+
 /* `prepared`: the one that failed, else the project's first. */
 static void tell_plan(struct project *project, const struct prepared *prepared, enum work_end end,
                       enum blame blame)
@@ -325,6 +341,18 @@ static void tell_plan(struct project *project, const struct prepared *prepared, 
     add_rules(project, prepared, &plan);
     __attribute__((cleanup(divide_fini))) struct division division = {0};
     add_parts(project, prepared, notes, &division, &plan);
+    struct versions_basis basis = {0};
+    struct delta delta = {.id = project->eval, .plans = &plan, .plan_count = 1};
+    if (blame != BLAME_CLUSTER)
+        project_find_basis(project, &basis);
+    if (!basis.lacks_room) {
+        plan.uses = basis.uses;
+        plan.use_count = basis.use_count;
+        delta.sets = (struct doc_sets){basis.proposed, basis.proposed_count};
+    } else if (plan.note_count < DOC_NOTES_MAX) {
+        notes[plan.note_count++] = "the versions of its packages may differ between nodes: an "
+                                   "evaluation fixes at most 1 MiB of them, and 64 KiB for a list";
+    }
     if (plan.python && prepared->env && *prepared->env->missing)
         plan.left_out = prepared->env->missing;
     if (prepared->env && hash_from_hex(&plan.env, prepared->env->key))
@@ -338,14 +366,34 @@ static void tell_plan(struct project *project, const struct prepared *prepared, 
     owned_buf log = BUF_INIT;
     put_set_up(prepared, &log);
     keep_log(self->config.store, &log, &plan.setup.log);
-    tell_end(project, end, blame,
-             &(struct delta){.id = project->eval, .plans = &plan, .plan_count = 1});
+    tell_end(project, end, blame, &delta);
 }
 
 static bool has_plan(const struct project *project)
 {
     const struct doc *doc = executor_doc(project->owner, project->eval);
     return doc && doc_plan(doc, project->p);
+}
+
+/* Says whether the evaluation has chosen other versions meanwhile. The leader repeats a cancelled
+ * chore, which then knows them. */
+static bool cancel_if_outdated(struct project *project)
+{
+    struct versions_basis basis;
+    project_find_basis(project, &basis);
+    if (basis.is_outdated)
+        tell_end(project, WORK_CANCELLED, BLAME_CLUSTER, NULL);
+    return basis.is_outdated;
+}
+
+/* Says whether the project has a plan that this preparation need not replace. A copied plan may
+ * have versions that the index has lost. */
+static bool has_lasting_plan(const struct project *project)
+{
+    const struct doc *doc = executor_doc(project->owner, project->eval);
+    struct versions_basis basis;
+    project_find_basis(project, &basis);
+    return has_plan(project) && !versions_replace(&basis, doc_plan(doc, project->p));
 }
 
 /* A failure by the project's fault is its plan; one by the cluster's is for the owner to judge:
@@ -399,6 +447,8 @@ static void on_modules(void *arg, struct prepared *half) { end_half(arg, half, t
 static void take_modules(void *arg, struct prepared *prepared)
 {
     struct project *project = arg;
+    if (prepared->setup.blame != BLAME_CLUSTER && cancel_if_outdated(project))
+        return;
     if (prepared->setup.outcome != OUTCOME_NONE) {
         tell_failure(project, prepared);
         return;
@@ -409,7 +459,7 @@ static void take_modules(void *arg, struct prepared *prepared)
         return;
     }
     project->has_modules = true;
-    if (has_plan(project))
+    if (has_lasting_plan(project))
         tell_end(project, WORK_DONE, BLAME_NONE, NULL);
     else
         tell_plan(project, project->prepared, WORK_DONE, BLAME_NONE);
@@ -429,9 +479,11 @@ static void take_environment(void *arg, struct prepared *prepared)
     struct project *project = arg;
     struct executor *self = project->owner;
     const struct doc_grading *grading = grading_of(project);
+    if (prepared->setup.blame != BLAME_CLUSTER && cancel_if_outdated(project))
+        return;
     if (prepared->setup.outcome != OUTCOME_NONE)
         tell_failure(project, prepared);
-    else if (prepared->env && prepared->env->has_missing_from_index &&
+    else if (prepared->env && (prepared->env->has_missing_from_index || prepared->installed.lost) &&
              project->chore.turn == WORK_FIRST && !has_plan(project))
         pass_on(project);
     else if (grading && grading->module_count > 0 && grading->counts_own && !project->own)
@@ -496,6 +548,12 @@ static void on_step(void *arg, enum work_step step)
         config->events->prepares(config->arg, &project->chore, step);
 }
 
+static const struct doc *get_doc(void *arg)
+{
+    const struct project *project = arg;
+    return executor_doc(project->owner, project->eval);
+}
+
 /* Its own tests run in the tree without what was sent along. */
 static void start(struct project *project, const struct doc *doc, bool is_own)
 {
@@ -527,6 +585,7 @@ static void start(struct project *project, const struct doc *doc, bool is_own)
                                .kept = source.kept ? &doc->req->kept[source.kept - 1] : NULL,
                                .secrets = &project->secrets,
                                .on_step = on_step,
+                               .get_doc = get_doc,
                                .search = doc->req->search,
                                .given = has_overlay && grading ? grading->modules : NULL,
                                .given_count = has_overlay && grading ? grading->module_count : 0},

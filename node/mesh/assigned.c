@@ -42,6 +42,8 @@ static bool is_chore_known(const struct doc *doc, const struct wire_job_ref *job
     const struct doc_source *source = doc_source(doc, job->p);
     if (doc_is_uncloned(doc, job->p))
         return false;
+    if (doc_knows_plan(doc, job->p, job->plan)) /* its result tells the leader our sets */
+        return true;
     if (!source)
         return job->plan == 0 || plan;
     return source->hash == job->plan || (plan && plan->hash == job->plan);
@@ -55,6 +57,15 @@ static bool is_known(const struct doc *doc, const struct wire_job_ref *job)
     if (job->m == WORK_CHORE)
         return is_chore_known(doc, job, plan);
     return plan && plan->hash == job->plan && job->m < plan->module_count;
+}
+
+/* Says whether the plan here rests on sets of versions, and is not the leader's. */
+static bool may_have_other_sets(const struct doc *doc, const struct wire_job_ref *job)
+{
+    const struct doc_plan *plan = doc ? doc_plan(doc, job->p) : NULL;
+    if (plan)
+        return plan->use_count > 0 && plan->hash != job->plan;
+    return doc && doc_own_sets(doc).count > 0 && job->m != WORK_CHORE;
 }
 
 static void refuse(struct mesh *self, uint64_t peer, const struct wire_assign *assign,
@@ -101,6 +112,12 @@ bool assigned_work(struct mesh *self, uint64_t peer, const struct wire_msg *msg,
     bool is_late = doc && mesh_is_over(doc);
     for (size_t i = 0; i < assign->work_count; i++) {
         const struct wire_job_ref *job = &assign->work[i];
+        if (!is_late && may_have_other_sets(doc, job)) {
+            if (can_wait) /* for the leader's sets; if ours are earlier, a chore brings them there */
+                return false;
+            step_agent(self,
+                       (struct agent_event){.kind = AGENT_READY, .eval = doc->id, .p = job->p});
+        }
         if (is_late || !is_known(doc, job))
             refs[unknown++] = (struct wire_ref){.p = job->p, .m = job->m, .n = job->n};
         else

@@ -44,7 +44,7 @@ static bool is_assigned(const struct response *self, uint32_t p)
 static void send_if_needed(void *arg, const struct delta *piece)
 {
     struct response *self = arg;
-    if (piece->req || piece->fence ||
+    if (piece->req || piece->fence || piece->sets.count > 0 ||
         (piece->source_count == 1 && is_assigned(self, piece->sources[0].p)) ||
         (piece->plan_count == 1 && is_assigned(self, piece->plans[0].p)))
         send_piece(self, piece, false);

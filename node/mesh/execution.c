@@ -75,6 +75,19 @@ void execution_fetched(struct mesh *self, const struct pending_fetch *fetch, boo
         step_effect(self, MESH_PREPARE)->work = fetch->work;
 }
 
+/* The leader may not know the plan's sets yet, even if they came from another project. */
+static void encode_plan(const struct doc *doc, const struct doc_plan *plan, struct buf *out)
+{
+    struct doc_set sets[DOC_USES_MAX];
+    struct delta delta = {.id = doc->id, .sets.items = sets, .plans = plan, .plan_count = 1};
+    for (size_t i = 0; i < plan->use_count; i++) {
+        const struct doc_set *set = doc_sets_find(doc_own_sets(doc), plan->uses[i].list);
+        if (set)
+            sets[delta.sets.count++] = *set;
+    }
+    delta_encode(&delta, out);
+}
+
 /* Encodes the stored result of a module or the plan of a preparation, if the document has it. */
 static void encode_result(const struct mesh *self, const struct work *work, struct buf *out)
 {
@@ -84,7 +97,7 @@ static void encode_result(const struct mesh *self, const struct work *work, stru
     const struct doc_plan *plan = doc_plan(doc, work->p);
     const struct doc_rec *rec = work->m == WORK_CHORE ? NULL : doc_result(doc, work->p, work->m);
     if (work->m == WORK_CHORE && plan)
-        delta_encode(&(struct delta){.id = work->eval, .plans = plan, .plan_count = 1}, out);
+        encode_plan(doc, plan, out);
     else if (rec)
         delta_encode(&(struct delta){.id = work->eval, .res = rec, .res_count = 1}, out);
 }

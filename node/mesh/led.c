@@ -133,6 +133,11 @@ void led_feed_project(struct mesh *self, const struct doc *doc, struct led *led,
     const struct doc_plan *plan = doc_plan(doc, p);
     if (p >= led->fed_count || !is_settled(self, doc, led, p))
         return;
+    if (led->plans[p] && !plan) { /* Its sets of versions no longer count. */
+        step_queue(self, (struct queue_event){.kind = QUEUE_PROJECT_OVER, .eval = doc->id, .p = p});
+        led->fed[p] = false;
+    }
+    led->plans[p] = plan ? plan->hash : 0;
     bool is_fed = led->fed[p];
     /* A complete project is fed again if this node's own clone then brings another commit. */
     led->fed[p] = !doc_project_is_complete(doc, p);
@@ -179,6 +184,7 @@ void led_begin(struct mesh *self, uint64_t eval, struct ballot ballot)
         led = mem_new(sizeof *led);
         led->eval = eval;
         led->fed = mem_new_array(doc->req->project_count + 1, sizeof *led->fed);
+        led->plans = mem_new_array(doc->req->project_count + 1, sizeof *led->plans);
         led->fed_count = doc->req->project_count;
         self->leds = byid_add(self->leds, &self->led_count, &self->led_capacity, led);
     }
@@ -207,6 +213,7 @@ void led_end(struct mesh *self, uint64_t eval)
         return;
     byid_remove(self->leds, &self->led_count, eval);
     free(led->fed);
+    free(led->plans);
     free(led);
     step_recheck(self, eval, WORK_CHORE);
     progress_forget(self, eval, 0, WORK_CHORE);
@@ -216,18 +223,25 @@ void led_end(struct mesh *self, uint64_t eval)
     step_queue(self, (struct queue_event){.kind = QUEUE_DROP, .eval = eval, .is_kept = !is_over});
 }
 
+static void feed_plan(struct mesh *self, const struct doc *doc, struct led *led, uint32_t p)
+{
+    led_feed_project(self, doc, led, p);
+    led_update_needs(self, doc->id, p);
+    /* A new plan can make a complete project incomplete, so its clone may be needed again. */
+    step_recheck(self, doc->id, p);
+}
+
 void led_feed_changes(struct mesh *self, const struct delta *delta, unsigned changed)
 {
     const struct doc *doc = mesh_doc(self, delta->id);
     struct led *led = led_find(self, delta->id);
     if (!led || !doc)
         return;
-    for (size_t i = 0; (changed & DOC_CHANGED_PLAN) && i < delta->plan_count; i++) {
-        led_feed_project(self, doc, led, delta->plans[i].p);
-        led_update_needs(self, doc->id, delta->plans[i].p);
-        /* A new plan can make a complete project incomplete, so its clone may be needed again. */
-        step_recheck(self, doc->id, delta->plans[i].p);
-    }
+    for (size_t i = 0; (changed & DOC_CHANGED_PLAN) && i < delta->plan_count; i++)
+        feed_plan(self, doc, led, delta->plans[i].p);
+    for (uint32_t p = 0; (changed & DOC_CHANGED_SET) && p < led->fed_count; p++)
+        if (led->plans[p] != (doc_plan(doc, p) ? doc_plan(doc, p)->hash : 0))
+            feed_plan(self, doc, led, p);
     if (!(changed & DOC_CHANGED_RES))
         return;
     for (size_t i = 0; i < delta->res_count; i++) {
@@ -280,6 +294,7 @@ void led_free(struct mesh *self)
 {
     for (size_t i = 0; i < self->led_count; i++) {
         free(self->leds[i]->fed);
+        free(self->leds[i]->plans);
         free(self->leds[i]);
     }
     free(self->leds);

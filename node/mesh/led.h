@@ -13,7 +13,8 @@ struct led {
     uint64_t eval; /* The evaluation's id. Must be first: the key for byid_find(). */
     struct ballot ballot;
     bool *fed;        /* Owned. For each project, whether it was added to the queue. */
-    size_t fed_count; /* The length of `fed`: the number of projects. */
+    uint64_t *plans;  /* Owned. The hash of the plan that each was last fed with; or 0. */
+    size_t fed_count; /* The length of both: the number of projects. */
     bool is_adopting; /* An append is recording an earlier leader's clones under `ballot`. */
     enum led_hold hold;
     uint64_t hold_until_ms; /* The end of LED_HOLDING. */

@@ -84,7 +84,11 @@ static void accept_result(struct mesh *self, const struct results_incoming *inco
             return;
         }
         enum pending_purpose purpose = must_confirm ? PENDING_RESULT : PENDING_NOBODY;
-        struct pending_append *append = pending_append(self, purpose, delta);
+        const struct doc *doc = mesh_doc(self, delta->id);
+        struct delta news = *delta; /* Each plan of a class brings the same set. */
+        if (doc && doc_has(doc, &(struct delta){.id = delta->id, .sets = delta->sets}))
+            news.sets.count = 0;
+        struct pending_append *append = pending_append(self, purpose, &news);
         append->peer = incoming->peer;
         append->ending = ending;
     } else if (must_confirm) { /* The node failed, not the project: do not store this yet. */

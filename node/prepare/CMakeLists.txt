@@ -7,8 +7,8 @@ testmesh_room(prepare
 
 # Pure: the order of the stages, the steps of a self-check, the set-up, the recipe, and the names of trees.
 testmesh_room(prepare_core
-    SOURCES setup.c fallbacks.c answers.c health.c order.c recipe.c recipe_text.c unit_name.c
-    USES asked_core)
+    SOURCES setup.c fallbacks.c answers.c health.c order.c recipe.c recipe_text.c unit_name.c versions.c
+    USES asked_core env_core)
 
 # Pure: what a request asks of its jobs.
 testmesh_room(asked_core

@@ -59,6 +59,16 @@ bool setup_wants_wheels(const struct setup_search *self)
     return !trial->setup.is_python_fixed && !is_by(trial, FALLBACK_default_python);
 }
 
+static bool try_without_pin(const struct setup_search *search, struct setup *next)
+{
+    const struct setup_report *report = &search->current->report;
+    if (report->failure != SETUP_LOST_PIN)
+        return false;
+    next->lost_pins =
+        next->lost_pins ? format(search, "%s, %s", next->lost_pins, report->error) : report->error;
+    return true;
+}
+
 static bool try_wheels(const struct setup_search *search, struct setup *next)
 {
     const struct setup_report *report = &search->current->report;
@@ -95,16 +105,11 @@ static bool try_default_python(const struct setup_search *search, struct setup *
     return lacks_packages && next->python && !has_replaced_wish(search->current);
 }
 
-static bool has_failed_list(const struct setup_report *report)
-{
-    return report->failure == SETUP_REFUSED || report->failure == SETUP_UNINSTALLED;
-}
-
 static bool try_shorter_list(const struct setup_search *search, struct setup *next)
 {
     const struct setup_report *report = &search->current->report;
     next->list = report->shorter_list;
-    if (!has_failed_list(report) || next->list == LIST_NONE || next->list == LIST_OWN ||
+    if (!setup_has_failed_list(report) || next->list == LIST_NONE || next->list == LIST_OWN ||
         search->facts.keeps_list)
         return false;
     return list_is_optional(report->list) ||
@@ -115,7 +120,7 @@ static bool try_own_list(const struct setup_search *search, struct setup *next)
 {
     const struct setup_report *report = &search->current->report;
     next->list = LIST_OWN;
-    return has_failed_list(report) && report->is_borrowed && !search->facts.keeps_list;
+    return setup_has_failed_list(report) && report->is_borrowed && !search->facts.keeps_list;
 }
 
 static bool try_without_tox(const struct setup_search *search, struct setup *next)
@@ -123,7 +128,7 @@ static bool try_without_tox(const struct setup_search *search, struct setup *nex
     const struct setup_report *report = &search->current->report;
     if (!report->tox || next->is_without_tox || search->facts.keeps_tox ||
         fallback_find_retry(search->current) ||
-        !(has_failed_list(report) || report->failure == SETUP_TOX_COMMAND))
+        !(setup_has_failed_list(report) || report->failure == SETUP_TOX_COMMAND))
         return false;
     next->is_without_tox = true;
     next->tox_note =
@@ -273,7 +278,7 @@ static void explain_python_and_date(const struct setup_search *self, setup_note_
 /* The code of this note withholds the mark (node/score/summary.c). */
 static void explain_source(const struct setup_report *report, setup_note_fn *note, void *arg)
 {
-    if (report->lacks_source && has_failed_list(report) && !list_is_optional(report->list))
+    if (report->lacks_source && setup_has_failed_list(report) && !list_is_optional(report->list))
         note(arg, MESSAGE_UNSUPPORTED,
              "the mesh cannot install from a source that the project names: "
              "`pytest --mesh` uses the packages of your own environment");

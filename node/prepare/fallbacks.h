@@ -1,8 +1,8 @@
-/* fallbacks: the rows of fallbacks.tbl, for setup.c. Pure. */
+/* fallbacks: the rows of fallbacks.tbl, the facts that they need, and their notes. Pure. */
 #ifndef NODE_PREPARE_FALLBACKS_H
 #define NODE_PREPARE_FALLBACKS_H
 
-#include "node/prepare/setup.h"
+#include "node/prepare/setup_state.h"
 
 #define ANY_RULES RULE_COUNT
 
@@ -32,5 +32,16 @@ extern const struct fallback fallbacks[FALLBACK_COUNT];
 
 /* Returns the nearest trial that a retry has proposed, from `trial` through its bases; or NULL. */
 struct setup_trial *fallback_find_retry(struct setup_trial *trial);
+
+/* Says whether the installer should look for a Python with more wheels. */
+bool setup_wants_wheels(const struct setup_search *self);
+
+/* Says whether a count of the current trial's imports could change anything. */
+bool setup_wants_imports(const struct setup_search *self);
+
+typedef void setup_note_fn(void *arg, enum message message, const char *text);
+
+/* Calls `note` for each note that explains the current set-up. */
+void setup_explain(const struct setup_search *self, setup_note_fn *note, void *arg);
 
 #endif

@@ -214,6 +214,7 @@ static void forget_results(struct prepare_work *work)
     self->recipe = (struct recipe){0};
     work->python = NULL;
     self->list = LIST_NONE;
+    self->installed = (struct doc_set){0};
     describe_fini(&self->describe);
     buf_fini(&self->setup_log);
     buf_fini(&self->compared);
@@ -388,6 +389,7 @@ static void keep_request(struct prepare_work *work, const struct prepare_spec *s
         work->plan.leave_out = arena_text(work->arena, left_out, DOC_LEFT_OUT_MAX);
         work->plan.tox = arena_text(work->arena, spec->plan->recipe.choices.tox, DOC_TEXT_MAX);
         work->plan.list_kind = spec->plan->recipe.list;
+        work->plan.set_list = spec->plan->use_count > 0 ? spec->plan->uses[0].list : 0;
         work->plan.is_built = spec->plan->recipe.is_built;
         work->plan.unanswered =
             arena_text(work->arena, spec->plan->recipe.choices.unanswered, DOC_TEXT_MAX);
@@ -395,6 +397,12 @@ static void keep_request(struct prepare_work *work, const struct prepare_spec *s
     work->was_planned_with_tools = spec->plan && !spec->plan->lacks_tools;
     work->has_given_tests = spec->req && doc_has_given_tests(spec->req);
     work->rules = rules_of_request(spec->req);
+    if (spec->req && rules_have(work->rules, RULE_VERSION_SETS) && !req.options.is_mirror) {
+        /* The plugin sends its new runs as reruns. */
+        bool is_rerun = spec->req->rerun_of && !req.options.has_own_command;
+        work->age = is_rerun || spec->req->hand_in.student ? ENV_LATEST_CHOICE : ENV_FRESH_CHOICE;
+        work->get_doc = spec->get_doc;
+    }
     work->is_as_author = spec->req && doc_installs_as_author(spec->req);
     work->tags = arena_text(work->arena, spec->tags, DOC_NAME_MAX);
     work->compares = work->has_given_tests && spec->given_count > 0 &&
@@ -500,6 +508,14 @@ struct doc_choices prepare_choices(const struct prepared *self)
                                 .as_of = self->recipe.packages.as_of,
                                 .todays_error = setup->todays_error,
                                 .unanswered = self->work->answers.unanswered.data};
+}
+
+void prepare_add_failed_lists(const struct prepared *self, const struct doc *doc,
+                              struct versions_basis *basis)
+{
+    for (const struct setup_trial *each = self->work->setups.latest; each; each = each->earlier)
+        if (each->report.set_list && setup_has_failed_list(&each->report))
+            versions_add(basis, doc, (struct doc_set){.list = each->report.set_list});
 }
 
 bool prepare_is_date_open(const struct prepared *self)

@@ -28,6 +28,7 @@
 #include "node/doc/doc.h"
 #include "node/prepare/recipe.h"
 #include "node/prepare/variables.h"
+#include "node/prepare/versions.h"
 #include "proto/base/opt.h"
 #include "proto/wire/work.h"
 #include "runner/env/describe.h"
@@ -111,6 +112,8 @@ struct prepare_spec {
     /* Called from the loop, with the `arg` of `done`, when the step changes. It must not call into
      * the preparation. May be NULL. */
     void (*on_step)(void *arg, enum work_step step);
+    /* Likewise: returns the evaluation as it is now, for its sets of versions; or NULL. */
+    const struct doc *(*get_doc)(void *arg);
 };
 
 struct prepared;
@@ -126,6 +129,7 @@ struct prepared {
     char *requirements;         /* which file was used and why */
     struct buf compared;        /* as in struct doc_recipe; may be empty */
     const struct env *env;      /* NULL until it is there */
+    struct doc_set installed;   /* of `env`, without id and time; zeroed if no set can bind it */
     struct doc_module *modules; /* from prepare_modules(), or the static candidates with a setup */
     size_t module_count;
     struct doc_fault fault;    /* of the collection */
@@ -161,6 +165,10 @@ bool prepare_is_built(const struct prepared *self);
 
 /* Likewise `doc_recipe.is_date_open`. */
 bool prepare_is_date_open(const struct prepared *self);
+
+/* Adds the lists that could not be installed. */
+void prepare_add_failed_lists(const struct prepared *self, const struct doc *doc,
+                              struct versions_basis *basis);
 
 /* The choices for its plan. Borrows from `self`. */
 struct doc_choices prepare_choices(const struct prepared *self);

@@ -97,6 +97,8 @@ struct prepare_work {
     struct rules rules;    /* of the request; `req` has none */
     bool is_as_author;     /* doc_installs_as_author() */
     const char *tags;      /* as in struct doc_project; in `arena` */
+    const struct doc *(*get_doc)(void *arg); /* NULL if no sets of versions apply */
+    enum env_age age;                        /* of the packages of its tests, without a lock */
     bool is_search;
     bool was_planned_with_tools; /* it has a plan, and that has no `lacks_tools` */
     const char *folder;    /* as in struct doc_grading; or NULL */
@@ -147,6 +149,8 @@ struct prepare_work {
     char *services;             /* as in `job_spec`; or NULL */
     size_t service_count;
     struct env_ticket *early; /* for the build's packages, while those of the tests install; or NULL */
+    struct doc_set bound; /* the versions that it installs, in `arena`; or zeroed */
+    bool is_bound_inherited;
     bool is_installed; /* the project itself */
     char *fault;       /* owns self.fault.text */
 };

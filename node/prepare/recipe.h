@@ -103,6 +103,7 @@ struct recipe_plan {
     uint32_t services;      /* without a plan, those of the mesh */
     const char *list;       /* the plan's `requirements`; NULL: any list may be used */
     uint32_t list_kind;     /* as in struct doc_recipe */
+    uint64_t set_list;      /* `doc_set.list` of its environment; or 0 */
     const char *leave_out;  /* the requirements that were not installed */
     const char *versions;   /* the installed versions; only a rerun pins them */
     const char *unanswered; /* the keys of failed questions to tools, a line each; or NULL */

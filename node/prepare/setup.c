@@ -2,7 +2,6 @@
 #include "node/prepare/setup.h"
 
 #include "node/doc/arena.h"
-#include "node/prepare/fallbacks.h"
 #include "node/score/as_of.h"
 
 #include <assert.h>
@@ -45,7 +44,7 @@ void setup_bind(struct setup_search *self, const char *python, const struct doc_
 
 void setup_bind_list(struct setup_search *self, enum list_kind list)
 {
-    assert(!self->latest->base && self->facts.keeps_tox);
+    assert(self->facts.keeps_tox);
     self->current->setup.list = list;
     self->facts.keeps_list = true;
 }
@@ -58,7 +57,8 @@ static bool was_tried(const struct setup_search *self, const struct setup *next)
             tried->is_python_fixed == next->is_python_fixed &&
             tried->unfit_python == next->unfit_python &&
             doc_choice_is_equal(tried->date, next->date) && tried->list == next->list &&
-            tried->is_without_tox == next->is_without_tox)
+            tried->is_without_tox == next->is_without_tox &&
+            doc_choice_is_equal(tried->lost_pins, next->lost_pins))
             return true;
     }
     return false;

@@ -5,11 +5,14 @@
  * for a set-up (setup.h) has accepted it. */
 #include "node/prepare/stage.h"
 
+#include "node/doc/arena.h"
 #include "proto/base/file.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
 #include "proto/base/str.h"
 #include "runner/cache/cache_manifest.h"
+#include "runner/env/blame.h"
+#include "runner/env/packages.h"
 #include "runner/env/requirements.h"
 
 #include <assert.h>
@@ -106,12 +109,45 @@ static void report_project(struct prepare_work *work)
     report->is_installed = false;
 }
 
-/* If a plan has an optional list, another node has installed all of it. */
+/* Looks up the evaluation's set of versions for the list, and copies it without the lost pins. */
+static void bind_versions(struct prepare_work *work, const struct describe_list *list,
+                          bool is_strict)
+{
+    const struct doc *doc = work->get_doc ? work->get_doc(work->arg) : NULL;
+    const char *lost = stage_get_setup(work)->lost_pins;
+    work->bound = (struct doc_set){0};
+    if (!doc || !work->python)
+        return;
+    uint64_t name = stage_report(work)->set_list =
+        work->plan.set_list ? work->plan.set_list
+                            : versions_name_list(list, doc_python_minor(work->python),
+                                                 work->self.recipe.packages.as_of, is_strict);
+    const struct doc_set *set = doc_find_set(doc, name, &work->is_bound_inherited);
+    if (!set)
+        return;
+    owned_mem char *pins = mem_strdup(set->versions);
+    owned_mem char *dropped = mem_printf(" %s,", lost && work->is_bound_inherited ? lost : "");
+    owned_buf kept = BUF_INIT;
+    for (char *rest = pins; rest && *rest != '\0';) {
+        const char *pin = strsep(&rest, "\n");
+        owned_mem char *word = mem_printf(" %s,", pin);
+        if (strstr(dropped, word))
+            work->bound.lost = lost;
+        else
+            buf_printf(&kept, "%s\n", pin);
+    }
+    work->bound.versions = arena_text(work->arena, buf_str(&kept), DOC_VERSIONS_MAX);
+    work->bound.left_out = arena_text(work->arena, set->left_out, DOC_LEFT_OUT_MAX);
+}
+
+/* If the list has a set of versions, or is the optional one of a plan, it has been installed. */
 static enum stage_result fail(struct prepare_work *work, enum setup_failure kind, const char *why)
 {
-    if (work->plan.list && list_is_optional(work->self.list))
+    bool was_installed =
+        work->bound.versions || (work->plan.list && list_is_optional(work->self.list));
+    if (was_installed && (kind == SETUP_REFUSED || kind == SETUP_UNINSTALLED))
         kind = SETUP_MESH_FAULT;
-    bool is_ours = kind == SETUP_MESH_FAULT || kind == SETUP_NO_DATES;
+    bool is_ours = kind == SETUP_MESH_FAULT || kind == SETUP_NO_DATES || kind == SETUP_LOST_PIN;
     enum stage_result result =
         stage_fail_modules(work, is_ours ? BLAME_CLUSTER : BLAME_PROJECT, why);
     work->failure.kind = kind;
@@ -137,6 +173,7 @@ static enum stage_result start(struct prepare_work *work)
     struct err err = ERR_INIT;
     stage_release_env(work);
     buf_fini(&work->self.compared);
+    work->self.installed = (struct doc_set){0};
     if (work->order.attempt == 0)
         write_job_file(work, "run.json", work->self.recipe.project_settings);
     else
@@ -147,6 +184,7 @@ static enum stage_result start(struct prepare_work *work)
     free(work->self.requirements);
     work->self.requirements = mem_printf("%s: %s", list->source, list->why);
     report_project(work);
+    bind_versions(work, list, packages->is_strict || is_optional);
     int rc = env_store_read(envs, list, packages->is_strict, &wanted, &err);
     stage_report(work)->lacks_source =
         wanted.lacks_source && work->is_as_author && rules_have(work->rules, RULE_PACKAGE_ORIGINS);
@@ -171,6 +209,11 @@ static enum stage_result start(struct prepare_work *work)
                                   .is_strict = packages->is_strict || is_optional,
                                   .as_of = packages->as_of,
                                   .leave_out = packages->leave_out};
+    if (work->bound.versions) {
+        request.versions = work->bound.versions;
+        request.leave_out = work->bound.left_out ? work->bound.left_out : "";
+    }
+    request.age = work->self.describe.is_locked ? ENV_FIRST_CHOICE : work->age;
     operation_acquire(&work->operation, envs, &request);
     if (env_must_wait(work->operation.ticket))
         stage_expect_build(work);
@@ -186,17 +229,46 @@ static enum setup_failure classify(const struct env_failure *failure)
     return failure->blame == BLAME_CLUSTER ? SETUP_MESH_FAULT : SETUP_UNINSTALLED;
 }
 
+static enum stage_result report_env(struct prepare_work *work, const struct env *env)
+{
+    struct setup_report *report = stage_report(work);
+    owned_buf pins = BUF_INIT;
+    if (report->set_list) {
+        packages_list_pins(env, &pins);
+        work->self.installed = (struct doc_set){
+            .list = report->set_list,
+            .versions = arena_text(work->arena, buf_str(&pins), pins.len),
+            .left_out =
+                *env->missing ? arena_text(work->arena, env->missing, DOC_LEFT_OUT_MAX) : NULL,
+            .lost = work->bound.lost};
+    }
+    if (work->bound.versions && !versions_agree(&work->bound, &work->self.installed))
+        return fail(work, SETUP_MESH_FAULT,
+                    "this node's installer takes other versions of the packages than the "
+                    "evaluation has chosen");
+    if (env->is_aged && *work->self.describe.lists[work->self.list].requirements)
+        stage_note(work, mem_strdup("the packages may have newer versions: the node's check for "
+                                    "them has failed, or is still running"));
+    report->is_installed = true;
+    report->left_out_count = count_lines(env->left_out);
+    return STAGE_DONE;
+}
+
 static enum stage_result finish(struct prepare_work *work, const struct operation_end *end)
 {
     const struct env *env = work->held_env = end->env;
     const struct env_failure *failure = end->env_failure;
     if (env ? env->has_failed_build : strcmp(failure->reason, ENV_FAILED_BUILD) == 0)
         stage_note_failed_build(work, work->python);
-    if (env) {
-        stage_report(work)->is_installed = true;
-        stage_report(work)->left_out_count = count_lines(env->left_out);
-        return STAGE_DONE;
-    }
+    if (env)
+        return report_env(work, env);
+    bool may_lose_pin = work->bound.versions && work->is_bound_inherited &&
+                        !blame_is_transient(failure->reason) &&
+                        !blame_has_index_error(failure->log);
+    owned_mem char *pin =
+        may_lose_pin ? blame_find_absent_pin(failure->log, work->bound.versions) : NULL;
+    if (pin)
+        return fail(work, SETUP_LOST_PIN, pin);
     if (failure->compared && failure->blame == BLAME_PROJECT)
         buf_puts(&work->self.compared, failure->compared);
     enum stage_result result = fail(work, classify(failure), failure->message);

@@ -466,6 +466,13 @@ void doubts_find_disclaimers(struct summary *summary, const struct doc *doc)
         if (set & DISCLAIMER_BIT(disclaimer))
             append_warning(&self, disclaimer_kind(disclaimer), "",
                            mem_strdup(disclaimer_why(disclaimer)));
+    struct doc_sets sets = doc_own_sets(doc);
+    for (size_t i = 0; i < sets.count; i++)
+        if (sets.items[i].lost)
+            doubts_warn(&self, "versions-lost", "",
+                        mem_printf("The earlier evaluation had %s, which the package index no "
+                                   "longer has. Other versions are used.",
+                                   sets.items[i].lost));
 }
 
 void doubts_find(struct summary *summary, const struct doc *doc, const struct weights *weights)

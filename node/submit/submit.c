@@ -114,6 +114,7 @@ void submit_fini(struct submit *self)
         intake_result_fini(&self->unpacked[i]);
     intake_result_fini(&self->controls);
     delta_fini(&self->delta);
+    delta_fini(&self->inherited);
     opt_list_fini(&self->env_names);
     buf_fini(&self->question);
     free(self->top_name);

@@ -139,6 +139,7 @@ struct submit {
     struct git_url token_url; /* the first repository: only its host gets the token */
     struct hash base;         /* the bundle that tests inherit from */
     uint64_t base_id;         /* the evaluation with the tests to inherit from; or 0 */
+    struct delta inherited;   /* only its sets of versions */
     struct {
         struct doc_base base; /* the base of its patch, or else the project's own bundle */
         struct hash patch;

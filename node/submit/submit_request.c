@@ -215,6 +215,8 @@ static void draft_init(struct draft *self, const struct submit *submit,
     struct rules offered = offer_rules(self, submit, facts->version);
     enum rules_occasion occasion = self->req.search ? RULES_FOR_SEARCH : RULES_FOR_UPLOAD;
     rules_store(rules_choose(occasion, offered, RULES_NONE), &self->req);
+    if (rules_apply(&self->req, RULE_VERSION_SETS))
+        self->req.sets = submit->inherited.sets;
     if (!self->req.search)
         follow_rules(self, submit, facts);
     if (self->older)

@@ -37,7 +37,7 @@ static bool bypasses_leader(const struct delta *delta)
 bool spread_is_work(const struct delta *delta)
 {
     struct delta rest = *delta;
-    rest.plan_count = rest.res_count = 0;
+    rest.sets.count = rest.plan_count = rest.res_count = 0;
     return delta_is_empty(&rest);
 }
 
@@ -144,16 +144,20 @@ static size_t send_work(struct sync *self, const struct doc *doc, const struct n
 {
     owned_mem struct doc_plan *plans = NULL;
     owned_mem struct doc_rec *results = NULL;
-    size_t plan_capacity = 0, result_capacity = 0;
+    owned_mem struct doc_set *sets = NULL;
+    size_t set_capacity = 0, plan_capacity = 0, result_capacity = 0;
     struct delta merged = {.id = news->id};
     while (at < news->count && spread_is_work(&news->deltas[at]) &&
            merged.plan_count + merged.res_count < MERGED_MAX) {
         const struct delta *delta = &news->deltas[at++];
+        for (size_t i = 0; i < delta->sets.count; i++)
+            array_append(sets, merged.sets.count, set_capacity, delta->sets.items[i]);
         for (size_t i = 0; i < delta->plan_count; i++)
             array_append(plans, merged.plan_count, plan_capacity, delta->plans[i]);
         for (size_t i = 0; i < delta->res_count; i++)
             array_append(results, merged.res_count, result_capacity, delta->res[i]);
     }
+    merged.sets.items = sets;
     merged.plans = plans;
     merged.res = results;
     send_delta(self, doc, &merged, audience);

@@ -178,7 +178,7 @@ uint64_t flush_deadline(const struct sync *self);
 void push_delta(struct sync *self, uint64_t peer, const struct wire_delta *message);
 
 /* spread.c; deltas are borrowed */
-bool spread_is_work(const struct delta *delta); /* it has only plans and results */
+bool spread_is_work(const struct delta *delta); /* it has only sets, plans and results */
 /* Queues a change that another machine has stored, if this node is its sender. */
 void spread_learned(struct sync *self, const struct delta *delta);
 /* Likewise for a change that sync has stored: a leader passes on work that others had first. */

@@ -1,6 +1,7 @@
 #include "runner/env/blame.h"
 
 #include "proto/base/mem.h"
+#include "runner/env/requirements.h"
 #include "runner/env/transcript.h"
 
 #include <string.h>
@@ -271,6 +272,30 @@ char *blame_find_building(const char *output)
             if (len > 0 && len < 200 && !strstr(at, by_uv) && !strstr(at, by_pip) && strncmp(at, "wheel", 5) != 0)
                 return mem_strndup(at, (size_t)len);
         }
+    }
+    return NULL;
+}
+
+/* pip reports an absent version as a conflict with its constraint. The pins were installed together
+ * before, so they have no real conflict. */
+char *blame_find_absent_pin(const char *output, const char *pins)
+{
+    static const char *const phrases[] = {"there is no version of ", "requested (constraint) "};
+    owned_buf words = BUF_INIT; /* uv wraps its lines */
+    for (const char *at = output; *at != '\0'; at += strspn(at, " \n")) {
+        size_t len = strcspn(at, " \n");
+        buf_printf(&words, "%.*s ", (int)len, at);
+        at += len;
+    }
+    for (; *pins != '\0'; pins += *pins == '\n') {
+        owned_mem char *pin = mem_strndup(pins, strcspn(pins, "\n"));
+        pins += strlen(pin);
+        for (size_t i = 0; i < countof(phrases); i++)
+            for (const char *at = buf_str(&words); (at = strstr(at, phrases[i])) != NULL;) {
+                at += strlen(phrases[i]);
+                if (requirements_name_same_package(at, pin))
+                    return steal_ptr(&pin);
+            }
     }
     return NULL;
 }

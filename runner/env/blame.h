@@ -42,4 +42,8 @@ bool blame_has_retries(const char *output);
 /* Returns owned: a package whose build from source has begun in `output` and not ended; or NULL. */
 char *blame_find_building(const char *output);
 
+/* Returns owned: a line of `pins` (NAME==VERSION), without its end, for which the installer says
+ * in `output` that the index lacks it; or NULL. */
+char *blame_find_absent_pin(const char *output, const char *pins);
+
 #endif

@@ -374,6 +374,11 @@ bool build_is_portable(const struct build *self)
     return has_wheels && self->spec.config->runtime_dir != NULL && *self->spec.content != '\0';
 }
 
+bool build_has_chosen(const struct build *self)
+{
+    return self->pins.len > 0 || self->step >= BUILD_LOOK;
+}
+
 /* How to get the packages that were chosen: another node of this machine may have them, or one of
  * the mesh. Only one node of a machine asks the mesh. */
 static enum build_step install_step(struct build *self)

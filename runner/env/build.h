@@ -74,6 +74,9 @@ struct build *build_start(struct event_base *base, const struct build_spec *spec
  * no other node. */
 bool build_is_portable(const struct build *self);
 
+/* Whether its resolver has ended. That of pip installs, too. */
+bool build_has_chosen(const struct build *self);
+
 /* Kills it and forgets it; `done` is not called. */
 void build_drop(struct build *self_owned);
 

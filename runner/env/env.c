@@ -167,6 +167,7 @@ static void answer(struct env_store *self, struct env_ticket *ticket)
     env_done_fn *done = ticket->done;
     void *arg = ticket->arg;
     bool waited = ticket->waited;
+    bool is_aged = ticket->is_aged;
     struct err refusal = ticket->refusal;
     enum blame blame = ticket->blame;
     env_wish_fini(&ticket->wish);
@@ -181,6 +182,7 @@ static void answer(struct env_store *self, struct env_ticket *ticket)
         env_entry_home(entry)->used++;
         entry->held++;
         entry->env.hit = !waited;
+        entry->env.is_aged = is_aged;
         env_entry_touch(entry);
         env_disk_evict(self);
         done(arg, &entry->env, NULL);
@@ -197,24 +199,36 @@ static void answer(struct env_store *self, struct env_ticket *ticket)
     }
 }
 
-static struct entry *own_entry(struct env_store *self, const struct env_ticket *ticket);
+static struct entry *own_entry(struct env_store *self, struct env_ticket *ticket);
 
 static bool lacks_exactly(const struct entry *entry, const char *lines)
 {
     return lines != NULL && strcmp(buf_str(&entry->omitted.lines), lines) == 0;
 }
 
-/* A request with `leave_out` first takes the entry that all requests for its lists share. Returns
- * whether that entry has come to another result, so that the request needs its own build. */
+static bool has_versions(const struct entry *entry, const char *versions)
+{
+    owned_buf installed = BUF_INIT;
+    packages_list_pins(&entry->env, &installed);
+    return requirements_pins_agree(buf_str(&installed), versions);
+}
+
+/* A request with `leave_out` or `versions` first takes the entry that all requests for its lists
+ * share. Returns whether that entry has come to another result, so that the request needs its own
+ * build. */
 static bool needs_own_build(const struct env_ticket *ticket)
 {
     const struct entry *entry = ticket->entry;
     const char *lines = ticket->wish.leave_out;
+    const char *versions = ticket->wish.versions;
+    if (lines == NULL && versions != NULL)
+        lines = "";
     if (entry == NULL || lines == NULL || entry->wish.leave_out != NULL)
         return false;
     if (entry->state == ENTRY_FAILED)
         return entry->blame != BLAME_CLUSTER || *lines != '\0';
-    return entry->state == ENTRY_READY && !lacks_exactly(entry, lines);
+    return entry->state == ENTRY_READY &&
+           (!lacks_exactly(entry, lines) || (versions != NULL && !has_versions(entry, versions)));
 }
 
 /* Likewise, that entry may have been built for a request with other `other_pythons`. That makes no
@@ -255,6 +269,8 @@ static struct env_ticket *take_answered(struct env_store *self)
             if (ticket->entry != NULL)
                 continue;
         }
+        if (env_renew_holds(self, ticket))
+            continue;
         if (ticket->entry == NULL || ticket->entry->state == ENTRY_READY ||
             ticket->entry->state == ENTRY_FAILED) {
             *at = ticket->next;
@@ -292,8 +308,8 @@ void env_identity(const struct env_store *self, const struct python *python,
         buf_printf(out, "mirror: %s\n", wish->mirror);
 }
 
-static void make_key(const struct env_store *self, const struct wish *wanted,
-                     const struct python *python, char hex[HASH_HEX])
+void env_make_key(const struct env_store *self, const struct wish *wanted,
+                  const struct python *python, char hex[HASH_HEX])
 {
     owned_buf text = BUF_INIT;
     env_identity(self, python, wanted, &text);
@@ -304,6 +320,8 @@ static void make_key(const struct env_store *self, const struct wish *wanted,
         buf_printf(&text, "leave out:\n%s", wanted->leave_out);
     if (wanted->as_of != NULL)
         buf_printf(&text, "as of %s\n", wanted->as_of);
+    if (wanted->generation > 0)
+        buf_printf(&text, "generation %llu\n", (unsigned long long)wanted->generation);
     if (wanted->has_own_choice)
         buf_printf(&text, "other Pythons: %s\n", wanted->other_pythons);
     /* Once the tools are installed, a build that failed without them is tried again. */
@@ -396,7 +414,7 @@ static struct entry *entry_of(struct env_store *self, const struct wish *key_wis
                               const struct python *python, const char *leave_out)
 {
     char key[HASH_HEX];
-    make_key(self, key_wish, python, key);
+    env_make_key(self, key_wish, python, key);
     struct entry *entry = find_current(self, key, leave_out);
     if (entry != NULL) {
         if (entry->state == ENTRY_READY && entry->python == NULL) /* found at start */
@@ -407,67 +425,42 @@ static struct entry *entry_of(struct env_store *self, const struct wish *key_wis
     entry->state = ENTRY_QUEUED;
     entry->queued_ms = clock_mono_ms();
     entry->python = python;
-    entry->wish = (struct wish){
-        .requirements = mem_strdup(key_wish->requirements),
-        .constraints = mem_strdup(key_wish->constraints),
-        .indexes = mem_strdup(key_wish->indexes),
-        .overrides = mem_strdup(key_wish->overrides),
-        .other_pythons = mem_strdup(key_wish->other_pythons),
-        .is_resolved = key_wish->is_resolved,
-        .is_strict = key_wish->is_strict,
-        .mirror = key_wish->mirror != NULL ? mem_strdup(key_wish->mirror) : NULL,
-        .as_of = key_wish->as_of != NULL ? mem_strdup(key_wish->as_of) : NULL,
-        .leave_out = key_wish->leave_out != NULL ? mem_strdup(key_wish->leave_out) : NULL};
+    entry->wish = env_wish_copy(key_wish);
     return entry;
 }
 
-static struct entry *own_entry(struct env_store *self, const struct env_ticket *ticket)
+/* Returns the constraints together with the versions, owned. */
+static char *join_constraints(const struct wish *wish)
 {
+    owned_buf pins = BUF_INIT;
+    requirements_put_pins(wish->versions != NULL ? wish->versions : "", &pins);
+    return mem_printf("%s%s", wish->constraints, buf_str(&pins));
+}
+
+static struct entry *own_entry(struct env_store *self, struct env_ticket *ticket)
+{
+    owned_mem char *without_versions = ticket->wish.constraints;
+    ticket->wish.constraints = join_constraints(&ticket->wish);
+    mem_free_at(&ticket->wish.versions);
     return entry_of(self, &ticket->wish, ticket->python, ticket->wish.leave_out);
 }
 
-/* Says whether the lists have a complete environment here, with just the ticket's versions. */
-static bool has_versions(struct env_store *self, const struct env_ticket *ticket)
+/* Says whether the request has its own entry already. */
+static bool has_own_entry(const struct env_store *self, const struct env_ticket *ticket)
 {
-    struct wish shared = ticket->wish;
+    struct wish own = ticket->wish;
+    owned_mem char *constraints = own.constraints = join_constraints(&own);
     char key[HASH_HEX];
-    owned_buf installed = BUF_INIT;
-    if (shared.leave_out != NULL && *shared.leave_out != '\0')
-        return false;
-    shared.leave_out = NULL;
-    make_key(self, &shared, ticket->python, key);
-    struct entry *entry = env_entry_find(self, key);
-    if (entry == NULL || entry->state != ENTRY_READY || entry->env.is_damaged ||
-        !lacks_exactly(entry, ""))
-        return false;
-    if (entry->python == NULL) /* found at start */
-        env_entry_fill(self, entry, ticket->python);
-    packages_list_pins(&entry->env, &installed);
-    return strcmp(buf_str(&installed), shared.versions) == 0;
+    env_make_key(self, &own, ticket->python, key);
+    return env_entry_find(self, key) != NULL;
 }
 
-static void pin_versions(struct wish *wish)
+struct entry *env_first_entry(struct env_store *self, struct env_ticket *ticket)
 {
-    owned_buf constraints = BUF_INIT;
-    requirements_put_pins(wish->versions, &constraints);
-    owned_mem char *own = wish->constraints;
-    wish->constraints = mem_printf("%s%s", own, buf_str(&constraints));
-    mem_free_at(&wish->versions);
-}
-
-/* The entry that all requests for these lists share, unless the request has its own already. */
-static struct entry *first_entry(struct env_store *self, struct env_ticket *ticket)
-{
-    if (ticket->wish.versions != NULL && !has_versions(self, ticket))
-        pin_versions(&ticket->wish);
     struct wish shared = ticket->wish;
-    char key[HASH_HEX];
     forget_failures(self);
-    if (shared.leave_out != NULL) {
-        make_key(self, &ticket->wish, ticket->python, key);
-        if (env_entry_find(self, key) != NULL)
-            return own_entry(self, ticket);
-    }
+    if ((shared.leave_out != NULL || shared.versions != NULL) && has_own_entry(self, ticket))
+        return own_entry(self, ticket);
     shared.leave_out = NULL;
     return entry_of(self, &shared, ticket->python, ticket->wish.leave_out);
 }
@@ -481,7 +474,7 @@ void env_ask_again(struct env_store *self, struct entry *home)
     for (struct env_ticket *ticket = self->tickets; ticket != NULL; ticket = ticket->next) {
         if (ticket->entry != NULL || ticket->refusal.code != 0)
             continue;
-        ticket->entry = first_entry(self, ticket);
+        ticket->entry = env_first_entry(self, ticket);
         ticket->waited = true;
     }
 }
@@ -499,7 +492,8 @@ struct env_ticket *env_acquire(struct env_store *self, const struct env_request 
     if (check_date(self, request->as_of, &ticket->refusal) != 0) {
         ticket->blame = BLAME_CLUSTER;
     } else if (read_request(self, request, &ticket->wish, &ticket->refusal) == 0) {
-        ticket->entry = first_entry(self, ticket);
+        env_renew_choose(self, request, ticket);
+        ticket->entry = env_first_entry(self, ticket);
         ticket->waited = ticket->entry->state != ENTRY_READY;
         self->stats.hits += !ticket->waited;
         self->stats.misses += ticket->waited;

@@ -11,6 +11,7 @@
  *   data/envs/<key>.manifest  the first request after a start waits until the folder has been
  *                      compared with it; a damaged one is built again (env_check.c)
  *   data/envs/<key>.same  a list that another key's folder serves (env_same.c)
+ *   data/envs/<key>.choice  which later key has replaced this one, and when (env_renew.c)
  *   data/envs/tmp/     what goes away: private caches, folders on their way out
  *   data/envs/cache/   the installer's cache of wheels; thrown away when it is over a quarter of
  *                      the space for environments. The cache has no manifest, so it also goes
@@ -143,6 +144,7 @@ struct env_config {
     uid_t uid;                   /* who installs when the node is root; 0: JAIL_UID_BASE */
     uint32_t build_wall_ms;      /* 0: 600,000 */
     uint32_t failure_ms;         /* a failure is remembered for, 0: 300,000 */
+    uint64_t max_age_ms;         /* of a choice of versions for ENV_FRESH_CHOICE; 0: any */
     uint64_t cap_bytes;          /* finished environments in all, 0: 8 GiB */
     uint64_t build_max_bytes;    /* all that one build writes; 0: half of cap_bytes */
     unsigned builds_max;         /* at once, 0: 4; they wait for the network */
@@ -189,6 +191,7 @@ struct env {
     bool has_failed_build;       /* a package was left out or replaced after its build had failed */
     uint64_t bytes;
     bool hit; /* existed when it was asked for */
+    bool is_aged; /* ENV_FRESH_CHOICE could not be met; read it in the callback */
     bool is_damaged; /* becomes true when a check finds damage; ask for the environment again */
 };
 
@@ -202,7 +205,15 @@ struct env_failure {
     const char *compared; /* with the reason "packages-differ": the JSON of compare.py; else NULL */
 };
 
+/* Which of the node's choices of versions a request gets. */
+enum env_age {
+    ENV_FIRST_CHOICE,
+    ENV_LATEST_CHOICE,
+    ENV_FRESH_CHOICE, /* the latest, which is renewed if it is older than `max_age_ms` */
+};
+
 struct env_request {
+    enum env_age age;
     const char *requirements; /* as requirements_check() has it, and the lines of indexes.h;
                                  NULL or "": the base environment */
     const char *constraints;  /* the same; may be NULL */
@@ -219,7 +230,7 @@ struct env_request {
      * or the index cannot do that, the request fails with BLAME_CLUSTER and ENV_NO_DATES. */
     const char *as_of;
     /* The packages of an earlier environment for these lists, as packages_list_pins() has them; or
-     * NULL. They become constraints, unless the cached environment has exactly them. */
+     * NULL. They become constraints, unless the node's own choice agrees with them. */
     const char *versions;
     /* Lines that replace every requirement on their packages; may be NULL. pip ignores them. */
     const char *overrides;

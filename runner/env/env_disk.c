@@ -350,8 +350,10 @@ int env_disk_scan(struct env_store *self, struct err *err)
         names[count++] = mem_strdup(at->d_name);
     }
     closedir(dir);
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < count; i++)
         take_name(self, names[i]);
+    for (size_t i = 0; i < count; i++) {
+        env_renew_tidy(self, names[i]);
         free(names[i]);
     }
     free(names);

@@ -3,6 +3,8 @@
 #define ENV_ENV_INNER_H
 
 #include "proto/base/hash.h"
+#include "proto/base/mem.h"
+#include "proto/base/str.h"
 #include "runner/child/child.h"
 #include "runner/egress/policy.h"
 #include "runner/env/build.h"
@@ -33,7 +35,21 @@ struct wish {
     char *mirror;    /* as in env_request */
     char *other_pythons; /* likewise; never NULL */
     bool has_own_choice; /* `other_pythons` are part of the key */
+    uint64_t generation; /* of the choice of versions (env_renew.c); 0 for the first */
 };
+
+/* The copy has no `versions`. */
+static inline struct wish env_wish_copy(const struct wish *from)
+{
+    struct wish copy = *from;
+    char **const texts[] = {&copy.requirements, &copy.constraints, &copy.indexes,
+                            &copy.overrides,    &copy.leave_out,   &copy.as_of,
+                            &copy.mirror,       &copy.other_pythons};
+    for (size_t i = 0; i < countof(texts); i++)
+        *texts[i] = str_dup_or_null(*texts[i]);
+    copy.versions = NULL;
+    return copy;
+}
 
 static inline void env_wish_fini(struct wish *self)
 {
@@ -99,6 +115,8 @@ struct env_ticket {
     struct wish wish;
     const struct python *python;
     bool waited; /* it was no hit */
+    char renews[HASH_HEX]; /* the key of the first generation, if it may renew its lists; or "" */
+    bool is_aged;          /* as in struct env */
 };
 
 struct sweep {
@@ -129,6 +147,7 @@ struct env_store {
     struct env_ticket *tickets; /* in order of arrival */
     struct event *kick;         /* tickets may have their answer */
     struct sweep *sweeps;
+    struct renewal *renewals;
     bool is_trim_due;       /* byte code may be in no environment any more */
     bool is_cache_size_due; /* wheels were added to the installer's cache */
     unsigned building;
@@ -158,6 +177,28 @@ bool env_check_start(struct env_store *self, struct entry *home);
 
 /* Moves the requests that wait for a damaged folder to new entries. May free `home`. */
 void env_ask_again(struct env_store *self, struct entry *home);
+
+/* The entry that all requests for these lists share, unless the request has its own already. */
+struct entry *env_first_entry(struct env_store *self, struct env_ticket *ticket);
+void env_make_key(const struct env_store *self, const struct wish *wanted,
+                  const struct python *python, char hex[HASH_HEX]);
+
+/* env_renew.c: lists are resolved again when their choice of versions has aged. */
+
+#define ENV_CHOICE_EXT ".choice"
+
+/* Sets `renews` and the generation of a new ticket. */
+void env_renew_choose(struct env_store *self, const struct env_request *request,
+                      struct env_ticket *ticket);
+
+/* Starts a renewal if the ticket's entry is due for one. Returns whether the ticket must wait. */
+bool env_renew_holds(struct env_store *self, struct env_ticket *ticket);
+
+/* At the start, after the entries were read: removes the file `name` if it is a needless choice. */
+void env_renew_tidy(struct env_store *self, const char *name);
+
+/* After the tickets were freed. */
+void env_renew_fini(struct env_store *self);
 
 /* env_same.c: different lists that come to the same packages share one folder. */
 

@@ -256,6 +256,7 @@ void env_store_free(struct env_store *self_owned)
         env_wish_fini(&ticket->wish);
         free(ticket);
     }
+    env_renew_fini(self);
     while (self->sweeps != NULL) {
         struct sweep *sweep = self->sweeps;
         self->sweeps = sweep->next;

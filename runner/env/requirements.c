@@ -1,5 +1,7 @@
 #include "runner/env/requirements.h"
 
+#include "proto/base/mem.h"
+
 #include <ctype.h>
 #include <string.h>
 
@@ -115,6 +117,20 @@ void requirements_put_pins(const char *text, struct buf *out)
         buf_append(out, line.text + len, line.len - len);
         buf_putc(out, '\n');
     }
+}
+
+bool requirements_pins_agree(const char *a, const char *b)
+{
+    if (strcmp(a, b) == 0)
+        return true;
+    owned_mem char *others = mem_printf("\n%s", b);
+    for (struct line line; next_line(&a, &line);) {
+        owned_mem char *name = mem_printf("\n%.*s==", (int)line.name_len, line.text);
+        owned_mem char *pin = mem_printf("\n%.*s\n", (int)line.len, line.text);
+        if (strstr(others, name) && !strstr(others, pin))
+            return false;
+    }
+    return true;
 }
 
 bool requirements_is_name(const char *text)

@@ -25,6 +25,9 @@ int requirements_check(const char *text, struct err *err) ERR_CHECKED;
 /* Appends the lines NAME==VERSION of any text in plain form, and skips all other lines. */
 void requirements_put_pins(const char *text, struct buf *out);
 
+/* Whether two results of requirements_put_pins() have the same version of each common package. */
+bool requirements_pins_agree(const char *a, const char *b);
+
 /* The questions below are for text that was checked. */
 
 /* Whether `text` is a name in plain form, and nothing else. For any text. */

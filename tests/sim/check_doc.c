@@ -270,6 +270,8 @@ void check_joined(struct sim *self, struct sim_node *node, const struct doc *doc
     if (doc->seal && (changed & DOC_CHANGED_SEAL))
         pythons_check_seal(self, node, doc);
     if (doc->seal && (changed & DOC_CHANGED_SEAL))
+        resolver_check_seal(self, node, doc);
+    if (doc->seal && (changed & DOC_CHANGED_SEAL))
         divided_check_seal(self, node, doc);
     if (changed & DOC_CHANGED_COM)
         check_commit(self, node, doc);

@@ -102,7 +102,8 @@ static void make_ready(struct sim_node *node, const struct sim_job *job)
             mem_grow(node->ready, &node->ready_room, node->ready_count + 1, sizeof *node->ready);
         ready = &node->ready[node->ready_count++];
     }
-    *ready = (struct sim_ready){.work = job->work, .tree = job->tree, .python = job->python};
+    *ready = (struct sim_ready){
+        .work = job->work, .tree = job->tree, .python = job->python, .versions = job->versions};
 }
 
 /* Of the commit that the document has now; 0 for an upload. */
@@ -150,6 +151,7 @@ void runner_prepare(struct sim *self, struct sim_node *node, const struct mesh_e
 {
     struct sim_job *job = job_add(self, node, effect, SIM_JOB_PREPARE);
     job->tree = tree_of(node, &job->work);
+    job->versions = resolver_choose(self, node, &job->work);
     check_started(self, node, job);
     uint64_t usual =
         50 * SIM_MS + sim_hash3(self->options.seed, effect->work.eval, effect->work.p, 1) % SIM_S;
@@ -221,6 +223,13 @@ static bool is_unready_worker(const struct sim *self, const struct sim_node *nod
 static void end_with_plan(struct sim *self, struct sim_node *node, const struct sim_job *job,
                           bool has_failed)
 {
+    struct versions_basis basis;
+    resolver_find_basis(self, node, &job->work, has_failed ? NULL : job->versions, &basis);
+    if (basis.is_outdated) {
+        SOMETIMES(VERSIONS_OUTDATED);
+        job_end(self, node, job, &(struct mesh_event){.ending = {.end = WORK_CANCELLED}});
+        return;
+    }
     struct doc_module modules[MODULES_MAX + 1];
     size_t count = sim_hash3(self->options.seed, job->work.eval, job->work.p, 2) % MODULES_MAX;
     count = (count + job->tree.bytes[0]) % MODULES_MAX; /* commits differ */
@@ -232,6 +241,8 @@ static void end_with_plan(struct sim *self, struct sim_node *node, const struct 
                             .tree = job->tree,
                             .ballot = job->work.ballot,
                             .python = job->python,
+                            .uses = basis.uses,
+                            .use_count = basis.use_count,
                             .modules = modules,
                             .module_count = has_failed ? 0 : count};
     if (!has_failed)
@@ -248,6 +259,7 @@ static void end_with_plan(struct sim *self, struct sim_node *node, const struct 
         known = NULL;
     }
     struct delta delta = {.id = job->work.eval, .plans = &plan, .plan_count = 1};
+    delta.sets = (struct doc_sets){basis.proposed, basis.proposed_count};
     if (known && !has_failed)
         SOMETIMES(PLAN_TWICE);
     if (known && known->hash != doc_plan_hash(&plan))

@@ -176,7 +176,9 @@ void runner_start(struct sim *self, struct sim_node *node, const struct mesh_eff
     }
     const struct sim_ready *ready = job_ready(node, &job->work);
     /* As in executor_start(): refuse the module if its project is not prepared as planned. */
-    if (!ready || !pythons_is_same(ready->python, plan->python)) {
+    struct versions_basis basis;
+    resolver_find_basis(self, node, &job->work, ready ? ready->versions : NULL, &basis);
+    if (!ready || !pythons_is_same(ready->python, plan->python) || !versions_fit(&basis, plan)) {
         SOMETIMES(START_REFUSED);
         job->kind = SIM_JOB_REFUSED;
         job_schedule(self, node, job, SIM_WORKED, SIM_MS);
@@ -190,6 +192,7 @@ void runner_start(struct sim *self, struct sim_node *node, const struct mesh_eff
     job->plan = plan->hash;
     divided_start(job, plan);
     job->python = ready->python;
+    job->versions = ready->versions;
     check_started(self, node, job);
     job->is_starting = !shares_session(node, job);
     if (job->is_starting)
@@ -230,6 +233,7 @@ static void end_with_record(struct sim *self, struct sim_node *node, const struc
                   .errors = outcome == OUTCOME_ERROR || outcome == OUTCOME_TIMEOUT,
                   .skipped = outcome == OUTCOME_SKIPPED},
         .python = job->python,
+        .notes = job->versions,
         .tier = 'A'};
     const struct doc *doc = disk_find(&node->disk, job->work.eval);
     const struct doc_found found = {.verdict = "different",

@@ -18,6 +18,7 @@
 #define TESTS_SIM_SIM_H
 
 #include "node/mesh/mesh.h"
+#include "node/prepare/versions.h"
 #include "node/score/parts.h"
 #include "node/doc/doc.h"
 #include "proto/base/buf.h"
@@ -152,6 +153,7 @@ struct sim_job {
         SIM_JOB_REFUSED, /* a module of a project that is not ready any more */
     } kind;
     const char *python; /* that it is prepared for, or runs on; static, or NULL */
+    const char *versions; /* likewise */
     bool has_slot;
     bool is_starting; /* the first of a session */
     bool has_waited;  /* it did not pass, and runs again behind the others */
@@ -169,7 +171,7 @@ struct sim_job {
 struct sim_ready { /* a project that a chore got ready */
     struct work work;
     struct hash tree;
-    const char *python; /* static, or NULL */
+    const char *python, *versions; /* static, or NULL */
 };
 
 struct sim_clone {
@@ -538,6 +540,17 @@ bool pythons_is_same(const char *a, const char *b);
 
 /* I25: the final results of a project are of one version. */
 void pythons_check_seal(struct sim *self, const struct sim_node *node, const struct doc *doc);
+
+/* ---- resolver.c ------------------------------------------------------------------------------ */
+
+/* The versions that a chore installs, static; NULL in a seed without sets. */
+const char *resolver_choose(const struct sim *self, const struct sim_node *node,
+                            const struct work *chore);
+
+/* As project_find_basis() of the real node. */
+void resolver_find_basis(const struct sim *self, const struct sim_node *node,
+                         const struct work *work, const char *versions, struct versions_basis *out);
+void resolver_check_seal(struct sim *self, const struct sim_node *node, const struct doc *doc);
 
 /* ---- divided.c ------------------------------------------------------------------------------- */
 

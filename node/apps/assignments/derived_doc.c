@@ -23,7 +23,7 @@ void derived_doc_work(const struct doc *from, uint32_t first, uint32_t count, ui
         if (plan.p < first || plan.p - first >= count)
             continue;
         plan.p += to - first;
-        plan.ballot = is_kept ? NO_LEADER : plan.ballot;
+        plan.ballot = NO_LEADER; /* It counts without its sets of versions. */
         plans[out->plan_count++] = plan;
     }
     for (size_t i = 0; i < all.res_count; i++) {
@@ -129,7 +129,9 @@ void derived_doc_attempt(const struct doc *check, const struct doc_req *sent, un
     req.given_as_of = tests->given_as_of;
     struct rules offered = rules_with_projects(rules_of_mesh(version), &req);
     rules_store(rules_choose(RULES_FOR_ATTEMPT, offered, rules_of_request(tests)), &req);
-    derived_doc_work(check, 0, has_usable_controls(check) ? controls : 0, 1, true, &work);
+    bool is_usable = has_usable_controls(check);
+    owned_mem struct doc_set *sets = doc_bequeath_sets(check, is_usable, &req.sets);
+    derived_doc_work(check, 0, is_usable ? controls : 0, 1, true, &work);
     work.req = &req;
     delta_copy(&work, out);
 }

@@ -6,6 +6,7 @@
 
 #include "node/apps/assignments/derived_doc.h"
 #include "node/apps/assignments/revealed.h"
+#include "node/doc/doc_copy.h"
 #include "proto/base/ini.h"
 #include "proto/base/mem.h"
 
@@ -82,6 +83,9 @@ static int compare_with_previous(struct submit *self, const struct submit_event 
     for (size_t i = 0; i < now->doc.point_count; i++)
         if (check_line(now, before, now->points[i].what, now->points[i].line, err))
             return err->code;
+    struct delta inherited = {0};
+    owned_mem struct doc_set *sets = doc_bequeath_sets(event->doc, false, &inherited.sets);
+    delta_copy(&inherited, &self->inherited);
     revealed_list(event->doc, &now->doc, doc_words_of(&now->listed), &notes);
     for (size_t i = 0; i < notes.count; i++)
         submit_grading_note(now, notes.items[i]);

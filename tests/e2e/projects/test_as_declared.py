@@ -3,7 +3,9 @@ from __future__ import annotations
 
 import itertools
 import json
+import os
 import re
+import shutil
 from typing import Any, Callable, Iterator
 
 import gitserver
@@ -15,8 +17,8 @@ from pythons import find_python
 pytestmark = pytest.mark.ci
 
 PYTHONS = list(map(find_python, (11, 9, 12, 13)))
-if None in PYTHONS or gitserver.missing():
-    pytest.skip(gitserver.missing() or "needs Python 3.9 and 3.11 to 3.13", allow_module_level=True)
+if None in PYTHONS or gitserver.missing() or not (os.environ.get("TESTMESH_UV") or shutil.which("uv")):
+    pytest.skip(gitserver.missing() or "needs uv, and Python 3.9 and 3.11 to 3.13", allow_module_level=True)
 
 Run = Callable[..., Any]
 PASSES = "def test_it(): pass\n"

@@ -1,8 +1,10 @@
 /* The output of installers, which includes that of build scripts. */
+#include "proto/base/mem.h"
 #include "runner/env/blame.h"
 
 #include <assert.h>
 #include <stdint.h>
+#include <string.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -14,5 +16,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct diagnosis blame = blame_read(buf_str(&output), &message);
     assert(message.len <= 1024);
     assert(blame.is_cluster || !blame_has_index_error(buf_str(&output)));
+    owned_mem char *pin = blame_find_absent_pin(buf_str(&output), "a==1\n");
+    assert(!pin || strcmp(pin, "a==1") == 0);
     return 0;
 }

@@ -167,6 +167,20 @@ static const struct {
     {"plans", "list", 9},
     {"plans", "date_open", 9},
     {"plans", "locked", 9},
+    {"plans", "uses", 9},
+    {"uses", "list", 9},
+    {"uses", "set", 9},
+    {"req", "sets", 9},
+    {"seal", "sets", 9},
+    {"sets", "list", 9},
+    {"sets", "id", 9},
+    {"sets", "chosen_ms", 9},
+    {"sets", "versions", 9},
+    {"sets", "left_out", 9},
+    {"sets", "lost", 9},
+    {"projects", "test_files", 9},
+    {"sources", "test_files", 9},
+    {"", "sets", 9},
 };
 
 static unsigned version_of(const char *under, const char *key)
