@@ -2,6 +2,7 @@
 
 The 20 uneven modules sleep for 40 s in all, so that two cores can stand for 16. Each mesh has run the suite once.
 Each run is timed from the command line. The answer is the line "2 failed so far", or else the end of the run.
+The first upload is the green suite under a new name, with a set-up that sleeps for 10 s.
 """
 from __future__ import annotations
 
@@ -22,6 +23,8 @@ GOAL = 1.25
 NODES_OF_GOAL = 4
 ALLOWANCE_S = 1
 SLOTS = 2
+SETUP_S = 10
+FIRST_UPLOAD_GOAL = 1.3
 FAILING = (7, 17)
 MODULE = "import time\ndef test_work(): time.sleep({seconds})\ndef test_value(): assert {passes}\n"
 
@@ -31,11 +34,11 @@ class Run(NamedTuple):
     end_s: float
 
 
-def measure(folder: str, command: list[str], failing: tuple[int, ...] = ()) -> Run:
-    made.write(folder, {"suite": {f"test_{n:02}.py": MODULE.format(seconds=1 + n % 5 / 2, passes=n not in failing)
-                                  for n in range(20)}})
+def measure(folder: str, command: list[str], failing: tuple[int, ...] = (), name: str = "suite") -> Run:
+    made.write(folder, {name: {f"test_{n:02}.py": MODULE.format(seconds=1 + n % 5 / 2, passes=n not in failing)
+                               for n in range(20)}})
     started = time.perf_counter()
-    with subprocess.Popen(command, cwd=f"{folder}/suite", env=plain_venv.environment(), text=True,
+    with subprocess.Popen(command, cwd=f"{folder}/{name}", env=plain_venv.environment(), text=True,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as process:
         assert process.stdout
         lines = {line: time.perf_counter() - started for line in process.stdout}
@@ -60,10 +63,14 @@ def run(arguments: list[str]) -> dict[str, tuple[float, float]]:
                 green_s = measure(folder, client).end_s
                 red = measure(folder, client, FAILING)
                 independent_s = measure(folder, [*client, "--independent"], FAILING).end_s
+                made.write(folder, {"new": {"testmesh.ini": f"[testmesh]\nsetup = sleep {SETUP_S}\n"}})
+                first_s = measure(folder, client, name="new").end_s
             xdist_s = measure(folder, [python, "-m", "pytest", "-q", "-n", str(SLOTS * count)], FAILING).end_s
             print(f"{count} nodes: green {green_s:.1f} s, answer {red.answer_s:.1f} s, red {red.end_s:.1f} s, "
-                  f"independent {independent_s:.1f} s, pytest -n {xdist_s:.1f} s", flush=True)
+                  f"independent {independent_s:.1f} s, pytest -n {xdist_s:.1f} s, first upload {first_s:.1f} s",
+                  flush=True)
             if count == NODES_OF_GOAL:
                 ratios = {"answer": ((red.answer_s - ALLOWANCE_S) / green_s, GOAL),
-                          "independent": ((independent_s - ALLOWANCE_S) / green_s, GOAL)}
+                          "independent": ((independent_s - ALLOWANCE_S) / green_s, GOAL),
+                          "first upload": (first_s / (green_s + SETUP_S), FIRST_UPLOAD_GOAL)}
     return ratios

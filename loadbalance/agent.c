@@ -303,11 +303,26 @@ static void on_ready(struct agent *self, const struct agent_event *event)
 
 /* ---- steps ----------------------------------------------------------------------------------- */
 
+/* A volunteer's chore ends as soon as it stands in the way of another evaluation. */
+static void dismiss_volunteers(struct agent *self, struct agent_out *out)
+{
+    if (self->chores == 0 || (self->busy < self->slot_count && self->chores < self->config.chores))
+        return;
+    for (struct agent_entry *entry = self->active.first; entry; entry = entry->next)
+        for (size_t i = 0; entry->work.turn == WORK_VOLUNTEER && i < self->eval_count; i++) {
+            const struct agent_eval *other = self->evals[i];
+            bool waits = other->has_offer || (other->chores > 0 && self->wanting > 0);
+            if (other != entry->eval && waits && entry->phase == WORK_PREPARING)
+                agent_stop(self, entry, out);
+        }
+}
+
 static void settle(struct agent *self, uint64_t now_ms, struct agent_out *out)
 {
     agent_time_out_claims(self, now_ms, out);
     uint64_t resume_ms = agent_resume_what_fits(self, out);
     agent_start_what_fits(self, now_ms, out);
+    dismiss_volunteers(self, out);
     agent_claim_more(self, now_ms, out);
     agent_resend(self, now_ms, out);
     agent_beat_all(self, now_ms, out);

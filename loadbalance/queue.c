@@ -207,8 +207,7 @@ static bool on_tick(struct queue *self, uint64_t now_ms, struct queue_out *out)
     for (size_t i = 0; i < self->eval_count; i++) {
         if (self->evals[i]->held > 0)
             release_held(self->evals[i], now_ms);
-        if (self->evals[i]->help_until_ms <= now_ms)
-            self->evals[i]->wanted_slots = 0;
+        queue_review_help(self->evals[i], now_ms);
         judge_chores(self, self->evals[i], now_ms, out);
         queue_order_tick(self->evals[i], now_ms, out);
     }

@@ -45,7 +45,8 @@
  * off. A slot with nothing to do also helps with a project that has stood still on full nodes for
  * as long as a preparation takes, with or without a plan; a chore that has its slot does not stand
  * still. A full node gets no chore that an idle node could have. For QUEUE_HELP_MS, nodes with free
- * slots prepare a project beside its first node, until they have its `wanted_slots`.
+ * slots prepare a project beside its first node, until they have its `wanted_slots`. For its
+ * `guessed_slots`, that time begins after QUEUE_SLOW_MS of preparation, and only idle nodes help.
  *
  * Whose fault a loss is:
  * - A runner that dies under a module while its node lives is the module's doing. The second time
@@ -93,6 +94,8 @@
 #define QUEUE_ADOPT_MS        500   /* a new leader hears who runs what before it hands out */
 #define QUEUE_HOME_MS         500   /* a project waits that long for its home to prepare it */
 #define QUEUE_HELP_MS         5000
+#define QUEUE_SLOW_MS         2000
+#define QUEUE_VOLUNTEERS_MAX  7
 #define QUEUE_OFFER_MS        400   /* between offers while work waits; longer where much does */
 #define QUEUE_LACK_MS         60000
 #define QUEUE_PASS_MS         300000
@@ -117,7 +120,7 @@ enum queue_event_kind {
     QUEUE_ADD_EVAL, /* eval, ballot, weight, timeout_ms, is_adopted: now ours; again with a higher
                        ballot: what runs is kept */
     QUEUE_ADD_PROJECT,  /* eval, p, has_plan, estimate_ms (of all its modules; 0: unknown), home,
-                           needs, wanted_slots */
+                           needs, wanted_slots, guessed_slots */
     QUEUE_ADD_MODULES,  /* eval, p, modules, is_undivided, start_ms, is_timed, length: the project
                            has its plan, these have no record, and the others took so long */
     QUEUE_NEEDS,        /* eval, p, needs */
@@ -202,6 +205,7 @@ struct queue_event {
     uint32_t estimate_ms;
     uint64_t home; /* the node that should prepare it first (placement.h); 0: none */
     uint32_t wanted_slots; /* of a lone project without a plan: on so many it is prepared at once */
+    uint32_t guessed_slots; /* in its place, for a project that has never run */
     struct queue_needs needs; /* also NEEDS */
     /* ADD_MODULES */
     const struct queue_module *modules;

@@ -45,7 +45,7 @@ static enum work_turn turn_of(const struct grant *grant, const struct queue_proj
                               const struct queue_task *task)
 {
     if (grant->is_helper)
-        return WORK_HELPER;
+        return grant->eval->guessed_slots > 0 ? WORK_VOLUNTEER : WORK_HELPER;
     if (task->is_second)
         return WORK_SECOND;
     bool is_whole = task != &project->chore && project->is_undivided;
@@ -428,10 +428,20 @@ static const struct queue_project *first_stuck(const struct grant *grant)
     return NULL;
 }
 
+static bool may_volunteer(const struct grant *grant, const struct queue_project *project)
+{
+    const struct queue_peer *peer = grant->peer;
+    return peer->running == 0 && peer->load.free == peer->load.slots &&
+           project->slots < grant->eval->guessed_slots &&
+           project->ready + project->preparing <= QUEUE_VOLUNTEERS_MAX;
+}
+
 /* The only project, while it is being prepared on fewer slots than it wants. */
 static const struct queue_project *find_short_of_slots(const struct grant *grant)
 {
     const struct queue_project *project = grant->eval->projects;
+    if (grant->eval->guessed_slots > 0 && !may_volunteer(grant, project))
+        return NULL;
     return grant->eval->wanted_slots > 0 && may_help(grant, project) ? project : NULL;
 }
 
@@ -452,6 +462,8 @@ static void give_chores(struct grant *grant, uint32_t chores, uint32_t free_slot
             project = find_short_of_slots(grant);
         if (!project)
             return;
+        if (grant->eval->guessed_slots > 0 && !grant->is_helper)
+            grant->eval->help_until_ms = grant->now_ms + QUEUE_SLOW_MS + QUEUE_HELP_MS;
         grant->eval->wanted_slots -= (uint32_t)u64_min(free_slots, grant->eval->wanted_slots);
         grant->is_idle = grant->is_idle && grant->peer->running + 1 < grant->peer->load.slots;
         uint32_t p = project->p;

@@ -30,6 +30,7 @@ void queue_add_project(struct queue *self, const struct queue_event *event)
     project->home_until_ms = event->now_ms + QUEUE_HOME_MS;
     project->chore.estimate_ms = queue_prepare_ms(self, project);
     eval->wanted_slots = event->wanted_slots > 1 ? event->wanted_slots : 0;
+    eval->guessed_slots = event->guessed_slots;
     eval->help_until_ms = event->now_ms + QUEUE_HELP_MS;
     queue_project_refresh(eval, project);
 }

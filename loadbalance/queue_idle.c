@@ -64,3 +64,19 @@ bool queue_is_hoarding(const struct queue_eval *eval, const struct queue_peer *p
     }
     return idle > 0 && eval->unready <= idle;
 }
+
+/* Volunteers are counted anew each time, because one that has found its machine busy may do better
+ * a moment later. */
+void queue_review_help(struct queue_eval *eval, uint64_t now_ms)
+{
+    const struct queue_project *project = eval->projects;
+    if (eval->help_until_ms <= now_ms) {
+        eval->wanted_slots = 0;
+    } else if (eval->guessed_slots > 0) {
+        bool is_slow = project->preparing > 0 && !project->has_plan && !project->is_over &&
+                       eval->help_until_ms <= now_ms + QUEUE_HELP_MS;
+        bool is_short = is_slow && project->slots < eval->guessed_slots;
+        eval->is_news |= is_short && eval->wanted_slots == 0;
+        eval->wanted_slots = is_short ? eval->guessed_slots - project->slots : 0;
+    }
+}

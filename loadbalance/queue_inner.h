@@ -161,6 +161,7 @@ struct queue_eval {
     size_t held;
     uint32_t wanted_slots;  /* that its only project still lacks for helpers (WORK_HELPER) … */
     uint64_t help_until_ms; /* … until then */
+    uint32_t guessed_slots; /* as in the event; if not 0, the helpers are WORK_VOLUNTEER */
     bool is_news; /* work has come since the last offers */
     uint64_t offered_ms;
     bool is_rumored;
@@ -392,6 +393,9 @@ size_t queue_count_stuck(const struct queue_eval *eval, uint64_t now_ms);
 
 /* Is the node full, while enough idle ones exist for all projects that nobody has? */
 bool queue_is_hoarding(const struct queue_eval *eval, const struct queue_peer *peer);
+
+/* Brings `wanted_slots` up to date. For each tick. */
+void queue_review_help(struct queue_eval *eval, uint64_t now_ms);
 
 /* ---- queue_part.c ------------------------------------------------------------------------------
  */

@@ -164,6 +164,7 @@ struct doc_project {
     struct student_facts student; /* stored only with RULE_STUDENT_FACTS */
     struct doc_standing standing;
     /* The rest is stored only with RULE_RECIPES. */
+    uint32_t test_files;  /* of `files`, by their names; 0: not counted */
     uint32_t committed_s; /* the time of a repository's commit, since 1970; 0: not known */
     uint32_t kept;        /* its row of `doc_req.kept`, from 1; 0: none */
     const char *tags;     /* as in struct doc_source; stored only with RULE_GIT_TAGS */
@@ -265,6 +266,7 @@ struct doc_source {
     struct hash tree;
     uint64_t bytes;
     uint32_t files;
+    uint32_t test_files;  /* must be 0 without RULE_FIRST_UPLOAD */
     uint32_t committed_s; /* must be 0 without RULE_PACKAGE_DATES */
     const char *tags;     /* of the commit (runner/git/refs.h); or NULL. Needs RULE_GIT_TAGS */
     const char *failure;

@@ -82,6 +82,7 @@ void doc_project(const struct doc *self, uint32_t p, struct doc_project *out)
     out->tree = source->tree;
     out->bytes = source->bytes;
     out->files = source->files;
+    out->test_files = source->test_files;
     out->committed_s = source->committed_s;
     out->tags = source->tags;
     out->failure = source->failure;

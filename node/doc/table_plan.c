@@ -59,6 +59,7 @@ static const struct field doc_source_rows[] = {
     {"tree", FIELD_HASH(tree)},
     {"bytes", FIELD_UINT(bytes, ID_EVAL_MAX), .flags = FIELD_CAPPED},
     {"files", FIELD_UINT(files, UINT32_MAX)},
+    {"test_files", FIELD_UINT(test_files, UINT32_MAX)},
     {"committed_s", FIELD_UINT(committed_s, UINT32_MAX)},
     {"tags", FIELD_TEXT(tags, DOC_NAME_MAX)},
     {"failure", FIELD_TEXT(failure, DOC_TEXT_MAX)},

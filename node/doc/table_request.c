@@ -22,6 +22,7 @@ static const struct field doc_project_rows[] = {
     {"display_name", FIELD_TEXT(student.name, STUDENT_FACT_MAX)},
     {"group", FIELD_TEXT(student.group, STUDENT_FACT_MAX)},
     {"late", FIELD_BOOL(student.is_late)},
+    {"test_files", FIELD_UINT(test_files, UINT32_MAX)},
     {"committed_s", FIELD_UINT(committed_s, UINT32_MAX)},
     {"tags", FIELD_TEXT(tags, DOC_NAME_MAX)},
     {"kept", FIELD_UINT(kept, DOC_PROJECTS_MAX)},
@@ -148,6 +149,8 @@ static void finish_request(void *self)
             project->student = (struct student_facts){0};
         if (!rules_apply(req, RULE_PACKAGE_DATES))
             project->committed_s = 0;
+        if (!rules_apply(req, RULE_FIRST_UPLOAD))
+            project->test_files = 0;
         if (!rules_apply(req, RULE_GIT_TAGS))
             project->tags = NULL;
         if (project->kept > req->kept_count) /* the project is from another request */

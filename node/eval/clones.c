@@ -239,6 +239,8 @@ static void on_fetched(void *arg, struct intake_result *result, const struct fet
     bool has_codes = rules_have(self->rules, RULE_MESSAGE_CODES);
     for (size_t i = 0; i < self->found.source.remark_count && !has_codes; i++)
         self->found.remarks[i].code = NULL;
+    if (!rules_have(self->rules, RULE_FIRST_UPLOAD))
+        self->found.source.test_files = 0;
     self->found.source.committed_s =
         rules_have(self->rules, RULE_PACKAGE_DATES) ? facts->committed_s : 0;
     memcpy(self->tags, facts->tags, sizeof self->tags);

@@ -69,6 +69,7 @@ void found_take(struct found *self, const char *text, const struct intake_result
     *source = (struct doc_source){.source = self->text,
                                   .bytes = project->source_bytes,
                                   .files = project->file_count,
+                                  .test_files = project->test_count,
                                   .failure = self->failure,
                                   .is_clusters = project->is_clusters};
     if (self->path) { /* a bundle and its tree, or else a failure */

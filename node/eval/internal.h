@@ -20,7 +20,8 @@ struct project {
     struct variables secrets;  /* owned */
     struct neighbours neighbours;
     struct buf early;          /* early_failures_lines(); owned */
-    struct event *postponed;   /* see project_postpone(); or NULL */
+    struct event *postponed;   /* a pause before the preparation; or NULL */
+    uint64_t machine_ms;       /* a volunteer: tree_machine_ms() at `started_ms` */
     struct blob_check *check;  /* of its bundle, then of the overlay or the base; or NULL */
     bool had_bundles;          /* when their checks began */
     struct doc_base base;      /* when the checks began */

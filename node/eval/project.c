@@ -10,14 +10,17 @@
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
 #include "proto/base/path.h"
+#include "runner/child/tree.h"
 #include "runner/env/packages.h"
 
 #include <assert.h>
 #include <event2/event.h>
 #include <inttypes.h>
 #include <string.h>
+#include <sys/sysinfo.h>
 
 #define POSTPONE_US 200000
+#define BUSY_ONE_IN 4 /* processors: with more in use, a machine has no volunteers */
 
 /* ---- the end of a chore ---------------------------------------------------------------------- */
 
@@ -525,12 +528,17 @@ static void on_postponed(evutil_socket_t fd, short what, void *arg)
     tell_end(arg, WORK_CANCELLED, BLAME_CLUSTER, NULL);
 }
 
-void project_postpone(struct project *project)
+static void pause_before(struct project *project, event_callback_fn next)
 {
     assert(!project->postponed);
-    project->is_cancelled = true;
-    project->postponed = evtimer_new(project->owner->config.base, on_postponed, project);
+    project->postponed = evtimer_new(project->owner->config.base, next, project);
     event_add(project->postponed, &(struct timeval){.tv_usec = POSTPONE_US});
+}
+
+void project_postpone(struct project *project)
+{
+    project->is_cancelled = true;
+    pause_before(project, on_postponed);
 }
 
 void project_cancel(struct project *project)
@@ -659,10 +667,32 @@ static void check_bundles(struct project *project, const struct doc *doc)
     check(project, &source.bundle, BLOB_INSPECT);
 }
 
-void project_prepare(struct project *project, const struct doc *doc)
+/* On a machine that it shares with the first node, a volunteer would slow down a set-up that
+ * computes. So it begins only if the processors have been mostly idle during its pause. */
+static void on_machine_watched(evutil_socket_t fd, short what, void *arg)
 {
-    if (project->prepared) /* ready from an earlier chore */
-        executor_want_slot(project->owner, &project->chore);
+    (void)fd;
+    (void)what;
+    struct project *project = arg;
+    const struct doc *doc = executor_doc(project->owner, project->eval);
+    uint64_t now_ms = clock_mono_ms();
+    uint64_t capacity_ms = (now_ms - project->started_ms) * (uint64_t)get_nprocs();
+    bool is_busy = tree_machine_ms(now_ms) > project->machine_ms + capacity_ms / BUSY_ONE_IN;
+    event_free(steal_ptr(&project->postponed));
+    if (is_busy || project->is_cancelled || !is_current(project, doc))
+        tell_end(project, WORK_CANCELLED, BLAME_CLUSTER, NULL);
     else
         check_bundles(project, doc);
+}
+
+void project_prepare(struct project *project, const struct doc *doc)
+{
+    if (project->prepared) { /* ready from an earlier chore */
+        executor_want_slot(project->owner, &project->chore);
+    } else if (project->chore.turn == WORK_VOLUNTEER) {
+        project->machine_ms = tree_machine_ms(project->started_ms);
+        pause_before(project, on_machine_watched);
+    } else {
+        check_bundles(project, doc);
+    }
 }

@@ -257,8 +257,8 @@ void execution_ended(struct mesh *self, const struct work_ending *ending, const 
         return;
     }
     /* Plans can differ in their logs and parts, and a second one would void the results so far. */
-    if (work->turn == WORK_HELPER) {
-        end_preparation(self, work, ending->end == WORK_DONE ? WORK_DONE : WORK_CANCELLED);
+    if (work->turn == WORK_HELPER || work->turn == WORK_VOLUNTEER) {
+        end_preparation(self, work, ending->end == WORK_DONE ? WORK_DONE : WORK_LEFT);
         return;
     }
     if (is_preparation)

@@ -101,6 +101,10 @@ static void add_project(struct mesh *self, const struct doc *doc, uint32_t p)
      * the model solution) follow the students' projects and get 1, because all marks wait for
      * them. */
     uint32_t estimate_ms = p >= doc_student_count(doc->req);
+    struct doc_project project;
+    doc_project(doc, p, &project);
+    bool has_help = may_have_helpers(doc);
+    uint32_t guessed_slots = has_help && !memory.is_known ? project.test_files : 0;
     step_queue(self,
                (struct queue_event){.kind = QUEUE_ADD_PROJECT,
                                     .eval = doc->id,
@@ -109,7 +113,8 @@ static void add_project(struct mesh *self, const struct doc *doc, uint32_t p)
                                     .estimate_ms = estimate_ms,
                                     .needs = needs_find(self, doc, p),
                                     .home = choose_preferred_node(self, doc, p, memory.is_known),
-                                    .wanted_slots = may_have_helpers(doc) ? memory.slots : 0});
+                                    .wanted_slots = has_help ? memory.slots : 0,
+                                    .guessed_slots = guessed_slots});
 }
 
 /* Returns whether project `p` may enter the queue. Uploads and complete projects may. A repository

@@ -32,6 +32,7 @@ enum work_turn {
     WORK_SECOND, /* it was passed on: this result counts */
     WORK_HELPER, /* a chore beside the one that finds the plan: its own plan or failure is dropped
                   */
+    WORK_VOLUNTEER, /* a helper that may be of no use: it needs an idle machine, and yields */
 };
 
 /* A module that fails when only a part of its project runs may depend on the modules before it. The

@@ -42,6 +42,7 @@ struct intake_project {
     uint64_t source_bytes;
     uint32_t file_count;
     uint32_t python_count; /* of them Python files */
+    uint32_t test_count;   /* of those, named like test modules */
     bool has_only_documents; /* documents.h */
     struct given *given; /* what an instructor's tests hold (given.h); else NULL */
     char *source;        /* a repository's URL, or what a course platform called it; else NULL */

@@ -95,6 +95,7 @@ static void write_project(struct json_out *json, const struct layout_project *pr
         json_out_key_bool(json, "tests", true);
     json_out_key_uint(json, "file_count", project->file_count);
     json_out_key_uint(json, "python_count", project->python_count);
+    json_out_key_uint(json, "test_count", project->test_count);
     if (documents_are_all(project->documents))
         json_out_key_bool(json, "only_documents", true);
     json_out_key_uint(json, "source_bytes", project->size_bytes);
@@ -222,6 +223,7 @@ static int read_project(struct intake_project *out, const json_t *object, const 
     char clean[LAYOUT_NAME_MAX + 1];
     uint64_t files;
     uint64_t python = 0;
+    uint64_t tests = 0;
     if (name)
         layout_name_clean(name, clean);
     if (!name || strcmp(name, clean) != 0 || !is_path(folder) ||
@@ -235,6 +237,8 @@ static int read_project(struct intake_project *out, const json_t *object, const 
     out->student = read_student(object);
     out->file_count = (uint32_t)files;
     out->python_count = (uint32_t)python;
+    out->test_count =
+        get_count(object, "test_count", (int64_t)python, &tests) ? (uint32_t)tests : 0;
     out->has_only_documents = json_in_bool(object, "only_documents", false);
     if (failure) {
         const char *reason = find_reason(json_in_str(object, "reason", NULL));

@@ -138,7 +138,8 @@ struct sim_eval *load_make(struct sim *self, unsigned projects)
     struct doc_project *list = arena_take_array(eval->arena, projects, sizeof *list);
     for (unsigned p = 0; p < projects; p++) {
         uint64_t chance = sim_hash3(self->options.seed, eval->id, p, 9);
-        list[p] = (struct doc_project){.name = names[p], .source = "projects.zip", .files = 3};
+        list[p] = (struct doc_project){.name = names[p], .source = "projects.zip", .files = 3,
+                                       .test_files = 3};
         if (chance % 12 == 0)
             list[p].failure = "no tests";
         else
@@ -156,8 +157,9 @@ struct sim_eval *load_make(struct sim *self, unsigned projects)
         .project_count = projects};
     pythons_request(self, &eval->req);
     divided_request(self, &eval->req);
+    enum rule newest = eval->id % 7 < 2 ? RULE_FIRST_UPLOAD : RULE_ORDER_BY_LENGTH;
     if (is_new(self, eval) && !self->options.is_scripted && eval->id % 7 < 4)
-        rules_store(rules_with(rules_of_request(&eval->req), RULE_ORDER_BY_LENGTH), &eval->req);
+        rules_store(rules_with(rules_of_request(&eval->req), newest), &eval->req);
     return eval;
 }
 

@@ -62,6 +62,7 @@ const struct scenario scenarios[] = {
     {"long-suite", 4, play_long_suite},
     {"only-helpers", 3, play_only_helpers},
     {"slow-preparation", 4, play_slow_preparation},
+    {"first-upload", 4, play_first_upload},
 };
 const size_t scenario_count = sizeof scenarios / sizeof scenarios[0];
 

@@ -119,5 +119,6 @@ void play_least_loaded(struct sim *sim);
 void play_long_suite(struct sim *sim);
 void play_only_helpers(struct sim *sim);
 void play_slow_preparation(struct sim *sim);
+void play_first_upload(struct sim *sim);
 
 #endif

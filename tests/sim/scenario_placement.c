@@ -26,9 +26,11 @@ static const struct sim_eval *submit_project(struct sim *sim, unsigned at)
     *project = (struct doc_project){.name = name,
                                     .source = "projects.zip",
                                     .files = 3,
+                                    .test_files = sim->test_files,
                                     .bundle = hash_of(&eval->id, sizeof eval->id)};
     eval->req.projects = project;
     eval->req.pythons.count = 0;
+    rules_store(rules_with(rules_of_request(&eval->req), RULE_FIRST_UPLOAD), &eval->req);
     load_submit(sim, eval, at);
     return eval;
 }
@@ -104,6 +106,26 @@ void play_slow_preparation(struct sim *sim)
     set_up_nodes(sim, 1, (struct lineage_memory){0});
     sim->setup_us = 20 * SIM_S;
     expect_preparations(sim, 0, sim->setup_us, 1);
+    sim->setup_us = 0;
+    scenario_end(sim);
+}
+
+/* Unknown projects on nodes with one slot. Only a slow one gets volunteers, no more than its test
+ * files can use, and they make way for the next project. */
+void play_first_upload(struct sim *sim)
+{
+    set_up_nodes(sim, 1, (struct lineage_memory){0});
+    sim->test_files = 3;
+    sim->setup_us = SIM_S;
+    expect_preparations(sim, 0, sim->setup_us, 1);
+    scenario_wait(sim, 60 * SIM_S);
+    sim->setup_us = 20 * SIM_S;
+    expect_preparations(sim, 0, sim->setup_us, 3);
+    scenario_wait(sim, 60 * SIM_S);
+    sim->test_files = 20;
+    expect_preparations(sim, 0, 8 * SIM_S, (int)sim->node_count);
+    sim->test_files = 1;
+    expect_preparations(sim, 1, 3 * SIM_S, 1);
     sim->setup_us = 0;
     scenario_end(sim);
 }

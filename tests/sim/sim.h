@@ -344,6 +344,7 @@ struct sim {
     unsigned commit; /* of all repositories, in a scenario */
     unsigned unready; /* bits of the nodes on which every preparation fails, likewise */
     uint64_t setup_us; /* that a preparation spends longer in its slot, likewise */
+    uint32_t test_files; /* of the projects in scenario_placement.c */
 };
 
 /* world.c */

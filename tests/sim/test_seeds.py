@@ -25,7 +25,8 @@ def test_what_must_hold_holds(mode):
     assert seeds("--mode", mode, "--seed", 1, "--count", COUNT)[0] == COUNT
 
 
-@pytest.mark.parametrize("scenario", ("least-loaded", "long-suite", "only-helpers", "slow-preparation"))
+@pytest.mark.parametrize("scenario", ("least-loaded", "long-suite", "only-helpers", "slow-preparation",
+                                      "first-upload"))
 def test_projects_are_prepared_on_the_right_nodes(scenario):
     count = 100 if FULL else 10
     assert seeds("--scenario", scenario, "--seed", 2, "--count", count)[0] == count

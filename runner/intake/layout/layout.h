@@ -49,6 +49,7 @@ struct layout_project {
     size_t strip;        /* bytes to drop from the front of each path */
     uint32_t file_count; /* kept files and links, folders not counted */
     uint32_t python_count; /* of them Python files */
+    uint32_t test_count;   /* of those, named like test modules */
     struct documents documents;
     uint64_t size_bytes; /* declared, kept */
     char *failure;       /* why it cannot run although the others can; NULL for none */

@@ -34,7 +34,9 @@ static void count_entry(struct tally *self, struct layout_project *project,
     project->file_count++;
     const char *slash = strrchr(entry->path, '/');
     const char *base = slash ? slash + 1 : entry->path;
-    project->python_count += layout_python(base, strlen(base)) != 0;
+    unsigned python = layout_python(base, strlen(base));
+    project->python_count += python != 0;
+    project->test_count += (python & LAYOUT_TESTS) != 0;
     documents_note(&project->documents, base);
     /* Sizes are declared by strangers: a sum that would wrap stays at the top. */
     if (__builtin_add_overflow(project->size_bytes, entry->size_bytes, &project->size_bytes))
