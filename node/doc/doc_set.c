@@ -57,16 +57,14 @@ bool doc_has_room_for_set(const struct doc *doc, const struct doc_set *set)
     return strlen(set->versions) <= DOC_VERSIONS_MAX && bytes <= DOC_SETS_BYTES_MAX;
 }
 
-struct doc_set *doc_bequeath_sets(const struct doc *doc, bool keeps_omissions, struct doc_sets *out)
+struct doc_set *doc_bequeath_sets(const struct doc *doc, struct doc_sets *out)
 {
     struct doc_sets own = doc_own_sets(doc), inherited = doc->req->sets;
     struct doc_set *all = mem_new_array(own.count + inherited.count + 1, sizeof *all);
     size_t count = 0, bytes = 0;
-    for (uint32_t p = 0; p < doc->req->project_count; p++) /* The tools may be installed by now. */
-        keeps_omissions &= !doc_plan(doc, p) || !doc_plan(doc, p)->lacks_tools;
     for (size_t i = 0; i < own.count + inherited.count; i++) {
         struct doc_set set = i < own.count ? own.items[i] : inherited.items[i - own.count];
-        if ((i >= own.count && doc_sets_find(own, set.list)) || (set.left_out && !keeps_omissions))
+        if (i >= own.count && doc_sets_find(own, set.list))
             continue;
         set.lost = NULL;
         bytes += count_bytes(&set);

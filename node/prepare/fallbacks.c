@@ -69,6 +69,12 @@ static bool try_without_pin(const struct setup_search *search, struct setup *nex
     return true;
 }
 
+static bool try_same_omissions(const struct setup_search *search, struct setup *next)
+{
+    next->keeps_omissions = true;
+    return search->current->report.failure == SETUP_LACKS_MORE;
+}
+
 static bool try_wheels(const struct setup_search *search, struct setup *next)
 {
     const struct setup_report *report = &search->current->report;

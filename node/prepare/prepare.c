@@ -400,7 +400,7 @@ static void keep_request(struct prepare_work *work, const struct prepare_spec *s
     if (spec->req && rules_have(work->rules, RULE_VERSION_SETS) && !req.options.is_mirror) {
         /* The plugin sends its new runs as reruns. */
         bool is_rerun = spec->req->rerun_of && !req.options.has_own_command;
-        work->age = is_rerun || spec->req->hand_in.student ? ENV_LATEST_CHOICE : ENV_FRESH_CHOICE;
+        work->is_new = !is_rerun && !spec->req->hand_in.student;
         work->get_doc = spec->get_doc;
     }
     work->is_as_author = spec->req && doc_installs_as_author(spec->req);

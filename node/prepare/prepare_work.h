@@ -98,7 +98,7 @@ struct prepare_work {
     bool is_as_author;     /* doc_installs_as_author() */
     const char *tags;      /* as in struct doc_project; in `arena` */
     const struct doc *(*get_doc)(void *arg); /* NULL if no sets of versions apply */
-    enum env_age age;                        /* of the packages of its tests, without a lock */
+    bool is_new; /* its evaluation may renew versions: no rerun, attempt or mirror */
     bool is_search;
     bool was_planned_with_tools; /* it has a plan, and that has no `lacks_tools` */
     const char *folder;    /* as in struct doc_grading; or NULL */

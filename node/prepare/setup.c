@@ -58,6 +58,7 @@ static bool was_tried(const struct setup_search *self, const struct setup *next)
             tried->unfit_python == next->unfit_python &&
             doc_choice_is_equal(tried->date, next->date) && tried->list == next->list &&
             tried->is_without_tox == next->is_without_tox &&
+            tried->keeps_omissions == next->keeps_omissions &&
             doc_choice_is_equal(tried->lost_pins, next->lost_pins))
             return true;
     }

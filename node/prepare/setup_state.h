@@ -14,6 +14,7 @@ struct setup {
     enum list_kind list;   /* the longest list to install */
     bool is_without_tox;
     const char *lost_pins; /* inherited versions to do without, with commas; or NULL */
+    bool keeps_omissions;  /* of an inherited set, so that the installer names a lost pin */
 
     /* The reasons for these choices; each may be NULL. */
     const char *python_note, *todays_error, *tox_note;
@@ -36,6 +37,7 @@ enum setup_failure {
     SETUP_UNINSTALLED,  /* the installer has failed */
     SETUP_LACKS_WHEELS, /* and another Python has them */
     SETUP_LOST_PIN,     /* the index lacks an inherited version, which is the `error` */
+    SETUP_LACKS_MORE,   /* than the inherited set did */
     SETUP_TOX_COMMAND,
     SETUP_OTHER_STEP,
     SETUP_NO_DATES, /* the installer or the index cannot choose by date */

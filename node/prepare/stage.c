@@ -142,6 +142,37 @@ void stage_name_python(struct prepare_work *work, const char *version)
                        doc_python_minor(version));
 }
 
+static const char *find_default_python(const struct prepare_work *work)
+{
+    size_t count = 0;
+    if (work->req->pythons.count > 0)
+        return stage_find_python(work, work->req->pythons.items[0]);
+    return env_store_pythons(work->host->config.envs, &count)->version;
+}
+
+bool stage_choose_python(struct prepare_work *work)
+{
+    const struct recipe_python *described = &work->self.recipe.python;
+    const struct setup *setup = stage_get_setup(work);
+    struct setup_report *report = stage_report(work);
+    if (!described->version)
+        return true;
+    const char *version = described->version, *local = stage_find_python(work, version);
+    const char *other =
+        described->is_wish && !setup->is_python_fixed ? find_default_python(work) : NULL;
+    unsigned minor = doc_python_minor(version);
+    report->described_python = local;
+    report->default_python = local && !doc_choice_is_equal(other, local) ? other : NULL;
+    /* The description may know a better release of a fixed minor version. */
+    if (setup->python && !(setup->is_python_fixed && doc_python_minor(setup->python) == minor))
+        version = setup->python;
+    else if (report->default_python && minor == setup->unfit_python)
+        version = other;
+    stage_name_python(work, version);
+    work->python = stage_find_python(work, version);
+    return work->python != NULL;
+}
+
 struct env_request stage_request_tools(const struct prepare_work *work, const char *requirements)
 {
     return (struct env_request){.requirements = requirements,

@@ -140,6 +140,13 @@ static void bind_versions(struct prepare_work *work, const struct describe_list 
     work->bound.left_out = arena_text(work->arena, set->left_out, DOC_LEFT_OUT_MAX);
 }
 
+/* The packages that an inherited set lacks may be available by now. */
+static bool retries_omissions(struct prepare_work *work)
+{
+    return work->bound.left_out && work->is_bound_inherited &&
+           !stage_get_setup(work)->keeps_omissions;
+}
+
 /* If the list has a set of versions, or is the optional one of a plan, it has been installed. */
 static enum stage_result fail(struct prepare_work *work, enum setup_failure kind, const char *why)
 {
@@ -147,7 +154,8 @@ static enum stage_result fail(struct prepare_work *work, enum setup_failure kind
         work->bound.versions || (work->plan.list && list_is_optional(work->self.list));
     if (was_installed && (kind == SETUP_REFUSED || kind == SETUP_UNINSTALLED))
         kind = SETUP_MESH_FAULT;
-    bool is_ours = kind == SETUP_MESH_FAULT || kind == SETUP_NO_DATES || kind == SETUP_LOST_PIN;
+    bool is_ours = kind == SETUP_MESH_FAULT || kind == SETUP_NO_DATES || kind == SETUP_LOST_PIN ||
+                   kind == SETUP_LACKS_MORE;
     enum stage_result result =
         stage_fail_modules(work, is_ours ? BLAME_CLUSTER : BLAME_PROJECT, why);
     work->failure.kind = kind;
@@ -209,11 +217,12 @@ static enum stage_result start(struct prepare_work *work)
                                   .is_strict = packages->is_strict || is_optional,
                                   .as_of = packages->as_of,
                                   .leave_out = packages->leave_out};
-    if (work->bound.versions) {
+    if (work->bound.versions)
         request.versions = work->bound.versions;
+    if (work->bound.versions && !retries_omissions(work))
         request.leave_out = work->bound.left_out ? work->bound.left_out : "";
-    }
-    request.age = work->self.describe.is_locked ? ENV_FIRST_CHOICE : work->age;
+    request.is_fresh = work->is_new && !work->self.describe.is_locked;
+    request.has_old_versions = !work->is_new;
     operation_acquire(&work->operation, envs, &request);
     if (env_must_wait(work->operation.ticket))
         stage_expect_build(work);
@@ -242,7 +251,14 @@ static enum stage_result report_env(struct prepare_work *work, const struct env 
                 *env->missing ? arena_text(work->arena, env->missing, DOC_LEFT_OUT_MAX) : NULL,
             .lost = work->bound.lost};
     }
-    if (work->bound.versions && !versions_agree(&work->bound, &work->self.installed))
+    struct doc_set expected = work->bound;
+    if (retries_omissions(work)) {
+        if (!versions_lacks_no_more(&work->self.installed, &expected) ||
+            !requirements_pins_agree(buf_str(&pins), expected.versions))
+            return fail(work, SETUP_LACKS_MORE, "the inherited versions cannot be installed");
+        expected.left_out = work->self.installed.left_out;
+    }
+    if (expected.versions && !versions_agree(&expected, &work->self.installed))
         return fail(work, SETUP_MESH_FAULT,
                     "this node's installer takes other versions of the packages than the "
                     "evaluation has chosen");

@@ -4,13 +4,20 @@
 #include "runner/env/requirements.h"
 
 #include <assert.h>
+#include <string.h>
 
 uint64_t versions_name_list(const struct describe_list *list, unsigned python, const char *as_of,
                             bool is_strict)
 {
     owned_buf text = BUF_INIT;
-    buf_printf(&text, "3.%u %s %d\n%s\n%s\n%s", python, as_of ? as_of : "", is_strict,
-               list->requirements, list->constraints, list->overrides);
+    owned_mem char *lines = mem_strdup(list->requirements);
+    for (char *rest = lines; rest && *rest != '\0';) {
+        const char *line = strsep(&rest, "\n");
+        if (strcmp(line, "pytest") != 0) /* Every list gets it. */
+            buf_printf(&text, "%s\n", line);
+    }
+    buf_printf(&text, "\n3.%u %s %d\n%s\n%s", python, as_of ? as_of : "", is_strict,
+               list->constraints, list->overrides);
     for (size_t i = 0; i < list->row_count; i++) /* indexes, and lines that a node may refuse */
         buf_printf(&text, "\n%u %s %s", list->rows[i].kind, list->rows[i].value,
                    list->rows[i].hashes);
@@ -21,6 +28,18 @@ bool versions_agree(const struct doc_set *a, const struct doc_set *b)
 {
     return doc_choice_is_equal(a->left_out, b->left_out) &&
            requirements_pins_agree(a->versions, b->versions);
+}
+
+bool versions_lacks_no_more(const struct doc_set *set, const struct doc_set *before)
+{
+    owned_mem char *known = mem_printf("\n%s", before->left_out ? before->left_out : "");
+    owned_mem char *lines = mem_strdup(set->left_out ? set->left_out : "");
+    for (char *rest = lines; rest && *rest != '\0';) {
+        owned_mem char *line = mem_printf("\n%s\n", strsep(&rest, "\n"));
+        if (!strstr(known, line))
+            return false;
+    }
+    return true;
 }
 
 static const struct doc_use *find_use(const struct doc_use *uses, size_t count, uint64_t list)
@@ -40,7 +59,7 @@ void versions_add(struct versions_basis *self, const struct doc *doc, struct doc
         return;
     if (known && outcome.versions && versions_agree(known, &outcome)) {
         use.set = known->id;
-    } else if (known && !(is_inherited && outcome.lost)) {
+    } else if (known && !(is_inherited && outcome.versions)) {
         self->is_outdated = true;
     } else if (outcome.versions) {
         assert(self->proposed_count < countof(self->proposed));

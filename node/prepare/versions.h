@@ -23,6 +23,9 @@ uint64_t versions_name_list(const struct describe_list *list, unsigned python, c
 /* Says whether both lack the same packages, and have the same versions of their common ones. */
 bool versions_agree(const struct doc_set *a, const struct doc_set *b);
 
+/* Says whether `before` lacks every line that `set` lacks. */
+bool versions_lacks_no_more(const struct doc_set *set, const struct doc_set *before);
+
 /* Adds the outcome of an installation. Its `versions` are NULL if it has failed, and its id is
  * ignored. Successful ones must come first. */
 void versions_add(struct versions_basis *self, const struct doc *doc, struct doc_set outcome);

@@ -559,9 +559,7 @@ static void build_delta(const struct rerun *self, struct delta *out)
     req.projects = projects;
     req.project_count = total;
     set_rules(self, delta.plan_count > 0, &req);
-    bool is_late_work =
-        self->request->has_changes && !self->request->has_tests && doc_has_given_tests(before);
-    owned_mem struct doc_set *sets = doc_bequeath_sets(self->earlier, is_late_work, &req.sets);
+    owned_mem struct doc_set *sets = doc_bequeath_sets(self->earlier, &req.sets);
     if (is_run_of_checkout(self) || !rules_apply(&req, RULE_VERSION_SETS))
         req.sets.count = 0;
     req.kept = kept.rows;

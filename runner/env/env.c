@@ -206,7 +206,7 @@ static bool lacks_exactly(const struct entry *entry, const char *lines)
     return lines != NULL && strcmp(buf_str(&entry->omitted.lines), lines) == 0;
 }
 
-static bool has_versions(const struct entry *entry, const char *versions)
+bool env_entry_has_versions(const struct entry *entry, const char *versions)
 {
     owned_buf installed = BUF_INIT;
     packages_list_pins(&entry->env, &installed);
@@ -226,9 +226,11 @@ static bool needs_own_build(const struct env_ticket *ticket)
     if (entry == NULL || lines == NULL || entry->wish.leave_out != NULL)
         return false;
     if (entry->state == ENTRY_FAILED)
-        return entry->blame != BLAME_CLUSTER || *lines != '\0';
+        return entry->blame != BLAME_CLUSTER || *lines != '\0' ||
+               (versions != NULL && !blame_is_transient(entry->reason));
     return entry->state == ENTRY_READY &&
-           (!lacks_exactly(entry, lines) || (versions != NULL && !has_versions(entry, versions)));
+           (!lacks_exactly(entry, lines) ||
+            (versions != NULL && !env_entry_has_versions(entry, versions)));
 }
 
 /* Likewise, that entry may have been built for a request with other `other_pythons`. That makes no
@@ -441,8 +443,18 @@ static struct entry *own_entry(struct env_store *self, struct env_ticket *ticket
 {
     owned_mem char *without_versions = ticket->wish.constraints;
     ticket->wish.constraints = join_constraints(&ticket->wish);
+    if (ticket->wish.versions != NULL)
+        ticket->wish.generation = 0;
     mem_free_at(&ticket->wish.versions);
     return entry_of(self, &ticket->wish, ticket->python, ticket->wish.leave_out);
+}
+
+struct entry *env_entry_find_for(const struct env_store *self, const struct wish *wish,
+                                 const struct python *python)
+{
+    char key[HASH_HEX];
+    env_make_key(self, wish, python, key);
+    return env_entry_find(self, key);
 }
 
 /* Says whether the request has its own entry already. */
@@ -450,9 +462,9 @@ static bool has_own_entry(const struct env_store *self, const struct env_ticket 
 {
     struct wish own = ticket->wish;
     owned_mem char *constraints = own.constraints = join_constraints(&own);
-    char key[HASH_HEX];
-    env_make_key(self, &own, ticket->python, key);
-    return env_entry_find(self, key) != NULL;
+    if (own.versions != NULL)
+        own.generation = 0;
+    return env_entry_find_for(self, &own, ticket->python) != NULL;
 }
 
 struct entry *env_first_entry(struct env_store *self, struct env_ticket *ticket)
@@ -462,6 +474,8 @@ struct entry *env_first_entry(struct env_store *self, struct env_ticket *ticket)
     if ((shared.leave_out != NULL || shared.versions != NULL) && has_own_entry(self, ticket))
         return own_entry(self, ticket);
     shared.leave_out = NULL;
+    if (ticket->has_old_versions && env_entry_find_for(self, &shared, ticket->python) == NULL)
+        return own_entry(self, ticket);
     return entry_of(self, &shared, ticket->python, ticket->wish.leave_out);
 }
 
@@ -492,6 +506,7 @@ struct env_ticket *env_acquire(struct env_store *self, const struct env_request 
     if (check_date(self, request->as_of, &ticket->refusal) != 0) {
         ticket->blame = BLAME_CLUSTER;
     } else if (read_request(self, request, &ticket->wish, &ticket->refusal) == 0) {
+        ticket->has_old_versions = request->has_old_versions && request->versions != NULL;
         env_renew_choose(self, request, ticket);
         ticket->entry = env_first_entry(self, ticket);
         ticket->waited = ticket->entry->state != ENTRY_READY;

@@ -144,7 +144,7 @@ struct env_config {
     uid_t uid;                   /* who installs when the node is root; 0: JAIL_UID_BASE */
     uint32_t build_wall_ms;      /* 0: 600,000 */
     uint32_t failure_ms;         /* a failure is remembered for, 0: 300,000 */
-    uint64_t max_age_ms;         /* of a choice of versions for ENV_FRESH_CHOICE; 0: any */
+    uint64_t max_age_ms;         /* of a choice of versions for `is_fresh`; 0: any */
     uint64_t cap_bytes;          /* finished environments in all, 0: 8 GiB */
     uint64_t build_max_bytes;    /* all that one build writes; 0: half of cap_bytes */
     unsigned builds_max;         /* at once, 0: 4; they wait for the network */
@@ -191,7 +191,7 @@ struct env {
     bool has_failed_build;       /* a package was left out or replaced after its build had failed */
     uint64_t bytes;
     bool hit; /* existed when it was asked for */
-    bool is_aged; /* ENV_FRESH_CHOICE could not be met; read it in the callback */
+    bool is_aged; /* `is_fresh` could not be met; read it in the callback */
     bool is_damaged; /* becomes true when a check finds damage; ask for the environment again */
 };
 
@@ -205,15 +205,11 @@ struct env_failure {
     const char *compared; /* with the reason "packages-differ": the JSON of compare.py; else NULL */
 };
 
-/* Which of the node's choices of versions a request gets. */
-enum env_age {
-    ENV_FIRST_CHOICE,
-    ENV_LATEST_CHOICE,
-    ENV_FRESH_CHOICE, /* the latest, which is renewed if it is older than `max_age_ms` */
-};
-
 struct env_request {
-    enum env_age age;
+    /* It gets the node's latest choice of versions, which is renewed after `max_age_ms`. Other
+     * requests get the first choice. */
+    bool is_fresh;
+    bool has_old_versions; /* `versions` may be far from today's, so no choice is made in vain */
     const char *requirements; /* as requirements_check() has it, and the lines of indexes.h;
                                  NULL or "": the base environment */
     const char *constraints;  /* the same; may be NULL */
@@ -230,7 +226,7 @@ struct env_request {
      * or the index cannot do that, the request fails with BLAME_CLUSTER and ENV_NO_DATES. */
     const char *as_of;
     /* The packages of an earlier environment for these lists, as packages_list_pins() has them; or
-     * NULL. They become constraints, unless the node's own choice agrees with them. */
+     * NULL. They become constraints, unless one of the node's choices agrees with them. */
     const char *versions;
     /* Lines that replace every requirement on their packages; may be NULL. pip ignores them. */
     const char *overrides;

@@ -116,6 +116,7 @@ struct env_ticket {
     const struct python *python;
     bool waited; /* it was no hit */
     char renews[HASH_HEX]; /* the key of the first generation, if it may renew its lists; or "" */
+    bool has_old_versions; /* as in env_request */
     bool is_aged;          /* as in struct env */
 };
 
@@ -180,6 +181,13 @@ void env_ask_again(struct env_store *self, struct entry *home);
 
 /* The entry that all requests for these lists share, unless the request has its own already. */
 struct entry *env_first_entry(struct env_store *self, struct env_ticket *ticket);
+
+/* Returns the entry with the key of `wish`, in any state; or NULL. */
+struct entry *env_entry_find_for(const struct env_store *self, const struct wish *wish,
+                                 const struct python *python);
+
+/* Says whether a filled entry agrees with `versions` on the packages that both have. */
+bool env_entry_has_versions(const struct entry *entry, const char *versions);
 void env_make_key(const struct env_store *self, const struct wish *wanted,
                   const struct python *python, char hex[HASH_HEX]);
 

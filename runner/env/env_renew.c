@@ -21,9 +21,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define PATIENCE_S 3 /* that requests wait for the resolver */
-#define PAUSE_MS   ((uint64_t)60 * 60 * 1000)
-#define CHOICE_MAX 1024
+#define PATIENCE_S  3  /* that requests wait for the resolver */
+#define INSTALL_S   30 /* and then for the installation */
+#define PAUSE_MS    ((uint64_t)60 * 60 * 1000)
+#define CHOICE_MAX  8192
+#define EARLIER_MAX 256
 
 /* The times are of the wall clock. */
 struct choice {
@@ -31,6 +33,7 @@ struct choice {
     char key[HASH_HEX];    /* of its entry */
     uint64_t confirmed_ms; /* when a renewal last succeeded */
     uint64_t failed_ms;
+    uint64_t earlier[EARLIER_MAX]; /* generations, the latest first, and then zeros */
 };
 
 struct renewal {
@@ -43,6 +46,7 @@ struct renewal {
     uint64_t generation; /* of that ticket */
     char key[HASH_HEX];  /* of its first entry */
     struct event *patience;
+    bool is_installing; /* the first patience is over */
     bool is_in_background;
 };
 
@@ -62,6 +66,9 @@ static struct choice read_choice(const struct env_store *self, const char *list)
                             .confirmed_ms = (uint64_t)json_in_int(json, "confirmed_ms", 0),
                             .failed_ms = (uint64_t)json_in_int(json, "failed_ms", 0)};
     snprintf(choice.key, sizeof choice.key, "%s", json_in_str(json, "key", ""));
+    const json_t *earlier = json_object_get(json, "earlier");
+    for (size_t i = 0; i < EARLIER_MAX; i++)
+        choice.earlier[i] = (uint64_t)json_integer_value(json_array_get(earlier, i));
     return choice;
 }
 
@@ -78,6 +85,11 @@ static void write_choice(const struct env_store *self, const char *list,
     json_out_key_str(&out, "key", choice->key);
     json_out_key_uint(&out, "confirmed_ms", choice->confirmed_ms);
     json_out_key_uint(&out, "failed_ms", choice->failed_ms);
+    json_out_key(&out, "earlier");
+    json_out_open_array(&out);
+    for (size_t i = 0; i < EARLIER_MAX && choice->earlier[i] > 0; i++)
+        json_out_uint(&out, choice->earlier[i]);
+    json_out_close_array(&out);
     json_out_close_object(&out);
     if (cache_write_file(path, text.data, text.len, 0644, &err))
         log_warn("env_note", "%s is not kept", path);
@@ -90,18 +102,40 @@ void env_renew_tidy(struct env_store *self, const char *name)
         (void)unlink(path);
 }
 
+/* Moves the ticket to the latest generation that has its versions, if there is one. */
+static void find_versions(struct env_store *self, const struct choice *choice,
+                          struct env_ticket *ticket)
+{
+    struct wish wish = ticket->wish;
+    wish.leave_out = NULL;
+    wish.generation = choice->generation;
+    for (size_t i = 0; i < EARLIER_MAX; wish.generation = choice->earlier[i++]) {
+        struct entry *entry = env_entry_find_for(self, &wish, ticket->python);
+        bool is_ready = entry && entry->state == ENTRY_READY;
+        if (is_ready && !entry->python) /* found at start */
+            env_entry_fill(self, entry, ticket->python);
+        bool fits = is_ready && env_entry_has_versions(entry, wish.versions);
+        if (fits)
+            ticket->wish.generation = wish.generation;
+        if (fits || wish.generation == 0)
+            return;
+    }
+}
+
 void env_renew_choose(struct env_store *self, const struct env_request *request,
                       struct env_ticket *ticket)
 {
     struct wish first = ticket->wish;
     char list[HASH_HEX];
-    if (request->age == ENV_FIRST_CHOICE || request->mirror || request->as_of)
+    if (!(request->is_fresh || request->versions) || request->mirror || request->as_of)
         return;
     first.leave_out = NULL;
     env_make_key(self, &first, ticket->python, list);
-    ticket->wish.generation = read_choice(self, list).generation;
-    if (request->age == ENV_FRESH_CHOICE && !request->versions && !request->leave_out &&
-        self->config.max_age_ms > 0)
+    struct choice choice = read_choice(self, list);
+    ticket->wish.generation = request->is_fresh ? choice.generation : 0;
+    if (request->versions && choice.generation > 0)
+        find_versions(self, &choice, ticket);
+    if (!request->versions && !request->leave_out && self->config.max_age_ms > 0)
         memcpy(ticket->renews, list, sizeof list);
 }
 
@@ -143,6 +177,9 @@ static void on_renewed(void *arg, const struct env *env, const struct env_failur
     *(is_complete ? &self->choice.confirmed_ms : &self->choice.failed_ms) = clock_wall_ms();
     struct entry *entry = env_entry_find(store, self->key);
     if (is_changed) {
+        uint64_t *earlier = self->choice.earlier;
+        memmove(earlier + 1, earlier, (EARLIER_MAX - 1) * sizeof *earlier);
+        earlier[0] = self->choice.generation;
         self->choice.generation = self->generation;
         memcpy(self->choice.key, self->key, sizeof self->key);
     } else if (entry && entry->state == ENTRY_READY) {
@@ -161,7 +198,7 @@ static void on_renewed(void *arg, const struct env *env, const struct env_failur
     free_renewal(self);
 }
 
-/* Once the versions are chosen, requests wait for them as for any other installation. */
+/* Once the versions are chosen, requests wait a while longer for them. */
 static void on_impatient(evutil_socket_t fd, short events, void *arg)
 {
     (void)fd, (void)events;
@@ -169,6 +206,10 @@ static void on_impatient(evutil_socket_t fd, short events, void *arg)
     const struct entry *entry = self->ticket->entry;
     self->is_in_background |=
         entry && (entry->build ? !build_has_chosen(entry->build) : entry->state == ENTRY_QUEUED);
+    self->is_in_background |= self->is_installing;
+    self->is_installing = true;
+    if (!self->is_in_background)
+        event_add(self->patience, &(struct timeval){.tv_sec = INSTALL_S});
     env_kick(self->store);
 }
 

@@ -129,9 +129,8 @@ void derived_doc_attempt(const struct doc *check, const struct doc_req *sent, un
     req.given_as_of = tests->given_as_of;
     struct rules offered = rules_with_projects(rules_of_mesh(version), &req);
     rules_store(rules_choose(RULES_FOR_ATTEMPT, offered, rules_of_request(tests)), &req);
-    bool is_usable = has_usable_controls(check);
-    owned_mem struct doc_set *sets = doc_bequeath_sets(check, is_usable, &req.sets);
-    derived_doc_work(check, 0, is_usable ? controls : 0, 1, true, &work);
+    owned_mem struct doc_set *sets = doc_bequeath_sets(check, &req.sets);
+    derived_doc_work(check, 0, has_usable_controls(check) ? controls : 0, 1, true, &work);
     work.req = &req;
     delta_copy(&work, out);
 }

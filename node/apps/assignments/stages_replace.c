@@ -84,7 +84,7 @@ static int compare_with_previous(struct submit *self, const struct submit_event 
         if (check_line(now, before, now->points[i].what, now->points[i].line, err))
             return err->code;
     struct delta inherited = {0};
-    owned_mem struct doc_set *sets = doc_bequeath_sets(event->doc, false, &inherited.sets);
+    owned_mem struct doc_set *sets = doc_bequeath_sets(event->doc, &inherited.sets);
     delta_copy(&inherited, &self->inherited);
     revealed_list(event->doc, &now->doc, doc_words_of(&now->listed), &notes);
     for (size_t i = 0; i < notes.count; i++)

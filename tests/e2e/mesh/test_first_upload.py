@@ -8,7 +8,7 @@ import pytest
 import zips
 from mesh import Mesh
 
-pytestmark = [pytest.mark.full, pytest.mark.alone]
+pytestmark = [pytest.mark.soak, pytest.mark.alone]
 
 SLEEPS = "sleep 8"
 COMPUTES = f"for n in $(seq {os.cpu_count()}); do timeout 8 sha256sum /dev/zero & done; wait"

@@ -3,7 +3,6 @@ from __future__ import annotations
 
 import itertools
 import json
-import os
 import re
 import shutil
 import subprocess
@@ -21,7 +20,8 @@ from plugin_runs import write
 
 pytestmark = pytest.mark.ci
 
-INSTALLERS = ["uv"] * bool(os.environ.get("TESTMESH_UV") or shutil.which("uv")) + ["pip"]
+INSTALLERS: list[Any] = ["uv"] * bool(shutil.which("uv"))
+INSTALLERS += [pytest.param("pip", marks=pytest.mark.soak)]
 TELLS = "import time, tidelib\ndef test_it():\n    print(tidelib.VERSION)\n    time.sleep(%s)\n"
 GIVEN = {"requirements.txt": "tidelib\n", "test_it.py": "import port\n" + TELLS % 0.5}
 SUITE = {"requirements.txt": "tidelib\n", "test_it.py": TELLS % 0}
@@ -52,7 +52,7 @@ def client(node: Node, *words: object) -> str:
 
 def versions(node: Node, id: str) -> list[int]:
     document = node.wait_done(id)
-    assert document["verdict"] == "passed", json.dumps(document)
+    assert all(row["nota"] == 20 for row in document["projects"].values()), json.dumps(document)
     return [int(test["stdout"]) for test in node.tests(id, detail=1)]
 
 
@@ -99,6 +99,39 @@ def test_reruns_inherit_and_lose_only_what_the_index_has_lost(tmp_path: Path, in
         assert versions(node, again) == [3] * 2
         warning, = (each["why"] for each in node.evaluation(again)["warnings"] if each["kind"] == "versions-lost")
         assert re.findall(r"[\w-]+==[\d.]+", warning) == ["tidelib==1.0"]
+
+
+def test_a_missing_package_gets_another_chance_beside_the_inherited_versions(tmp_path: Path, index: Index) -> None:
+    def rerun() -> str:
+        forget_environments(node)
+        return client(node, "rerun", first)
+
+    students = tmp_path / "class"
+    for name in "ana", "rui":
+        write(students / name, {"port.py": f"# {name}", "requirements.txt": "tidelib\ntidelibcharts\n"})
+    with Node(tmp_path, env=settings(index)) as node:
+        first = client(node, "run", students, "--tests", write(tmp_path / "given", {"test_it.py": TELLS % 0}))
+        publish(index, 2)
+        index.add_wheel("tidelibcharts", "1.0")
+        assert versions(node, rerun()) == [1, 1]
+        assert "charts-1.0" in str(index.asked) and "tidelib-2.0" not in str(index.asked)
+        del index.files["/simple/tidelib/"]
+        publish(index, 3)
+        assert versions(node, rerun()) == [3, 3]
+
+
+def test_a_renewal_does_not_reach_a_students_own_list(tmp_path: Path, index: Index) -> None:
+    files = {"requirements.txt": "tidelib\n", "port.py": "from tidelib import VERSION\n"}
+    tests = {"test_it.py": "import port\ndef test_it(): assert port.VERSION == 1\n"}
+    with Node(tmp_path, *token_options(tmp_path), "--env-max-age", "1ms", env=settings(index)) as node:
+        course = Course.create(node, STAFF, tests, "name\nana\nrui\n")
+        course.hand_in("ana", files)
+        course.wait_marked()
+        publish(index, 2)
+        Course.create(node, STAFF, GIVEN, "name\neva\n", name="other")
+        node.wait_until(lambda: "result=changed" in Path(node.log).read_text(), "the renewal", 300)
+        course.hand_in("rui", {**files, "notes.py": ""})
+        assert course.wait_marked() == {"ana": 20, "rui": 20}
 
 
 def test_an_outage_drops_no_pin(tmp_path: Path, index: Index) -> None:
@@ -151,7 +184,8 @@ def test_an_aged_choice_is_renewed(tmp_path: Path, index: Index, installer: str)
         publish(index, 2)
         assert versions(node, client(node, "run", suite)) == [1] and not renewals()
         assert renew() == "changed"
-        assert versions(node, client(node, "rerun", first)) == [1]
+        asked = len(index.asked)
+        assert versions(node, client(node, "rerun", first)) == [1] and len(index.asked) == asked
         built = Path(node.log).read_text().count("env_built")
         assert renew() == "unchanged"
         assert Path(node.log).read_text().count("env_built") == built + (installer == "pip")
