@@ -211,10 +211,11 @@ def test_the_plan_binds_the_date_and_its_python(tmp_path: Path, server: gitserve
 def test_a_removed_name_in_a_package_suggests_a_commits_day(node: Node, server: gitserver.GitServer, name: str,
                                                             is_suggested: bool) -> None:
     day = datetime.date.today() - datetime.timedelta(300) if name == "recent" else DAY
-    note = f"the package oldlib may have changed, and no lock file fixes the versions; --as-of {day} "
+    note = f"they may have changed since the commit; to get those of its day, try --as-of {day}"
     assert (note in str(clone(node, server, name)["notes"])) == is_suggested
 
 
-def test_mistakes_in_a_test_get_no_advice(node: Node, server: gitserver.GitServer) -> None:
+def test_mistakes_in_a_test_get_only_the_note_on_age(node: Node, server: gitserver.GitServer) -> None:
     row = clone(node, server, "mistaken")
-    assert (row["failed"], row["errors"], row["notes"]) == (1, 1, [])
+    assert (row["failed"], row["errors"], row.get("as_of"), len(row["notes"])) == (1, 1, None, 1)
+    assert row["suggested_as_of"] == DAY
