@@ -71,6 +71,12 @@ void doc_make_seal(const struct doc *self, struct ballot ballot, uint64_t gen, u
     out->seal = doc_copy_seal(out->arena, seal);
 }
 
+/* An earlier set of versions may still turn up, and then the project runs again. */
+static bool may_be_voided(const struct doc_plan *plan)
+{
+    return plan->use_count > 0 && plan->ballot.owner != 0;
+}
+
 size_t delta_bundles(const struct delta *self, struct hash *out)
 {
     const struct doc_req *req = self->req;
@@ -79,7 +85,7 @@ size_t delta_bundles(const struct delta *self, struct hash *out)
     for (size_t p = 0; p < req->project_count; p++)
         left[p] = SIZE_MAX; /* nobody knows how much */
     for (size_t i = 0; i < self->plan_count; i++)
-        if (self->plans[i].p < req->project_count)
+        if (self->plans[i].p < req->project_count && !may_be_voided(&self->plans[i]))
             left[self->plans[i].p] =
                 self->plans[i].setup.outcome == OUTCOME_NONE ? self->plans[i].module_count : 0;
     for (size_t i = 0; i < self->res_count; i++)

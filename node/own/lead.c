@@ -34,8 +34,10 @@ static struct wire_bytes round_bytes(struct own *self, enum wire_put_kind kind,
                                      const struct doc *doc, unsigned version)
 {
     owned_delta delta = {0};
-    if (kind == WIRE_PUT_SUBMIT)
+    if (kind == WIRE_PUT_SUBMIT) {
         doc_work(doc, &delta);
+        delta.sets = doc_own_sets(doc);
+    }
     delta.id = doc->id;
     delta.fence = doc->fence;
     /* A replica with another request refuses this one. Under the first ballot all replicas have

@@ -60,6 +60,10 @@ void cloner_check_source(struct sim *self, const struct sim_node *node, uint64_t
                             cloner_tree(self, eval, source->p, 1)};
     bool is_known = memcmp(&trees[0], &source->tree, sizeof *trees) == 0 ||
                     memcmp(&trees[1], &source->tree, sizeof *trees) == 0;
+    /* Before the acknowledgement, the token may go with the only node that has it. */
+    const struct sim_eval *sent = load_find(self, eval);
+    if (source->is_clusters && sent && !sent->is_acked && self->gone + self->disks_lost > 0)
+        return;
     if (source->failure ? cloner_is_there(self, eval, source->p) : !is_known)
         check_violation(self, "I4", "%s: %" PRIu64 " p%u: the repository holds something else",
                         node->label, eval, source->p);
