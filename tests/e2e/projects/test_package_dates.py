@@ -122,7 +122,7 @@ def test_an_unused_lock_file_does_not_prevent_the_date(node: Node, server: gitse
 
 
 @pytest.mark.parametrize("name, options, note", [
-    ("recent", {}, None), ("half", {}, None), ("failing", {}, None), ("refusing", {}, None),
+    ("recent", {}, "try --as-of"), ("half", {}, "try --as-of"), ("failing", {}, "try --as-of"), ("refusing", {}, None),
     ("old", {"as_of": "none"}, None),
     ("old", {"strict": True}, f"try --as-of {DAY}"),
     ("locked", {}, None),
@@ -132,8 +132,7 @@ def test_todays_packages_stay(node: Node, server: gitserver.GitServer, name: str
                               note: Optional[str]) -> None:
     row = clone(node, server, name, options=options)
     assert "as_of" not in row and row["failed"] + row["errors"] == 1 and row["nota"] is not None, row
-    assert [bool(note) and note in text for text in row["notes"] if "as-of" in text and "may have" not in text] == \
-        [True] * bool(note), row
+    assert [bool(note) and note in text for text in row["notes"] if "as-of" in text] == [True] * bool(note), row
 
 
 def test_an_archive_gets_the_suggestion(node: Node) -> None:

@@ -106,7 +106,8 @@ def test_versions_outlast_a_new_release_of_a_package(tmp_path: Path) -> None:
             id, project = rerun(node, id)
             assert project["passed"] == 1 and not index.asked, "the cached environment serves"
             forget_environments(node)
-            assert rerun(node, id, options={"timeout_s": 600})[1]["failed"] == 1
+            assert finish(node, post(node, WANTS_FIRST))[1]["failed"] == 1
+            assert rerun(node, id, options={"timeout_s": 600})[1]["passed"] == 1
             project = rerun(node, id)[1]
             assert project["passed"] == 1 and "versions of the earlier evaluation" in project["recipe"], project
             project = finish(node, post(node, {**WANTS_FIRST, "testmesh.ini": show(node, id, "--recipe")}))[1]
