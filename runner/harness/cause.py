@@ -56,6 +56,7 @@ LISTED = (
     (r"(^|/)(pyproject\.toml|setup\.py)$",
      r"""(?i)(^|[\[,])(?<!modules=\[)(?<!packages=\[)[ \t]*["']""" + PACKAGE + r""" *["'<>=!~;@\[]"""),
 )
+MENTIONED = [(path, "(?i)NAME") for path, _ in LISTED] + [(r"(^|/)pixi\.(toml|lock)$", "")]
 
 Frame = Tuple[str, int, str]  # path relative to the project, line number, source text
 
@@ -226,11 +227,14 @@ class Causes:
                                                   if advice.is_missing(row[0])] if is_absent else []
             if facts.get("rust") and (is_own or is_absent) and not installed.is_built(self.root):
                 return Unsupported("; the mesh cannot build Rust: upload the project with its compiled extension")
+            # A public namesake must not stand in for a package that the project takes from elsewhere.
+            is_unrelated = missing == facts.get("sources") and \
+                not self._find_sign(MENTIONED, re.escape(name).replace("_", "[-_.]"))
         except Exception:  # a test may have replaced the functions for files
             return ""
-        return Unsupported("; the mesh cannot install %s: `pytest --mesh` uses the packages of your own environment; "
-                           "if %s is from a public package, --with PACKAGE adds it" % (
-                               " or ".join(missing[:3]), name)) if missing else ""
+        remedy = "; if %s is from a public package, --with PACKAGE adds it" % name if is_unrelated else ""
+        return Unsupported("; the mesh cannot install %s: `pytest --mesh` uses the packages of your own environment%s" %
+                           (" or ".join(missing[:3]), remedy)) if missing else ""
 
     def _hint_for_module(self, error: BaseException) -> str:
         """Says whether a missing module is in another folder, has a similar file name, or must be installed."""
