@@ -2,7 +2,7 @@
 #include "loadbalance/queue_inner.h"
 #include "proto/base/mem.h"
 
-/* What happened with an earlier plan says nothing about the next one. */
+/* Resets the failures and the ready nodes of a project whose plan no longer counts. */
 static void forget_chores(struct queue_eval *eval, struct queue_project *project)
 {
     project->chore = (struct queue_task){.n = project->chore.n};

@@ -6,7 +6,7 @@
 #include "node/doc/doc.h"
 #include "runner/env/describe.h"
 
-/* What a plan rests on. Start with zeros; it borrows the texts that it is given. */
+/* The sets of versions that a plan depends on. Start with zeros; the texts are borrowed. */
 struct versions_basis {
     struct doc_use uses[DOC_USES_MAX];
     size_t use_count;

@@ -1,4 +1,4 @@
-"""Parses the commands of a workflow's test job: what they install, and how they call the tests. None of them is run."""
+"""Finds the installed packages and the test calls in the commands of a workflow's job, without running a command."""
 import os
 import re
 import shlex

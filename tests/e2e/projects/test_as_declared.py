@@ -1,4 +1,4 @@
-"""What a repository's author declares holds, or else the result has a caveat. Two nodes behind nginx."""
+"""A repository runs with its declared set-up, or else the result has a caveat. Two nodes behind nginx."""
 from __future__ import annotations
 
 import itertools
