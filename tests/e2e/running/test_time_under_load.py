@@ -132,9 +132,10 @@ def test_a_pause_is_forgiven_and_a_test_that_noticed_it_runs_again(tmp_path: Pat
 
 @pytest.mark.parametrize("options, repeats", [([], ["load"]), (["--no-repeat"], [])], ids=["default", "no-repeat"])
 def test_a_disturbed_failure_in_a_long_suite(tmp_path: Path, options: list[str], repeats: list[str]) -> None:
-    """When test_1.py fails, the suite still seems short. Modules of this size get a slot each."""
-    bodies = ["pass", "work.doze(40); assert False", *["time.sleep(11)"] * 6]
-    files = {f"long/test_{number}.py": f"import time, work\ndef test_it(): {body}\n" + "#" * 600_000
+    """When test_1.py fails, the suite still seems short. Modules of this size get a slot each. The long ones sleep
+    in steps, because the pause would be subtracted from a single sleep, and could make the suite short."""
+    bodies = ["pass", "work.doze(40); assert False", *["work.doze(220, 'long')"] * 6]
+    files = {f"long/test_{number}.py": f"import work\ndef test_it(): {body}\n" + "#" * 600_000
              for number, body in enumerate(bodies)}
     with start_node(tmp_path, CORES, "--slots", "8", *options) as node:
         id = node.submit(zips.of_files({**files, "long/work.py": TOOLS + "    pass\n"}))
