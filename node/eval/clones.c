@@ -195,7 +195,7 @@ static int check_hand_in(const struct clone *self, const struct intake_project *
     return 0;
 }
 
-/* Without a token, a private repository looks like one that does not exist. */
+/* Without the right token, a private repository looks like one that does not exist. */
 static bool lacks_access(const struct clone *self, const struct err *err)
 {
     if (git_reason_is_denial(err->reason))
@@ -299,12 +299,13 @@ static int fetch_or_pause(struct clone *self, const char *token, struct err *err
     return 0;
 }
 
-/* An instructor who forgets the token must not give 0 to the students with private repositories. A
- * student's own hand-in just does not count. */
-static bool is_class_without_token(const struct doc_req *req)
+/* An instructor whose token is missing or too narrow must not give 0 to the students with private
+ * repositories. A student's own hand-in just does not count. */
+static bool spares_unseen(const struct doc_req *req)
 {
-    return rules_apply(req, RULE_UNSEEN_REPOSITORIES) && doc_hash_is_set(&req->overlay) &&
-           !req->hand_in.student && !doc_hash_is_set(&req->secret);
+    bool has_secret = doc_hash_is_set(&req->secret);
+    return rules_apply(req, has_secret ? RULE_UNSEEN_WITH_TOKEN : RULE_UNSEEN_REPOSITORIES) &&
+           doc_hash_is_set(&req->overlay) && !req->hand_in.student;
 }
 
 /* The token goes to the host that it was given for, and to no other. */
@@ -319,7 +320,7 @@ static int start_child(struct clone *self, const struct doc_req *req, struct err
                           "the mesh did not begin to clone it within %" PRIu64 " s of the hand-in, "
                           "and it may have changed since", wait_ms / 1000);
     self->rules = rules_of_request(req);
-    self->may_need_token = req->projects[self->work.p].lacks.access || is_class_without_token(req);
+    self->may_need_token = req->projects[self->work.p].lacks.access || spares_unseen(req);
     self->max_bytes = req->hand_in.max_bytes;
     self->needs_code = req->hand_in.needs_code;
     self->keeps_repository = doc_own_tests_have(req, RULE_WHOLE_REPOSITORY);

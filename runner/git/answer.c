@@ -1,5 +1,7 @@
 #include "runner/git/answer.h"
 
+#include "runner/git/refusal.h"
+
 #include <string.h>
 
 #define NOT_GIT(...) err_refuse(err, ERR_UNPROCESSABLE, "repo-not-git", __VA_ARGS__)
@@ -13,32 +15,12 @@ void answer_init(struct answer *self, bool is_shallow)
 
 void answer_fini(struct answer *self) { buf_fini(&self->line); }
 
-/* The server's words are a stranger's: control characters and line ends become blanks. */
-static char *words(struct buf *line)
-{
-    for (size_t i = 0; i < line->len; i++)
-        if ((unsigned char)line->data[i] < 0x20 || line->data[i] == 0x7f)
-            line->data[i] = ' ';
-    while (line->len > 0 && line->data[line->len - 1] == ' ')
-        line->data[--line->len] = '\0';
-    return line->data ? line->data : (char *)"";
-}
-
-static int refuse_words(struct answer *self, size_t skip, struct err *err)
-{
-    const char *said = words(&self->line);
-    said += strlen(said) < skip ? strlen(said) : skip;
-    if (strstr(said, "not our ref") || strstr(said, "unadvertised"))
-        return err_refuse(err, ERR_UNPROCESSABLE, "repo-commit",
-                          "the repository does not contain this commit");
-    return err_refuse(err, ERR_UNAVAILABLE, "repo-unreachable", "the server aborted: %.200s", said);
-}
-
 static int take_line(struct answer *self, struct err *err)
 {
     const char *line = buf_str(&self->line);
-    if (strncmp(line, "ERR ", 4) == 0)
-        return refuse_words(self, 4, err);
+    self->is_refused = strncmp(line, "ERR ", 4) == 0;
+    if (self->is_refused)
+        return refusal_judge_packet(line + 4, REFUSAL_OF_PACK, self->token, err);
     if (self->place == ANSWER_SHALLOW &&
         (strncmp(line, "shallow ", 8) == 0 || strncmp(line, "unshallow ", 10) == 0))
         return 0;
@@ -76,7 +58,9 @@ static int take_band(struct answer *self, const struct pkt_out *piece, struct an
         return 0;
     int band = self->band;
     self->band = ANSWER_NO_BAND;
-    return band == 3 ? refuse_words(self, 0, err) : 0;
+    if (band != 3)
+        return 0;
+    return refusal_judge_packet(buf_str(&self->line), REFUSAL_ABORT, self->token, err);
 }
 
 static int take_piece(struct answer *self, const struct pkt_out *piece, struct answer_out *out,

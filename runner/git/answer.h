@@ -20,6 +20,8 @@ struct answer {
     enum answer_place place;
     struct buf line; /* of what is not the pack */
     int band;        /* of the line under way; ANSWER_NO_BAND at its start */
+    const char *token; /* to mask in the server's words; borrowed, or NULL */
+    bool is_refused;   /* an ERR packet has come */
 };
 
 struct answer_out {
@@ -32,8 +34,8 @@ void answer_init(struct answer *self, bool is_shallow);
 void answer_fini(struct answer *self);
 
 /* Takes bytes until some of the pack are found or all are used up: `used` 0 of more than 0 never
- * happens without an error. Errors: ERR_UNPROCESSABLE with repo-not-git, repo-commit, or
- * repo-unreachable where the server gives up. */
+ * happens without an error. Errors: ERR_UNPROCESSABLE with repo-not-git, or those of
+ * refusal_judge_packet(). */
 int answer_step(struct answer *self, const char *bytes, size_t len, struct answer_out *out,
                 struct err *err) ERR_CHECKED;
 

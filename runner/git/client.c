@@ -38,7 +38,6 @@ static int download(struct transport *transport, const struct refs *refs, struct
     owned_buf body = BUF_INIT;
     bool is_shallow;
     refs_put_request(refs, &body, &is_shallow);
-    answer_init(&self.answer, is_shallow);
     const struct transport_request request = {.path = "/git-upload-pack",
                                               .type = "application/x-git-upload-pack-result",
                                               .body_type = "application/x-git-upload-pack-request",
@@ -46,7 +45,13 @@ static int download(struct transport *transport, const struct refs *refs, struct
                                               .body_len = body.len,
                                               .feed = feed_pack,
                                               .arg = &self};
-    int rc = transport_send(transport, &request, err);
+    int rc;
+    do {
+        answer_fini(&self.answer);
+        answer_init(&self.answer, is_shallow);
+        self.answer.token = transport_token(transport);
+        rc = transport_send(transport, &request, err);
+    } while (self.answer.is_refused && transport_try_token(transport));
     if (!rc)
         rc = answer_end(&self.answer, err);
     if (!rc)
@@ -62,9 +67,13 @@ static int ask_refs(struct transport *transport, const struct git_url *url, stru
                                               .type = "application/x-git-upload-pack-advertisement",
                                               .feed = feed_refs,
                                               .arg = refs};
-    refs_fini(refs);
-    refs_init(refs, url);
-    int rc = transport_send(transport, &request, err);
+    int rc;
+    do {
+        refs_fini(refs);
+        refs_init(refs, url);
+        refs->token = transport_token(transport);
+        rc = transport_send(transport, &request, err);
+    } while (refs->is_refused && transport_try_token(transport));
     return rc ? rc : refs_end(refs, err);
 }
 
@@ -76,14 +85,15 @@ static int find_refs(struct transport *transport, const struct git_url *url, str
     struct err other = ERR_INIT;
     int rc = ask_refs(transport, url, refs, err);
     bool is_absent = rc && err->reason &&
-                     (strcmp(err->reason, "repo-not-found") == 0 ||
+                     (refs->is_refused || strcmp(err->reason, "repo-not-found") == 0 ||
                       (strcmp(err->reason, "repo-not-git") == 0 && refs->place == REFS_SERVICE));
     if (!is_absent)
         return rc;
     transport_drop_git(transport);
     if (ask_refs(transport, url, refs, &other) == 0)
         return 0;
-    if (strcmp(err_name(&other), "repo-rate-limit") == 0)
+    if (strcmp(err_name(&other), "repo-rate-limit") == 0 ||
+        strcmp(err_name(&other), "repo-refused") == 0)
         *err = other;
     return err->code;
 }

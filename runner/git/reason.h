@@ -10,6 +10,7 @@
  *   repo-damaged        objects that do not check     repo-format       SHA-256, which is not read
  *   repo-rate-limit     the host asks for patience    repo-unreachable  no connection, or it broke
  *   repo-certificate    the host's is not trusted     repo-timeout      no bytes, or no time left
+ *   repo-refused        the host will not send it, for a reason of its own
  *
  * Beside these: the reasons of runner/intake/layout/layout.h for what is in the tree. */
 #ifndef GIT_REASON_H

@@ -1,6 +1,7 @@
 #include "runner/git/refs.h"
 
 #include "proto/base/mem.h"
+#include "runner/git/refusal.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -178,9 +179,9 @@ static int take_line(struct refs *self, struct err *err)
     size_t len = self->line.len;
     if (len > 0 && line[len - 1] == '\n')
         self->line.data[--len] = '\0';
-    if (strncmp(line, "ERR ", 4) == 0)
-        return err_refuse(err, ERR_UNPROCESSABLE, "repo-not-found", "the server says: %.200s",
-                          line + 4);
+    self->is_refused = strncmp(line, "ERR ", 4) == 0;
+    if (self->is_refused)
+        return refusal_judge_packet(line + 4, REFUSAL_OF_LIST, self->token, err);
     switch (self->place) {
     case REFS_SERVICE:
         if (strcmp(line, "# service=git-upload-pack") != 0)

@@ -36,12 +36,15 @@ struct refs {
     bool has_sideband;
     bool has_shallow;
     bool has_any_commit; /* any commit may be asked for, not only those that have names */
+    const char *token; /* to mask in the server's words; borrowed, or NULL */
+    bool is_refused;   /* an ERR packet has come */
 };
 
 void refs_init(struct refs *self, const struct git_url *url);
 void refs_fini(struct refs *self);
 
-/* Takes the next bytes. Errors: ERR_UNPROCESSABLE with repo-not-git or repo-not-found. */
+/* Takes the next bytes. Errors: ERR_UNPROCESSABLE with repo-not-git, or those of
+ * refusal_judge_packet(). */
 int refs_feed(struct refs *self, const char *bytes, size_t len, struct err *err) ERR_CHECKED;
 
 /* All bytes have come: `commit` is there, or the error says why not (repo-empty, repo-branch,

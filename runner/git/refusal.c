@@ -115,3 +115,34 @@ void refusal_put_reason(const struct refusal *self, const char *token, struct bu
     }
     utf8_repair(buf_str(&masked), masked.len, REFUSAL_REASON_MAX, out);
 }
+
+int refusal_explain(const char *what, const struct refusal *self, const char *token,
+                    struct err *err)
+{
+    owned_buf said = BUF_INIT;
+    refusal_put_reason(self, token, &said);
+    return err_refuse(err, ERR_UNAVAILABLE, "repo-refused", "the host refuses to send %s%s%s%s",
+                      what, token ? "" : "; give a token, because hosts limit anonymous clones",
+                      said.len > 0 ? ". It says: " : "", buf_str(&said));
+}
+
+int refusal_judge_packet(const char *text, enum refusal_packet kind, const char *token,
+                         struct err *err)
+{
+    struct refusal self = {0};
+    owned_buf said = BUF_INIT;
+    refusal_add_body(&self, text, strlen(text));
+    refusal_put_reason(&self, token, &said);
+    if (strstr(self.body, "not our ref") || strstr(self.body, "unadvertised"))
+        return err_refuse(err, ERR_UNPROCESSABLE, "repo-commit",
+                          "the repository does not contain this commit");
+    if (kind == REFUSAL_ABORT)
+        return err_refuse(err, ERR_UNAVAILABLE, "repo-unreachable", "the server aborted: %s",
+                          buf_str(&said));
+    if (kind == REFUSAL_OF_PACK) /* the repository exists, since its branches were listed */
+        return refusal_explain("the files", &self, token, err);
+    if (strcasestr(self.body, "not found"))
+        return err_refuse(err, ERR_UNPROCESSABLE, "repo-not-found", "the server says: %s",
+                          buf_str(&said));
+    return refusal_explain("the list of branches", &self, token, err);
+}

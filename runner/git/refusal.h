@@ -4,6 +4,7 @@
 #define GIT_REFUSAL_H
 
 #include "proto/base/buf.h"
+#include "proto/base/err.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -35,5 +36,21 @@ bool refusal_is_limit(const struct refusal *self);
 /* Appends the body as one line of UTF-8, of at most REFUSAL_REASON_MAX bytes. "***" replaces
  * `token` (NULL: none), its form in an Authorization header, and pieces of both. */
 void refusal_put_reason(const struct refusal *self, const char *token, struct buf *out);
+
+enum refusal_packet {
+    REFUSAL_OF_LIST, /* an ERR packet instead of the list of branches */
+    REFUSAL_OF_PACK, /* an ERR packet instead of the pack */
+    REFUSAL_ABORT,   /* a fatal error within the pack */
+};
+
+/* Fills `err` for the `text` of an error packet, quoted as by refusal_put_reason(), and returns its
+ * code. Reasons: repo-commit, repo-not-found, repo-refused or repo-unreachable. */
+int refusal_judge_packet(const char *text, enum refusal_packet kind, const char *token,
+                         struct err *err);
+
+/* Fills `err` with repo-refused, and returns its code. `what` is "the list of branches" or the
+ * like. */
+int refusal_explain(const char *what, const struct refusal *self, const char *token,
+                    struct err *err);
 
 #endif

@@ -163,6 +163,11 @@ static int denied(const struct transport *self, const char *reason, const char *
  * token was there, decides what a user can do. */
 static int judge_hidden(const struct transport *self, long status, struct err *err)
 {
+    bool was_listed = self->request->body != NULL;
+    if (was_listed && self->spec.token && status == 401)
+        return denied(self, "repo-token", "rejects the token", err);
+    if (was_listed)
+        return refusal_explain("the files", &self->refusal, self->spec.token, err);
     if (!self->spec.token)
         return err_refuse(err, ERR_UNPROCESSABLE, "repo-not-found",
                           "the repository does not exist, or it is private and needs a token");
@@ -272,6 +277,16 @@ static long perform(struct transport *self, struct err *err)
     return status;
 }
 
+bool transport_try_token(struct transport *self)
+{
+    if (!self->spec.token || self->sends_token)
+        return false;
+    self->sends_token = true;
+    return true;
+}
+
+const char *transport_token(const struct transport *self) { return self->spec.token; }
+
 int transport_send(struct transport *self, const struct transport_request *request, struct err *err)
 {
     self->request = request;
@@ -285,10 +300,8 @@ int transport_send(struct transport *self, const struct transport_request *reque
             int rc = follow(self, err);
             if (rc)
                 return rc;
-        } else if (self->spec.token && !self->sends_token &&
-                   (status == 401 || status == 403 || status == 404 || status == 429)) {
-            self->sends_token = true; /* nobody sees it who has not asked */
-        } else {
+        } else if (!(status == 401 || status == 403 || status == 404 || status == 429) ||
+                   !transport_try_token(self)) {
             return judge_status(self, status, err);
         }
     }

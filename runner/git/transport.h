@@ -19,7 +19,7 @@ struct transport_spec {
     const struct git_url *url; /* borrowed, as is all below */
     const struct git_networks *also;
     uint16_t proxy_port; /* of way.h, on this network's loopback; 0: there is none */
-    const char *token;   /* NULL: none; see token.h. Sent only after 401, 403, 404 or 429 */
+    const char *token;   /* NULL: none; see token.h. Sent only after a refusal */
     const char *ca_file; /* NULL: the library's */
     const char *ca_dir;
     uint64_t bytes_max;   /* of all answers together */
@@ -53,6 +53,11 @@ void transport_drop_git(struct transport *self);
  * one of reason.h's. */
 int transport_send(struct transport *self, const struct transport_request *request,
                    struct err *err) ERR_CHECKED;
+
+/* Sends the token from now on, as after a status 401, 403, 404 or 429. Returns false if there is
+ * none, or if it was sent already. */
+bool transport_try_token(struct transport *self);
+const char *transport_token(const struct transport *self); /* that of the spec */
 
 uint64_t transport_received(const struct transport *self);
 

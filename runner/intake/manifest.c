@@ -57,6 +57,7 @@ static const char *const reasons[] = {
     "repo-damaged",
     "repo-format",
     "repo-rate-limit",
+    "repo-refused",
     "repo-unreachable",
     "repo-certificate",
     "repo-timeout",

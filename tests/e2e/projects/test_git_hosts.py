@@ -41,6 +41,22 @@ class Host(gitserver.OddServer):
             self.refused += 1
             self.answer(request, self.status, Retry_After="3")
             return
+        self.serve(request)
+
+    def get_anonymous(self, request: Request) -> None:
+        """The repository's name says which request needs the token, and how it is refused."""
+        method, _, how = request.path.split("/")[2].removesuffix(".git").partition("-")
+        sent = request.headers.get("Authorization")
+        kind = "application/x-git-upload-pack-" + ("advertisement" if method == "GET" else "result")
+        text = f"ERR {'Repository NOT Found' if how == 'absent' else 'Come back later'}, {sent}".encode()
+        if method != request.command or sent == self.server.authorization():
+            self.serve(request)
+        elif how == "401":
+            self.answer(request, 401, body=text[4:])
+        else:
+            self.answer(request, 200, kind, b"%04x%s" % (len(text) + 4, text))
+
+    def serve(self, request: Request) -> None:
         path = self.server.path("o/plain")
         if not self.say_refs(request, gitserver.run("git", "rev-parse", "main", cwd=path).decode().strip()):
             pack = gitserver.run("git", "pack-objects", "--revs", "--stdout", cwd=path, data=b"main\n")
@@ -170,6 +186,27 @@ def test_a_refused_token_gives_no_mark(node: Node, server: GitServer, host: Host
         assert junit_errors(node, document["id"]) == ["project"]
     assert "Authorize *** for SSO. Basic ***" in denied["projects"]["x"]["message"]
     assert server.token not in node.tail(1 << 20)
+
+
+@pytest.mark.parametrize("name", ["POST-401", "POST-err", "GET-err"])
+def test_a_limit_on_anonymous_clones_gives_no_mark(node: Node, server: GitServer, host: Host, name: str) -> None:
+    url = host.url(f"anonymous/{name}")
+    assert run(node, url, auth_token=server.token)["projects"][name]["nota"] == 20
+    without, wrong = (run(node, url, **more)["projects"][name] for more in ({}, {"auth_token": "another-token"}))
+    for project in without, wrong:
+        assert project["nota"] is None and "Come back later" in project["message"] and "exist" not in project["message"]
+    assert "give a token" in without["message"] and "give a token" not in wrong["message"]
+    assert "Basic ***" in wrong["message"]
+
+
+def test_a_repository_that_the_token_cannot_see_gets_no_mark_in_a_class(node: Node, host: Host) -> None:
+    request = {"projects": [host.url("anonymous/GET-absent")], "auth_token": "narrow-token"}
+    kind, data = form([("projects", None, "application/json", json.dumps(request).encode()),
+                       ("tests", "tests.zip", "application/zip", zips.of_files(PASSING))])
+    in_class = node.request("POST", "/evaluation", data, {"Content-Type": kind}).json()["id"]
+    for id, mark in (in_class, None), (post(node, "/evaluation", **request), 0):
+        project = node.wait_done(id)["projects"]["GET-absent"]
+        assert project["nota"] == mark and "(repo-not-found)" in project["message"]
 
 
 def test_a_rerun_without_the_token_gives_a_private_repository_no_mark(node: Node, host: Host) -> None:

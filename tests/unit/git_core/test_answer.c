@@ -103,7 +103,7 @@ static void a_servers_words(void **unused)
     (void)unused;
     given("0008NAK\n0010\3a\x1b[2Jb\nc\x7f x");
     is_refused(false, ERR_UNAVAILABLE, "repo-unreachable");
-    assert_non_null(strstr(err.text, "a [2Jb c  x"));
+    assert_non_null(strstr(err.text, "a [2Jb c x"));
     given("0008NAK\nfff0\3");
     for (size_t i = 0; i < 0xfff0 - 5; i++)
         buf_putc(&said, 'x');
