@@ -1,6 +1,6 @@
 /* Schedules calls, which are runs of single scripts. All calls are in one array in the order of
- * their arrival. After each event, the queued calls get a local slot or else a peer, until one
- * finds neither. Peers do not report their load: this node counts the calls that it has sent to
+ * their arrival. After each event, the queued calls in turn get a local slot or else a peer, until
+ * one finds neither. Peers do not report their load: this node counts the calls that it has sent to
  * each, and backs off from a peer that was busy or lost. */
 #include "loadbalance/calls.h"
 
@@ -20,6 +20,10 @@ struct calls_entry {
     uint64_t due_ms; /* REMOTE: when the call counts as lost. */
     uint32_t limit_ms;
     bool was_lost;
+    /* The next three are equal in all calls of a submitter. */
+    uint64_t submitter;
+    unsigned held; /* The number of its calls that run, here or at peers. */
+    uint64_t turn; /* The value of `calls.turn` when it came, or when that number last changed. */
 };
 
 /* This node's estimate of a peer's load. */
@@ -70,8 +74,27 @@ static struct calls_entry *add_call(struct calls *self, const struct calls_event
     self->entries =
         mem_grow(self->entries, &self->capacity, self->count + 1, sizeof *self->entries);
     struct calls_entry *entry = &self->entries[self->count++];
-    *entry = (struct calls_entry){.id = event->id, .limit_ms = event->limit_ms};
+    *entry = (struct calls_entry){.id = event->id,
+                                  .limit_ms = event->limit_ms,
+                                  .submitter = event->submitter,
+                                  .turn = ++self->turn};
+    const struct calls_entry *oldest = self->entries;
+    while (oldest->submitter != entry->submitter)
+        oldest++;
+    entry->held = oldest->held;
+    entry->turn = oldest->turn;
     return entry;
+}
+
+static void set_held(struct calls *self, const struct calls_entry *entry, unsigned held)
+{
+    self->turn++;
+    for (size_t i = 0; i < self->count; i++) {
+        if (self->entries[i].submitter != entry->submitter)
+            continue;
+        self->entries[i].held = held;
+        self->entries[i].turn = self->turn;
+    }
 }
 
 /* Frees the slot that the call occupies, here or at a peer. */
@@ -81,6 +104,8 @@ static void release_slot(struct calls *self, const struct calls_entry *entry)
         self->busy[entry->slot] = false;
     if (entry->location == REMOTE)
         get_peer_load(self, entry->peer)->count--;
+    if (entry->location != QUEUED)
+        set_held(self, entry, entry->held - 1);
 }
 
 static void remove_call(struct calls *self, struct calls_entry *entry)
@@ -119,6 +144,7 @@ static bool run_here(struct calls *self, struct calls_entry *entry, struct calls
     if (slot == self->slots)
         return false;
     self->busy[slot] = true;
+    set_held(self, entry, entry->held + 1);
     entry->location = LOCAL;
     entry->slot = slot;
     add_effect(out, (struct calls_effect){.kind = CALLS_RUN, .id = entry->id, .slot = slot});
@@ -168,6 +194,7 @@ static bool send_to_peer(struct calls *self, struct calls_entry *entry,
     struct calls_peer_load *load = get_peer_load(self, peer);
     load->count++;
     load->backoff_until_ms = 0;
+    set_held(self, entry, entry->held + 1);
     entry->location = REMOTE;
     entry->peer = peer;
     entry->due_ms = event->now_ms + entry->limit_ms + CALLS_SLACK_MS;
@@ -175,15 +202,27 @@ static bool send_to_peer(struct calls *self, struct calls_entry *entry,
     return true;
 }
 
+static bool is_before(const struct calls_entry *a, const struct calls_entry *b)
+{
+    return a->held != b->held ? a->held < b->held : a->turn < b->turn;
+}
+
+/* Returns the oldest queued call of the submitter whose turn it is, or NULL. */
+static struct calls_entry *find_next_call(const struct calls *self)
+{
+    struct calls_entry *next = NULL;
+    for (size_t i = 0; i < self->count; i++)
+        if (self->entries[i].location == QUEUED && (!next || is_before(&self->entries[i], next)))
+            next = &self->entries[i];
+    return next;
+}
+
 static void start_waiting(struct calls *self, const struct calls_event *event,
                           struct calls_out *out)
 {
-    for (size_t i = 0; i < self->count; i++) {
-        struct calls_entry *entry = &self->entries[i];
-        if (entry->location == QUEUED && !run_here(self, entry, out) &&
-            !send_to_peer(self, entry, event, out))
+    for (struct calls_entry *entry; (entry = find_next_call(self));)
+        if (!run_here(self, entry, out) && !send_to_peer(self, entry, event, out))
             return;
-    }
 }
 
 /* ---- events ---------------------------------------------------------------------------------- */

@@ -1,8 +1,9 @@
 /* calls: decides on which node each call runs. A call is one run of a script for a waiting client.
  *
- * A new call runs in a free local slot, or is sent to a peer that may have one, or else waits in a
- * FIFO queue. A busy peer returns the call, which then waits again. A call from a peer runs at once
- * or is refused; it is never forwarded.
+ * A new call runs in a free local slot, or is sent to a peer that may have one, or else waits. The
+ * submitter with the fewest running calls goes first, and each submitter's calls keep their order.
+ * A busy peer returns the call, which then waits again. A call from a peer runs at once or is
+ * refused; it is never forwarded.
  *
  * A script has no lasting effects, so it is retried if its node fails. There is only one retry,
  * because the script may have caused the failure.
@@ -23,7 +24,7 @@
 #define CALLS_SLACK_MS 10000 /* Added to a call's time limit before a peer counts as late. */
 
 enum calls_event_kind {
-    CALLS_NEW,       /* id, limit_ms: a local client submits a call. */
+    CALLS_NEW,       /* id, limit_ms, submitter: a local client submits a call. */
     CALLS_FROM_PEER, /* id, peer: a peer asks this node to run a call. */
     CALLS_ENDED,     /* id, how: a call has ended on this node. */
     CALLS_RETURNED,  /* id, how: the peer has responded to a call. */
@@ -49,6 +50,7 @@ struct calls_event {
     uint64_t now_ms;
     uint64_t id;
     uint64_t peer;
+    uint64_t submitter;
     uint32_t limit_ms;
     enum calls_outcome how;
     const struct calls_peer *peers; /* All current peers; borrowed. */
@@ -83,6 +85,7 @@ struct calls {
     struct rand rand;
     unsigned slots; /* The number of local slots. */
     unsigned waiting_max;
+    uint64_t turn;               /* Counts arrivals, starts and ends, to order the submitters. */
     struct calls_entry *entries; /* In the order of their arrival. */
     size_t count;
     size_t capacity;

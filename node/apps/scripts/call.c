@@ -300,7 +300,10 @@ struct call *call_start(struct call_host *self, struct call_spec *spec, call_don
                         void *arg, struct err *err)
 {
     struct call *call = call_new(self, spec);
-    struct calls_event event = {.kind = CALLS_NEW, .id = call->id, .limit_ms = call->limit_ms};
+    struct calls_event event = {.kind = CALLS_NEW,
+                                .id = call->id,
+                                .submitter = spec->submitter,
+                                .limit_ms = call->limit_ms};
     call->done = done;
     call->arg = arg;
     if (self->bytes <= CALL_BYTES_MAX)

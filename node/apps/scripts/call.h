@@ -42,9 +42,10 @@ void call_host_free(struct call_host *self);
 void call_host_close(struct call_host *self);
 
 struct call_spec {
-    struct buf source; /* at most CALL_SOURCE_MAX */
-    struct buf input;  /* for stdin; at most CALL_INPUT_MAX */
-    struct buf args;   /* each ends with a zero byte; at most WIRE_ARGS_MAX */
+    struct buf source;  /* at most CALL_SOURCE_MAX */
+    struct buf input;   /* for stdin; at most CALL_INPUT_MAX */
+    struct buf args;    /* each ends with a zero byte; at most WIRE_ARGS_MAX */
+    uint64_t submitter; /* of a client's script (node/submit/submitter.h) */
     uint32_t limit_ms;
     bool is_apart; /* return stderr separately, and the files that the script wrote */
 };

@@ -6,6 +6,7 @@
 #include "node/apps/scripts/state.h"
 #include "node/request/auth.h"
 #include "node/score/disclaimers.h"
+#include "node/submit/submitter.h"
 #include "proto/base/mem.h"
 
 #include <string.h>
@@ -51,7 +52,8 @@ static void on_gone(void *arg)
 static int start_snippet(const struct backend *backend, struct snippet *self, struct err *err)
 {
     const struct buf *body = http_body(self->x);
-    struct call_spec spec = {.limit_ms = REQUEST_MS};
+    struct call_spec spec = {.submitter = submitter_of(backend, self->x).id,
+                             .limit_ms = REQUEST_MS};
     if (request_read_code(buf_str(body), body->len, &spec.source, err))
         return (int)err->code;
     self->auth = backend->config.auth;

@@ -6,6 +6,7 @@
 #include "node/apps/scripts/state.h"
 #include "node/request/auth.h"
 #include "node/score/disclaimers.h"
+#include "node/submit/submitter.h"
 #include "proto/base/mem.h"
 #include "proto/base/utf8.h"
 
@@ -212,7 +213,8 @@ static int start_execution(struct execution *self, struct err *err)
 {
     const struct buf *args = &self->texts[FIELD_ARGS];
     const struct buf *limit = &self->texts[FIELD_TIMEOUT];
-    struct call_spec spec = {.is_apart = true};
+    struct call_spec spec = {.submitter = submitter_of(self->backend, self->x).id,
+                             .is_apart = true};
     if (request_read_limit(buf_str(limit), limit->len, &spec.limit_ms, err))
         return (int)err->code;
     if (request_read_args(buf_str(args), args->len, &spec.args, err) == 0 &&

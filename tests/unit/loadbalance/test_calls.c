@@ -74,6 +74,22 @@ static const char *after(struct calls_event event)
     now_ms += (ms_);                                                                               \
     step(expected, .kind = CALLS_TICK)
 
+static void submitters_take_turns(void **unused)
+{
+    (void)unused;
+    calls.waiting_max = 9;
+    for (uint64_t id = 1; id <= 4; id++)
+        (void)after((struct calls_event){.kind = CALLS_NEW, .id = id, .submitter = 1});
+    step("", .kind = CALLS_NEW, .id = 21, .submitter = 2);
+    step("", .kind = CALLS_NEW, .id = 22, .submitter = 2);
+    step("", .kind = CALLS_NEW, .id = 31, .submitter = 3);
+    ends(1, "run 21");
+    ends(21, "run 31");
+    ends(31, "run 22"); /* the first submitter still has a slot */
+    ends(2, "run 3");
+    ends(22, "run 4");
+}
+
 static void calls_take_slots_in_order(void **unused)
 {
     (void)unused;
@@ -282,6 +298,7 @@ static void nothing_is_lost_or_runs_twice(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(submitters_take_turns, begin, end),
         cmocka_unit_test_setup_teardown(calls_take_slots_in_order, begin, end),
         cmocka_unit_test_setup_teardown(too_many_that_wait_are_refused, begin, end),
         cmocka_unit_test_setup_teardown(what_finds_no_slot_here_goes_to_a_peer, begin, end),
