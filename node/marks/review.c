@@ -257,11 +257,10 @@ void review_hand_back(const struct doc *review, uint64_t eval, uint64_t tests, u
     add_fact(review, key, value, now_ms, out);
 }
 
-/* The counts of a checkout's runs stay, because they might not fit into one delta. */
 void review_erase(const struct doc *review, uint64_t now_ms, struct review_change *out)
 {
     for (const struct doc_fact *at = review ? doc_fact_after(review, "") : NULL; at;
          at = doc_fact_after(review, at->key))
-        if (*at->value && !str_starts_with(at->key, FACT_LOCAL))
+        if (*at->value)
             add_fact(review, at->key, "", now_ms, out);
 }

@@ -93,7 +93,7 @@ void review_change_fini(struct review_change *self);
 #define owned_review_change __attribute__((cleanup(review_change_fini))) struct review_change
 
 /* These add facts to `out` that supersede those of `review`. A NULL `adjustment` removes the
- * project's adjustment, and review_erase() removes all adjustments and the name. */
+ * project's adjustment, and review_erase() removes all facts. */
 void review_adjust(const struct doc *review, const char *project,
                    const struct adjustment *adjustment, uint64_t now_ms, struct review_change *out);
 void review_rename(const struct doc *review, const char *name, uint64_t now_ms,

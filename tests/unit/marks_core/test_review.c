@@ -121,10 +121,13 @@ static void erasing_leaves_no_text(void **unused)
     owned_adjustment found = {0};
     adjust(review, 15, 1000);
     review_rename(review, "new", 1000, &named);
+    review_hand_back(review, 7, 3, 1000, &named);
     join(&named);
     assert_string_equal(review_name(review, "old"), "new");
+    assert_int_equal(review_handed_back(review, 7, 0), 3);
     review_erase(review, 1000, &erased);
     join(&erased);
+    assert_int_equal(review_handed_back(review, 7, 0), 0);
     assert_string_equal(review_name(review, "old"), "old");
     assert_false(review_find(review, "ana", 20, &found));
 }
