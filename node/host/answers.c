@@ -206,9 +206,21 @@ void host_answer_alone(struct host *self)
     host_tell_answers(self);
 }
 
+static void log_end(const struct host *self, uint64_t eval)
+{
+    struct store_entry entry;
+    if (!store_entry(self->config.store, eval, &entry)) {
+        log_info("eval_done", "id=%" PRIu64 " status=deleted", eval);
+        return;
+    }
+    const char *verdict = suite_verdict_name(entry.verdict);
+    log_info("eval_done", "id=%" PRIu64 " status=%s verdict=%s duration_ms=%" PRIu64, eval,
+             summary_status_name(entry.status), verdict ? verdict : "none", entry.eval_ms);
+}
+
 void host_note_final(struct host *self, uint64_t eval)
 {
-    log_info("eval_done", "id=%" PRIu64, eval);
+    log_end(self, eval);
     owned_mem struct revision *gone = byid_find(self->revisions, self->revision_count, eval);
     if (gone)
         byid_remove(self->revisions, &self->revision_count, eval);

@@ -47,7 +47,7 @@ enum suite_verdict suite_verdict_of(const struct doc_req *req, const struct summ
     return worst;
 }
 
-void suite_verdict_put(struct json_out *out, enum suite_verdict verdict)
+const char *suite_verdict_name(enum suite_verdict verdict)
 {
     static const char *const names[SUITE_VERDICTS] = {
         [SUITE_PASSED] = "passed",       [SUITE_NO_TESTS] = "no_tests",
@@ -55,6 +55,11 @@ void suite_verdict_put(struct json_out *out, enum suite_verdict verdict)
         [SUITE_FAILED] = "failed",
     };
     assert(verdict < SUITE_VERDICTS);
+    return names[verdict];
+}
+
+void suite_verdict_put(struct json_out *out, enum suite_verdict verdict)
+{
     if (verdict != SUITE_NO_VERDICT)
-        json_out_key_str(out, "verdict", names[verdict]);
+        json_out_key_str(out, "verdict", suite_verdict_name(verdict));
 }

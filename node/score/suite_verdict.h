@@ -23,6 +23,9 @@ enum suite_verdict suite_verdict_of(const struct doc_req *req, const struct summ
 enum suite_verdict suite_verdict_of_project(const struct doc_req *req,
                                             const struct summary_project *project);
 
+/* Returns a static word, or NULL for SUITE_NO_VERDICT and SUITE_UNFINISHED. */
+const char *suite_verdict_name(enum suite_verdict verdict);
+
 /* Writes the field "verdict": null for SUITE_UNFINISHED, and no field for SUITE_NO_VERDICT. */
 void suite_verdict_put(struct json_out *out, enum suite_verdict verdict);
 

@@ -95,7 +95,10 @@ int admit_upload(const struct request *request, const struct submitter *submitte
         return 0;
     http_set_headerf(request->x, "Retry-After", "%u", admission.retry_after_s);
     int rc = backend_check_ready(request->backend, err);
-    return rc ? rc : refuse_upload(request, admission.verdict, &state, err);
+    if (rc == 0)
+        rc = refuse_upload(request, admission.verdict, &state, err);
+    submitter_log_refusal(&request->viewer, err);
+    return rc;
 }
 
 /* ---- searches -------------------------------------------------------------------------------- */

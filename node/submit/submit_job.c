@@ -8,6 +8,7 @@
 #include "node/pool.h"
 #include "node/submit/order.h"
 #include "node/submit/stress_bundle.h"
+#include "node/submit/submitter.h"
 #include "node/submit/survey.h"
 #include "node/submit/unpack_queue.h"
 #include "proto/base/clock.h"
@@ -404,11 +405,13 @@ static void finish_job(struct submit_job *self)
     if (doc_hash_is_set(&self->secret) &&
         !host_needs_secret(self->backend->config.host, outcome->id, &self->secret))
         store_remove_blob(self->backend->config.store, &self->secret, SECRET_EXT);
+    const struct viewer *viewer = &submit_job_input(self)->viewer;
+    owned_mem char *user = submitter_name(viewer);
     if (outcome->kind == SUBMIT_REFUSED)
-        log_info("submit_refused", "%s: %s", err_name(&outcome->err), outcome->err.text);
+        submitter_log_refusal(viewer, &outcome->err);
     if (outcome->kind == SUBMIT_ACCEPTED && submit->delta.req)
-        log_info("eval_accepted", "id=%" PRIu64 " projects=%zu replicas=%u", outcome->id,
-                 submit->unpacked[SUBMIT_PROJECTS].project_count, outcome->replicas);
+        log_info("eval_accepted", "id=%" PRIu64 " projects=%zu replicas=%u user=%s", outcome->id,
+                 submit->unpacked[SUBMIT_PROJECTS].project_count, outcome->replicas, user);
     self->done(self->arg, submit);
 }
 

@@ -4,8 +4,10 @@
 
 #include "node/request/request.h"
 #include "node/submit/client.h"
+#include "proto/base/log.h"
 #include "proto/base/mem.h"
 
+#include <inttypes.h>
 #include <sodium.h>
 #include <string.h>
 
@@ -51,6 +53,22 @@ struct submitter submitter_of(const struct backend *backend, const struct http_e
     memcpy(&id, digest, sizeof id);
     id &= ID_EVAL_MAX;
     return (struct submitter){.id = id ? id : 1, .is_address = !user[0]};
+}
+
+char *submitter_name(const struct viewer *viewer)
+{
+    if (viewer->student)
+        return mem_printf("student %" PRIu64, viewer->student);
+    return mem_strdup(*viewer->name ? viewer->name : "anonymous");
+}
+
+void submitter_log_refusal(const struct viewer *viewer, const struct err *err)
+{
+    owned_mem char *user = submitter_name(viewer);
+    if (viewer->student)
+        log_info("submit_refused", "%s: user=%s", err_name(err), user);
+    else
+        log_info("submit_refused", "%s: %s user=%s", err_name(err), err->text, user);
 }
 
 /* ---- remaining work -------------------------------------------------------------------------- */

@@ -7,6 +7,7 @@
 #ifndef NODE_SUBMIT_SUBMITTER_H
 #define NODE_SUBMIT_SUBMITTER_H
 
+#include "node/request/access.h"
 #include "node/request/backend.h"
 
 struct submitter {
@@ -15,6 +16,12 @@ struct submitter {
 };
 
 struct submitter submitter_of(const struct backend *backend, const struct http_exchange *x);
+
+/* Returns the sender's name for the log (owned). Of a student, that is only the id. */
+char *submitter_name(const struct viewer *viewer);
+
+/* Logs "submit_refused". A student's line lacks the error's text, which may quote file names. */
+void submitter_log_refusal(const struct viewer *viewer, const struct err *err);
 
 /* Returns the number of unfinished modules of the submitter `id` in the whole mesh. */
 uint64_t submitter_waiting(const struct backend *backend, uint64_t id);
