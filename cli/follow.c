@@ -80,16 +80,16 @@ static bool is_over(const struct follow *self)
     return limit_ms != 0 && clock_mono_ms() - self->start_ms >= limit_ms;
 }
 
-/* A log has no status line, so it gets one line for each step that takes long. */
+/* A log has no status line, so it gets one line for each step that takes long, and for a wait. */
 static void log_long_step(struct follow *self)
 {
-    const char *step = self->result.step;
-    if (step == NULL || clock_mono_ms() - self->told_ms < STEP_QUIET_MS ||
+    const char *step = self->result.step, *wait = self->result.wait;
+    if (step == NULL || (wait == NULL && clock_mono_ms() - self->told_ms < STEP_QUIET_MS) ||
         !seen_add(&self->seen, "/step", step))
         return;
-    owned_buf word = BUF_INIT;
-    text_safe(step, 20, &word);
-    terminal_printf(&self->terminal, "preparing: %s\n", buf_str(&word));
+    owned_buf words = BUF_INIT;
+    text_safe(wait != NULL ? wait : step, TEXT_SHOWN, &words);
+    terminal_printf(&self->terminal, "%s%s\n", wait != NULL ? "" : "preparing: ", buf_str(&words));
 }
 
 static bool is_quiet(const struct follow *self) { return self->options->json && !self->terminal.live; }
@@ -506,7 +506,7 @@ static void show_end(struct follow *self)
 static bool may_need_token(const struct result *result)
 {
     static const char *const reasons[] = {"(repo-not-found)", "(repo-forbidden)", "(repo-redirect)",
-                                          "(repo-rate-limit)"};
+                                          "(repo-rate-limit)", "(repo-refused)"};
     for (size_t p = 0; p < result->project_count; p++)
         for (size_t i = 0; i < countof(reasons); i++)
             if (strstr(result->projects[p].note, reasons[i]) != NULL)

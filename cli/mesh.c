@@ -395,7 +395,8 @@ static int run(const void *options, const struct opt_list *operands, const struc
     if (told == NULL)
         return verb_fail(&err);
     json_t *nodes = json_object_get(told, "nodes");
-    owned_json *stats = is_catching_up(nodes) ? json_object() : client_get_json(http, "/stats", &err);
+    owned_json *stats =
+        is_catching_up(nodes) ? json_object() : client_get_json(http, "/stats?ids=0", &err);
     if (stats == NULL)
         return verb_fail(&err);
     owned_json *warnings = find_warnings(nodes);

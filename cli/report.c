@@ -284,14 +284,19 @@ static void put_pythons(const struct result *result, struct buf *out)
     }
 }
 
+static void put_step(const struct result *result, struct buf *out)
+{
+    text_safe(result->wait != NULL ? result->wait : result->step, 80, out);
+}
+
 /* Appends "running", or with a step "preparing: installing". */
 static void put_status(const struct result *result, struct buf *out)
 {
     text_safe(result->status, 20, out);
     if (result->step == NULL)
         return;
-    buf_puts(out, ": ");
-    text_safe(result->step, 20, out);
+    buf_puts(out, result->wait != NULL ? ", " : ": ");
+    put_step(result, out);
 }
 
 /* A long table pushes the warnings out of view, so its last row points to them. Scripts look for
@@ -441,7 +446,7 @@ void report_status(const struct result *result, double elapsed_s, double left_s,
     size_t bar_len = line.len;
     put_fetches(result, &line);
     if (result->step != NULL && line.len == bar_len) {
-        text_safe(result->step, 20, &line);
+        put_step(result, &line);
         buf_puts(&line, ", ");
     }
     buf_printf(&line, "%llu/%zu modules, ", (unsigned long long)result->executed, total);

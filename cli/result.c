@@ -317,6 +317,7 @@ static int read_root(struct result *self, const json_t *root, struct err *err)
     self->json = json_incref((json_t *)(uintptr_t)root);
     self->withheld = warnings_withheld(root);
     self->step = json_in_str(root, "step", NULL);
+    self->wait = json_in_str(json_object_get(root, "wait"), "message", NULL);
     self->id = mem_strdup(id);
     self->status = mem_strdup(status);
     self->final = strcmp(status, "done") == 0 || strcmp(status, "cancelled") == 0 ||

@@ -84,6 +84,7 @@ struct result {
     json_t *json;         /* the parsed response, which also has the warnings */
     json_t *labels;       /* maps project names to the names to display */
     const char *withheld; /* why nobody has a mark, or NULL; part of `json` */
+    const char *wait;     /* a line that says why nothing runs, or NULL; part of `json` */
     const char *step;     /* of a preparation, such as "installing", or NULL; part of `json` */
     bool has_mean_nota;
     double nota; /* the mark of all tests together, ignoring their points */

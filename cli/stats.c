@@ -103,12 +103,19 @@ static void print_stats(const json_t *stats, const struct stats_options *options
     verb_print(&out);
 }
 
+/* The table does not need the ids of all evaluations, which grow to megabytes. */
+static json_t *get_stats(struct http_client *http, const struct stats_options *options,
+                         struct err *err)
+{
+    return client_get_json(http, options->shared.json ? "/stats" : "/stats?ids=0", err);
+}
+
 /* Prints the statistics if they differ from `*shown`, which is owned, or NULL during an outage. */
 static void print_change(struct http_client *http, json_t **shown,
                          const struct stats_options *options)
 {
     struct err err = ERR_INIT;
-    json_t *stats = client_get_json(http, "/stats", &err);
+    json_t *stats = get_stats(http, options, &err);
     if (stats == NULL && *shown != NULL)
         (void)verb_fail(&err);
     if (stats != NULL && !json_equal(stats, *shown))
@@ -124,7 +131,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
     const struct stats_options *self = options;
     struct err err = ERR_INIT;
     owned_http *http = http_open(self->shared.node, &err);
-    owned_json *stats = http != NULL ? client_get_json(http, "/stats", &err) : NULL;
+    owned_json *stats = http != NULL ? get_stats(http, self, &err) : NULL;
     if (stats == NULL)
         return verb_fail(&err);
     print_stats(stats, self);

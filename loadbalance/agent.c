@@ -291,6 +291,7 @@ static void on_drain(struct agent *self, struct agent_out *out)
 static void on_slots(struct agent *self, const struct agent_event *event)
 {
     self->slot_count = event->slots < AGENT_SLOTS_MAX ? event->slots : AGENT_SLOTS_MAX;
+    self->capacity = event->capacity < AGENT_SLOTS_MAX ? event->capacity : AGENT_SLOTS_MAX;
 }
 
 static void on_ready(struct agent *self, const struct agent_event *event)
@@ -320,6 +321,7 @@ static void dismiss_volunteers(struct agent *self, struct agent_out *out)
 static void settle(struct agent *self, uint64_t now_ms, struct agent_out *out)
 {
     agent_time_out_claims(self, now_ms, out);
+    uint64_t lease_ms = agent_serve_leases(self, out);
     uint64_t resume_ms = agent_resume_what_fits(self, out);
     agent_start_what_fits(self, now_ms, out);
     dismiss_volunteers(self, out);
@@ -333,6 +335,8 @@ static void settle(struct agent *self, uint64_t now_ms, struct agent_out *out)
     uint64_t next = agent_claim_deadline(self);
     if (self->waiting.first && self->waiting.first->since_ms + AGENT_WAIT_MS < next)
         next = self->waiting.first->since_ms + AGENT_WAIT_MS;
+    if (lease_ms < next)
+        next = lease_ms;
     if (resume_ms < next)
         next = resume_ms;
     if (self->resend_ms < next)
@@ -396,6 +400,7 @@ void agent_step(struct agent *self, const struct agent_event *event, struct agen
     self->now_ms = event->now_ms;
     if (self->busy > 0 && self->busy >= self->slot_count)
         self->full_ms = event->now_ms;
+    self->was_stalled = agent_is_stalled(self);
     take_event(self, event, out);
     settle(self, event->now_ms, out);
     outbox_close(&out->said);
@@ -435,7 +440,8 @@ struct agent_load agent_load(const struct agent *self, uint64_t now_ms)
                               .chores = self->chores,
                               .results = (uint32_t)self->ended.count};
     size_t taken = self->busy + self->waiting.count;
-    load.free = taken < self->slot_count ? self->slot_count - (uint32_t)taken : 0;
+    uint32_t limit = agent_slot_limit(self);
+    load.free = taken < limit ? limit - (uint32_t)taken : 0;
     load.eta_ms = load.free > 0 || self->busy == 0 ? 0 : eta_ms(self, now_ms);
     return load;
 }

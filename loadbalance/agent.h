@@ -11,8 +11,10 @@
  *                 |  | again after 0.25-0.8 s  | 500 ms without slot   each 1 s   DROP
  *                 +--+ without an answer      +--> REFUSE (given back)
  *
- * - Never more in slots than there are slots. A local chore that wants a slot comes before waiting
- *   modules, and those before new claims.
+ * - Never more in slots than there are slots and spares. A local chore that wants a slot comes
+ *   before waiting modules, and those before new claims.
+ * - If no slot has changed hands for AGENT_STALL_MS, an evaluation without a slot gets a spare one,
+ *   or else the next that is freed. It keeps that from its collection through its first session.
  * - Where it is the turn of a submitter whose project is about to be prepared here, a slot is kept
  *   for it for up to a second: else what others have ready would take it, for as long as that takes.
  * - A lost leader never stops a running test. Whoever leads the evaluation next hears of it at once
@@ -46,6 +48,8 @@
 #define AGENT_CLAIM_MAX_MS  800 /* … at first and at most */
 #define AGENT_CLAIM_EACH_MS 20  /* … and this for each evaluation, when the answer was NOWORK */
 #define AGENT_WAIT_MS       500
+#define AGENT_STALL_MS      10000
+#define AGENT_SPARES        4 /* at most one for each submitter; numbered like further slots */
 #define AGENT_YIELD_TURNS   16
 #define AGENT_YIELDED_MAX   64 /* sessions that wait to resume; a further one keeps its slot */
 
@@ -83,6 +87,7 @@ struct agent_event {
     uint64_t eval;
     struct ballot ballot;
     uint32_t slots;
+    uint32_t capacity; /* SLOTS: the memory's limit on busy slots with spares; 0: no spares */
     uint32_t peers;
     uint64_t submitter; /* MESSAGE, of an OFFER or WORK: whose it is; 0: nobody else's */
     bool is_link;       /* the submitter is a student's link */

@@ -73,19 +73,6 @@ void agent_time_out_claims(struct agent *self, uint64_t now_ms, struct agent_out
 
 /* ---- starts ---------------------------------------------------------------------------------- */
 
-static void give_slot_to_chore(struct agent *self, uint64_t now_ms, struct agent_out *out)
-{
-    for (struct agent_entry *entry = self->active.first; entry; entry = entry->next) {
-        if (!entry->wants_slot)
-            continue;
-        entry->waited_ms = now_ms - entry->asked_ms;
-        agent_slot_take(self, entry, agent_slot_find(self));
-        agent_slot_begin(self, entry, now_ms);
-        agent_emit(out, AGENT_GIVE_SLOT, entry);
-        return;
-    }
-}
-
 void agent_charge(struct agent *self, struct agent_entry *entry)
 {
     struct agent_eval *eval = entry->eval;
@@ -111,15 +98,38 @@ static void start(struct agent *self, struct agent_entry *entry, uint32_t slot,
 }
 
 /* The others of a session begin when those before them have ended. */
-static void start_first(struct agent *self, uint64_t now_ms, struct agent_out *out)
+static void start_session(struct agent *self, struct agent_entry *first, uint32_t slot,
+                          struct agent_out *out)
 {
-    struct agent_entry *first = self->waiting.first;
-    uint32_t slot = agent_slot_find(self);
     self->expects_hand_ins |= first->eval->party->is_link;
-    start(self, first, slot, out);
-    agent_slot_begin(self, first, now_ms);
-    while (self->waiting.first && self->waiting.first->session == first->session)
-        start(self, self->waiting.first, slot, out);
+    for (struct agent_entry *entry = first, *next; entry && entry->session == first->session;
+         entry = next) {
+        next = entry->next;
+        start(self, entry, slot, out);
+    }
+}
+
+void agent_start_in(struct agent *self, struct agent_entry *entry, uint32_t slot,
+                    struct agent_out *out)
+{
+    if (entry->wants_slot) {
+        entry->waited_ms = self->now_ms - entry->asked_ms;
+        agent_slot_take(self, entry, slot);
+        agent_emit(out, AGENT_GIVE_SLOT, entry);
+    } else {
+        start_session(self, entry, slot, out);
+    }
+    agent_slot_begin(self, entry, self->now_ms);
+}
+
+struct agent_entry *agent_find_wanting(const struct agent *self, const struct agent_eval *eval)
+{
+    if (self->wanting == 0 || (eval && eval->chores == 0))
+        return NULL;
+    for (struct agent_entry *entry = self->active.first; entry; entry = entry->next)
+        if (entry->wants_slot && (!eval || entry->eval == eval))
+            return entry;
+    return NULL;
 }
 
 static void give_back_old(struct agent *self, uint64_t now_ms, struct agent_out *out)
@@ -135,10 +145,14 @@ static void give_back_old(struct agent *self, uint64_t now_ms, struct agent_out 
 
 void agent_start_what_fits(struct agent *self, uint64_t now_ms, struct agent_out *out)
 {
-    while (self->busy < self->slot_count && self->wanting > 0)
-        give_slot_to_chore(self, now_ms, out);
-    while (self->busy < self->slot_count && self->waiting.first && !self->is_draining)
-        start_first(self, now_ms, out);
+    while (self->busy < agent_slot_limit(self)) {
+        struct agent_entry *entry = agent_find_wanting(self, NULL);
+        if (!entry && !self->is_draining)
+            entry = self->waiting.first;
+        if (!entry)
+            break;
+        agent_start_in(self, entry, agent_slot_find(self), out);
+    }
     give_back_old(self, now_ms, out);
 }
 
@@ -217,7 +231,7 @@ static int compare_parties(const struct agent_eval *a, uint32_t here_a, const st
     return a->party->serial < b->party->serial ? -1 : 1;
 }
 
-static bool is_fairer(const struct agent_eval *a, const struct agent_eval *b)
+bool agent_is_fairer(const struct agent_eval *a, const struct agent_eval *b)
 {
     uint64_t share_a = (uint64_t)(a->here + a->wanted) * b->weight;
     uint64_t share_b = (uint64_t)(b->here + b->wanted) * a->weight;
@@ -243,7 +257,7 @@ static struct agent_eval *fairest(const struct agent *self, uint64_t now_ms)
     struct agent_eval *best = NULL;
     for (size_t i = 0; i < self->eval_count; i++) {
         struct agent_eval *eval = self->evals[i];
-        if (has_more(eval) && eval->claim_ms <= now_ms && (!best || is_fairer(eval, best)))
+        if (has_more(eval) && eval->claim_ms <= now_ms && (!best || agent_is_fairer(eval, best)))
             best = eval;
     }
     return best;
@@ -283,8 +297,8 @@ static bool is_kept(struct agent *self, const struct agent_eval *next, uint32_t 
     return self->kept_ms > 0;
 }
 
-static void send_claim(struct agent *self, struct agent_eval *eval, uint64_t now_ms,
-                       struct agent_out *out)
+void agent_send_claim(struct agent *self, struct agent_eval *eval, uint64_t now_ms,
+                      struct agent_out *out)
 {
     uint32_t chores = eval->wanted_chores < UINT8_MAX ? eval->wanted_chores : UINT8_MAX;
     outbox_add(&out->said, eval->ballot.owner, WIRE_CLAIM)->claim =
@@ -320,25 +334,18 @@ static void send_claim(struct agent *self, struct agent_eval *eval, uint64_t now
 static uint32_t free_slots(const struct agent *self)
 {
     size_t taken = self->busy + self->wanting + self->claimed + self->waiting.count;
-    return taken < self->slot_count ? self->slot_count - (uint32_t)taken : 0;
-}
-
-static bool has_chore_without_slot(const struct agent *self, const struct agent_eval *eval)
-{
-    for (const struct agent_entry *entry = self->active.first; entry && self->wanting > 0;
-         entry = entry->next)
-        if (entry->wants_slot && entry->eval == eval)
-            return true;
-    return false;
+    uint32_t limit = agent_slot_limit(self);
+    return taken < limit ? limit - (uint32_t)taken : 0;
 }
 
 bool agent_is_slot_wanted(struct agent *self, uint32_t slot)
 {
     if (slot >= AGENT_SLOTS_MAX || self->slots[slot].count == 0 || !self->slots[slot].eval)
         return false;
-    if (self->is_draining || (slot >= self->slot_count && self->busy > self->slot_count))
+    uint32_t limit = agent_slot_limit(self);
+    if (self->is_draining || (slot >= limit && self->busy > limit))
         return true;
-    if (self->busy < self->slot_count)
+    if (self->busy < limit)
         return false;
     struct agent_eval *holder = self->slots[slot].eval;
     holder->here--; /* as if the slot were free */
@@ -346,8 +353,8 @@ bool agent_is_slot_wanted(struct agent *self, uint32_t slot)
     bool is_wanted = agent_yielded_wants_slot(self, holder);
     for (size_t i = 0; i < self->eval_count && !is_wanted; i++) {
         const struct agent_eval *eval = self->evals[i];
-        is_wanted = eval != holder && (is_open(eval) || has_chore_without_slot(self, eval)) &&
-                    is_fairer(eval, holder);
+        is_wanted = eval != holder && (is_open(eval) || agent_find_wanting(self, eval)) &&
+                    agent_is_fairer(eval, holder);
     }
     holder->here++;
     return is_wanted;
@@ -381,7 +388,7 @@ void agent_claim_more(struct agent *self, uint64_t now_ms, struct agent_out *out
     }
     for (size_t i = 0; wants && i < self->eval_count; i++)
         if (self->evals[i]->wanted > 0 || self->evals[i]->wanted_chores > 0)
-            send_claim(self, self->evals[i], now_ms, out);
+            agent_send_claim(self, self->evals[i], now_ms, out);
 }
 
 uint64_t agent_claim_deadline(const struct agent *self)

@@ -1,6 +1,6 @@
 /* agent_inner: what the parts of agent share. agent.c: events; agent_ends.c: ends; agent_claim.c:
  * what it asks for, and what starts; agent_send.c: what it tells; agent_items.c: what it keeps;
- * agent_yield.c: sessions that wait to resume. */
+ * agent_yield.c: sessions that wait to resume; agent_spare.c: slots for a stalled node. */
 #ifndef LOADBALANCE_AGENT_INNER_H
 #define LOADBALANCE_AGENT_INNER_H
 
@@ -106,6 +106,13 @@ struct agent_pending {
     uint64_t until_ms;
 };
 
+/* A slot that only one evaluation may use. */
+struct agent_lease {
+    struct agent_eval *eval; /* NULL: there is no lease */
+    uint32_t slot;           /* AGENT_NO_SLOT while it is not in use */
+    bool is_spare;           /* it is none of the node's `slot_count` */
+};
+
 struct agent {
     struct agent_config config;
     struct rand rand;
@@ -123,7 +130,11 @@ struct agent {
     struct agent_list ended;   /* with a result */
     struct agent_slot slots[AGENT_PLACES];
     uint32_t slot_count;
-    uint32_t busy;
+    uint32_t capacity; /* as in the event */
+    struct agent_lease leases[AGENT_SPARES];
+    uint64_t moved_ms; /* when a slot other than a spare was last taken or freed */
+    bool was_stalled;  /* before the last event */
+    uint32_t busy;     /* with spares */
     uint32_t yielded; /* sessions that wait to resume */
     uint32_t chores;  /* in work */
     uint32_t wanting; /* chores that wait for a slot */
@@ -214,8 +225,22 @@ void agent_start_what_fits(struct agent *self, uint64_t now_ms, struct agent_out
 void agent_claim_more(struct agent *self, uint64_t now_ms, struct agent_out *out);
 uint64_t agent_claim_deadline(const struct agent *self);
 
-/* Computes `here` and `chores` of each submitter. The next two functions need them. */
+/* Gives a free slot to a chore that wants one, or to the session that begins with a waiting module. */
+void agent_start_in(struct agent *self, struct agent_entry *entry, uint32_t slot,
+                    struct agent_out *out);
+
+/* Claims the evaluation's `wanted` slots and `wanted_chores`. */
+void agent_send_claim(struct agent *self, struct agent_eval *eval, uint64_t now_ms,
+                      struct agent_out *out);
+
+/* Returns the oldest chore that wants a slot, of `eval` unless that is NULL; or NULL. */
+struct agent_entry *agent_find_wanting(const struct agent *self, const struct agent_eval *eval);
+
+/* Computes `here` and `chores` of each submitter. The next three functions need them. */
 void agent_sum_up(struct agent *self);
+
+/* Whether a free slot should go to `a` rather than to `b`. */
+bool agent_is_fairer(const struct agent_eval *a, const struct agent_eval *b);
 
 /* Negative if the submitter of `a` has the smaller share of the slots; 0 for equal shares. */
 int agent_compare_shares(const struct agent_eval *a, const struct agent_eval *b);
@@ -234,6 +259,26 @@ bool agent_yielded_wants_slot(const struct agent *self, const struct agent_eval 
 
 /* Returns the time of the next try, ms; UINT64_MAX: the next event. */
 uint64_t agent_resume_what_fits(struct agent *self, struct agent_out *out);
+
+/* Gives a free slot to a session of `eval` that has yielded; there must be one. */
+void agent_resume_in(struct agent *self, const struct agent_eval *eval, uint32_t slot,
+                     struct agent_out *out);
+
+/* ---- agent_spare.c --------------------------------------------------------------------------- */
+
+/* Whether all slots are busy, and none has been taken or freed for AGENT_STALL_MS. */
+bool agent_is_stalled(const struct agent *self);
+
+/* Work without a lease may take a slot while `busy` is below this number. */
+uint32_t agent_slot_limit(const struct agent *self);
+
+/* Call when the slot of `entry` has been taken or freed, and before an evaluation is freed. */
+void agent_note_move(struct agent *self, const struct agent_entry *entry);
+void agent_end_lease(struct agent *self, const struct agent_eval *eval);
+
+/* Ends, grants and uses leases. Call before other work gets slots. Returns the time of the next
+ * call, ms; UINT64_MAX: the next event. */
+uint64_t agent_serve_leases(struct agent *self, struct agent_out *out);
 
 /* ---- agent_send.c ------------------------------------------------------------------------------
  */

@@ -76,6 +76,7 @@ void agent_eval_free(struct agent *self, struct agent_eval *eval)
 
 void agent_eval_forget(struct agent *self, struct agent_eval *eval)
 {
+    agent_end_lease(self, eval);
     byid_remove(self->evals, &self->eval_count, eval->id);
     agent_eval_free(self, eval);
 }
@@ -222,7 +223,7 @@ uint32_t agent_slot_find(const struct agent *self)
     uint32_t slot = 0;
     while (self->slots[slot].count > 0)
         slot++;
-    assert(self->busy == 0 || (slot < self->slot_count && self->busy < self->slot_count));
+    assert(slot < AGENT_SLOTS_MAX);
     return slot;
 }
 
@@ -235,6 +236,7 @@ static void count_slot(struct agent *self, const struct agent_entry *entry, int 
     if (entry->slot < AGENT_SLOTS_MAX) {
         self->busy += one;
         entry->eval->here += is_module(entry) ? one : 0;
+        agent_note_move(self, entry);
     } else {
         self->yielded += one;
         entry->eval->yielded += one;

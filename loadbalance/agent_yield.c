@@ -34,6 +34,16 @@ static void resume_session(struct agent *self, uint32_t place, uint32_t slot, st
             agent_emit(out, AGENT_GIVE_SLOT, entry);
 }
 
+void agent_resume_in(struct agent *self, const struct agent_eval *eval, uint32_t slot,
+                     struct agent_out *out)
+{
+    uint32_t place = AGENT_SLOTS_MAX;
+    assert(eval->yielded > 0);
+    while (self->slots[place].count == 0 || self->slots[place].eval != eval)
+        place++;
+    resume_session(self, place, slot, out);
+}
+
 void agent_yield(struct agent *self, const struct agent_entry *entry, struct agent_out *out)
 {
     uint32_t slot = entry->slot;
@@ -90,7 +100,7 @@ bool agent_yielded_wants_slot(const struct agent *self, const struct agent_eval 
 uint64_t agent_resume_what_fits(struct agent *self, struct agent_out *out)
 {
     /* A node that has lost all slots still finishes the sessions that it has begun. */
-    size_t slots = self->slot_count > 0 ? self->slot_count : 1;
+    size_t slots = self->slot_count > 0 ? agent_slot_limit(self) : 1;
     size_t promised = self->claimed + self->waiting.count;
     while (self->yielded > 0 && self->busy + promised < slots) {
         agent_sum_up(self);

@@ -257,11 +257,25 @@ static void check_shares(const struct agent *self, const char **first)
             "the shares of the evaluations do not add up");
 }
 
+/* A lease names a slot only while its evaluation is in it. */
+static void check_leases(const struct agent *self, const char **first)
+{
+    for (size_t i = 0; i < AGENT_SPARES; i++) {
+        const struct agent_lease *lease = &self->leases[i];
+        if (!lease->eval || lease->slot == AGENT_NO_SLOT)
+            continue;
+        const struct agent_slot *slot = &self->slots[lease->slot];
+        require(first, slot->count > 0 && (!slot->eval || slot->eval == lease->eval),
+                "a lease outlives its use of a slot");
+    }
+}
+
 const char *agent_find_violation(const struct agent *self)
 {
     const char *first = NULL;
     check_entries(self, &first);
     check_claims(self, &first);
     check_shares(self, &first);
+    check_leases(self, &first);
     return first;
 }

@@ -112,6 +112,7 @@ static void on_add_eval(struct queue *self, const struct queue_event *event)
         self->evals = byid_add(self->evals, &self->eval_count, &self->eval_capacity, eval);
         eval->serial = ++self->serial;
         eval->served = self->turn;
+        eval->active_ms = event->now_ms;
     }
     eval->ballot = event->ballot;
     eval->news = 0;
@@ -211,6 +212,7 @@ static bool on_tick(struct queue *self, uint64_t now_ms, struct queue_out *out)
         judge_chores(self, self->evals[i], now_ms, out);
         queue_order_tick(self->evals[i], now_ms, out);
     }
+    queue_review_waits(self);
     return true;
 }
 

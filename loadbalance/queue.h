@@ -290,6 +290,13 @@ enum work_step queue_preparation_step(const struct queue *self, uint64_t eval);
 /* Returns the pending run in order of project `p`. Its `failed` counts only deferred modules. */
 struct order_check queue_order_check(const struct queue *self, uint64_t eval, uint32_t p);
 
+/* Whether nothing of the evaluation has run for this time, because no slot was free. */
+#define QUEUE_NOTABLE_WAIT_MS 2000
+bool queue_waits_for_slot(const struct queue *self, uint64_t eval);
+
+/* By the loads that the nodes have announced. */
+struct work_slots queue_slots(const struct queue *self);
+
 /* What was counted since the start. */
 struct queue_stats {
     uint64_t assigned, chores_assigned, offers, nowork;

@@ -89,6 +89,7 @@ static void give(struct grant *grant, uint32_t p, uint32_t m, uint16_t session, 
     struct queue_run *run = queue_run_add(grant->self, eval, grant->peer, &work, grant->now_ms);
     if (m == WORK_CHORE)
         return;
+    eval->active_ms = grant->now_ms;
     run->is_starting = is_first;
     grant->self->session += is_first;
     run->session = session ? grant->self->session : 0;

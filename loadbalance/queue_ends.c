@@ -135,6 +135,8 @@ void queue_starts(struct queue *self, const struct queue_event *event)
 void queue_begun(struct queue *self, const struct queue_event *event)
 {
     struct queue_run *run = find_run(self, event->peer, &event->work, false);
+    if (run)
+        run->eval->active_ms = event->now_ms;
     if (run && run->work.m == WORK_CHORE)
         run->has_slot = true;
     else if (run)

@@ -3,7 +3,7 @@
  * projects in their order; queue_peer.c: nodes, what is ready on them, attempts; queue_rest.c: what
  * running sessions have not begun; queue_part.c: the last project; queue_offer.c: whom to tell;
  * queue_loss.c: whose fault; queue_idle.c: work on full nodes while others are idle;
- * queue_order.c: runs in order.
+ * queue_order.c: runs in order; queue_wait.c: waits for a slot.
  */
 #ifndef LOADBALANCE_QUEUE_INNER_H
 #define LOADBALANCE_QUEUE_INNER_H
@@ -140,6 +140,7 @@ struct queue_eval {
     bool is_link;
     uint32_t timeout_ms;
     uint64_t adopt_until_ms;
+    uint64_t active_ms; /* when it last did not wait for a slot */
     uint64_t served; /* predicted ms per weight, from the queue's `turn` when it came */
     struct queue_project *projects; /* by p */
     size_t project_count;
@@ -396,6 +397,11 @@ bool queue_is_hoarding(const struct queue_eval *eval, const struct queue_peer *p
 
 /* Brings `wanted_slots` up to date. For each tick. */
 void queue_review_help(struct queue_eval *eval, uint64_t now_ms);
+
+/* ---- queue_wait.c ---------------------------------------------------------------------------- */
+
+/* Brings `active_ms` of all evaluations up to date. For each tick. */
+void queue_review_waits(struct queue *self);
 
 /* ---- queue_part.c ------------------------------------------------------------------------------
  */

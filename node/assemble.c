@@ -268,7 +268,7 @@ static int open_prepare(struct node *self, struct err *err)
                                                   .program = self->program,
                                                   .runtime_dir = self->runtime_dir,
                                                   .services = services,
-                                                  .slot_first = self->slots.pace.most,
+                                                  .slot_first = slots_count_numbers(&self->slots),
                                                   .at_once = PREPARE_AT_ONCE,
                                                   .limits = module_limits(&self->options),
                                                   .trash = store_tmp_dir(self->store),
@@ -385,7 +385,8 @@ static struct app_slots app_slots(const struct node *self)
     const struct node_options *options = &self->options;
     unsigned slots = options->calls ? (unsigned)options->calls
                                     : slots_for_calls(&self->slots, options->call_memory_bytes);
-    return (struct app_slots){.first = self->slots.pace.most + PREPARE_SLOTS + BACKEND_SLOTS,
+    unsigned first = slots_count_numbers(&self->slots) + PREPARE_SLOTS + BACKEND_SLOTS;
+    return (struct app_slots){.first = first,
                               .count = slots,
                               .memory_bytes = options->call_memory_bytes,
                               .is_unsandboxed = !self->is_sandboxed};
@@ -426,7 +427,7 @@ static void open_api(struct node *self)
                              .app_slots = app_slots(self),
                              .engine = self->engine,
                              .bare = prepare_host_bare(self->prepare),
-                             .slot_first = self->slots.pace.most + PREPARE_SLOTS,
+                             .slot_first = slots_count_numbers(&self->slots) + PREPARE_SLOTS,
                              .space = self->space,
                              .leave = node_on_leave_wanted,
                              .leave_arg = self,
@@ -607,8 +608,8 @@ void node_dismantle(struct node *self)
     store_close(self->store);
     auth_free(self->auth);
     lag_stop(&self->lag);
-    struct event *events[] = {self->signals[0], self->signals[1], self->drain_timer,
-                              self->close_timer, self->store_check};
+    struct event *events[] = {self->signals[0], self->signals[1], self->signals[2],
+                              self->drain_timer, self->close_timer, self->store_check};
     for (size_t i = 0; i < countof(events); i++)
         if (events[i])
             event_free(events[i]);

@@ -10,6 +10,7 @@
 #include "proto/base/new_folder.h"
 
 #include <event2/event.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -198,7 +199,16 @@ void node_on_exit_wanted(void *arg, const char *why)
 static void on_signal(evutil_socket_t number, short what, void *arg)
 {
     (void)what;
-    drain(arg, number == SIGTERM ? "SIGTERM" : "SIGINT");
+    if (number == SIGHUP)
+        log_info("signal_ignored", "SIGHUP has no effect; SIGTERM stops the node");
+    else
+        drain(arg, number == SIGTERM ? "SIGTERM" : "SIGINT");
+}
+
+static bool has_terminal(void)
+{
+    owned_fd int terminal = open("/dev/tty", O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    return terminal >= 0;
 }
 
 /* A store that failed stays failed: what is acknowledged is safe on disk, and a fresh start is the
@@ -228,8 +238,10 @@ static void on_store_check(evutil_socket_t fd, short what, void *arg)
 static void add_events(struct node *self)
 {
     lag_start(&self->lag, self->base, (enum log_level)self->options.log_level == LOG_LEVEL_DEBUG);
-    static const int numbers[] = {SIGTERM, SIGINT};
+    static const int numbers[] = {SIGTERM, SIGINT, SIGHUP};
     for (size_t i = 0; i < countof(numbers); i++) {
+        if (numbers[i] == SIGHUP && has_terminal()) /* the node ends with its terminal */
+            continue;
         self->signals[i] = evsignal_new(self->base, numbers[i], on_signal, self);
         evsignal_add(self->signals[i], NULL);
     }

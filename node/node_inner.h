@@ -54,7 +54,7 @@ struct node {
     struct git_network *proxies; /* --trusted-proxy */
     struct backend *api;
     struct http_server *server;
-    struct event *signals[2];
+    struct event *signals[3];
     struct event *drain_timer;
     struct event *close_timer; /* ends the listening before `drain_timer` ends the requests */
     struct event *store_check;

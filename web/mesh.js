@@ -157,7 +157,7 @@ export function mesh(main) {
   let dueMs = 0;
   async function readStore() {
     dueMs = Infinity;
-    [stats, evaluations] = (await Promise.allSettled([ask('/stats'), askRuns()])).map(({ value }) => value);
+    [stats, evaluations] = (await Promise.allSettled([ask('/stats?ids=0'), askRuns()])).map(({ value }) => value);
     dueMs = performance.now() + STORE_MS;
     draw();
   }

@@ -87,6 +87,6 @@ export function moduleProgress(doc) {
   const text = `${doc.executed} of ${plural(modules.length, 'module')}`;
   return [
     progressBar(shares, modules.length, text),
-    make('p', {}, joined([doc.step, modules.length && text, elapsed(doc)])),
+    make('p', {}, joined([doc.wait?.message ?? doc.step, modules.length && text, elapsed(doc)])),
   ];
 }

@@ -75,7 +75,7 @@ function progress(doc, rows) {
     progressBar({ passed, failed, error: done - passed - failed }, rows.length, text),
     quiet(
       joined([
-        doc.step,
+        doc.wait?.message ?? doc.step,
         `${full} with full marks`,
         elapsed(doc),
         !isOver && doc.left_s && `about ${duration(doc.left_s)} left`,
@@ -361,7 +361,7 @@ export function run(main, id) {
       about,
       joined([
         !isSuite(doc) && (hasNoTests(doc) && !doc.attention ? state('no_tests') : verdict(doc)),
-        doc.step,
+        doc.wait?.message ?? doc.step,
         [`started ${moment(doc.submitted_at)}`, doc.by && [' by ', isolated(doc.by)]],
         doc.by_staff === false && isolated(doc.owner),
         doc.formats?.join(', '),

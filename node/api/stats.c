@@ -9,6 +9,7 @@
 struct stats {
     const struct backend *backend;
     struct json_out out;
+    bool has_ids;
 };
 
 /* Returns NULL if the node has not reported its load, or if its release reports only a part. */
@@ -79,10 +80,12 @@ static void put_node(struct stats *self, const struct listed_node *node,
     json_out_key_uint(out, "passed", share->passed);
     json_out_key_uint(out, "projects", share->projects.different);
     json_out_key_uint(out, "modules", share->modules);
-    json_out_key_array(out, "evaluations");
-    for (size_t i = 0; i < share->evaluation_count; i++)
-        json_out_uint(out, share->evaluations[i]);
-    json_out_close_array(out);
+    if (self->has_ids) {
+        json_out_key_array(out, "evaluations");
+        for (size_t i = 0; i < share->evaluation_count; i++)
+            json_out_uint(out, share->evaluations[i]);
+        json_out_close_array(out);
+    }
     json_out_close_object(out);
 }
 
@@ -116,7 +119,13 @@ static void put_stats(void *arg, const struct totals *totals)
 
 void stats_show(struct http_exchange *x, void *arg)
 {
-    struct stats stats = {.backend = arg};
+    struct err err = ERR_INIT;
+    int64_t has_ids;
+    if (http_query_int(x, "ids", 1, 0, 1, &has_ids, &err)) {
+        http_reply_problem(x, &err);
+        return;
+    }
+    struct stats stats = {.backend = arg, .has_ids = has_ids};
     owned_buf text = BUF_INIT;
     json_out_init(&stats.out, &text);
     store_totals(stats.backend->config.store, put_stats, &stats);

@@ -577,9 +577,9 @@ void host_on_exit(struct host *self, host_exit_fn *fn, void *arg)
     self->on_exit_arg = arg;
 }
 
-void host_set_slots(struct host *self, unsigned slots)
+void host_set_slots(struct host *self, unsigned slots, unsigned capacity)
 {
-    host_feed(self, (struct mesh_event){.kind = MESH_SLOTS, .slots = slots});
+    host_feed(self, (struct mesh_event){.kind = MESH_SLOTS, .slots = slots, .capacity = capacity});
 }
 
 void host_set_room(struct host *self, bool has_room)
@@ -639,6 +639,7 @@ void host_live(const struct host *self, uint64_t id, struct host_live *out)
     out->live.running = out->running;
     out->live.preparing = mesh_is_preparing(self->mesh, id);
     out->step = mesh_preparation_step(self->mesh, id);
+    out->slots = mesh_awaited_slots(self->mesh, id);
     out->order_check = mesh_order_check(self->mesh, id);
     out->clone_count = mesh_cloning(self->mesh, id, &out->clones);
 }

@@ -161,6 +161,7 @@ struct host_live {
     struct mesh_clone *clones; /* repositories that are being cloned */
     size_t clone_count;
     enum work_step step; /* see mesh_preparation_step() */
+    struct work_slots slots; /* see mesh_awaited_slots() */
     struct order_check order_check;
     uint64_t revision; /* changes with every progress of this one: for ETags */
 };
@@ -274,7 +275,7 @@ void host_each_counter(const struct host *self, mesh_counter_fn *fn, void *arg);
 int host_join(struct host *self, const char *address, struct err *err) ERR_CHECKED;
 
 /* From now on so many modules may run here; those above run to their end. */
-void host_set_slots(struct host *self, unsigned slots);
+void host_set_slots(struct host *self, unsigned slots, unsigned capacity); /* as in MESH_SLOTS */
 
 /* While the disk has no room, this node takes no work, and others see why. */
 void host_set_room(struct host *self, bool has_room);

@@ -292,6 +292,15 @@ uint64_t clone_deadline(const struct mesh *self)
     return first;
 }
 
+bool clone_awaits_secret(const struct mesh *self, uint64_t eval)
+{
+    const struct clone *at = self->clones;
+    while (at && (at->work.eval != eval || at->wait_ms == CLONE_RETRY_MS))
+        at = at->next;
+    const struct doc *doc = at ? mesh_doc(self, eval) : NULL;
+    return doc && doc->req && !mesh_has_blob(self, &doc->req->secret);
+}
+
 size_t clone_list(const struct mesh *self, uint64_t eval, struct mesh_clone *out, size_t room)
 {
     size_t count = 0;

@@ -39,4 +39,7 @@ void clone_free(struct mesh *self);
 /* Of an evaluation that this node leads: fills at most `room`, returns how many there are. */
 size_t clone_list(const struct mesh *self, uint64_t eval, struct mesh_clone *out, size_t room);
 
+/* Says whether a repository could not be had at the first try, and this node lacks its token. */
+bool clone_awaits_secret(const struct mesh *self, uint64_t eval);
+
 #endif

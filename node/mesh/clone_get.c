@@ -5,7 +5,6 @@
 #include "node/mesh/step.h"
 
 #define REST_MOST_MS 20000
-#define LOST_MS      600000 /* nobody has come back for so long who has the bundle or the secret */
 #define SOURCES_MOST 24     /* asked for one bundle */
 
 void clone_back_off(struct mesh *self, struct clone *clone)
@@ -113,7 +112,7 @@ void clone_advance(struct mesh *self, const struct doc *doc, const struct led *l
         fetch_bundle(self, doc, clone);
     else if (is_wanted && mesh_has_blob(self, &doc->req->secret))
         begin(self, led, clone);
-    else if (is_wanted && self->now_ms >= clone->since_ms + LOST_MS)
+    else if (is_wanted && (led->was_stranded || self->now_ms >= clone->since_ms + OWN_PATIENCE_MS))
         tell_lost(self, doc, led, clone);
     else if (is_wanted && replicas_has_self(self, doc))
         fetch_secret(self, doc, clone);

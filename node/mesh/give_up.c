@@ -49,10 +49,8 @@ static const char *why_absent(struct mesh *self, const struct doc *doc, uint32_t
     struct doc_project project;
     char hex[HASH_HEX];
     doc_project(doc, p, &project);
-    const struct hash *needed[] = {&project.bundle, &project.base.bundle, &doc->req->overlay,
-                                   &doc->req->secret};
-    size_t count = doc->req->env.count > 0 ? 4 : 3; /* a token is forgotten after the clones */
-    for (size_t i = 0; i < count; i++) {
+    const struct hash *needed[] = {&project.bundle, &project.base.bundle, &doc->req->overlay};
+    for (size_t i = 0; i < countof(needed); i++) {
         if (mesh_has_blob(self, needed[i]))
             continue;
         owned_mem char *why = mem_printf(
@@ -61,6 +59,16 @@ static const char *why_absent(struct mesh *self, const struct doc *doc, uint32_t
         return step_copy(self, why, strlen(why) + 1);
     }
     return NULL;
+}
+
+/* Returns a better reason for a fault of the mesh than the last failure gives; else NULL. */
+static const char *find_lack(struct mesh *self, const struct doc *doc, uint32_t p)
+{
+    if (doc->req->env.count > 0 && !mesh_has_blob(self, &doc->req->secret))
+        return "its secret variables are lost: only its replicas had them, and they are not saved "
+               "in a backup; send it again";
+    const char *unmet = why_unmet(self, doc, p);
+    return unmet || failure_find(self, doc->id, p) ? unmet : why_absent(self, doc, p);
 }
 
 static void give_up_chore(struct mesh *self, const struct work *work, enum blame blame)
@@ -77,9 +85,7 @@ static void give_up_chore(struct mesh *self, const struct work *work, enum blame
                                       .addr = self->config.self.address}};
     if (last && memcmp(&last->delta.plans[0].tree, &project.tree, sizeof project.tree) == 0)
         plan = last->delta.plans[0];
-    const char *lack = blame == BLAME_CLUSTER ? why_unmet(self, doc, work->p) : NULL;
-    if (!lack && !last && blame == BLAME_CLUSTER)
-        lack = why_absent(self, doc, work->p);
+    const char *lack = blame == BLAME_CLUSTER ? find_lack(self, doc, work->p) : NULL;
     plan.setup.message = lack ? lack : plan.setup.message;
     plan.ballot = work->ballot;
     plan.yields = plan.setup.blame == BLAME_CLUSTER && rules_apply(doc->req, RULE_MINORITY_FAULTS) &&
@@ -121,9 +127,7 @@ static void give_up_planned(struct mesh *self, const struct doc *doc, const stru
         why.outcome = last->delta.plans[0].setup.outcome;
         why.message = last->delta.plans[0].setup.message;
     }
-    const char *lack = why.blame == BLAME_CLUSTER ? why_unmet(self, doc, work->p) : NULL;
-    if (!lack && !last && why.blame == BLAME_CLUSTER)
-        lack = why_absent(self, doc, work->p);
+    const char *lack = why.blame == BLAME_CLUSTER ? find_lack(self, doc, work->p) : NULL;
     why.message = lack ? lack : why.message;
     for (uint32_t m = 0; m < plan->module_count; m++) {
         struct work module = *work;

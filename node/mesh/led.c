@@ -195,6 +195,7 @@ void led_begin(struct mesh *self, uint64_t eval, struct ballot ballot)
     }
     led->ballot = ballot;
     led->is_adopting = false;
+    led->was_stranded = own_is_stranded(self->own, eval);
     memset(led->fed, 0, led->fed_count * sizeof *led->fed);
     step_queue(self, (struct queue_event){
                          .kind = QUEUE_ADD_EVAL,

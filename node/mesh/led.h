@@ -18,6 +18,9 @@ struct led {
     bool is_adopting; /* An append is recording an earlier leader's clones under `ballot`. */
     enum led_hold hold;
     uint64_t hold_until_ms; /* The end of LED_HOLDING. */
+    bool was_stranded;      /* It has waited for its replicas before this node took the lead. */
+    enum work_step wait;    /* As running_review_waits() last saw it, like the next. */
+    struct work_slots slots;
 };
 
 /* Returns the entry (borrowed), or NULL if this node does not lead the evaluation. */

@@ -18,6 +18,7 @@
 #include "node/mesh/results.h"
 #include "node/mesh/secret.h"
 #include "node/mesh/share.h"
+#include "node/mesh/running.h"
 #include "node/mesh/step.h"
 #include "node/mesh/submission.h"
 #include "node/mesh/submit.h"
@@ -51,7 +52,9 @@ static void set_slots(struct mesh *self, unsigned slots, bool is_short)
 {
     self->slots = slots;
     self->is_short = is_short;
-    step_agent(self, (struct agent_event){.kind = AGENT_SLOTS, .slots = usable_slots(self)});
+    step_agent(self, (struct agent_event){.kind = AGENT_SLOTS,
+                                          .slots = usable_slots(self),
+                                          .capacity = self->capacity});
 }
 
 /* Announces the slots at once: a node that says that it is ready again must have some. */
@@ -64,6 +67,12 @@ static void set_fitness(struct mesh *self, bool is_short, bool is_sick)
 }
 
 static bool needs_copy(const void *self) { return mesh_needs_copy(self); }
+
+static bool is_gone(const void *self, uint64_t node)
+{
+    const struct listed_member *member = member_list_find(mesh_member_list(self), node);
+    return !member || (!member->is_live && member->status == WIRE_RETIRED);
+}
 
 struct mesh *mesh_new(const struct mesh_config *config)
 {
@@ -89,6 +98,7 @@ struct mesh *mesh_new(const struct mesh_config *config)
                                              .seed = config->seed + 1,
                                              .now_ms = config->now_ms,
                                              .needs_copy = needs_copy,
+                                             .is_gone = is_gone,
                                              .arg = self,
                                              .can_relist = config->self.feat & WIRE_FEATURE_COPIES,
                                              .mutation = config->mutation});
@@ -173,8 +183,10 @@ static void tick(struct mesh *self)
         step_agent(self, (struct agent_event){.kind = AGENT_TICK});
     if (sync_deadline(self->sync) <= self->now_ms)
         step_sync(self, (struct sync_event){.kind = SYNC_TICK});
-    if (self->led_count > 0 && self->loads_updated_ms + MEMBERS_LOAD_MS <= self->now_ms)
+    if (self->led_count > 0 && self->loads_updated_ms + MEMBERS_LOAD_MS <= self->now_ms) {
         members_update_loads(self);
+        running_review_waits(self);
+    }
     submit_tick(self);
     edit_tick(self);
     if (minority_tick(self))
@@ -331,6 +343,7 @@ static void take(struct mesh *self, const struct mesh_event *event)
         progress_report_startup(self, &event->work, event->start_ms);
         break;
     case MESH_SLOTS:
+        self->capacity = event->capacity;
         set_slots(self, event->slots, self->is_short);
         break;
     case MESH_ROOM:

@@ -133,7 +133,7 @@ enum mesh_event_kind {
     MESH_STARTS,     /* work, start_ms: what the start of a module's session has cost so far */
     MESH_PREPARES,   /* work, step: a chore has reached this step */
 
-    MESH_SLOTS, /* slots: so many modules may run here from now on */
+    MESH_SLOTS, /* slots: so many modules may run here from now on; capacity: as in AGENT_SLOTS */
     MESH_ROOM,  /* is_ok: the disk has room for new work; else it takes none until it has */
     MESH_HEALTH, /* is_ok: the node is sound; else it runs nothing until it is */
     MESH_FREE,  /* free_mib: the free space of the disk has been measured */
@@ -197,7 +197,7 @@ struct mesh_event {
     uint32_t ran_ms;
     enum work_step step;
     struct mesh_clone clone;
-    unsigned slots;
+    unsigned slots, capacity;
     uint32_t free_mib, losses;
 };
 
@@ -365,6 +365,9 @@ enum work_step mesh_preparation_step(const struct mesh *self, uint64_t eval);
 
 /* Returns the pending run in order of a lone project, as its leader knows it. */
 struct order_check mesh_order_check(const struct mesh *self, uint64_t eval);
+
+/* The mesh's slots while the step is WORK_AWAITING_SLOT; zeros if no slot is awaited. */
+struct work_slots mesh_awaited_slots(const struct mesh *self, uint64_t eval);
 
 /* How busy this node is, as leader and as executor. */
 struct mesh_load {

@@ -2,14 +2,12 @@
  * the mesh. The cause of such a fault is often the partition itself, and the other side may get a
  * real result.
  *
- * From the first fault, the leader holds all of them back for MINORITY_HOLD_MS. When that time is
+ * From the first fault, the leader holds all of them back for OWN_PATIENCE_MS. When that time is
  * over, or the majority is back, the work is tried again. */
 #ifndef NODE_MESH_MINORITY_H
 #define NODE_MESH_MINORITY_H
 
 #include "node/mesh/state.h"
-
-#define MINORITY_HOLD_MS 600000
 
 /* Call when work on an evaluation has failed through a fault of the mesh. Returns true if the fault
  * must not be stored. */

@@ -106,6 +106,9 @@ static void apply_own_effect(struct mesh *self, const struct own_effect *effect)
         members_update_loads(self); /* The first offers depend on them. */
         led_begin(self, effect->id, effect->fence);
         break;
+    case OWN_STRANDED:
+        step_effect(self, MESH_RUNNING)->eval = effect->id;
+        break;
     case OWN_STEPPED_DOWN:
         led_end(self, effect->id);
         break;

@@ -78,16 +78,47 @@ bool mesh_is_preparing(const struct mesh *self, uint64_t eval)
     return view && view->is_preparing;
 }
 
+/* Returns the step of an evaluation that waits, and else WORK_NO_STEP. */
+static enum work_step find_wait(const struct mesh *self, const struct led *led)
+{
+    if (led->hold == LED_HOLDING || clone_awaits_secret(self, led->eval))
+        return WORK_AWAITING_MAJORITY;
+    return queue_waits_for_slot(self->queue, led->eval) ? WORK_AWAITING_SLOT : WORK_NO_STEP;
+}
+
 enum work_step mesh_preparation_step(const struct mesh *self, uint64_t eval)
 {
     const struct led *led = led_find(self, eval);
-    if (led && led->hold == LED_HOLDING)
-        return WORK_AWAITING_MAJORITY;
+    if (led && find_wait(self, led) != WORK_NO_STEP)
+        return find_wait(self, led);
     if (led)
         return clone_list(self, eval, NULL, 0) > 0 ? WORK_CLONING
                                                    : queue_preparation_step(self->queue, eval);
+    if (own_is_stranded(self->own, eval))
+        return WORK_AWAITING_MAJORITY;
     const struct view *view = view_find(self, eval);
     return view ? view->step : WORK_NO_STEP;
+}
+
+struct work_slots mesh_awaited_slots(const struct mesh *self, uint64_t eval)
+{
+    if (queue_waits_for_slot(self->queue, eval))
+        return queue_slots(self->queue);
+    const struct view *view = led_find(self, eval) ? NULL : view_find(self, eval);
+    return view ? view->slots : (struct work_slots){0};
+}
+
+void running_review_waits(struct mesh *self)
+{
+    for (size_t i = 0; i < self->led_count; i++) {
+        struct led *led = self->leds[i];
+        enum work_step wait = find_wait(self, led);
+        struct work_slots slots = mesh_awaited_slots(self, led->eval);
+        if (wait != led->wait || memcmp(&slots, &led->slots, sizeof slots) != 0)
+            step_effect(self, MESH_RUNNING)->eval = led->eval;
+        led->wait = wait;
+        led->slots = slots;
+    }
 }
 
 struct order_check mesh_order_check(const struct mesh *self, uint64_t eval)
@@ -157,6 +188,7 @@ void running_send(struct mesh *self, uint64_t peer, uint64_t eval)
                                     .preparing = mesh_is_preparing(self, eval),
                                     .step = (uint8_t)mesh_preparation_step(self, eval),
                                     .order_check = mesh_order_check(self, eval),
+                                    .slots = mesh_awaited_slots(self, eval),
                                     .attempts = attempts,
                                     .attempt_count = count,
                                     .clones = clones,

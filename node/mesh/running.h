@@ -8,4 +8,8 @@
 /* Sends LIVE to `peer`, which is reading the evaluation. Does nothing unless this node leads it. */
 void running_send(struct mesh *self, uint64_t peer, uint64_t eval);
 
+/* Wakes the clients of each led evaluation whose wait has begun, changed or ended. Call regularly.
+ */
+void running_review_waits(struct mesh *self);
+
 #endif

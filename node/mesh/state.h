@@ -107,8 +107,9 @@ struct mesh {
     bool is_begun;               /* The first step has checked the unfinished documents. */
     bool is_short;               /* The disk is short of space. */
     bool is_sick;
-    unsigned slots; /* The number of slots, even while `is_short` or `is_sick` disables them. */
-    bool was_whole; /* The store has once had everything that the live peers had. */
+    unsigned slots;    /* The number of slots, even while `is_short` or `is_sick` disables them. */
+    unsigned capacity; /* As in AGENT_SLOTS. */
+    bool was_whole;    /* The store has once had everything that the live peers had. */
     bool is_draining;
     bool must_verify; /* MESH_VERIFY has come. */
     bool is_agent_drained;

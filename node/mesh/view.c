@@ -92,8 +92,9 @@ static bool are_same_clones(const struct view *a, const struct view *b)
 static bool is_same_view(const struct view *a, const struct view *b)
 {
     if (a->count != b->count || !are_same_clones(a, b) || a->is_preparing != b->is_preparing ||
-        a->step != b->step || a->order_check.ms != b->order_check.ms ||
-        a->order_check.failed != b->order_check.failed || ballot_compare(a->ballot, b->ballot) != 0)
+        a->step != b->step || memcmp(&a->slots, &b->slots, sizeof a->slots) != 0 ||
+        a->order_check.ms != b->order_check.ms || a->order_check.failed != b->order_check.failed ||
+        ballot_compare(a->ballot, b->ballot) != 0)
         return false;
     for (size_t i = 0; i < a->count; i++)
         if (!work_is_same(&a->running[i].work, &b->running[i].work) ||
@@ -127,6 +128,7 @@ void view_on_live(struct mesh *self, uint64_t peer, const struct wire_live *live
                           .received_ms = self->now_ms,
                           .is_preparing = live->preparing,
                           .order_check = live->order_check,
+                          .slots = live->slots,
                           .step = live->step < WORK_STEPS ? live->step : WORK_NO_STEP,
                           .running = mem_new_array(live->attempt_count + 1, sizeof *view->running),
                           .clones = mem_new_array(live->clone_count + 1, sizeof *view->clones)};

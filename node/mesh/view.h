@@ -11,6 +11,7 @@ struct view {
     struct ballot ballot;
     uint64_t received_ms;
     struct order_check order_check;
+    struct work_slots slots;
     bool is_preparing;
     enum work_step step;
     struct mesh_running *running;

@@ -19,6 +19,40 @@ static bool may_claim(struct own *self, const struct doc *doc)
     return self->now_ms >= self->boot_ms + 5 * BOOT_GRACE; /* whatever keeps it from syncing */
 }
 
+/* For a node that is no replica. A cancelled evaluation needs nothing but its seal. */
+static bool can_go_on(const struct own *self, const struct doc *doc)
+{
+    const struct docs *docs = self->config.docs;
+    return doc->cancel || docs_can_lead(docs, doc) ||
+           (OWN_BREAKS(self, OWN_BORROWED_SECRET) && docs->has_blob(docs->arg, &doc->req->secret));
+}
+
+static bool are_replicas_gone(const struct own *self, const struct doc_fence *fence)
+{
+    for (size_t i = 0; i < fence->rep_count; i++)
+        if (!self->config.is_gone ||
+            !self->config.is_gone(self->config.arg, id_node_short(&fence->reps[i])))
+            return false;
+    return true;
+}
+
+static bool is_stranded(const struct own *self, const struct eval *eval, const struct doc *doc)
+{
+    for (size_t i = 0; i < doc->fence->rep_count; i++) {
+        uint64_t rep = id_node_short(&doc->fence->reps[i]);
+        if (rep == self->self || peers_reachable(self, rep))
+            return false;
+    }
+    uint64_t owner = eval_top(eval, doc).owner;
+    return owner != self->self && !peers_reachable(self, owner) && !can_go_on(self, doc);
+}
+
+bool own_is_stranded(const struct own *self, uint64_t id)
+{
+    const struct eval *eval = evals_find(self, id);
+    return eval && eval->is_stranded;
+}
+
 /* Replicas in the order of the fence, the first at once; then the others, by preference. */
 static uint64_t rank_wait(const struct own *self, const struct doc *doc)
 {
@@ -32,9 +66,11 @@ static uint64_t rank_wait(const struct own *self, const struct doc *doc)
     if (mine >= 0)
         return wait;
     const struct docs *docs = self->config.docs;
-    if (!docs_can_lead(docs, doc) &&
-        !(OWN_BREAKS(self, OWN_BORROWED_SECRET) && docs->has_blob(docs->arg, &doc->req->secret)))
-        return NEVER;
+    if (!can_go_on(self, doc)) {
+        if (!are_replicas_gone(self, fence))
+            return NEVER;
+        wait += OWN_PATIENCE_MS - SOLO_AFTER; /* the claim then waits for a majority */
+    }
     if (OWN_BREAKS(self, OWN_WAIT_FOR_BUNDLE) &&
         !docs->has_blob(docs->arg, &doc->req->projects[0].bundle))
         return NEVER;
@@ -150,6 +186,12 @@ void claim_look_idle(struct own *self, struct eval *eval, const struct doc *doc)
         eval->situation = situation;
         eval->since_ms = self->now_ms;
     }
+    if (eval->is_stranded != is_stranded(self, eval, doc)) {
+        eval->is_stranded = !eval->is_stranded;
+        own_emit(self, OWN_STRANDED, eval->id);
+    }
+    if (eval->is_stranded)
+        own_arm(self, self->now_ms + STRANDED_LOOK);
     if (wait == NEVER)
         return;
     if (!may_claim(self, doc)) {

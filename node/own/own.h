@@ -49,6 +49,9 @@ static inline bool own_is_relisted(struct ballot ballot)
     return own_list_number(ballot) >= OWN_RELISTED_FIRST;
 }
 
+/* The time that missing replicas get to return, before their evaluation ends without a mark. */
+#define OWN_PATIENCE_MS 600000
+
 /* One rule each, broken on purpose by tests and the simulator, to see that they would notice. */
 enum own_mutation {
     OWN_SOUND,
@@ -118,6 +121,8 @@ struct own_config {
     unsigned version;  /* of the protocol, the newest that this node speaks; 0 for DOC_VERSION */
     /* Says whether a submission is refused now if no second node can store it. NULL: never. */
     bool (*needs_copy)(const void *arg);
+    /* Says whether a node is retired, or unknown to the member list. NULL: none is. */
+    bool (*is_gone)(const void *arg, uint64_t node);
     const void *arg;
     bool can_relist;   /* replicas that leave are replaced, if all living members can do that */
     uint32_t solo_ms;  /* without a majority so long: act alone, degraded; 0 for 30,000 */
@@ -194,6 +199,7 @@ enum own_effect_kind {
     OWN_REFUSED,  /* `id` was not taken: `why`, try again in `retry_s`; all of it is cancelled */
     OWN_ACTIVE,   /* this node leads `id` under `fence`: dispatch. Repeated with a new fence */
     OWN_STEPPED_DOWN, /* it does not any more, or all is over: dispatch nothing */
+    OWN_STRANDED,     /* own_is_stranded() of `id` has changed */
     OWN_NEWS,         /* tell everybody that `id` is led by this node under `fence` */
     OWN_FINAL,        /* the result of `id` stands */
     OWN_CANCELLED,    /* `token`: the wish is durable here (is_ok), or nobody knows `id` */
@@ -261,6 +267,10 @@ bool own_is_cut(const struct own *self, uint64_t peer);
 
 /* Says whether most replicas of an unfinished evaluation are alive, and not cut from this node. */
 bool own_reaches_majority(const struct own *self, uint64_t id);
+
+/* Says whether an evaluation is stranded: it has lost its leader and all replicas, and this node
+ * lacks its files or its secret. That stays true when this node takes the lead to end it. */
+bool own_is_stranded(const struct own *self, uint64_t id);
 
 /* The numbers of questions (rid) that own asks have this bit clear, those of sync have it set. */
 #define OWN_RID_SYNC UINT32_C(0x80000000)

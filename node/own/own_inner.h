@@ -32,6 +32,7 @@
 #define RESTART_WAIT  5000 /* an owner that came back takes its evaluations up itself */
 #define OUTSIDE_WAIT  2000 /* nodes that are no replicas, after all replicas */
 #define LOST_WAIT     3000 /* own fence, outbid by one that nobody leads */
+#define STRANDED_LOOK 5000 /* between checks whether missing replicas have been retired */
 #define HAND_OVER_MAX 5000
 #define RELIST_MAX    30000 /* a leaving replica waits so long to be replaced */
 
@@ -96,6 +97,7 @@ struct eval {
     struct ballot mine;  /* the fence that this life tries or leads under */
     struct ballot heard; /* the highest that was heard of without its document */
     struct round round;
+    bool is_stranded; /* see own_is_stranded() */
     bool is_solo;     /* leads without a majority */
     bool is_told;     /* OWN_ACTIVE went out */
     bool is_refused;  /* a submission that was not accepted: leads only to seal its cancellation */

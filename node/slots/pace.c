@@ -54,6 +54,7 @@ static unsigned count_slots_by_memory(struct pace *self, const struct pace_sampl
     if (self->busy_ms == 0 || sample->free_bytes > self->peak_free_bytes)
         self->peak_free_bytes = sample->free_bytes;
     self->busy_ms += sample->elapsed_ms;
+    self->fitting = 0;
     if (sample->free_bytes < reserve / 4)
         return sample->busy > 1 ? sample->busy - 1 : 1;
     uint64_t usable_bytes =
@@ -61,7 +62,8 @@ static unsigned count_slots_by_memory(struct pace *self, const struct pace_sampl
         sample->free_bytes + sample->busy * bytes_per_job;
     usable_bytes = usable_bytes < self->peak_free_bytes ? usable_bytes : self->peak_free_bytes;
     uint64_t fit = usable_bytes > reserve ? (usable_bytes - reserve) / bytes_per_job : 0;
-    return at_least(self->least, fit < self->most ? (unsigned)fit : self->most);
+    self->fitting = fit < UINT16_MAX ? (unsigned)fit : UINT16_MAX;
+    return at_least(self->least, at_most(self->fitting, self->most));
 }
 
 unsigned pace_step(struct pace *self, const struct pace_sample *sample)

@@ -26,6 +26,7 @@ struct pace {
     unsigned most;
     unsigned cores;
     unsigned slots;           /* the number now; `least` at first */
+    unsigned fitting;         /* the modules for which the memory suffices; 0 without a sample */
     unsigned held;            /* the cores that modules hold, in thousandths, smoothed */
     uint64_t overloaded_ms;   /* how long the modules have wanted more cores than exist */
     uint64_t busy_ms;         /* the time since the node was last idle */

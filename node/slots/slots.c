@@ -37,6 +37,11 @@ void slots_init(struct slots *self, unsigned fixed, unsigned nodes)
     self->pace.slots = self->pace.least;
 }
 
+unsigned slots_count_numbers(const struct slots *self)
+{
+    return self->pace.most + (self->pace.least < self->pace.most ? AGENT_SPARES : 0);
+}
+
 unsigned slots_for_calls(const struct slots *self, uint64_t memory_bytes)
 {
     if (self->pace.least == self->pace.most)
@@ -71,8 +76,10 @@ static void on_timer(evutil_socket_t fd, short what, void *arg)
     else
         pace_reset(&self->pace);
     self->measured_ms = now_ms;
-    if (self->pace.slots != load.slots)
-        host_set_slots(self->host, self->pace.slots);
+    unsigned capacity = at_most(self->pace.fitting, slots_count_numbers(self));
+    if (self->pace.slots != load.slots || capacity != self->capacity)
+        host_set_slots(self->host, self->pace.slots, capacity);
+    self->capacity = capacity;
 }
 
 void slots_start(struct slots *self, struct event_base *base, struct host *host,

@@ -21,11 +21,16 @@ struct slots {
     struct engine *engine;
     struct event *timer; /* NULL if the number is fixed, or before slots_start() */
     uint64_t measured_ms;
+    unsigned capacity; /* as last passed to host_set_slots() */
 };
 
 /* Computes the limits. `fixed` is the operator's number of slots, or 0 to adapt it. `nodes` is the
  * number of nodes that share this machine. */
 void slots_init(struct slots *self, unsigned fixed, unsigned nodes);
+
+/* Returns how many of the engine's slot numbers, from 0, are reserved for modules. That includes
+ * the spare slots (loadbalance/agent.h). */
+unsigned slots_count_numbers(const struct slots *self);
 
 /* Returns the default number of scripts (calls) that may run beside the modules. It is generous:
  * scripts are short and mostly small, and a sleeping one must not hold up the next. `memory_bytes`

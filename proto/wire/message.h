@@ -380,6 +380,7 @@ struct wire_live {
     bool preparing; /* somebody gets a project ready */
     uint8_t step;   /* enum work_step or a later one */
     struct order_check order_check;
+    struct work_slots slots; /* with WORK_AWAITING_SLOT */
     const struct wire_attempt *attempts;
     size_t attempt_count;
     const struct wire_clone *clones;

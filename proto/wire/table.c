@@ -197,7 +197,8 @@ FIELDS(read, U32(wire_read, rid), EVAL(wire_read), BYTES(wire_read, sketch, WIRE
 FIELDS(live, EVAL(wire_live), FENCE(wire_live), BOOL(wire_live, preparing),
        LIST(wire_live, attempts, attempt_count, WIRE_RUNNING_MAX, attempt),
        LIST(wire_live, clones, clone_count, WIRE_CLONES_MAX, clone), U8(wire_live, step),
-       U32(wire_live, order_check.ms), U32(wire_live, order_check.failed));
+       U32(wire_live, order_check.ms), U32(wire_live, order_check.failed),
+       U32(wire_live, slots.busy), U32(wire_live, slots.total));
 FIELDS(doc, U32(wire_doc, rid), EVAL(wire_doc), U32(wire_doc, seq), BOOL(wire_doc, more),
        BYTES(wire_doc, delta, WIRE_DELTA_MAX));
 FIELDS(put, U32(wire_put, rid), EVAL(wire_put), U8(wire_put, kind),

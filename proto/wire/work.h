@@ -53,8 +53,15 @@ enum work_step {
     WORK_INSTALLING,
     WORK_BUILDING,
     WORK_COLLECTING,
-    WORK_AWAITING_MAJORITY, /* of a whole evaluation: its leader holds back faults of the mesh */
+    WORK_AWAITING_MAJORITY, /* of a whole evaluation: it cannot go on without missing replicas */
+    WORK_AWAITING_SLOT,     /* of a whole evaluation: nothing of it runs */
     WORK_STEPS
+};
+
+/* The slots of all nodes that take work. */
+struct work_slots {
+    uint32_t busy;
+    uint32_t total;
 };
 
 struct work {

@@ -232,8 +232,12 @@ static struct job_shared_status read_status(struct session *self, const struct j
     return status;
 }
 
-static void forget_job(struct session *self, const struct job *job)
+/* Work that waits for the slot has to wait for one time limit, but not for that of a repeat. */
+static void forget_job(struct session *self, const struct job *job, const struct job_end *end)
 {
+    bool met_limit = end->struck == JOB_LIMIT_WALL || end->struck == JOB_LIMIT_CPU;
+    if (met_limit && self->is_wanted && self->callbacks->timed_out)
+        self->callbacks->timed_out(self->arg);
     (void)read_status(self, job);
     self->forgiven_ms += job_forgiven_ms(job);
     self->startup_ms = job_startup_ms(job);
@@ -436,7 +440,7 @@ static void on_alone_done(void *arg, struct job *job, struct job_result *result)
 {
     struct session *self = arg;
     struct member *member = &self->members[self->current];
-    forget_job(self, job);
+    forget_job(self, job, &result->end);
     if (member->saw_end) /* a hook that judges the whole suite has done so */
         result->fault = (struct verdict_fault){0};
     note_ending(member, keep_ending(self, result));
@@ -610,7 +614,7 @@ static void on_shared_done(void *arg, struct job *job, struct job_result *result
     const struct together *together = result->together;
     enum outcome outcome = result->verdict.outcome;
     struct ending *ending = keep_ending(self, result);
-    forget_job(self, job);
+    forget_job(self, job, &result->end);
     end_unwanted(self);
     if (result->verdict.blame == BLAME_CLUSTER &&
         (result->records->is_mismatch || together->now == 0 || self->together.holds)) {
@@ -764,7 +768,7 @@ static void on_from_start_done(void *arg, struct job *job, struct job_result *re
 {
     struct session *self = arg;
     struct ending *ending = keep_ending(self, result);
-    forget_job(self, job);
+    forget_job(self, job, &result->end);
     for (size_t i = 0; i < self->shared; i++) {
         struct together_module *shared = &result->together->modules[i];
         if (self->plan.modules[self->member_indexes[i]] != SESSION_AGAIN || !shared->verdict.begun)

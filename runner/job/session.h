@@ -75,8 +75,8 @@ struct session_callbacks {
     void (*left)(void *arg, size_t module, bool is_deferred);
     /* The last callback. The session is freed when it returns. */
     void (*done)(void *arg);
-    /* A process has ended after a timeout; its job is done or suspended. May be NULL, together with
-     * `has_slot`. */
+    /* A process has ended after a test's timeout, or at another time limit while its slot is
+     * wanted. Its job is done or suspended. May be NULL, together with `has_slot`. */
     void (*timed_out)(void *arg);
     /* Asks whether the session still has its slot, before each job and before a job continues after
      * `timed_out`. `module` is any unfinished one. After false, no process runs and no limit counts

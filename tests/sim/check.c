@@ -148,7 +148,7 @@ void check_started(struct sim *self, struct sim_node *node, const struct sim_job
         if (other->slot == job->slot && other->ticket != job->ticket && !is_session(other, job))
             check_violation(self, "I12", "%s gives slot %u away twice", node->label, job->slot);
     }
-    if (used >> node->slots)
+    if (used >> (node->slots + node->spares))
         check_violation(self, "I12", "%s has %u slots and uses slot %u", node->label, node->slots,
                         job->slot);
 }

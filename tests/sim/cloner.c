@@ -51,6 +51,18 @@ struct hash cloner_tree(const struct sim *self, uint64_t eval, uint32_t p, unsig
 
 static struct hash bundle_of(const struct hash *tree) { return hash_of(tree, sizeof *tree); }
 
+/* The token can go with the disks that hold it. */
+static bool is_token_lost(struct sim *self, uint64_t eval)
+{
+    const struct sim_eval *sent = load_find(self, eval);
+    if (!sent || !doc_hash_is_set(&sent->req.secret) || self->gone + self->disks_lost == 0)
+        return false;
+    for (unsigned n = 0; n < self->node_count && sent->is_acked; n++)
+        if (!self->nodes[n].is_gone && disk_has_blob(&self->nodes[n].disk, &sent->req.secret))
+            return false;
+    return true;
+}
+
 #define PIN "/tree/"
 
 void cloner_check_source(struct sim *self, const struct sim_node *node, uint64_t eval,
@@ -60,9 +72,7 @@ void cloner_check_source(struct sim *self, const struct sim_node *node, uint64_t
                             cloner_tree(self, eval, source->p, 1)};
     bool is_known = memcmp(&trees[0], &source->tree, sizeof *trees) == 0 ||
                     memcmp(&trees[1], &source->tree, sizeof *trees) == 0;
-    /* Before the acknowledgement, the token may go with the only node that has it. */
-    const struct sim_eval *sent = load_find(self, eval);
-    if (source->is_clusters && sent && !sent->is_acked && self->gone + self->disks_lost > 0)
+    if (source->is_clusters && is_token_lost(self, eval))
         return;
     if (source->failure ? cloner_is_there(self, eval, source->p) : !is_known)
         check_violation(self, "I4", "%s: %" PRIu64 " p%u: the repository holds something else",

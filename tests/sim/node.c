@@ -216,6 +216,16 @@ static void start(struct sim *self, struct sim_node *node)
                       &(struct mesh_event){.kind = MESH_JOIN, .addr = self->nodes[i].addr});
     if (node->is_up)
         resolve_join(self, node);
+    if (node->is_up && !self->options.is_scripted && self->options.seed % 2 == 1)
+        node_set_spares(self, node, node->index % 3 * 2);
+}
+
+void node_set_spares(struct sim *self, struct sim_node *node, unsigned spares)
+{
+    node->spares = spares;
+    node_step(self, node,
+              &(struct mesh_event){
+                  .kind = MESH_SLOTS, .slots = node->slots, .capacity = node->slots + spares});
 }
 
 void node_crash(struct sim *self, unsigned index, enum node_death how)

@@ -48,6 +48,9 @@ struct sim_eval *scenario_begin(struct sim *sim, unsigned at);
 /* Makes, and does not submit, an evaluation of one repository that exists and needs a secret. */
 struct sim_eval *scenario_make_git(struct sim *sim);
 
+/* Kills a node, which never returns. */
+void scenario_lose_node(struct sim *sim, unsigned node);
+
 /* Cuts all paths from and to a node. */
 void scenario_cut_off(struct sim *sim, unsigned node);
 
@@ -120,5 +123,9 @@ void play_long_suite(struct sim *sim);
 void play_only_helpers(struct sim *sim);
 void play_slow_preparation(struct sim *sim);
 void play_first_upload(struct sim *sim);
+void play_hanging_suite(struct sim *sim);
+void play_replicas_missing(struct sim *sim);
+void play_replicas_retired(struct sim *sim);
+void play_cancelled_without_replicas(struct sim *sim);
 
 #endif

@@ -156,7 +156,7 @@ void play_no_index(struct sim *sim)
 /* The others stay away, so n2 must end the evaluation after all. */
 void play_no_index_for_long(struct sim *sim)
 {
-    const uint64_t hold_us = MINORITY_HOLD_MS * SIM_MS;
+    const uint64_t hold_us = OWN_PATIENCE_MS * SIM_MS;
     struct sim_eval *eval = fail_in_minority(sim, hold_us + 2 * LIMIT_US);
     if (!eval || !scenario_until(sim, is_final_at_n2, eval, hold_us, "n2 ends it alone"))
         return;

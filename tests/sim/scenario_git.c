@@ -98,7 +98,7 @@ static bool is_done(struct sim *sim, void *arg)
     return count + sim->gone >= sim->node_count;
 }
 
-static void go_for_ever(struct sim *sim, unsigned node)
+void scenario_lose_node(struct sim *sim, unsigned node)
 {
     node_crash(sim, node, NODE_KILLED);
     sim->nodes[node].is_gone = true;
@@ -132,7 +132,7 @@ void play_cloner(struct sim *sim)
     if (!scenario_until(sim, n0_clones, &scene, 20 * SIM_S, "n0 clones"))
         return;
     scenario_wait(sim, 500 * SIM_MS);
-    go_for_ever(sim, 0);
+    scenario_lose_node(sim, 0);
     if (!scenario_until(sim, another_clones, &scene, 30 * SIM_S, "another one clones") ||
         !scenario_until(sim, is_done, &scene, 60 * SIM_S, "it is done"))
         return;
@@ -147,7 +147,7 @@ void play_bundle(struct sim *sim)
     struct scene scene = {.eval = begin(sim)};
     if (!scenario_until(sim, is_told, &scene, 30 * SIM_S, "n0 tells what it found"))
         return;
-    go_for_ever(sim, 0);
+    scenario_lose_node(sim, 0);
     sim->commit = 1;
     struct hash tree = scene.tree;
     if (!scenario_until(sim, another_clones, &scene, 30 * SIM_S, "it is cloned again") ||

@@ -133,7 +133,9 @@ static void begin_module(struct sim *self, struct sim_node *node, struct sim_job
               work.n, work.eval, job->slot);
     check_begun(self, &work);
     uint32_t start_ms = was_starting ? (uint32_t)(job_hash(self, node, &work) % 400) : 0;
-    uint64_t takes = draw_duration_ms(self, node, &work) * SIM_MS;
+    const struct sim_eval *eval = load_find(self, work.eval);
+    uint64_t takes =
+        (eval && eval->hang_ms ? eval->hang_ms : draw_duration_ms(self, node, &work)) * SIM_MS;
     job_schedule(self, node, job, SIM_WORKED, takes);
     job_schedule(self, node, job, SIM_PROGRESS, takes / 2);
     node_step(self, node, &(struct mesh_event){.kind = MESH_BEGUN, .work = work});

@@ -221,7 +221,7 @@ struct sim_node {
     uint64_t paused_until_us;
     uint64_t tick_us;
     uint64_t step;
-    unsigned slots, chores;
+    unsigned slots, spares, chores;
     struct sim_clock clock;
     struct rand rand;
     struct mesh *mesh; /* NULL while down */
@@ -301,6 +301,7 @@ struct sim_eval {
     uint64_t fence_us; /* when its newest fence was first durable anywhere */
     struct ballot fence;
     struct doc_req req; /* owned, by `arena` */
+    uint32_t hang_ms; /* in a scenario: the time that each of its modules takes; or 0 */
     struct delta kept;  /* of an earlier run: its plans and results; likewise */
     struct arena *arena;
     uint32_t losses; /* runs of its modules that left no record */
@@ -368,6 +369,7 @@ enum node_death {
     NODE_LEFT,   /* the process, in order: others hear a goodbye */
 };
 void node_crash(struct sim *self, unsigned index, enum node_death how);
+void node_set_spares(struct sim *self, struct sim_node *node, unsigned spares); /* it must be up */
 void node_lose_disk(struct sim *self, unsigned index); /* while it is down: it will be a stranger */
 void node_event(struct sim *self, const struct sim_event *event);
 void node_step(struct sim *self, struct sim_node *node, struct mesh_event *event);

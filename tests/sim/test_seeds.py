@@ -50,3 +50,14 @@ def test_a_mesh_acts_as_one_server(scenario):
 def test_replacing_nodes_loses_nothing(scenario, workers):
     count = 100 if FULL else 1
     assert seeds("--scenario", scenario, "--workers", workers, "--seed", 2, "--count", count)[0] == count
+
+
+@pytest.mark.parametrize("scenario", ("hanging-suite", "replicas-missing", "replicas-retired",
+                                      "cancelled-without-replicas"))
+def test_every_wait_has_a_reason_and_an_end(scenario):
+    count = 100 if FULL else 3
+    assert seeds("--scenario", scenario, "--seed", 2, "--count", count)[0] == count
+
+
+def test_a_repository_whose_token_was_lost_with_its_holders_ends():
+    assert seeds("--seed", 980336, "--count", 1)[0] == 1

@@ -9,7 +9,7 @@
 
 #define CALM_MAX_US   (180 * SIM_S) /* then what should have come true by itself has not */
 #define CALM_STALL_US (30 * SIM_S)  /* after the last new result */
-#define HOLD_US       (MINORITY_HOLD_MS * SIM_MS)
+#define HOLD_US       (OWN_PATIENCE_MS * SIM_MS)
 #define CALM_WATCH_US (500 * SIM_MS)
 
 static const char *const mode_names[SIM_MODES] = {"crash", "part",     "perm",
@@ -138,7 +138,7 @@ static void begin_calm(struct sim *self)
     sim_push(self, &(struct sim_event){.at_us = self->now_us + CALM_WATCH_US, .kind = SIM_WATCH});
 }
 
-/* A leader whose majority is lost for good holds a fault of the mesh back for the full time. */
+/* Replicas that are lost for good are awaited for the full time. */
 static bool is_holding_back(struct sim *self)
 {
     if (self->now_us - self->calm_us > CALM_MAX_US * pythons_slowdown(self) + HOLD_US)

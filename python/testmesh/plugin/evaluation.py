@@ -56,6 +56,15 @@ class Progress:
         self.is_live = bool(self.reporter and getattr(self.reporter, "isatty", False))
         self.is_quiet = getattr(config.option, "verbose", 0) < 0
         self.printed_at = time.monotonic()
+        self.has_shown_wait = False
+
+    def show_wait(self, text: str) -> None:
+        """A log gets the first wait at once, because no further event may come for minutes."""
+        if self.is_live or self.has_shown_wait:
+            self.show(text)
+        else:
+            self.alert(text, False)
+        self.has_shown_wait = True
 
     def show(self, text: str) -> None:
         now = time.monotonic()
@@ -270,7 +279,10 @@ class Evaluation:
                         for modules in data.get("module_results", {}).values():
                             done.update((path, each) for path, each in modules.items() if each.get("status") == "done")
                         early.show_repeats(data)
-                        self.progress.show(describe_progress({**data, "projects": projects}))
+                        if "wait" in data:
+                            self.progress.show_wait(data["wait"]["message"])
+                        else:
+                            self.progress.show(describe_progress({**data, "projects": projects}))
                     excused = count_failures(done.get(path, {}) for path in early.excused)
                     if maxfail and count_failures(projects.values()) - excused >= maxfail:
                         self.cancel()

@@ -89,3 +89,21 @@ def test_what_is_refused(tmp_path: Path) -> None:
         later = command("restore", "--data", str(tmp_path / "c"), str(tmp_path / "b"))
         assert later.returncode == 4 and "later release" in later.stderr
         assert not os.path.exists(tmp_path / "c")
+
+
+@pytest.mark.soak
+def test_restored_runs_without_their_secret_end(tmp_path):
+    """Takes ten minutes."""
+    data, secret = zips.of_files({"vault/test_a.py": "import time\ndef test_a(): time.sleep(200)"}), b'{"PW": "sesame12"}'
+    with Node(tmp_path / "old", "--slots", "2", is_warm=True) as node:
+        cancelled, left = (node.submit(data, fields=[("env", None, None, secret)]) for _ in range(2))
+        node.wait_until(lambda: node.evaluation(left)["executing"], "the test runs")
+        save(node, tmp_path / "saved")
+        node.kill()
+    assert command("restore", "--data", str(tmp_path / "new/data"), str(tmp_path / "saved")).returncode == 0
+    with Node(tmp_path / "new", "--allow-single") as node:
+        node.wait_until(lambda: node.evaluation(left).get("step") == "waiting for replicas", "the reason")
+        node.request("DELETE", f"/evaluation/{cancelled}")
+        assert node.wait_done(cancelled)["status"] == "cancelled" and "wait" in node.evaluation(left)
+        document = node.wait_done(left, 700)
+        assert document["projects"]["vault"]["nota"] is None and "not saved in a backup" in str(document)

@@ -54,6 +54,19 @@ def test_the_answer_comes_before_the_run_in_order(chromium: Browser, tmp_path: p
         chromium.check_quiet()
 
 
+def test_a_wait_has_its_reason(chromium: Browser, tmp_path: pathlib.Path) -> None:
+    gate = Gate()
+    with distant_runner(tmp_path) as (front, runner):
+        first = submit(front, "first", {"test_a.py": gate.module})
+        front.wait_until(lambda: front.evaluation(first)["executing"], "the slot is taken")
+        page = chromium.open(f"http://{front.address}/run/{submit(front, 'next', {'test_a.py': 'def test(): pass'})}")
+        reason = page.get_by_text("waiting for a slot: 1 of 1 is busy")
+        reason.wait_for()
+        gate.open(runner)
+        reason.wait_for(state="detached")
+        chromium.check_quiet()
+
+
 def test_a_hang_has_its_line(chromium: Browser, nodes: tuple[Node, Node]) -> None:
     id = submit(nodes[0], "loop", {"cart.py": "import time\ndef change():\n    time.sleep(900)\n",
                                    "test_a.py": "import cart\ndef test_a(): cart.change()\n"}, test_timeout_s=1)

@@ -914,6 +914,92 @@ static void a_slot_is_kept_for_the_next_hand_in(void **unused)
     assert_int_equal(now - freed_ms, 1000);
 }
 
+/* ---- stalled nodes --------------------------------------------------------------------------- */
+
+static void offer_as(uint64_t submitter, uint64_t eval)
+{
+    struct wire_msg msg = {.kind = WIRE_OFFER,
+                           .offer = {.eid = eval, .fence = first, .queued = 9, .weight = 1}};
+    step((struct agent_event){.kind = AGENT_MESSAGE, .submitter = submitter, .msg = &msg});
+}
+
+/* Evaluation 1 of submitter 1 takes the only slot. */
+static void hang_with_capacity(uint32_t capacity)
+{
+    step((struct agent_event){.kind = AGENT_SLOTS, .slots = 1, .capacity = capacity});
+    offer_as(1, 1);
+    assign(1, 0, 1);
+}
+
+static bool gives_a_slot(void) { return effect(AGENT_GIVE_SLOT, 0) != NULL; }
+
+static bool collects_at_once(uint64_t submitter, uint64_t eval)
+{
+    offer_as(submitter, eval);
+    assign(eval, WORK_CHORE, 1);
+    tell(AGENT_WANTS_SLOT, work_of(eval, WORK_CHORE), 0);
+    return gives_a_slot();
+}
+
+static void goes_from_collection_to_session(uint64_t eval, uint32_t slot)
+{
+    tell(AGENT_FREED, work_of(eval, WORK_CHORE), 0);
+    assert_false(gives_a_slot());
+    tell(AGENT_ENDED, work_of(eval, WORK_CHORE), WORK_DONE);
+    assert_true(claims(0)->eid == eval && claims(0)->slots == 1);
+    assign(eval, 0, 1);
+    assert_int_equal(effect(AGENT_START, 0)->slot, slot);
+}
+
+static void a_spare_lasts_from_the_collection_through_one_session(void **unused)
+{
+    (void)unused;
+    uint64_t begin = now;
+    hang_with_capacity(2);
+    assert_false(collects_at_once(2, 2));
+    assert_true(passes_until(2 * AGENT_STALL_MS, gives_a_slot));
+    assert_int_equal(now - begin, AGENT_STALL_MS);
+    assert_false(collects_at_once(3, 3)); /* the memory allows only one */
+    goes_from_collection_to_session(2, 1);
+    tell(AGENT_ENDED, work_of(2, 0), WORK_DONE);
+    assert_int_equal(effect(AGENT_GIVE_SLOT, 0)->work.eval, 3);
+}
+
+static void four_submitters_get_one_spare_each(void **unused)
+{
+    (void)unused;
+    hang_with_capacity(99);
+    now += AGENT_STALL_MS;
+    for (uint64_t submitter = 1; submitter <= AGENT_SPARES + 1; submitter++) {
+        assert_int_equal(collects_at_once(submitter, 10 * submitter), submitter <= AGENT_SPARES);
+        assert_false(collects_at_once(submitter, 10 * submitter + 1));
+    }
+    assert_int_equal(agent_load(agent, now).busy, 1 + AGENT_SPARES);
+}
+
+static void a_session_that_yields_its_spare_resumes_in_one(void **unused)
+{
+    (void)unused;
+    hang_with_capacity(2);
+    now += AGENT_STALL_MS;
+    assert_true(collects_at_once(2, 2));
+    goes_from_collection_to_session(2, 1);
+    tell(AGENT_WANTS_SLOT, work_of(2, 0), 0);
+    assert_int_equal(effect(AGENT_GIVE_SLOT, 0)->slot, 1);
+}
+
+static void without_spares_the_slot_that_ends_a_stall_is_kept(void **unused)
+{
+    (void)unused;
+    hang_with_capacity(0);
+    assert_false(collects_at_once(1, 2));
+    assert_false(passes_until(3 * AGENT_STALL_MS, gives_a_slot));
+    tell(AGENT_WANTS_SLOT, work_of(1, 0), 0);
+    assert_int_equal(effect(AGENT_GIVE_SLOT, 0)->work.eval, 2);
+    goes_from_collection_to_session(2, 0);
+    assert_int_equal(agent_load(agent, now).busy, 1);
+}
+
 int main(void)
 {
 #define TOLD(story) cmocka_unit_test_setup_teardown(story, given_an_agent, agent_ends)
@@ -962,6 +1048,10 @@ int main(void)
         TOLD(a_session_is_cancelled_without_a_slot),
         TOLD(a_session_resumes_on_a_draining_node_without_slots),
         TOLD(the_number_of_waiting_sessions_is_bounded),
+        TOLD(a_spare_lasts_from_the_collection_through_one_session),
+        TOLD(four_submitters_get_one_spare_each),
+        TOLD(a_session_that_yields_its_spare_resumes_in_one),
+        TOLD(without_spares_the_slot_that_ends_a_stall_is_kept),
     };
     return cmocka_run_group_tests_name("agent", tests, NULL, NULL);
 }

@@ -167,6 +167,8 @@ static inline void do_own(struct world *self, unsigned n, const struct own_effec
     case OWN_ACTIVE:
         on_active(self, n, effect);
         break;
+    case OWN_STRANDED:
+        break;
     case OWN_STEPPED_DOWN:
         node->active[eval - self->evals] = (struct ballot){0};
         break;
