@@ -22,10 +22,11 @@
  * - What waits here for a slot (a batch of short ones) longer than AGENT_WAIT_MS goes back to its
  *   leader: the estimate was wrong, and another node may be idle.
  * - A student's link gets a second slot only if no other submitter waits.
- * - A session yields its slot after a test that timed out, and its submitter claims nothing until
+ * - A session yields its slot after a timeout, and its submitter claims nothing until
  *   the session has resumed. New work of submitters with no larger share goes first, and a free
  *   slot is kept for up to a second: for such work, and after a hand-in for the next one. If no
  *   session has resumed for AGENT_YIELD_TURNS times the last turn of the next one, that goes first.
+ *   One that is no hand-in also goes first when each other submitter has had a session.
  *
  * A CHORE is prepared without a slot until it asks for one (AGENT_WANTS_SLOT).
  *

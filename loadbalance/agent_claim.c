@@ -102,6 +102,7 @@ static void start_session(struct agent *self, struct agent_entry *first, uint32_
                           struct agent_out *out)
 {
     self->expects_hand_ins |= first->eval->party->is_link;
+    first->eval->party->started_ms = self->now_ms;
     for (struct agent_entry *entry = first, *next; entry && entry->session == first->session;
          entry = next) {
         next = entry->next;

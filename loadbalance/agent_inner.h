@@ -65,6 +65,7 @@ struct agent_party {
     uint32_t here;   /* slots that its modules have, claimed and wanted: while claims are made */
     uint32_t chores; /* likewise */
     uint32_t yielded; /* sessions that wait to resume */
+    uint64_t started_ms; /* when one of its sessions last started */
     bool is_link;
 };
 

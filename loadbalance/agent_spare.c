@@ -132,11 +132,14 @@ static bool is_needed(const struct agent *self, const struct agent_lease *lease)
 /* ---- granting and using ---------------------------------------------------------------------- */
 
 /* A student's further hand-ins wait behind the one that has yielded. */
-static bool may_get_lease(const struct agent *self, const struct agent_eval *eval)
+static bool may_get_lease(const struct agent *self, const struct agent_eval *eval, bool is_spare)
 {
-    for (size_t i = 0; i < countof(self->leases); i++)
-        if (self->leases[i].eval && self->leases[i].eval->party == eval->party)
+    for (size_t i = 0; i < countof(self->leases); i++) {
+        const struct agent_lease *lease = &self->leases[i];
+        if (lease->eval == eval ||
+            (is_spare && lease->is_spare && lease->eval->party == eval->party))
             return false;
+    }
     return !eval->is_dropped && !has_slot(self, eval) &&
            !(eval->party->is_link && eval->party->yielded > eval->yielded);
 }
@@ -155,10 +158,11 @@ static bool grant_lease(struct agent *self, bool is_spare)
     for (size_t i = 0; lease && i < self->eval_count; i++) {
         struct agent_eval *eval = self->evals[i];
         if ((!best || is_before(eval, best)) && could_use(self, eval, is_spare) &&
-            (!is_spare || may_get_lease(self, eval)))
+            (!is_spare || may_get_lease(self, eval, true)))
             best = eval;
     }
-    if (!best || !may_get_lease(self, best) || (!is_spare && agent_yielded_wants_slot(self, best)))
+    if (!best || !may_get_lease(self, best, is_spare) ||
+        (!is_spare && agent_yielded_wants_slot(self, best)))
         return false;
     *lease = (struct agent_lease){.eval = best, .slot = AGENT_NO_SLOT, .is_spare = is_spare};
     return true;

@@ -1,10 +1,10 @@
-/* Lets a session (the modules that share a slot) yield its slot after a test has timed out, so that
+/* Lets a session (the modules that share a slot) yield its slot after a timeout, so that
  * endless loops do not hold up other submitters.
  *
  * The session is parked in a "place": an entry of `slots` from AGENT_SLOTS_MAX on. Parked sessions
  * resume in the order of their submitters' shares of the slots, and then by age. New work may go
  * first, but only for `patience_ms`, a multiple of the time for which the session last held its
- * slot. */
+ * slot. Unless the session is a student's, each other submitter goes first only once. */
 #include "loadbalance/agent_inner.h"
 
 #include "proto/base/u64.h"
@@ -79,13 +79,34 @@ static uint32_t find_next_session(const struct agent *self)
     return best;
 }
 
+/* Returns whether others have started a session since this one yielded, and no submitter still
+ * waits for that. */
+static bool have_others_had_turns(const struct agent *self, const struct agent_slot *session)
+{
+    bool has_any = false;
+    for (size_t i = 0; i < self->eval_count; i++) {
+        const struct agent_eval *other = self->evals[i];
+        const struct agent_party *party = other->party;
+        bool waits = other->has_offer || other->chores > 0 || other->coming_ms > self->now_ms;
+        if (party == session->eval->party)
+            continue;
+        if (party->started_ms >= session->since_ms)
+            has_any = true;
+        else if (waits && party->here + party->yielded == 0)
+            return false;
+    }
+    return has_any;
+}
+
 /* Returns whether the session has waited too long while its submitter (`party`) has no slot. The
  * wait counts from the last resumption of any session, so that many endless loops delay new work no
  * more than one does. */
 static bool is_overdue(const struct agent *self, const struct agent_slot *session)
 {
     uint64_t from_ms = u64_max(session->since_ms, self->resumed_ms);
-    return session->eval->party->here == 0 && from_ms + session->patience_ms < self->now_ms;
+    const struct agent_party *party = session->eval->party;
+    return party->here == 0 && (from_ms + session->patience_ms < self->now_ms ||
+                                (!party->is_link && have_others_had_turns(self, session)));
 }
 
 bool agent_yielded_wants_slot(const struct agent *self, const struct agent_eval *holder)

@@ -1000,6 +1000,36 @@ static void without_spares_the_slot_that_ends_a_stall_is_kept(void **unused)
     assert_int_equal(agent_load(agent, now).busy, 1);
 }
 
+static void a_slot_is_also_kept_for_a_submitter_whose_spare_hangs(void **unused)
+{
+    (void)unused;
+    hang_with_capacity(99);
+    now += AGENT_STALL_MS;
+    assert_true(collects_at_once(1, 2));
+    goes_from_collection_to_session(2, 1);
+    assert_false(collects_at_once(1, 3));
+    tell(AGENT_WANTS_SLOT, work_of(1, 0), 0);
+    goes_from_collection_to_session(3, 0);
+}
+
+static void a_session_that_has_yielded_waits_for_one_turn_of_each_other(void **unused)
+{
+    (void)unused;
+    hang_with_capacity(0);
+    now += AGENT_STALL_MS;
+    offer_as(2, 2);
+    offer_as(3, 3);
+    tell(AGENT_WANTS_SLOT, work_of(1, 0), 0);
+    for (uint64_t eval = 2; eval <= 3; eval++) {
+        assert_false(gives_a_slot());
+        assign(eval, 0, 1);
+        now += AGENT_STALL_MS;
+        assert_true(agent_is_slot_wanted(agent, 0));
+        tell(AGENT_ENDED, work_of(eval, 0), WORK_DONE);
+    }
+    assert_true(gives_a_slot());
+}
+
 int main(void)
 {
 #define TOLD(story) cmocka_unit_test_setup_teardown(story, given_an_agent, agent_ends)
@@ -1049,6 +1079,8 @@ int main(void)
         TOLD(a_session_resumes_on_a_draining_node_without_slots),
         TOLD(the_number_of_waiting_sessions_is_bounded),
         TOLD(a_spare_lasts_from_the_collection_through_one_session),
+        TOLD(a_slot_is_also_kept_for_a_submitter_whose_spare_hangs),
+        TOLD(a_session_that_has_yielded_waits_for_one_turn_of_each_other),
         TOLD(four_submitters_get_one_spare_each),
         TOLD(a_session_that_yields_its_spare_resumes_in_one),
         TOLD(without_spares_the_slot_that_ends_a_stall_is_kept),
