@@ -228,6 +228,8 @@ static void forget_results(struct prepare_work *work)
     opt_list_fini(&work->below);
     opt_list_fini(&work->above);
     mem_free_at(&work->run);
+    mem_free_at(&work->kept_data);
+    buf_fini(&work->data_remarks);
     mem_free_at(&work->services);
     work->service_count = 0;
     mem_free_at(&work->tree);

@@ -146,6 +146,8 @@ struct prepare_work {
     const char *python;         /* the version of one of the node's interpreters; NULL: the first */
     const struct env *held_env; /* for the next stage; or NULL */
     char *run;                  /* a layer with what a run of the tests needs besides; or NULL */
+    char *kept_data; /* the path of the output of `migrate`, once it is chosen */
+    struct buf data_remarks; /* clauses for the note on it */
     char *services;             /* as in `job_spec`; or NULL */
     size_t service_count;
     struct env_ticket *early; /* for the build's packages, while those of the tests install; or NULL */

@@ -23,6 +23,7 @@
 #include <assert.h>
 #include <event2/event.h>
 #include <string.h>
+#include <unistd.h>
 
 /* Limits the bytes hashed for a manifest, since a job could fill its output with sparse files. A
  * larger output is rebuilt after each start. */
@@ -144,6 +145,21 @@ void units_release(struct prepare_work *work)
     for (size_t i = 0; i < held.count; i++)
         remove_if_due(work->host, held.items[i]);
     opt_list_fini(&held);
+}
+
+void units_remove_layer(struct prepare_host *self, const char *layer)
+{
+    owned_mem char *dir = find_enclosing_unit(self, layer);
+    owned_mem char *manifest = cache_manifest_path(layer);
+    const struct unit *unit = find_unit(self, dir);
+    if (unit && unit->tasks > 0)
+        return;
+    for (const struct prepare_work *work = self->works; work; work = work->next)
+        for (size_t i = 0; i < work->above.count; i++)
+            if (strcmp(work->above.items[i], layer) == 0)
+                return;
+    prepare_remove(self, layer);
+    (void)unlink(manifest);
 }
 
 bool units_are_damaged(const struct prepare_work *work)

@@ -25,6 +25,9 @@ bool units_admit(struct prepare_work *work, const char *output);
  * earlier output with which it shares files; or NULL. */
 void units_record(struct prepare_host *self, const char *output, const char *origin);
 
+/* Removes a layer from an admitted folder, unless a preparation or a check is using it. */
+void units_remove_layer(struct prepare_host *self, const char *layer);
+
 /* Says whether damage was found in a held folder after it had been admitted. */
 bool units_are_damaged(const struct prepare_work *work);
 

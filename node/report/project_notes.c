@@ -36,9 +36,10 @@ static void put_date_note(struct notes *self, const struct summary_project *proj
 }
 
 /* `seen` has the lines that have been written, because modules often have the same note. */
-static void put_new_lines(struct notes *self, const struct doc_rec *rec, struct buf *seen)
+static void put_new_lines(struct notes *self, const struct doc_rec *rec, const char *lines,
+                          struct buf *seen)
 {
-    for (const char *at = rec->notes ? rec->notes : ""; *at; at += *at == '\n') {
+    for (const char *at = lines ? lines : ""; *at; at += *at == '\n') {
         owned_mem char *line = mem_strndup(at, strcspn(at, "\n"));
         at += strlen(line);
         if (strstr(buf_str(seen), line))
@@ -48,7 +49,8 @@ static void put_new_lines(struct notes *self, const struct doc_rec *rec, struct 
     }
 }
 
-/* Writes the notes that test formats and advice.py made while the modules ran. */
+/* Writes the notes that the harness made while the modules ran. In strict mode, only the code of a
+ * note on kept data is stored, with its text. */
 static void put_module_notes(struct notes *self, const struct summary *summary,
                              const struct summary_project *project)
 {
@@ -57,8 +59,12 @@ static void put_module_notes(struct notes *self, const struct summary *summary,
         const struct summary_module *module = &summary->modules[project->first_module + m];
         size_t count;
         const struct doc_rec *const *recs = summary_records(module, &count);
-        for (size_t i = 0; i < count; i++)
-            put_new_lines(self, recs[i], &seen);
+        for (size_t i = 0; i < count; i++) {
+            owned_mem char *on_data =
+                recs[i]->codes ? message_find(MESSAGE_MIGRATION, recs[i]->codes, NULL) : NULL;
+            put_new_lines(self, recs[i], recs[i]->notes, &seen);
+            put_new_lines(self, recs[i], on_data, &seen);
+        }
     }
 }
 

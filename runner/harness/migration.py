@@ -1,25 +1,27 @@
-"""The two jobs of a project's `migrate` command (node/prepare/stage_migrate.c). commands.py reads the task:
+"""The jobs of a project's `migrate` command (node/prepare/stage_migrate.c). commands.py reads the task:
 
     {"title": str, "commands": [str], "folder": str, "inputs": [pattern], "outputs": [pattern], "bytes_max": int,
-     "step": "digest" or "run"}
+     "step": "digest", "check" or "run", "needs_inputs": bool, "records": {name of kept data: JSON, newest first}}
 
-The first step hashes the files on which the data depends. The second runs the command, and stores a layer for the
-project's later jobs, with the outputs and the data of the servers.
+The first step hashes the declared inputs. The second compares the project with the records of the files that earlier
+runs of the command have read (reads.py). The third runs the command, and stores a layer for the project's later jobs,
+with the outputs, the data of the servers and such a record.
 """
 from __future__ import annotations
 
 import glob
 import hashlib
+import json
 import os
-import re
 from typing import Any, Iterable
 
-from . import commands, services
+from . import commands, reads, services
 
 SITE = ".testmesh-mirror/site"  # the packages that mirror mode uploads
 OUTSIDE = ".testmesh-outside"  # in detect mode, its path dependencies
-METADATA = re.compile(r"\.(dist|egg)-info/|\.pth$|/_+editable")
-CHUNK_BYTES = 1 << 20
+RECORD = services.KEPT + "/reads.json"  # as in stage_migrate.c
+NAMES_MAX = 5  # in a remark
+NEEDS_INPUTS = "testmesh.ini: migrate needs migrate_inputs, the files after whose change it must run again, because "
 
 
 class Mistake(Exception):
@@ -49,25 +51,44 @@ def match(root: str, task: dict[str, Any], key: str, may_be_absent: bool = False
 def list_uploaded_packages(root: str, is_mirror: bool) -> set[str]:
     """Metadata does not count, because an editable package's version may change with each commit."""
     paths = expand(root, [os.path.join(root, SITE if is_mirror else OUTSIDE)])
-    return {path for path in paths if not METADATA.search(path)}
+    return {path for path in paths if not reads.METADATA.search(path)}
 
 
 def digest(root: str, job: dict[str, Any], task: dict[str, Any]) -> str:
     """An output that exists before the command is an input, too."""
-    if not task["inputs"]:
-        raise Mistake("testmesh.ini: migrate needs migrate_inputs, the files after whose change it must run again")
+    if not task["inputs"] and task["needs_inputs"]:
+        raise Mistake(NEEDS_INPUTS + "some nodes run an older release")
     paths = match(root, task, "inputs") | match(root, task, "outputs", may_be_absent=True)
     state = hashlib.sha256()
     for path in sorted(paths | list_uploaded_packages(root, job["asked"]["is_mirror"])):
         if os.path.isfile(os.path.join(root, path)):
             with open(os.path.join(root, path), "rb") as file:
                 state.update(b"%s\0%d\0" % (os.fsencode(path), os.fstat(file.fileno()).st_size))
-                while chunk := file.read(CHUNK_BYTES):
+                while chunk := file.read(reads.CHUNK_BYTES):
                     state.update(chunk)
     return state.hexdigest()
 
 
-def store(root: str, job: dict[str, Any], task: dict[str, Any]) -> None:
+def name_files(root: str, topic: str, paths: Iterable[str]) -> str:
+    """Returns a clause for the note on the data, or "" if `paths` has only folders."""
+    names = sorted(os.fsencode(path).decode(errors="replace")[:200] for path in paths
+                   if not os.path.isdir(os.path.join(root, path)))
+    more = " and %d more" % (len(names) - NAMES_MAX) if names[NAMES_MAX:] else ""
+    return "; %s: %s%s" % (topic, ", ".join(names[:NAMES_MAX]), more) if names else ""
+
+
+def check(root: str, task: dict[str, Any]) -> dict[str, Any]:
+    for name, text in task["records"].items():
+        changes = reads.list_changes(root, json.loads(text))
+        if task["inputs"]:
+            topic = "the command read files that have changed since, and are not in migrate_inputs"
+            return {"remark": name_files(root, topic, changes)}
+        if not any(changes):
+            return {"data": name}
+    return {}
+
+
+def store(root: str, job: dict[str, Any], task: dict[str, Any], record: reads.Record) -> None:
     stopped, made = services.stop_durable(job), match(root, task, "outputs")
     if not stopped and not made:
         raise Mistake("testmesh.ini: migrate has nothing to keep; set services = postgresql, or name its files in "
@@ -77,6 +98,8 @@ def store(root: str, job: dict[str, Any], task: dict[str, Any]) -> None:
     copy, output = commands.TreeCopier(task["bytes_max"]), job["output_fd"]
     for folder in (commands.RESERVED_FOLDER, services.KEPT):
         os.mkdir(folder, 0o755, dir_fd=output)
+    with open(os.open(RECORD, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o644, dir_fd=output), "w") as file:
+        json.dump(record, file)
     with commands.opened(root, os.O_DIRECTORY) as top:
         copy.folder(top, output, "", wanted.__contains__)
     for name in stopped:
@@ -86,14 +109,22 @@ def store(root: str, job: dict[str, Any], task: dict[str, Any]) -> None:
 
 
 def run(root: str, job: dict[str, Any], task: dict[str, Any], record_fd: int) -> dict[str, Any]:
-    """Returns a report as commands.run() does; the first step's has "digest"."""
+    """Returns a report as commands.run() does; it may also have "digest", the name of reusable "data", and a
+    "remark"."""
     try:
         if task["step"] == "digest":
-            return {"digest": digest(root, job, task)}
+            outputs = match(root, task, "outputs", may_be_absent=True)
+            return {"digest": digest(root, job, task),
+                    "remark": name_files(root, "these outputs existed before the command", outputs)}
+        if task["step"] == "check":
+            return check(root, task)
+        watch = reads.Watch(root)
+        if not task["inputs"] and not watch.works:
+            raise Mistake(NEEDS_INPUTS + "the file system of this node keeps no access times")
         error = commands.run_in_child(root, task, (job["output_fd"], record_fd))
         if error:
             return {"error": error}
-        store(root, job, task)
+        store(root, job, task, watch.finish())
     except Mistake as why:
         return {"error": str(why)}
     return {}

@@ -420,7 +420,6 @@ class Recorder:
         option = session.config.option
         if self.is_own and hasattr(option, "reuse_db") and (option.create_db or not option.reuse_db) and \
                 os.path.isdir(os.path.join(self.ids.root, services.KEPT)):
-            advice.send_note(self.stream, NO_REUSE)
             self.stream.send(r.CODED, "migration " + NO_REUSE)
 
     # Collection

@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import json
 import re
+import subprocess
 from pathlib import Path
 from typing import Any
 
@@ -56,6 +57,39 @@ def test_data_lasts_until_an_input_changes(node: Node, kept: str) -> None:
     assert origin(evaluate(node, "other", files)) == ("made", 1)
 
 
+# The command imports a list from a module that is large enough to be compiled ahead.
+IMPORTING = {**FILES, "shop.py": "import fares.plans\n" + SHOP, "fares/unused.py": "",
+             "fares/plans.py": "# enough to be compiled\n" * 4000,
+             "test_code.py": "import glob\ndef test_it(): assert glob.glob('fares/__pycache__/unused.*')\n"}
+
+
+def test_without_inputs_the_files_that_were_read_decide(node: Node) -> None:
+    files = {**IMPORTING, "testmesh.ini": FILES["testmesh.ini"] + "migrate_inputs =\n"}
+    for change, expected in [({}, "made"), ({"test_fare.py": zips.passing(1), "fares/unused.py": "#"}, "reused"),
+                             ({"fares/plans.py": files["fares/plans.py"] + "#"}, "made"),
+                             ({"migrations/2.sql": "select 1"}, "made"), ({}, "reused")]:
+        assert origin(evaluate(node, "recorded", {**files, **change})) == (expected, 2), list(change)
+
+
+def test_old_versions_of_the_data_are_removed(node: Node) -> None:
+    """The command moves its input, and so never reads it."""
+    ini = "[testmesh]\nmigrate = mv seed versioned.db\nmigrate_outputs = versioned.db\n"
+    for seed in map(str, range(12)):
+        test = f"def test_it(): assert open('versioned.db').read() == {seed!r}"
+        assert origin(evaluate(node, "versions", {"testmesh.ini": ini, "seed": seed, "test_a.py": test})) == ("made", 1)
+    assert 8 <= len(list(Path(node.data).glob("cache/*/data-*/versioned.db"))) < 12
+
+
+def test_the_note_names_unlisted_changes_and_uploaded_outputs(node: Node) -> None:
+    def note(**change: str) -> str:
+        project = evaluate(node, "listed", {**IMPORTING, **change})
+        return str(project["notes"][project["note_codes"].index("migration")])
+
+    assert ";" not in note() + note(**{"test_more.py": zips.passing(1)})
+    assert re.fullmatch("migrate: reused .* not in migrate_inputs: fares/plans.py", note(**{"fares/plans.py": ""}))
+    assert re.fullmatch("migrate: made .* existed before the command: shop.db", note(**{"shop.db": ""}))
+
+
 def test_setup_may_make_the_inputs(node: Node) -> None:
     files = {**FILES, "testmesh.ini": FILES["testmesh.ini"] + "setup = cp schema migrations/1.sql\n"}
     assert origin(evaluate(node, "made", {**files, "schema": FILES["migrations/1.sql"]})) == ("made", 1)
@@ -64,7 +98,7 @@ def test_setup_may_make_the_inputs(node: Node) -> None:
 
 @pytest.mark.parametrize("lines, words", [
     ("migrate_inputs = migration/*", "migrate_inputs has migration/*, which matches no file"),
-    ("migrate_inputs = ../../etc/passwd", "matches no file"), ("migrate_inputs =", "needs migrate_inputs"),
+    ("migrate_inputs = ../../etc/passwd", "matches no file"),
     ("migrate_outputs = shop.sqlite", "migrate_outputs has shop.sqlite"), ("migrate_outputs =", "nothing to keep"),
     ("migrate = touch shop.db; echo no way; exit 3", "ended with status 3: no way")])
 def test_mistakes_are_named_and_not_kept(node: Node, lines: str, words: str) -> None:
@@ -132,16 +166,21 @@ def recipe(heading: str) -> list[str]:
 
 
 @needs_postgresql
-def test_the_recipe_for_alembic(node: Node) -> None:
-    files = {
-        "testmesh.ini": recipe("Alembic")[0], "requirements.txt": "alembic\npsycopg[binary]\n", "shop.py": SHOP,
-        "test_fare.py": FILES["test_fare.py"], "alembic.ini": "[alembic]\nscript_location = migrations\n",
-        "migrations/env.py": "import sqlalchemy\nfrom alembic import context\n"
-                             "with sqlalchemy.create_engine('postgresql+psycopg://').begin() as connection:\n"
-                             "    context.configure(connection)\n    context.run_migrations()\n",
-        "migrations/versions/1.py": "from alembic import op\nrevision, down_revision = '1', None\n"
-                                    f"def upgrade(): op.execute({FILES['migrations/1.sql']!r})\n"}
-    assert [origin(evaluate(node, "alembic", files)) for _ in range(2)] == [("made", 1), ("reused", 1)]
+def test_the_recipe_for_alembic(node: Node, tmp_path: Path) -> None:
+    """The project is as `alembic init` makes it."""
+    ini, lines = recipe("Alembic")[:2]
+    caller = Caller(tmp_path / "venv")
+    caller.install("alembic", "psycopg[binary]", "psycopg2-binary")
+    folder = write(tmp_path / "shop", {"testmesh.ini": ini, "shop.py": SHOP})
+    subprocess.run([caller.python, "-m", "alembic", "init", "alembic"], cwd=folder, check=True)
+    before, line, after = (folder / "alembic/env.py").read_text().partition("config = context.config\n")
+    write(folder, {"alembic/env.py": before + line + lines + after,
+                   "alembic/versions/1.py": "from alembic import op\nrevision, down_revision = '1', None\n"
+                                            f"def upgrade(): op.execute({FILES['migrations/1.sql']!r})\n"})
+    for expected in "made", "reused":
+        write(folder, {"test_fare.py": f"{FILES['test_fare.py']}# {expected}\n"})
+        done = caller.run(folder, f"--mesh={node.address}", "--mesh-mode=mirror")
+        assert done.returncode == 0 and f"mesh: migrate: {expected}" in done.stdout, done.stdout + done.stderr
 
 
 @pytest.mark.parametrize("engine", ["sqlite3", pytest.param("postgresql", marks=needs_postgresql)])
@@ -161,5 +200,7 @@ def test_the_recipe_for_django(node: Node, engine: str) -> None:
         "test_fare.py": "from plain.models import Fare\ndef test_it(db): assert Fare.objects.create().id == 1\n"}
     project = evaluate(node, "site", files)
     assert origin(project) == ("made", 1) and "--reuse-db" not in str(project["notes"])
-    project = evaluate(node, "site", {**files, "pytest.ini": "[pytest]\n"})
-    assert origin(project) == ("reused", 0) and "only with --reuse-db" in str(project["notes"])
+    for options in b"{}", b'{"strict": true}':
+        project = evaluate(node, "site", {**files, "pytest.ini": "[pytest]\n"}, fields=[("options", None, None, options)])
+        assert project["passed"] == 0 and project["note_codes"].count("migration") == 2
+        assert "only with --reuse-db" in str(project["notes"]) and (b"strict" in options or origin(project)[0] == "reused")
