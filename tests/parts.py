@@ -8,7 +8,7 @@ WHOLE = {"layers": "c", "unit": "c", "it": "c", "fuzz": "fuzz", "sim": "sim", "p
          "e2e-tsan": "threads"}
 # Files that build a program of their own or start a whole system, by the name between `test_` and `.py`.
 SYSTEMS = {"docker": "docker", "kubernetes": "kubernetes", "slurm": "servers", "server": "servers",
-           "other_debian": "debian", "built_packages": "packages", "new_libraries": "libraries"}
+           "other_debian": "debian", "built_packages": "packages", "new_libraries": "libraries", "wine": "windows"}
 # The other end-to-end files. The first match counts.
 TOPICS = {
     "attacks": r".*attacks",

@@ -4,7 +4,8 @@ In mirror mode the caller lists the files, packages and variables that it has wi
 of one. A test is aborted at its first use and gets no result. So it takes no path that it would not take on the
 caller's machine, and leaves no wrong value in a cache or a module. The next test that needs the value repeats the use.
 A use that belongs to no test causes only a warning. A test that fails after a sign from outside (signs.py) is handed
-back, too. In both cases the caller runs the whole module, so its remaining tests are not run here.
+back, too, and so is one that skips itself after a failed connection. In all cases the caller runs the whole module, so
+its remaining tests are not run here.
 
 A missing path or program is a sign only if the caller has it. The key "present" of withheld.json lists those that it
 is known to have. Others go into the test's report, and the caller looks. Without that key, every sign counts.
@@ -29,13 +30,14 @@ import pytest
 
 from testmesh.plugin.mirror import excuse, serial
 
-from . import neighbours, observer, plugin, records, signs
+from . import neighbours, observer, plugin, records, services, signs
 
 Wrapper = Generator[None, Any, None]
 
 REASON, WARNING, NOTE = "testmesh.reason", "testmesh.warning", "testmesh.note"
 MODULE = "testmesh.module"  # a REASON that holds for the test's whole module
 MISSED_MAX = 200  # names in a report; more count as a sign without a look
+CUT_SHORT_MAX = 5  # modules that a failure names
 USES = {"file": "uses {0}, which is not sent (--mesh-include sends it)",
         "package": "imports {0}, which is left out on the mesh",
         "git": "uses the project's git history, which is not sent",
@@ -56,6 +58,22 @@ def place_beside(root: str, names: list[str]) -> None:
         with contextlib.suppress(OSError):  # an earlier interpreter of this job has done it
             os.makedirs(os.path.dirname(target), exist_ok=True)
             os.link(os.path.join(root, plugin.OUTSIDE, "_", name), target)
+
+
+def make_empty_folders(root: str, listed: dict[str, Any]) -> None:
+    """Creates the caller's folders that have no files. They are also listed as withheld, for earlier releases."""
+    for name in listed.get("empty", ()):
+        with contextlib.suppress(OSError):
+            os.makedirs(os.path.join(root, name), exist_ok=True)
+    made = {name for name in listed.get("empty", ()) if os.path.isdir(os.path.join(root, name))}
+    listed["files"] = [name for name in listed.get("files", ()) if name not in made]
+
+
+def explain_failure(report: Any, text: str) -> None:
+    if hasattr(report.longrepr, "addsection"):
+        report.longrepr.addsection("mesh", text)
+    else:
+        report.sections.append(("mesh", text))
 
 
 def list_fixtures(item: pytest.Item) -> Iterator[Any]:
@@ -86,6 +104,10 @@ class Handback:
         with open(os.path.join(root, plugin.MIRROR, "withheld.json"), encoding="utf-8") as file:
             listed = json.load(file)
         place_beside(root, listed.get("beside", []))
+        make_empty_folders(root, listed)
+        self.root = root
+        self.is_served = bool(job["services"]) or os.path.isdir(os.path.join(root, services.KEPT))
+        self.cut_short: dict[str, str] = {}  # the modules whose import has not finished here, with the reason
         self.local: str = listed.get("local", "")
         self.signs = signs.Signs()
         self.module = ""  # the path of the current test or collector
@@ -116,8 +138,8 @@ class Handback:
         return found
 
     def _enter(self, module: str) -> None:
-        """Called before each test and collector. Reading the kernel's counters each time would be slow."""
-        if module != self.module or self.signs.found:
+        """Called before each test and collector."""
+        if module != self.module or self.signs.may_have_news():
             self._take_signs()
         self.module, self.test_signs = module, {}
 
@@ -165,6 +187,9 @@ class Handback:
         if self._take_signs():
             names = filter(self.graph.is_in_project, list(sys.modules)[loaded:])
             self.import_signs.update(dict.fromkeys(names, self.test_signs.copy()))
+        if not outcome.excinfo and not outcome.get_result().passed and isinstance(collector, pytest.Module) and \
+                (self.uses or self.module in self.recorder.selection.with_tests):
+            self.cut_short[self.module] = self.uses[0] if self.uses else "fails or skips itself only on the mesh"
         if self.uses and not outcome.excinfo:
             report = outcome.get_result()
             if report.passed:  # the abort was caught, so a module that other tests import may be affected
@@ -255,6 +280,10 @@ class Handback:
             self._judge_by_signs(item, outcome.get_result(), call.excinfo.value)
         if self.uses and not outcome.excinfo:
             self._hand_back(item, outcome.get_result())
+        elif self.cut_short and not outcome.excinfo and outcome.get_result().failed:
+            explain_failure(outcome.get_result(), "\n".join(
+                "In this process, the import of %s was cut short, because it %s." % (path[len(self.root) + 1:], why)
+                for path, why in list(self.cut_short.items())[:CUT_SHORT_MAX]))
 
     def _gather_signs(self, item: pytest.Item, with_module: bool) -> signs.Found:
         fixtures = list(list_fixtures(item))
@@ -266,7 +295,7 @@ class Handback:
         return {sign: name for group in groups if group for sign, name in group.items()}
 
     def _judge_by_signs(self, item: pytest.Item, report: Any, error: BaseException) -> None:
-        """The caller runs a test that skips itself, unless that is forbidden."""
+        """The caller decides on a test that skips itself without a failed connection, unless it may run none."""
         is_skip = report.skipped and not hasattr(report, "wasxfail") and \
             self.recorder.selection.flags_of(item) != excuse.SKIP
         counts = report.failed or (is_skip and self.local == "forbidden")
@@ -279,13 +308,13 @@ class Handback:
         if self.present is not None and 0 < len(missed) <= MISSED_MAX:
             setattr(report, serial.MISSED, missed)
             found = {sign: name for sign, name in found.items() if not name or name in self.present}
-        sign = next(iter(found), "") if counts else ""
+        if is_skip and self.is_served:
+            setattr(report, serial.SERVED, True)
+        sign = next((sign for sign in found if counts or (self.local == "allowed" and sign == signs.CONNECTION)), "")
         if sign and (self.local == "allowed" or is_skip):
             self.uses.append(excuse.explain_sign(report.failed, sign))
         elif sign:
-            report.sections.append(("mesh", "Before this failure, %s; %s." % (sign, excuse.CURES)))
-            if hasattr(report.longrepr, "addsection"):
-                report.longrepr.addsection(*report.sections.pop())
+            explain_failure(report, "Before this failure, %s; %s." % (sign, excuse.CURES))
 
     def _hand_back(self, item: pytest.Item, report: Any) -> None:
         reason = "it " + self.uses[0]

@@ -119,7 +119,7 @@ class Journal:
                   for item in self.items if item.nodeid in self.failed)
         identities = self.census.identify(self.items, self.root, self.secrets)
         return {"failed": list(dict.fromkeys(failed)), "modules": list(dict.fromkeys(self.modules)),
-                "tests": [[self._module_of(item), *test] for item, test in zip(self.items, identities)],
+                "tests": [[self._module_of(item), *test.row] for item, test in zip(self.items, identities)],
                 "seeds": self.seeds, "hash_seed": None if warm.HASH_SEED in self.secrets else warm.HASH_SEED}
 
     def _module_of(self, node: Any) -> str:

@@ -160,6 +160,7 @@ class Observer:
             "open": self._find_opened,
             "sqlite3.connect": self._find_read, "ctypes.dlopen": self._find_read, "os.chdir": self._find_read,
             "socket.connect": lambda _, address: self._check_socket(address),
+            "socket.getaddrinfo": lambda *_: self._check_socket(None),
             "os.remove": self._mark_replaced,
             "shutil.rmtree": self._mark_replaced,
             "os.rename": self._find_moved,
@@ -213,6 +214,8 @@ class Observer:
         self.signs.miss("~/" + name[len(self.home):] if name.startswith(self.home) else name)
 
     def _check_socket(self, address: object) -> None:
+        if self.signs:
+            self.signs.note_connection()
         if self.signs and isinstance(address, str) and address[:1] != "\0" and not exists(address):
             self.signs.add("the socket %s is missing" % address)
 

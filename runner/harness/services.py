@@ -109,7 +109,14 @@ def start(job: dict[str, Any], root: str) -> None:
         script.wait()
     ports = {port: script.port for service, script in zip(services, scripts) for port in service["ports"]}
     if ports:
-        start_relay({socket.create_server(("0.0.0.0", port)): target for port, target in ports.items()})
+        start_relay({listen(port): target for port, target in ports.items()})
+
+
+def listen(port: int) -> socket.socket:
+    """Also on IPv6, which a client of "localhost" tries first. Its failure would count as a sign (signs.py)."""
+    if socket.has_dualstack_ipv6():
+        return socket.create_server(("", port), family=socket.AF_INET6, dualstack_ipv6=True)
+    return socket.create_server(("", port))
 
 
 def start_relay(listeners: dict[socket.socket, int]) -> None:

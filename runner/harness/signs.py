@@ -8,6 +8,7 @@ from __future__ import annotations
 import os
 from os import close, read  # bound now, like `open_fd`: a suite may replace these names in `os`
 from os import open as open_fd
+from time import monotonic
 from typing import Dict
 
 from testmesh.plugin.mirror import excuse
@@ -18,6 +19,7 @@ from . import cause
 Found = Dict[str, str]
 
 CONNECTION = "a connection failed"
+RECOUNT_S = 0.005
 COUNTERS = (b"AttemptFails", b"OutNoRoutes", b"NoPorts")  # of TCP, IP and UDP; a failed look-up of a name is among them
 
 
@@ -39,6 +41,15 @@ class Signs:
     def __init__(self) -> None:
         self.found: Found = {}
         self.failures = count_failed_connections()
+        self.due_at = 0.0
+
+    def note_connection(self) -> None:
+        self.due_at = 0.0
+
+    def may_have_news(self) -> bool:
+        """Whether take() is worth its time. Reading the counters before each of many tiny tests would slow them, so
+        only a compiled driver's failure in the last moment can count for the wrong test."""
+        return bool(self.found) or monotonic() >= self.due_at
 
     def add(self, sign: str) -> None:
         if sign:
@@ -57,5 +68,5 @@ class Signs:
     def take(self) -> Found:
         """Returns the signs since the last call."""
         before, self.failures = self.failures, count_failed_connections()
-        found, self.found = self.found, {}
+        found, self.found, self.due_at = self.found, {}, monotonic() + RECOUNT_S
         return {CONNECTION: "", **found} if None not in (before, self.failures) and before != self.failures else found

@@ -24,6 +24,8 @@ import urllib.request
 import uuid
 from typing import IO, Any, Callable, Iterator
 
+from testmesh.plugin.signals import interruptible, once
+
 DEFAULT_URL = "http://127.0.0.1:5001"
 CONNECT_S = 5
 READ_TIMEOUT_S = 30  # an idle event stream sends a comment every 15 s
@@ -269,6 +271,9 @@ class Node:
 
     def request(self, method: str, path: str, body: Form | None = None, timeout: float = READ_TIMEOUT_S) -> Any:
         """Returns the parsed JSON of the response, or its bytes if it is a zip."""
+        return next(interruptible(once(lambda: self._request(method, path, body, timeout))))
+
+    def _request(self, method: str, path: str, body: Form | None, timeout: float) -> Any:
         try:
             with self.open(method, path, body, timeout, ACCEPT_GZIP_JSON) as response:
                 text = response.read()
@@ -345,6 +350,9 @@ class Node:
     def stream_events(self, path: str) -> Iterator[tuple[str, Any]]:
         """Yields (name, data) for each server-sent event until the stream ends or breaks. A comment yields ("",
         None)."""
+        return interruptible(self._read_events(path))
+
+    def _read_events(self, path: str) -> Iterator[tuple[str, Any]]:
         name, data = "", ""
         with self.open("GET", path, None, READ_TIMEOUT_S, {"Accept": "text/event-stream"}) as response:
             for raw in response:

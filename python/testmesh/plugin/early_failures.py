@@ -125,13 +125,15 @@ class EarlyFailures:
                 "--mesh-dist=no shows whether it needs them"
                 for record in used if is_failure(record) and record["test"] not in self.in_order]
 
-    def list_retractions(self, tests: list[Record], reported: set[str]) -> list[str]:
-        """Notes on the failures that were printed and that the report lacks."""
+    def list_retractions(self, tests: list[Record], reported: dict[str, str]) -> list[str]:
+        """Notes on the failures that were printed and that the report lacks. `reported` has pytest's outcomes."""
         outcomes = {record["test"]: record for record in tests}
         notes = []
-        for name in (name for name in self.shown if name not in reported):
+        for name in (name for name in self.shown if reported.get(name) != "failed"):
             record = outcomes.get(name)
-            if record is None:
+            if name in reported and (record is None or is_failure(record)):
+                why = f"its module ran here, with the outcome {reported[name]}"
+            elif record is None:
                 why = "it has no result"
             elif is_failure(record):
                 why = "pytest stops before it"

@@ -298,12 +298,15 @@ class Evaluation:
                     raise MeshFault(str(error) or type(error).__name__) from None
                 time.sleep(pause)
 
-    def cancel(self) -> None:
+    def cancel(self) -> bool:
+        """Returns whether a node has responded. If none has, the evaluation may run to its end."""
         self.cancelled = self.id
         try:
-            self.node.request("DELETE", f"/evaluation/{self.id}")
-        except (NoNode, Refused):
-            pass  # the evaluation then runs to its end
+            with contextlib.suppress(Refused):  # it has ended already
+                self.node.request("DELETE", f"/evaluation/{self.id}")
+        except NoNode:
+            return False
+        return True
 
     def tell_handed_back(self, document: dict[str, Any], tests: int) -> None:
         """Tells the mesh how many tests have run here, if that is more than it has handed back itself."""

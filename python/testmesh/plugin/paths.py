@@ -39,6 +39,14 @@ def relative(path: PurePath, start: PurePath) -> str:
     return path.as_posix()
 
 
+def translate(text: str, top: PurePath, remote: str) -> str:
+    """Returns a path or pattern for the mesh, where the folder `top` is `remote`. A relative one stays relative."""
+    path = type(top)(text)
+    if path.is_relative_to(top):
+        return "/".join([remote, *path.relative_to(top).parts])
+    return text.replace("\\", "/") if isinstance(top, PureWindowsPath) else text
+
+
 def leaves(name: PurePath, target: str) -> bool:
     """Whether the link `name`, relative to the project, has an absolute target or one outside of the project."""
     reached = join(name.parent, target)

@@ -8,6 +8,7 @@ to no test.
 
 from __future__ import annotations
 
+import contextlib
 import time
 from collections import Counter
 from typing import Any, Callable
@@ -26,6 +27,8 @@ from testmesh.plugin.ordering import Ordering
 from testmesh.plugin.reports import Translator, add_repeats_to_junit
 from testmesh.plugin.summary import Summary
 from testmesh.plugin.verdict import Fault, Record
+
+INTERRUPT_S = 1.5  # for a response to the cancellation after Ctrl-C
 
 
 class Remote:
@@ -93,9 +96,7 @@ class Remote:
             is_stopped = evaluation.follow(maxfail, self.early, waits or "fetch" in options or "coverage" in options)
         except KeyboardInterrupt:
             self.summary.notes += self.early.name_running()
-            evaluation.cancel()
-            self.results = self._fetch(self.early)
-            self._note_results()
+            self._end_interrupted()
             raise
         self.results = results = self._fetch(self.early if is_stopped else None)
         is_selection = any(self.config.getoption(name, None) for name in ("lf", "file_or_dir", "keyword"))
@@ -104,6 +105,16 @@ class Remote:
         if is_stopped and self.is_cut_short and sum(map(is_failure, results.tests)) < maxfail:
             return self.evaluate(waits=True)  # a provisional failure was retracted, so the run stopped too soon
         return results
+
+    def _end_interrupted(self) -> None:
+        """Cancels the evaluation, and takes its results so far. No error may replace the interruption."""
+        self.results = Results({}, [], [])
+        if not any(signals.take_in_thread(signals.once(self.evaluation.cancel), INTERRUPT_S)):
+            self.summary.warn(f"the mesh has not confirmed that evaluation {self.evaluation.id} is cancelled")
+            return
+        with contextlib.suppress(Exception):
+            self.results = self._fetch(self.early)
+            self._note_results()
 
     def was_stopped(self) -> bool:
         """Whether --maxfail may have kept tests of the last evaluation from running."""
@@ -179,9 +190,9 @@ class Remote:
         self.summary.notes += files.notes
         self.summary.faults += map(Fault, files.faults)
 
-    def last_notes(self) -> list[str]:
-        """The notes that depend on the finished report."""
-        notes = self.early.list_retractions(self.results.tests, self.reported) + self.journals.note_written_files()
+    def last_notes(self, outcomes: dict[str, str]) -> list[str]:
+        """The notes that depend on the finished report, whose `outcomes` are given by test."""
+        notes = self.early.list_retractions(self.results.tests, outcomes) + self.journals.note_written_files()
         if self.reported and self.journals.can_replay:
             condition = "" if self.command.is_mirror else " once plain pytest can import the tests"
             notes.append(f"to run the process of a failed test here, add --mesh-replay {self.evaluation.id}{condition}")

@@ -12,7 +12,7 @@ import pytest
 from testmesh.plugin.command import Command
 from testmesh.plugin.layout import PROJECT, Layout
 from testmesh.plugin.mirror import roles
-from testmesh.plugin.paths import join
+from testmesh.plugin.paths import join, translate
 from testmesh.plugin.returned import ALLURE, LOG
 
 # These variables are always forwarded, because they change what pytest does.
@@ -69,14 +69,15 @@ def describe_coverage_run(config: pytest.Config, layout: Layout) -> dict[str, st
     if not measuring:
         return {}
     settings = measuring.config
-    arguments = {"config_file": settings.config_file or False, "branch": settings.branch, "source": settings.source,
-                 "concurrency": settings.concurrency, "context": settings.context}
-    patterns = {"include": settings.run_include, "omit": settings.run_omit}
+    file = settings.config_file and layout.name(settings.config_file)
+    source, include, omit = (texts and [translate(text, layout.top, PROJECT) for text in texts]
+                             for texts in (settings.source, settings.run_include, settings.run_omit))
+    arguments = {"config_file": file in layout.files and f"{PROJECT}/{file}", "branch": settings.branch,
+                 "source": source, "concurrency": settings.concurrency, "context": settings.context}
+    patterns = {"include": include, "omit": omit}
     if len(json.dumps(arguments | patterns)) < VARIABLE_MAX:  # So many come from the file, which the mesh reads too.
         arguments |= patterns
-    if settings.config_file and layout.name(settings.config_file) not in layout.files:
-        arguments["config_file"] = False
-    return {COVERAGE_VARIABLE: json.dumps(arguments).replace(json.dumps(str(layout.top))[:-1], '"' + PROJECT)}
+    return {COVERAGE_VARIABLE: json.dumps(arguments)}
 
 
 def has_log_file(config: pytest.Config) -> bool:

@@ -209,6 +209,7 @@ class Returned:
                     continue
                 self.notes.append(f"the coverage leaves out {name}, which exists only on the mesh")
             elif not path.startswith("/"):  # coverage.py's setting relative_files
+                database.execute("update file set path = ? where id = ?", (path.replace("/", os.sep), number))
                 continue
             foreign.append(path)
             for table, key in (("line_bits", "file_id"), ("arc", "file_id"), ("tracer", "file_id"), ("file", "id")):

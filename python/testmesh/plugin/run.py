@@ -82,6 +82,7 @@ class MeshRun:
         self.local_line = ""  # says why all tests run here, unless mirror mode fails
         self.xdist_mode = ""  # as xdist.read_mode() returns it
         self.has_workers = False
+        self.outcomes: dict[str, str] = {}  # of the reported tests and collectors, wherever they ran
         self.skipped_checks: set[str] = set()  # plugins whose checks at the session's end were disabled here
         self._fall_back(mode.by_options(config.known_args_namespace, PYTHON))
         if not self.reason:
@@ -260,6 +261,12 @@ class MeshRun:
             raise session.Interrupted("the evaluation was cancelled on the mesh")
         return True
 
+    def pytest_runtest_logreport(self, report: pytest.TestReport | pytest.CollectReport) -> None:
+        if report.failed or self.outcomes.get(report.nodeid, "passed") == "passed":
+            self.outcomes[report.nodeid] = report.outcome
+
+    pytest_collectreport = pytest_runtest_logreport
+
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_sessionfinish(self, session: pytest.Session, exitstatus: int) -> Generator[None, Any, None]:
         """Makes errors outside of the tests count in the exit status. In detect mode, hooks could already change the
@@ -302,7 +309,7 @@ class MeshRun:
             earlier = () if self.remote.evaluation.has_sent_all else self.earlier or ()
             notices.report_untracked(self.remote.layout, earlier, self.summary)
         if self.remote:
-            self.summary.notes += self.remote.last_notes()
+            self.summary.notes += self.remote.last_notes(self.outcomes)
         if self.mirror and self.remote:
             self._sum_up_mirror(self.mirror, self.remote)
         for text, markup in self.summary.lines(self.config.getoption("verbose", 0)):

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Iterator
 
 import pytest
+import servers
 from callers import Caller
 from node import Node
 from plugin_runs import counts, write
@@ -38,6 +39,8 @@ NEEDS = {
     "which": ("assert shutil.which('stamp-tool')", "the program stamp-tool is missing"),
     "home": ("assert (pathlib.Path.home() / 'bin').exists()", "~/bin is missing"),
     "skip": ("shutil.which('stamp-tool') or pytest.skip()", "skipped itself on the mesh, where the program"),
+    "no-server": ("socket.socket().connect_ex(('127.0.0.1', PORT)) and pytest.skip()",
+                  "skipped itself on the mesh, where a connection failed"),
     "output": ("[os.write(1, b'x' * (1 << 20)) for _ in range(70)]", "--module-"),
     "limit": ("open(pathlib.Path.home() / 'large', 'wb').truncate(1 << 27)", "--module-file-size"),
 }
@@ -128,3 +131,59 @@ def test_without_local_runs(node: Node, caller: Caller, tmp_path: Path, port: in
                             words: str) -> None:
     done = Checkout(caller, node, tmp_path, with_need(name, port)).run("--mesh-no-local")
     assert done.returncode == 1 and outcome in done.stdout and words in done.stdout, done.stdout
+
+
+def test_a_local_skip_for_another_reason_warns(node: Node, caller: Caller, tmp_path: Path) -> None:
+    tests = ("import pytest, socket\nSEEN = []\n"
+             "def test_first(): SEEN.append(socket.socket().connect_ex(('127.0.0.1', 0)))\n"
+             "def test_other(): pytest.skip('late' if SEEN else 'early')\n"
+             "def test_same(tmp_path): pytest.skip(f'no {__file__} in {tmp_path}')\n"
+             "def test_bare(): pytest.skip()\n")
+    done = Checkout(caller, node, tmp_path, {"test_it.py": tests}).compare()
+    assert re.search(r"warning: .* another reason, .* mesh_local: test_it.py::test_other\n", done.stdout), done.stdout
+
+
+@pytest.mark.parametrize("files, fixture", [
+    ({"testmesh.ini": "[testmesh]\nmigrate = touch db\nmigrate_outputs = db\n"}, "open('db').close()"),
+    pytest.param({"compose.yaml": 'services:\n  db:\n    image: postgres:16\n    ports: ["23433:5432"]\n'},
+                 "socket.create_connection(('localhost', 23433)).close()",
+                 marks=pytest.mark.skipif(bool(servers.missing()), reason=servers.missing()))], ids=["migrate", "service"])
+def test_a_skip_stands_beside_a_database(node: Node, caller: Caller, tmp_path: Path, files: dict[str, str],
+                                         fixture: str) -> None:
+    tests = (f"import pytest, socket\n@pytest.fixture(scope='session')\ndef db(): {fixture}\n"
+             "@pytest.mark.parametrize('why', 'aab')\ndef test_it(db, why): pytest.skip('no ' + why)\n")
+    done = Checkout(caller, node, tmp_path, {**files, "test_it.py": tests}).run()
+    assert done.returncode == 0 and ", 0 here" in done.stdout and "     2 no a\n     1 no b\n" in done.stdout, done.stdout
+
+
+def test_an_ignored_folder_without_files_exists_on_the_mesh(node: Node, caller: Caller, tmp_path: Path) -> None:
+    test = "import os\ndef test_it(): assert os.listdir('media') == ['a'] and not os.path.exists('media/a/b')\n"
+    checkout = Checkout(caller, node, tmp_path, {".gitignore": "media/", "test_it.py": test})
+    (checkout.project / "media/a").mkdir(parents=True)
+    assert ", 0 here" in checkout.compare().stdout
+    (checkout.project / "media/a/b").touch()
+    assert ", 1 here" in checkout.compare().stdout
+
+
+def test_a_failure_that_recurs_here_is_not_retracted(node: Node, caller: Caller, tmp_path: Path) -> None:
+    tests = "import os, time\ndef test_red(): assert False\ndef test_moves(): time.sleep(2); os.environ['COUNTRY']\n"
+    assert "does not count" not in Checkout(caller, node, tmp_path, {"test_it.py": tests}).compare().stdout
+
+
+@pytest.mark.parametrize("need", ["os.getenv('COUNTRY')", CONNECT], ids=["variable", "server"])
+def test_a_failure_names_an_import_that_was_cut_short(node: Node, caller: Caller, tmp_path: Path, port: int,
+                                                      need: str) -> None:
+    done = Checkout(caller, node, tmp_path, {
+        "test_csv.py": f"import os, socket\nPORT = {port}\n{need}\nos.csv = 1\ndef test_it(): pass\n",
+        "test_optional.py": "import pytest\npytest.importorskip('absent')\n",
+        "test_menu.py": "import os\ndef test_it(): os.csv\n"}).run()
+    assert re.findall(r"the import of (\S+) was cut short", done.stdout) == ["test_csv.py"], done.stdout
+
+
+@pytest.mark.parametrize("method", ["mirror.packages.Packages.__init__", "mirror.tests.Tests.describe",
+                                    "evaluation.Evaluation.submit", "evaluation.Evaluation.follow",
+                                    "evaluation.Evaluation.fetch", "remote.Remote.finish"])
+def test_ctrl_c_is_an_interruption_at_any_step(node: Node, caller: Caller, tmp_path: Path, method: str) -> None:
+    presser = f"import testmesh.plugin.run\ndef press(*_): raise KeyboardInterrupt\ntestmesh.plugin.{method} = press\n"
+    done = Checkout(caller, node, tmp_path, {"conftest.py": presser}).run()
+    assert (done.returncode, done.stderr) == (2, "") and "INTERNALERROR" not in done.stdout, done.stdout

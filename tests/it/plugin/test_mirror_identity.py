@@ -73,3 +73,12 @@ def test_a_damaged_list_is_refused_or_harmless(tmp_path: Path) -> None:
         piece = dice.choice((b"", b"null", b"[]", b"\\u0000", b"\\ud800", b"/", b"\xff"))
         found = describe(tmp_path / "top", whole[:at] + piece + whole[at + dice.randrange(7):])
         assert "refusal" in found or set(found["candidates"]) <= {"a.py", "b.py"}
+
+
+def test_ids_that_differ_in_their_slashes_pair_after_equal_ones() -> None:
+    def side(top: str, *texts: str) -> Any:
+        return [identify(identity.id_forms(text)[0], top)[0] for text in texts]
+
+    windows = side(r"C:\shop", r"cases/sub\even", r"C:\shop\odd", "C:/shop/zero", r"a\b", "a/b")
+    linux = side("/mesh", "a/b", r"a\b", "/mesh/zero", "/mesh/odd", "cases/sub/even")
+    assert identity.pair(windows, linux) == {0: 4, 1: 3, 2: 2, 3: 1, 4: 0}

@@ -172,7 +172,9 @@ def test_markers_are_evaluated_again_for_linux() -> None:
                    'unasked ; os_name == "posix" and extra == "other"'],
         "ring": ['Win_Api; os_name == "nt"', 'Vault[bus]>=3; sys_platform == "linux"'],
         "win-api": ["win-base", "shared", 'unneeded; os_name == "posix"'], "win-base": ["win-api"], "shared": []}
-    assert markers.compare_with_linux(requires, WINDOWS) == (["loop>=2,<3", "vault[bus]>=3"], ["win-api", "win-base"])
+    requires.update(runner=['colours; os_name == "nt"'], colours=[])
+    assert markers.compare_with_linux(requires, WINDOWS, lambda name: name != "win-api") == (
+        ["loop>=2,<3", "vault[bus]>=3"], ["win-api", "win-base"])
 
 
 @pytest.mark.parametrize(("sources", "measured"), [(None, [False, True]), (["."], [False, False]),

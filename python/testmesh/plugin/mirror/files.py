@@ -124,9 +124,11 @@ class Files:
         names = variables.withheld(self.environ, [*self._forward_variables(remote, upload), *remote.secrets])
         self._warn_of_models(remote, names)
         outputs = withheld.list_outputs(self.config)
+        unsent, top = list_withheld(layout, outputs), Folder(layout.top)
         upload.add_json("withheld.json", {
             "variables": names, "local": name_permission(self.config), **describe_checkout(layout, outputs),
-            "files": list_withheld(layout, outputs) + copies, "modules": sorted(modules), "present": sorted(present),
+            "files": unsent + copies, "empty": [each for name in unsent for each in withheld.list_empty(top, name)],
+            "modules": sorted(modules), "present": sorted(present),
             "git": any(os.path.exists(folder / ".git") for folder in (layout.top, *layout.top.parents))})
 
     def _warn_of_settings(self, remote: Remote) -> None:

@@ -4,6 +4,7 @@ The plugin and the node's harness both run this file, so it needs only pytest an
 secrets, and therefore only their digests are sent. They are in tests.json, with paths relative to the project:
 
     {"modules": {path: [[rank, flags, function, parameters, position, cases]]},   in the order of their first tests
+     "slashed": {rank: digest},  the field `slashed` of each Identity that has one
      "read": [path],             other files that the caller collected, with whatever result
      "imported": [path],         the Python modules that every process imports
      "local": [path],            the modules whose tests all have the marker mesh_local
@@ -37,6 +38,16 @@ class Identity(NamedTuple):
     parameters: str  # a digest, or "" if they contain a secret, which could be guessed from a digest
     position: int  # among the cases of the function, before any selection
     cases: int  # the number of those cases; 0 for a test that a hook added
+    slashed: str = ""  # like `parameters`, with slashes for backslashes; "" if that makes no difference
+
+    @property
+    def row(self) -> tuple[str, str, int, int]:
+        """The fields that all releases know."""
+        return self.function, self.parameters, self.position, self.cases
+
+    @property
+    def any_slashes(self) -> str:
+        return self.slashed or self.parameters
 
 
 def digest(text: str) -> str:
@@ -52,6 +63,10 @@ def split(nodeid: str) -> tuple[str, str]:
 def id_forms(text: str) -> list[str]:
     """The forms that a text has in an id: pytest escapes it unless a setting says otherwise."""
     return [text.encode("unicode_escape").decode("ascii"), text]
+
+
+def to_slashes(text: str) -> str:
+    return text.replace("\\\\", "/").replace("\\", "/")
 
 
 class CaseCounter:
@@ -82,18 +97,26 @@ class CaseCounter:
                  for function, text in (split(item.nodeid) for item in items)]
         whole = "\n".join(text for _, text in parts)
         used = {form for secret in secrets if len(secret) >= SECRET_MIN for form in id_forms(secret) if form in whole}
-        return [Identity(digest(function), "" if any(form in text for form in used) else digest(text),
-                         *self.positions.get(id(item), (0, 0)))
-                for item, (function, text) in zip(items, parts)]
+        slashed_top = to_slashes(escaped)
+        identities = []
+        for item, (function, text) in zip(items, parts):
+            is_secret = any(form in text for form in used)
+            slashed = to_slashes(text).replace(slashed_top, "\0")
+            identities.append(Identity(digest(function), "" if is_secret else digest(text),
+                                       *self.positions.get(id(item), (0, 0)),
+                                       "" if is_secret or slashed == text else digest(slashed)))
+        return identities
 
 
 def pair(wanted: Sequence[Identity], found: Sequence[Identity]) -> dict[int, int]:
     """Maps indexes of `wanted` to distinct indexes of `found`, within one module.
 
-    Equal ids come first, because the parameters from a set have another order in each process. A test that is left
-    over takes the case at its position, if its function has the same number of cases on both sides."""
+    Equal ids come first, because the parameters from a set have another order in each process. Next come ids that
+    differ only in their slashes, as the paths of Windows do. A test that is left over takes the case at its position,
+    if its function has the same number of cases on both sides."""
     pairs: dict[int, int] = {}
-    for key in (attrgetter("function", "parameters"), attrgetter("function", "position", "cases")):
+    for key in (attrgetter("function", "parameters"), attrgetter("function", "any_slashes"),
+                attrgetter("function", "position", "cases")):
         taken, free = set(pairs.values()), collections.defaultdict(list)
         for at in reversed(range(len(found))):
             if at not in taken:
@@ -121,11 +144,12 @@ class Namer:
         self.tops = id_forms(top)
         self.masked = {piece for secret in secrets for piece in substrings_of(secret)}
 
-    def name(self, module: str, nodeid: str, rank: int, is_equal: bool) -> str:
-        if not is_equal:
+    def name(self, module: str, nodeid: str, rank: int, is_equal: bool, is_alike: bool = False) -> str:
+        """The caller's id `is_equal` to `nodeid`, or `is_alike` apart from its slashes, or neither."""
+        if not is_equal and not is_alike:
             return f"{module}::{split(nodeid)[0]}[...] {BY_POSITION}{rank}"
         name = plain_name(module, nodeid)
-        return name if self._is_usable_unchanged(name) else f"{name} {BY_DIGEST}{rank}"
+        return name if is_equal and self._is_usable_unchanged(name) else f"{name} {BY_DIGEST}{rank}"
 
     def _is_usable_unchanged(self, name: str) -> bool:
         """Whether the name will reach the caller as its own id: not shortened, not masked, and without a mesh path."""

@@ -81,6 +81,10 @@ class Package:
     def tags(self) -> list[str]:
         return sorted(header_values(self.read("WHEEL"), "Tag"))
 
+    @property
+    def is_pure(self) -> bool:
+        return any(tag.endswith("-any") for tag in self.tags)
+
     @cached_property
     def direct_url(self) -> dict[str, Any]:
         """The content of direct_url.json. The URL may contain a password, so it is neither sent nor shown."""

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import re
 import time
-from collections import defaultdict
+from collections import Counter, defaultdict
 from pathlib import Path
 from typing import Callable, Optional
 
@@ -20,7 +20,8 @@ from testmesh.plugin.declared import find_settings_folder, read_settings
 from testmesh.plugin.early_failures import is_failure
 from testmesh.plugin.ini import without_comment
 from testmesh.plugin.mirror.excuse import SKIP, describe_missed, excuse_of, explain_sign
-from testmesh.plugin.mirror.missed import Missed
+from testmesh.plugin.mirror.missed import Missed, read_field
+from testmesh.plugin.mirror.serial import SERVED
 from testmesh.plugin.mirror.totals import Totals
 from testmesh.plugin.mode import join_names
 from testmesh.plugin.remote import Remote
@@ -31,6 +32,7 @@ Pair = tuple[pytest.Item, Optional[Record]]  # a test with its result from the m
 MARKER = "mesh_local"
 MARKED = f"it has the marker {MARKER}"
 LONE = "it skipped itself on the mesh"
+REASON_MAX, REASONS_MAX = 200, 10  # characters of the reason for a skip, and reasons in a note
 NOTABLE_S, NOTABLE_SHARE = 1, 0.1  # of the time that tests take here
 REASON, WARNING, NOTE = "testmesh.reason", "testmesh.warning", "testmesh.note"  # categories of the mesh's warnings
 MODULE = "testmesh.module"
@@ -61,6 +63,22 @@ def name_permission(config: pytest.Config) -> str:
     return "forbidden" if config.option.mesh_no_local else "service" if why_not_local(config) else "allowed"
 
 
+def shorten_reason(text: str) -> str:
+    """Returns the part of a skip's reason that does not depend on the machine's temporary folders or addresses."""
+    line = re.sub(r"\ASkipped(: |\Z)", "", text).strip().partition("\n")[0]
+    return re.sub(r"\S*pytest-\d+\S*|0x[0-9a-f]{6,}", "...", line)[:REASON_MAX]
+
+
+def describe_standing_skips(reasons: dict[str, str]) -> str:
+    """`reasons` are by the id of the test."""
+    counts = Counter(reasons.values()).most_common()
+    lines = [f"these tests skipped themselves on the mesh, and were not tried here: {join_names(reasons)}"]
+    lines += [f"{count:6} {reason or 'without a reason'}" for reason, count in counts[:REASONS_MAX]]
+    if rest := sum(count for _, count in counts[REASONS_MAX:]):
+        lines.append(f"{rest:6} for other reasons, which -rs lists")
+    return "\n".join(lines)
+
+
 class LocalRunner:
     def __init__(self, remote: Remote, totals: Totals) -> None:
         self.remote, self.totals = remote, totals
@@ -68,8 +86,8 @@ class LocalRunner:
         self.modules: dict[str, str] = {}  # why a module runs here whole, by its id
         self.ids: dict[Path, str] = {}  # of modules
         self.missed = Missed(remote.config, remote.translator.localise)
-        self.skipped: set[str] = set()  # tests that skipped themselves on the mesh, and run here
-        self.skipped_twice: set[str] = set()  # those that skip here, too
+        self.skipped: dict[str, str] = {}  # the reasons of the tests that skipped themselves on the mesh, and run here
+        self.skipped_twice: set[str] = set()  # those that skip here for the same reason
         self.refusal = ""  # if the current test must not run here, its error message
 
     def take_warnings(self) -> None:
@@ -119,16 +137,25 @@ class LocalRunner:
         remote, results = self.remote, [(item, record) for item, record in pairs if record]
         skips = [(item, record) for item, record in results
                  if record["outcome"] == "skipped" and excuse_of(item) != SKIP]
-        if skips and (why_not_local(remote.config) or remote.is_cut_short or not self.has_too_few_failures()):
-            remote.summary.notes.append("these tests skipped themselves on the mesh, and were not tried here: " +
-                                        join_names(item.nodeid for item, _ in skips))
-            skips = []
+        may_try = skips and not why_not_local(remote.config) and not remote.is_cut_short and self.has_too_few_failures()
+        for item, record in skips if may_try else ():
+            self._follow_sign(item, record)
+        for item, record in results:
+            if is_failure(record) and not remote.is_cut_short:
+                self._follow_sign(item, record)
+        standing = {}
+        for item, record in skips:
+            reason = shorten_reason(remote.translator.localise(record.get("message", "")))
+            # The fixtures of a served test would look for its server here, and could damage a real one.
+            if may_try and (self._module_of(item) in self.modules or not any(read_field(record, SERVED))):
+                self.skipped[item.nodeid] = reason
+            else:
+                standing[item.nodeid] = reason
+        if standing:
+            remote.summary.notes.append(describe_standing_skips(standing))
         if remote.is_cut_short:
             return [(item, None if record and is_failure(record) and self.missed.find(record) else record)
                     for item, record in pairs]
-        for item, record in skips + [pair for pair in results if is_failure(pair[1])]:
-            self._follow_sign(item, record)
-        self.skipped = {item.nodeid for item, _ in skips}
         self.reasons.update(dict.fromkeys(self.skipped, LONE))
         return [(item, None if item.nodeid in self.skipped or self._module_of(item) in self.modules else record)
                 for item, record in pairs]
@@ -176,8 +203,9 @@ class LocalRunner:
     def _sum_up(self, ran: dict[str, set[str]], seconds: dict[str, float]) -> None:
         summary = self.remote.summary
         if unskipped := ran.pop(LONE, set()) - self.skipped_twice:
-            summary.warn("these tests skipped themselves only on the mesh, and ran here without their modules; if they "
-                         f"need the other tests, mark the modules {MARKER}: {join_names(unskipped)}")
+            summary.warn("these tests skipped themselves only on the mesh, or here for another reason, and ran here "
+                         f"without their modules; if they need the other tests, mark the modules {MARKER}: "
+                         + join_names(unskipped))
         for reason, ids in ran.items():
             lines = summary.facts if reason == MARKED else summary.notes
             lines.append(f"ran here, because {reason}: {join_names(ids)}")
@@ -188,7 +216,8 @@ class LocalRunner:
 
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
         is_skip = report.skipped and not hasattr(report, "wasxfail") and not hasattr(report, "context")  # no subtest
-        if is_skip and report.nodeid in self.skipped:
+        reason = report.longrepr[2] if isinstance(report.longrepr, tuple) else ""
+        if is_skip and self.skipped.get(report.nodeid) == shorten_reason(reason):
             self.skipped_twice.add(report.nodeid)
 
     @pytest.hookimpl(tryfirst=True)

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import functools
 import re
-from typing import Mapping, NamedTuple
+from typing import Callable, Mapping, NamedTuple
 
 from packaging.markers import Marker
 
@@ -52,12 +52,18 @@ def find_dependencies(requires: Mapping[str, list[str]], system: dict[str, str])
     return needs
 
 
-def compare_with_linux(requires: Mapping[str, list[str]], system: dict[str, str]) -> Difference:
+def compare_with_linux(requires: Mapping[str, list[str]], system: dict[str, str],
+                       is_pure: Callable[[str], bool]) -> Difference:
     """`requires` has the Requires-Dist lines of each installed package. `system` overrides the marker variables of this
-    machine. A package is dropped if only requirements for the caller's system lead to it."""
+    machine. A package is dropped if only requirements for the caller's system lead to it, and if it is or needs
+    compiled code that Linux may lack. Any other stays, because the project may import it too."""
     here, on_linux = find_dependencies(requires, system), find_dependencies(requires, LINUX)
     doubtful = close_over({need.name for need in here - on_linux}, here)
     kept = close_over(set(requires) - doubtful, on_linux)
+    for name in set(requires) - kept:
+        needed = close_over({name}, on_linux).intersection(requires) - kept
+        if all(map(is_pure, needed)):
+            kept |= needed
     known = set(requires) | {need.name for need in here}  # a package that is missing here stays missing
     added = {need.line for need in on_linux if need.parent in kept and need.name not in known and "@" not in need.line}
     return Difference(sorted(added), sorted(set(requires) - kept))

@@ -9,7 +9,7 @@ from __future__ import annotations
 import json
 import os
 import shutil
-from typing import Callable
+from typing import Any, Callable
 
 import pytest
 
@@ -19,13 +19,16 @@ from testmesh.plugin.verdict import Record
 CACHE_KEY = "testmesh/present"
 
 
-def read_missed(record: Record) -> list[str]:
-    """The reports come from the process of the tests, and may have any form."""
-    lines = [line for line in record.get("reports", "").split("\n") if serial.MISSED in line]
+def read_field(record: Record, key: str) -> list[Any]:
+    """Returns a field of the test's reports. They come from the process of the tests, and may have any form."""
     try:
-        return [str(name) for line in lines for name in json.loads(line)[-1].get(serial.MISSED, ())]
+        return [json.loads(line)[-1].get(key) for line in record.get("reports", "").split("\n") if key in line]
     except (ValueError, TypeError, LookupError, AttributeError, RecursionError):
         return []
+
+
+def read_missed(record: Record) -> list[str]:
+    return [str(name) for names in read_field(record, serial.MISSED) if isinstance(names, list) for name in names]
 
 
 class Missed:

@@ -42,10 +42,12 @@ class Packages:
     def __init__(self, start: InitialPath, layout: Layout, rejected: Rejected, loaded: set[str]) -> None:
         self.start, self.layout, self.rejected, self.loaded = start, layout, rejected, loaded
         self.path = import_path.sort_entries(start, layout.top)
-        self.installed = list(find_packages(self.path.sites).values())
+        by_name = find_packages(self.path.sites)
+        self.installed = list(by_name.values())
         self.linux = markers.Difference([], [])
         if sys.platform != "linux":
-            self.linux = markers.compare_with_linux({each.name: each.requires for each in self.installed}, {})
+            self.linux = markers.compare_with_linux({each.name: each.requires for each in self.installed}, {},
+                                                    lambda name: by_name[name].is_pure)
         self.plan = Plan(self.installed, self.linux, rejected, layout)
 
     def describe(self, upload: Upload) -> None:

@@ -46,7 +46,8 @@ class Mirror:
             self._evaluate(session, remote, upload, local)
         except KeyboardInterrupt:
             remote.is_cut_short = True
-            self._report(session, remote, local.withdraw(self.tests.match(remote.results.tests)))
+            if remote.results.document:
+                self._report(session, remote, local.withdraw(self.tests.match(remote.results.tests)))
             raise
         local.take_warnings()
         local.take_limits()

@@ -19,6 +19,7 @@ NEW_KEYWORDS = "$keywords"  # a field with the markers that the test got while i
 IS_TEXT = "$text"  # a field that is true if pytest has serialised `longrepr` as the text that it prints
 # A field with the programs and paths that a failed or skipped test has missed. A path has a slash and may begin with ~.
 MISSED = "$missed"
+SERVED = "$served"  # a field that is true if a test has skipped itself beside a service or the data of `migrate`
 TAGS: dict[str, Callable[[Any], Any]] = {
     "$tuple": tuple, "$set": set, "$frozenset": frozenset, "$dict": dict,
     "$bytes": lambda text: text.encode("utf-8", "surrogateescape")}

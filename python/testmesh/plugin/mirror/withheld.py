@@ -67,6 +67,21 @@ def list_unsent(folder: Folder, sent: set[str], outputs: set[Path]) -> Iterator[
                 yield name + "/" if is_folder else name
 
 
+def list_empty(folder: Folder, name: str) -> list[str]:
+    """Returns an unsent folder and all below it, with final slashes, if they have no files or links. Else nothing."""
+    names = [name] if name.endswith("/") and not os.path.islink(folder.locate(name[:-1])) else []
+    for parent in names:  # the list grows
+        try:
+            with os.scandir(folder.locate(parent)) as entries:
+                for entry in entries:
+                    if not entry.is_dir(follow_symlinks=False) or len(names) == NAMES_MAX:
+                        return []
+                    names.append(f"{parent}{entry.name}/")
+        except OSError:
+            return []
+    return sorted(names)
+
+
 def shorten(names: Iterable[str], limit: int = NAMES_MAX) -> list[str]:
     """Replaces the names in the most crowded folders with these folders, until at most `limit` are left.
 
