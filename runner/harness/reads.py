@@ -17,7 +17,8 @@ import describe_places as places
 Record = Dict[str, str]
 
 # The metadata of an editable package may change with each commit, and run.json with each new test.
-METADATA = re.compile(r"\.(dist|egg)-info(/|$)|\.pth$|(^|/)_+editable|^\.testmesh/run\.json$")
+METADATA = re.compile(r"\.(dist|egg)-info(/|$)|\.testmesh(-mirror)?/site/(_+editable|[^/]*\.pth$)"
+                      r"|^\.testmesh/run\.json$")
 BYTE_CODE = "__pycache__"
 CHUNK_BYTES = 1 << 20
 
@@ -29,7 +30,7 @@ def digest(path: str) -> str:
         if os.path.islink(path):
             state.update(b"l" + os.fsencode(os.readlink(path)))
         elif os.path.isdir(path):
-            names = (name for name in os.listdir(path) if name != BYTE_CODE and not METADATA.search(name))
+            names = (name for name in os.listdir(path) if name != BYTE_CODE and not METADATA.search(f"{path}/{name}"))
             state.update(b"d" + os.fsencode("/".join(sorted(names))))
         else:
             state.update(b"f")

@@ -114,7 +114,8 @@ def test_scripts_take_turns(tmp_path: Path) -> None:
         return float(re.findall(rb"\d{10}\.\d+", response.body)[0])
 
     def count_scripts() -> float:
-        return sum(map(float, re.findall(rb"^testmesh_calls_(?:running|waiting) (.*)", staff.get("/metrics").body, re.M)))
+        metrics = staff.get("/metrics").body
+        return sum(map(float, re.findall(rb"^testmesh_calls_(?:running|waiting) (.*)", metrics, re.M)))
 
     gate = Gate()
     with shared_node(tmp_path, "--calls", "1") as (node, _, ana, bob), ThreadPoolExecutor(4) as pool:

@@ -72,11 +72,12 @@ def test_without_inputs_the_files_that_were_read_decide(node: Node) -> None:
 
 
 def test_old_versions_of_the_data_are_removed(node: Node) -> None:
-    """The command moves its input, and so never reads it."""
-    ini = "[testmesh]\nmigrate = mv seed versioned.db\nmigrate_outputs = versioned.db\n"
+    """The command moves its input, and so never reads it. Its name resembles a package's metadata."""
+    ini = "[testmesh]\nmigrate = mv w.pth versioned.db\nmigrate_outputs = versioned.db\n"
     for seed in map(str, range(12)):
         test = f"def test_it(): assert open('versioned.db').read() == {seed!r}"
-        assert origin(evaluate(node, "versions", {"testmesh.ini": ini, "seed": seed, "test_a.py": test})) == ("made", 1)
+        files = {"testmesh.ini": ini, "w.pth": seed, "test_a.py": test}
+        assert origin(evaluate(node, "versions", files)) == ("made", 1)
     assert 8 <= len(list(Path(node.data).glob("cache/*/data-*/versioned.db"))) < 12
 
 
@@ -201,6 +202,8 @@ def test_the_recipe_for_django(node: Node, engine: str) -> None:
     project = evaluate(node, "site", files)
     assert origin(project) == ("made", 1) and "--reuse-db" not in str(project["notes"])
     for options in b"{}", b'{"strict": true}':
-        project = evaluate(node, "site", {**files, "pytest.ini": "[pytest]\n"}, fields=[("options", None, None, options)])
+        project = evaluate(node, "site", {**files, "pytest.ini": "[pytest]\n"},
+                           fields=[("options", None, None, options)])
         assert project["passed"] == 0 and project["note_codes"].count("migration") == 2
-        assert "only with --reuse-db" in str(project["notes"]) and (b"strict" in options or origin(project)[0] == "reused")
+        assert "only with --reuse-db" in str(project["notes"])
+        assert b"strict" in options or origin(project)[0] == "reused"

@@ -94,7 +94,8 @@ def test_what_is_refused(tmp_path: Path) -> None:
 @pytest.mark.soak
 def test_restored_runs_without_their_secret_end(tmp_path):
     """Takes ten minutes."""
-    data, secret = zips.of_files({"vault/test_a.py": "import time\ndef test_a(): time.sleep(200)"}), b'{"PW": "sesame12"}'
+    data = zips.of_files({"vault/test_a.py": "import time\ndef test_a(): time.sleep(200)"})
+    secret = b'{"PW": "sesame12"}'
     with Node(tmp_path / "old", "--slots", "2", is_warm=True) as node:
         cancelled, left = (node.submit(data, fields=[("env", None, None, secret)]) for _ in range(2))
         node.wait_until(lambda: node.evaluation(left)["executing"], "the test runs")
