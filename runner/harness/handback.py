@@ -38,6 +38,7 @@ REASON, WARNING, NOTE = "testmesh.reason", "testmesh.warning", "testmesh.note"
 MODULE = "testmesh.module"  # a REASON that holds for the test's whole module
 MISSED_MAX = 200  # names in a report; more count as a sign without a look
 CUT_SHORT_MAX = 5  # modules that a failure names
+NOT_IMPORTED = "could not import "  # how pytest.importorskip() begins its reason
 USES = {"file": "uses {0}, which is not sent (--mesh-include sends it)",
         "package": "imports {0}, which is left out on the mesh",
         "git": "uses the project's git history, which is not sent",
@@ -308,9 +309,12 @@ class Handback:
         if self.present is not None and 0 < len(missed) <= MISSED_MAX:
             setattr(report, serial.MISSED, missed)
             found = {sign: name for sign, name in found.items() if not name or name in self.present}
-        if is_skip and self.is_served:
+        lacks_server = signs.CONNECTION in found and not (is_skip and str(error).startswith(NOT_IMPORTED))
+        if is_skip and self.is_served and not lacks_server:
             setattr(report, serial.SERVED, True)
-        sign = next((sign for sign in found if counts or (self.local == "allowed" and sign == signs.CONNECTION)), "")
+        # The other tests of a served module need the mesh's database, so the caller tries this one alone.
+        moves = lacks_server and self.local == "allowed" and not self.is_served
+        sign = next(iter(found), "") if counts else signs.CONNECTION if moves else ""
         if sign and (self.local == "allowed" or is_skip):
             self.uses.append(excuse.explain_sign(report.failed, sign))
         elif sign:

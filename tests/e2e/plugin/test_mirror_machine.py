@@ -147,13 +147,25 @@ def test_a_local_skip_for_another_reason_warns(node: Node, caller: Caller, tmp_p
     ({"testmesh.ini": "[testmesh]\nmigrate = touch db\nmigrate_outputs = db\n"}, "open('db').close()"),
     pytest.param({"compose.yaml": 'services:\n  db:\n    image: postgres:16\n    ports: ["23433:5432"]\n'},
                  "socket.create_connection(('localhost', 23433)).close()",
-                 marks=pytest.mark.skipif(bool(servers.missing()), reason=servers.missing()))], ids=["migrate", "service"])
+                 marks=pytest.mark.skipif(bool(servers.missing()), reason=servers.missing()))],
+    ids=["migrate", "service"])
 def test_a_skip_stands_beside_a_database(node: Node, caller: Caller, tmp_path: Path, files: dict[str, str],
                                          fixture: str) -> None:
     tests = (f"import pytest, socket\n@pytest.fixture(scope='session')\ndef db(): {fixture}\n"
              "@pytest.mark.parametrize('why', 'aab')\ndef test_it(db, why): pytest.skip('no ' + why)\n")
     done = Checkout(caller, node, tmp_path, {**files, "test_it.py": tests}).run()
-    assert done.returncode == 0 and ", 0 here" in done.stdout and "     2 no a\n     1 no b\n" in done.stdout, done.stdout
+    assert done.returncode == 0 and ", 0 here" in done.stdout, done.stdout
+    assert "     2 no a\n     1 no b\n" in done.stdout
+
+
+def test_a_failed_connection_takes_no_module_from_its_database(node: Node, caller: Caller, tmp_path: Path) -> None:
+    tests = ("import pytest, socket\ndef probe(): return socket.socket().connect_ex(('127.0.0.1', 0))\n"
+             "@pytest.fixture(scope='session')\ndef db(): probe(); open('db').close()\n"
+             "def test_import(db): pytest.importorskip('absent')\ndef test_query(db): pass\n"
+             "def test_cache(): probe() and pytest.skip('no cache')\n")
+    ini = "[testmesh]\nmigrate = touch db\nmigrate_outputs = db\n"
+    done = Checkout(caller, node, tmp_path, {"testmesh.ini": ini, "test_it.py": tests}).run()
+    assert done.returncode == 0 and "2 passed, 2 skipped" in done.stdout and ", 1 here" in done.stdout, done.stdout
 
 
 def test_an_ignored_folder_without_files_exists_on_the_mesh(node: Node, caller: Caller, tmp_path: Path) -> None:
