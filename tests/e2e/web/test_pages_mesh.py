@@ -68,7 +68,7 @@ def test_many_workers_while_stats_refuses(chromium: Browser, node: Node) -> None
 
     page = chromium.open("about:blank")
     page.route("**/nodes", add_workers)
-    page.route("**/stats", lambda route: route.fulfill(status=503, json={"code": "repairing"}))
+    page.route("**/stats*", lambda route: route.fulfill(status=503, json={"code": "repairing"}))
     page.goto(f"http://{node.address}/mesh")
     page.get_by_text("1 of 201 nodes is sick: worker-7").wait_for()
     page.locator(".runs").get_by_text("None.").wait_for()
