@@ -43,8 +43,8 @@ static void set_spares(struct sim *sim, unsigned spares)
         node_set_spares(sim, &sim->nodes[n], spares);
 }
 
-/* Ana's suite hangs in all slots. Without memory for a spare, Bob waits and is told so. With it,
- * he gets his result, and so do Carl and Ana's own correction. */
+/* Ana's suite hangs in all slots. Without memory for a spare, Bob waits and is told so. With that
+ * memory, the runs of Bob and Carl finish, and so does Ana's corrected suite. */
 void play_hanging_suite(struct sim *sim)
 {
     /* Waiting preparations also keep a node from claiming further ones. */
