@@ -11,9 +11,9 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from generated_suites import IndependentSuite, observe, outcomes
 from node import ROOT, Node, environment
 from plugin_runs import write
-from test_differential import IndependentSuite, observe, outcomes
 
 pytestmark = [pytest.mark.soak, pytest.mark.skipif(not all(map(shutil.which, ("wine", "micromamba"))),
                                                    reason="needs wine and micromamba")]
