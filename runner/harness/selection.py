@@ -31,7 +31,7 @@ class Selection:
         self.rows = {module: listed["modules"][module] for module in modules}
         self.read = {os.path.join(root, path) for path in (*listed["modules"], *listed["read"])}
         self.with_tests = {os.path.join(root, path) for path, rows in listed["modules"].items() if rows}
-        self.slashed: dict[str, str] = listed.get("slashed", {})
+        self.alike: dict[str, str] = listed.get("alike", {})
         imported, local = ({os.path.join(root, path) for path in listed.get(key, ())  # Earlier plugins list none.
                             if job["neighbours"] and path not in self.rows} for key in ("imported", "local"))
         self.neighbours = imported if job["neighbours"] == "all" else set()
@@ -91,12 +91,12 @@ class Selection:
     def _match_tests(self, module: str, items: list[pytest.Item]) -> Iterator[tuple[int, pytest.Item]]:
         """Yields the rank and the item of each test of the caller that is among the module's `items`."""
         rows = self.rows[module]
-        wanted = [identity.Identity(*row[2:])._replace(slashed=self.slashed.get(str(row[0]), "")) for row in rows]
+        wanted = [identity.Identity(*row[2:])._replace(alike=self.alike.get(str(row[0]), "")) for row in rows]
         found = self.census.identify(items, self.root)
         for theirs, ours in identity.pair(wanted, found).items():
             (rank, flags), item = rows[theirs][:2], items[ours]
             self.names[item.nodeid] = self.namer.name(
                 module, item.nodeid, rank, is_equal=wanted[theirs].parameters == found[ours].parameters,
-                is_alike=wanted[theirs].any_slashes == found[ours].any_slashes)
+                is_alike=wanted[theirs].portable == found[ours].portable)
             self.flags[item.nodeid] = flags
             yield rank, item

@@ -202,3 +202,19 @@ def test_seed(pytestconfig):
     seeds = dict(re.findall(r"Using --(\S+)-seed=(\d+)", done.stdout))
     assert f"E       ValueError: {seeds['randomly']} {seeds['random-order']} 0\n" in done.stdout, said(done)
     assert "1 failed, 9 passed in" in done.stdout
+
+
+@pytest.mark.ci
+def test_ids_with_an_index_may_have_another_order(node: Node, caller: Caller, tmp_path: Path) -> None:
+    """This happens if the cases come from a folder's listing."""
+    write(tmp_path, {"pytest.ini": "", "test_it.py": f"""import pytest
+WORDS = ["red", "green", "blue"][::1 if __file__.startswith({str(tmp_path)!r}) else -1]
+@pytest.mark.parametrize("given, word", [([number], word) for word in WORDS for number in range(2)])
+def test_it(given, word):
+    assert (given, word) != ([1], "red")
+"""})
+    done = caller.run(tmp_path, *mirror(node), "-v", "-k", "given1 or blue")
+    assert outcomes(done) == [("test_it.py::test_it[given1-red]", "FAILED"),
+                              ("test_it.py::test_it[given4-blue]", "PASSED"),
+                              ("test_it.py::test_it[given5-blue]", "PASSED")], done.stdout
+    assert count_on_mesh(done) == 3

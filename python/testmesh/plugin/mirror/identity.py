@@ -4,7 +4,7 @@ The plugin and the node's harness both run this file, so it needs only pytest an
 secrets, and therefore only their digests are sent. They are in tests.json, with paths relative to the project:
 
     {"modules": {path: [[rank, flags, function, parameters, position, cases]]},   in the order of their first tests
-     "slashed": {rank: digest},  the field `slashed` of each Identity that has one
+     "alike": {rank: digest},    the field `alike` of each Identity that has one
      "read": [path],             other files that the caller collected, with whatever result
      "imported": [path],         the Python modules that every process imports
      "local": [path],            the modules whose tests all have the marker mesh_local
@@ -19,14 +19,16 @@ four fields are its Identity.
 from __future__ import annotations
 
 import collections
+import itertools
 import re
 from _blake2 import blake2b  # a project may have a hashlib.py
 from operator import attrgetter
-from typing import Any, Generator, Iterable, NamedTuple, Sequence
+from typing import Any, Generator, Iterable, Iterator, NamedTuple, Sequence
 
 import pytest
 
 SECRET_MIN = 8  # a node does not mask shorter secrets (VARIABLES_MASK_MIN in node/prepare/variables.h)
+SECRET = "?"  # stands for parameters that contain one; real ones begin with a bracket
 PLAIN_MAX = 8000  # characters; the harness may shorten a longer id
 # This suffix gives the rank of a test whose name is not the caller's id, and says how the test was matched.
 RANKED = re.compile(r" (?P<how>[#~])(?P<rank>[0-9]{1,9})\Z")
@@ -38,7 +40,7 @@ class Identity(NamedTuple):
     parameters: str  # a digest, or "" if they contain a secret, which could be guessed from a digest
     position: int  # among the cases of the function, before any selection
     cases: int  # the number of those cases; 0 for a test that a hook added
-    slashed: str = ""  # like `parameters`, with slashes for backslashes; "" if that makes no difference
+    alike: str = ""  # a digest of the parameters' portable form; "" if that is no other
 
     @property
     def row(self) -> tuple[str, str, int, int]:
@@ -46,8 +48,8 @@ class Identity(NamedTuple):
         return self.function, self.parameters, self.position, self.cases
 
     @property
-    def any_slashes(self) -> str:
-        return self.slashed or self.parameters
+    def portable(self) -> str:
+        return self.alike or self.parameters
 
 
 def digest(text: str) -> str:
@@ -69,11 +71,35 @@ def to_slashes(text: str) -> str:
     return text.replace("\\\\", "/").replace("\\", "/")
 
 
+def strip_indexes(item: pytest.Item, text: str) -> str:
+    """pytest names a value such as a dictionary by its argument and its index in the list: "given7" becomes "given"."""
+    values = getattr(getattr(item, "callspec", None), "params", {})
+    for name, value in values.items():
+        if name in text and not isinstance(value, str):
+            text = re.sub(r"(?<=[-\[])%s[0-9]+(?=[-\]])" % re.escape(name), name, text)
+    return text
+
+
+def make_portable(cases: Sequence[pytest.Item], texts: Sequence[str], top: str) -> list[str]:
+    """Rewrites the parameters of all cases of a function, so that they depend neither on the system's slashes nor on
+    the order of a folder's listing. A form without indexes matches only if both sides have the same cases; otherwise
+    random values would match by chance."""
+    slashed_top = to_slashes(top)
+    slashed = [to_slashes(text).replace(slashed_top, "\0") for text in texts]
+    stripped = list(map(strip_indexes, cases, slashed))
+    if stripped == slashed:
+        return slashed
+    whole = digest("\n".join(sorted(stripped)))
+    repeats: dict[str, Iterator[int]] = collections.defaultdict(itertools.count)
+    return [f"{whole}{text}{next(repeats[text])}" for text in stripped]
+
+
 class CaseCounter:
     """A plugin that numbers the cases of each function, before --lf, an argument or a hook selects among them."""
 
     def __init__(self) -> None:
-        self.positions: dict[int, tuple[int, int]] = {}  # by the id() of an item, whose hash a hook may change
+        # All cases of an item's function, by the id() of the item, whose hash a hook may change.
+        self.cases_of: dict[int, list[pytest.Item]] = {}
         self.items: list[pytest.Item] = []
 
     @pytest.hookimpl(hookwrapper=True, trylast=True)
@@ -87,35 +113,36 @@ class CaseCounter:
                 functions[split(node.nodeid)[0]].append(node)
         for cases in functions.values():
             self.items += cases
-            self.positions.update((id(item), (at, len(cases))) for at, item in enumerate(cases))
+            self.cases_of.update(dict.fromkeys(map(id, cases), cases))
 
     def identify(self, items: Sequence[pytest.Item], top: str, secrets: Iterable[str] = ()) -> list[Identity]:
         """Returns the identity of each item. The project's folder `top` is removed from the parameters, so that a path
         below it has the same digest on both sides."""
         escaped, plain = id_forms(top)
-        parts = [(function, text.replace(escaped, "\0").replace(plain, "\0"))
-                 for function, text in (split(item.nodeid) for item in items)]
-        whole = "\n".join(text for _, text in parts)
+        groups = [self.cases_of.get(id(item), [item]) for item in items]
+        groups = list({id(cases): cases for cases in groups}.values())
+        texts = [[split(item.nodeid)[1].replace(escaped, "\0").replace(plain, "\0") for item in cases]
+                 for cases in groups]
+        whole = "\n".join(itertools.chain.from_iterable(texts))
         used = {form for secret in secrets if len(secret) >= SECRET_MIN for form in id_forms(secret) if form in whole}
-        slashed_top = to_slashes(escaped)
-        identities = []
-        for item, (function, text) in zip(items, parts):
-            is_secret = any(form in text for form in used)
-            slashed = to_slashes(text).replace(slashed_top, "\0")
-            identities.append(Identity(digest(function), "" if is_secret else digest(text),
-                                       *self.positions.get(id(item), (0, 0)),
-                                       "" if is_secret or slashed == text else digest(slashed)))
-        return identities
+        identities = {}
+        for cases, own in zip(groups, texts):
+            public = [SECRET if any(form in text for form in used) else text for text in own]
+            for at, (item, text, portable) in enumerate(zip(cases, public, make_portable(cases, public, escaped))):
+                identities[id(item)] = Identity(
+                    digest(split(item.nodeid)[0]), "" if text == SECRET else digest(text), at,
+                    len(self.cases_of.get(id(item), ())), "" if text in (SECRET, portable) else digest(portable))
+        return [identities[id(item)] for item in items]
 
 
 def pair(wanted: Sequence[Identity], found: Sequence[Identity]) -> dict[int, int]:
     """Maps indexes of `wanted` to distinct indexes of `found`, within one module.
 
-    Equal ids come first, because the parameters from a set have another order in each process. Next come ids that
-    differ only in their slashes, as the paths of Windows do. A test that is left over takes the case at its position,
-    if its function has the same number of cases on both sides."""
+    Equal ids come first, because the parameters from a set have another order in each process. Next come equal
+    portable forms. A test that is left over takes the case at its position, if its function has the same number of
+    cases on both sides."""
     pairs: dict[int, int] = {}
-    for key in (attrgetter("function", "parameters"), attrgetter("function", "any_slashes"),
+    for key in (attrgetter("function", "parameters"), attrgetter("function", "portable"),
                 attrgetter("function", "position", "cases")):
         taken, free = set(pairs.values()), collections.defaultdict(list)
         for at in reversed(range(len(found))):
@@ -145,7 +172,7 @@ class Namer:
         self.masked = {piece for secret in secrets for piece in substrings_of(secret)}
 
     def name(self, module: str, nodeid: str, rank: int, is_equal: bool, is_alike: bool = False) -> str:
-        """The caller's id `is_equal` to `nodeid`, or `is_alike` apart from its slashes, or neither."""
+        """The caller's id `is_equal` to `nodeid`, or `is_alike` in its portable form, or neither."""
         if not is_equal and not is_alike:
             return f"{module}::{split(nodeid)[0]}[...] {BY_POSITION}{rank}"
         name = plain_name(module, nodeid)

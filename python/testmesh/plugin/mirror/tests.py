@@ -75,21 +75,21 @@ class Tests:
         self.items, self.layout, layout.known_id = list(items), layout, self._find_id
         name_of = functools.cache(layout.name)
         modules: dict[str, list[Any]] = {}
-        slashed = {}
+        alike = {}
         for rank, identity in enumerate(self.census.identify(items, str(layout.top), os.environ.values())):
             item = items[rank]
             module, flags = name_of(item.path), flags_of(item)
             if flags is not None and module in layout.files:
                 modules.setdefault(module, []).append((rank, flags, *identity.row))
-                if identity.slashed:
-                    slashed[rank] = identity.slashed
+                if identity.alike:
+                    alike[rank] = identity.alike
                 self.ids[plain_name(module, item.nodeid)] = item.nodeid
         for module in self._list_sent_names(self.skipped):  # the mesh finds out whether it would skip them, too
             modules.setdefault(module, [])
         local = self._find_wholly_local()
         return {"modules": modules, "read": [name for name in self._list_sent_names(self.read) if name not in modules],
                 "imported": self._list_sent_names(self.imported - local), "local": self._list_sent_names(local),
-                "selected": len(items), "slashed": slashed,
+                "selected": len(items), "alike": alike,
                 "fixtures": sorted(checks.find_used_fixtures(self.config, str(layout.top), items)),
                 "seeds": read_seeds(self.config.option)}
 
