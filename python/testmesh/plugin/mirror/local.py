@@ -32,6 +32,7 @@ Pair = tuple[pytest.Item, Optional[Record]]  # a test with its result from the m
 MARKER = "mesh_local"
 MARKED = f"it has the marker {MARKER}"
 LONE = "it skipped itself on the mesh"
+ABSOLUTE_PATH = re.compile(r"""(?<![^\s'"(=])(/|[A-Z]:\\)\S*""")
 REASON_MAX, REASONS_MAX = 200, 10  # characters of the reason for a skip, and reasons in a note
 NOTABLE_S, NOTABLE_SHARE = 1, 0.1  # of the time that tests take here
 REASON, WARNING, NOTE = "testmesh.reason", "testmesh.warning", "testmesh.note"  # categories of the mesh's warnings
@@ -67,6 +68,11 @@ def shorten_reason(text: str) -> str:
     """Returns the part of a skip's reason that does not depend on the machine's temporary folders or addresses."""
     line = re.sub(r"\ASkipped(: |\Z)", "", text).strip().partition("\n")[0]
     return re.sub(r"\S*pytest-\d+\S*|0x[0-9a-f]{6,}", "...", line)[:REASON_MAX]
+
+
+def is_same_reason(first: str, second: str) -> bool:
+    """Absolute paths do not count, because the mesh has another home folder and interpreter."""
+    return ABSOLUTE_PATH.sub("", first) == ABSOLUTE_PATH.sub("", second)
 
 
 def describe_standing_skips(reasons: dict[str, str]) -> str:
@@ -217,7 +223,8 @@ class LocalRunner:
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
         is_skip = report.skipped and not hasattr(report, "wasxfail") and not hasattr(report, "context")  # no subtest
         reason = report.longrepr[2] if isinstance(report.longrepr, tuple) else ""
-        if is_skip and self.skipped.get(report.nodeid) == shorten_reason(reason):
+        if is_skip and report.nodeid in self.skipped and \
+                is_same_reason(self.skipped[report.nodeid], shorten_reason(reason)):
             self.skipped_twice.add(report.nodeid)
 
     @pytest.hookimpl(tryfirst=True)
