@@ -22,6 +22,7 @@ import errno
 import json
 import os
 import sys
+import traceback
 from _thread import get_ident
 from os import getpid  # bound now: a suite may replace the name in `os`
 from typing import Any, Generator, Iterator
@@ -38,7 +39,6 @@ REASON, WARNING, NOTE = "testmesh.reason", "testmesh.warning", "testmesh.note"
 MODULE = "testmesh.module"  # a REASON that holds for the test's whole module
 MISSED_MAX = 200  # names in a report; more count as a sign without a look
 CUT_SHORT_MAX = 5  # modules that a failure names
-NOT_IMPORTED = "could not import "  # how pytest.importorskip() begins its reason
 USES = {"file": "uses {0}, which is not sent (--mesh-include sends it)",
         "package": "imports {0}, which is left out on the mesh",
         "git": "uses the project's git history, which is not sent",
@@ -68,6 +68,19 @@ def make_empty_folders(root: str, listed: dict[str, Any]) -> None:
             os.makedirs(os.path.join(root, name), exist_ok=True)
     made = {name for name in listed.get("empty", ()) if os.path.isdir(os.path.join(root, name))}
     listed["files"] = [name for name in listed.get("files", ()) if name not in made]
+
+
+def complete_project(root: str) -> dict[str, Any]:
+    """Adds the files and folders that an upload cannot hold, and returns the content of withheld.json."""
+    with open(os.path.join(root, plugin.MIRROR, "withheld.json"), encoding="utf-8") as file:
+        listed: dict[str, Any] = json.load(file)
+    place_beside(root, listed.get("beside", []))
+    make_empty_folders(root, listed)
+    return listed
+
+
+def lacks_module(skip: BaseException) -> bool:
+    return any(frame.f_code.co_name == "importorskip" for frame, _ in traceback.walk_tb(skip.__traceback__))
 
 
 def explain_failure(report: Any, text: str) -> None:
@@ -102,10 +115,7 @@ class Handback:
         self.tainted: dict[Any, str] = {}  # shared fixtures whose set-up used something withheld, with that use
         # Items with a skip or xfail mark that holds on one side only, with the reason.
         self.differing: dict[Any, str] = {}
-        with open(os.path.join(root, plugin.MIRROR, "withheld.json"), encoding="utf-8") as file:
-            listed = json.load(file)
-        place_beside(root, listed.get("beside", []))
-        make_empty_folders(root, listed)
+        listed = complete_project(root)
         self.root = root
         self.is_served = bool(job["services"]) or os.path.isdir(os.path.join(root, services.KEPT))
         self.cut_short: dict[str, str] = {}  # the modules whose import has not finished here, with the reason
@@ -309,7 +319,7 @@ class Handback:
         if self.present is not None and 0 < len(missed) <= MISSED_MAX:
             setattr(report, serial.MISSED, missed)
             found = {sign: name for sign, name in found.items() if not name or name in self.present}
-        lacks_server = signs.CONNECTION in found and not (is_skip and str(error).startswith(NOT_IMPORTED))
+        lacks_server = signs.CONNECTION in found and not (is_skip and lacks_module(error))
         if is_skip and self.is_served and not lacks_server:
             setattr(report, serial.SERVED, True)
         # The other tests of a served module need the mesh's database, so the caller tries this one alone.

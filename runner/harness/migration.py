@@ -69,12 +69,16 @@ def digest(root: str, job: dict[str, Any], task: dict[str, Any]) -> str:
     return state.hexdigest()
 
 
-def name_files(root: str, topic: str, paths: Iterable[str]) -> str:
-    """Returns a clause for the note on the data, or "" if `paths` has only folders."""
-    names = sorted(os.fsencode(path).decode(errors="replace")[:200] for path in paths
-                   if not os.path.isdir(os.path.join(root, path)))
+def name_files(topic: str, paths: Iterable[str]) -> str:
+    """Returns a clause for the note on the data, or "" if `paths` is empty."""
+    names = sorted(os.fsencode(path).decode(errors="replace")[:200] for path in paths)
     more = " and %d more" % (len(names) - NAMES_MAX) if names[NAMES_MAX:] else ""
     return "; %s: %s%s" % (topic, ", ".join(names[:NAMES_MAX]), more) if names else ""
+
+
+def may_hold_imports(root: str, path: str) -> bool:
+    """Python lists each folder from which it imports, so a new name there is no reason for a remark."""
+    return path == "." or bool(glob.glob(os.path.join(glob.escape(os.path.join(root, path)), "*.py")))
 
 
 def check(root: str, task: dict[str, Any]) -> dict[str, Any]:
@@ -82,7 +86,7 @@ def check(root: str, task: dict[str, Any]) -> dict[str, Any]:
         changes = reads.list_changes(root, json.loads(text))
         if task["inputs"]:
             topic = "the command read files that have changed since, and are not in migrate_inputs"
-            return {"remark": name_files(root, topic, changes)}
+            return {"remark": name_files(topic, (path for path in changes if not may_hold_imports(root, path)))}
         if not any(changes):
             return {"data": name}
     return {}
@@ -111,11 +115,16 @@ def store(root: str, job: dict[str, Any], task: dict[str, Any], record: reads.Re
 def run(root: str, job: dict[str, Any], task: dict[str, Any], record_fd: int) -> dict[str, Any]:
     """Returns a report as commands.run() does; it may also have "digest", the name of reusable "data", and a
     "remark"."""
+    if job["asked"]["is_mirror"]:
+        from . import handback  # it imports pytest, which set-up commands do not need
+
+        handback.complete_project(root)
     try:
         if task["step"] == "digest":
-            outputs = match(root, task, "outputs", may_be_absent=True)
+            outputs = (path for path in match(root, task, "outputs", may_be_absent=True)
+                       if not os.path.isdir(os.path.join(root, path)))
             return {"digest": digest(root, job, task),
-                    "remark": name_files(root, "these outputs existed before the command", outputs)}
+                    "remark": name_files("these outputs existed before the command", outputs)}
         if task["step"] == "check":
             return check(root, task)
         watch = reads.Watch(root)

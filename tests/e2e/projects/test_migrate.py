@@ -88,6 +88,7 @@ def test_the_note_names_unlisted_changes_and_uploaded_outputs(node: Node) -> Non
 
     assert ";" not in note() + note(**{"test_more.py": zips.passing(1)})
     assert re.fullmatch("migrate: reused .* not in migrate_inputs: fares/plans.py", note(**{"fares/plans.py": ""}))
+    assert note(**{"migrations/seed.csv": ""}).endswith("not in migrate_inputs: migrations")
     assert re.fullmatch("migrate: made .* existed before the command: shop.db", note(**{"shop.db": ""}))
 
 
@@ -207,3 +208,15 @@ def test_the_recipe_for_django(node: Node, engine: str) -> None:
         assert project["passed"] == 0 and project["note_codes"].count("migration") == 2
         assert "only with --reuse-db" in str(project["notes"])
         assert b"strict" in options or origin(project)[0] == "reused"
+
+
+def test_the_command_finds_an_empty_ignored_folder(node: Node, tmp_path: Path) -> None:
+    folder = write(tmp_path / "flat", {
+        "testmesh.ini": "[testmesh]\nmigrate = touch instance/db\nmigrate_outputs = instance/db\n",
+        ".gitignore": "instance/\n", "pytest.ini": "", "test_it.py": "def test_it(): open('instance/db').close()\n"})
+    (folder / "instance").mkdir()
+    subprocess.run(["git", "init", "-q"], cwd=folder, check=True)
+    caller = Caller(tmp_path / "venv")
+    for expected in "made", "reused":
+        done = caller.run(folder, f"--mesh={node.address}", "--mesh-mode=mirror")
+        assert done.returncode == 0 and f"migrate: {expected}" in done.stdout, done.stdout + done.stderr
