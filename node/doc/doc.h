@@ -326,6 +326,9 @@ struct doc_plan {
     /* For each of them the version of the project's Python module that it displaces, or ""
      * (runner/intake/given/clashes.h). Empty without RULE_FILE_EVIDENCE. */
     struct doc_words replaced;
+    /* With RULE_HANDED_OUT_COPIES: for each of them the version of the project's file, of any kind;
+     * and the instructor's files of which the project has an equal copy. */
+    struct doc_words copies, unchanged;
     /* A sign that the instructor's files were written for another place, and its remedy
      * (runner/intake/given/misplaced.h); or NULL. Both need RULE_FILE_EVIDENCE. */
     const char *misplaced, *remedy;

@@ -55,7 +55,8 @@ struct rules rules_of_tests(const struct doc_grading *grading)
                            [SWITCH_MARKING] = clamp(grading->switches.rules),
                            [SWITCH_EVIDENCE] = grading->switches.has_evidence,
                            [SWITCH_SOLUTION] = grading->switches.solution_decides,
-                           [SWITCH_FILES] = grading->switches.has_file_rules}};
+                           [SWITCH_FILES] = grading->switches.has_file_rules,
+                           [SWITCH_TESTS] = clamp(grading->switches.generation)}};
 }
 
 struct rules rules_of_request(const struct doc_req *req)
@@ -198,5 +199,6 @@ void rules_store_in_tests(struct rules self, uint64_t seed, struct doc_grading *
                                   .rules = self.switches[SWITCH_MARKING],
                                   .has_evidence = self.switches[SWITCH_EVIDENCE],
                                   .solution_decides = self.switches[SWITCH_SOLUTION],
-                                  .has_file_rules = self.switches[SWITCH_FILES]};
+                                  .has_file_rules = self.switches[SWITCH_FILES],
+                                  .generation = self.switches[SWITCH_TESTS]};
 }

@@ -6,9 +6,10 @@
  *
  *     if (rules_apply(req, RULE_SKIP_REASONS))
  *
- * A request does not store these names but seven switches, which imply them. The switches cannot be
- * one number, because a rerun keeps some and renews others. Only this module and the encoders touch
- * a member called `switches`; tests/check_layers.py enforces that. */
+ * A request does not store these names but switches, which imply them. The switches cannot be one
+ * number, because a rerun and new tests each keep some and renew others. New rules for an
+ * instructor's tests take SWITCH_TESTS. Only this module and the encoders touch a member called
+ * `switches`; tests/check_layers.py enforces that. */
 #ifndef NODE_DOC_RULES_H
 #define NODE_DOC_RULES_H
 
@@ -35,6 +36,7 @@ enum rule_switch {
     SWITCH_EVIDENCE, /* grading.evidence */
     SWITCH_SOLUTION, /* grading.solution_decides */
     SWITCH_FILES,    /* grading.file_rules */
+    SWITCH_TESTS,    /* grading.generation */
     SWITCH_COUNT
 };
 
@@ -51,6 +53,7 @@ struct grading_switches {
     bool has_evidence;
     bool solution_decides;
     bool has_file_rules;
+    uint32_t generation;
 };
 
 /* The highest value of SWITCH_MARKING, as a constant: a union has the size of its largest member.

@@ -230,6 +230,8 @@ static const struct field doc_plan_rows[] = {
     {"uses", FIELD_ARRAY(uses, use_count, doc_use, DOC_USES_MAX)},
     {"replacing", FIELD_WORDS(replacing)},
     {"replaced", FIELD_WORDS(replaced)},
+    {"copies", FIELD_WORDS(copies)},
+    {"unchanged", FIELD_WORDS(unchanged)},
     {"misplaced", FIELD_TEXT(misplaced, DOC_TEXT_MAX)},
     {"remedy", FIELD_TEXT(remedy, DOC_TEXT_MAX)},
     {"lacks_tools", FIELD_TEXT(lacks_tools, DOC_TEXT_MAX)},

@@ -334,6 +334,10 @@ static void tell_plan(struct project *project, const struct prepared *prepared, 
         plan.misplaced = project->prepared->misplaced;
         plan.remedy = project->prepared->remedy;
     }
+    if (has_rule(project, RULE_HANDED_OUT_COPIES)) {
+        plan.copies = doc_words_of(&project->prepared->copies);
+        plan.unchanged = doc_words_of(&project->prepared->unchanged);
+    }
     if (has_rule(project, RULE_LIST_KINDS)) {
         plan.recipe.list = prepared->list;
         plan.recipe.is_locked = prepared->describe.is_locked;

@@ -121,6 +121,7 @@ const struct job_given *suite_rules_init(struct suite_rules *self,
     given->finds_standard_names = rules_apply_to_tests(grading, RULE_STANDARD_NAMES);
     given->reports_missing = rules_apply_to_tests(grading, RULE_CLASS_SYMPTOMS);
     given->folder = grading->folder;
+    given->seeds_faker = rules_apply_to_tests(grading, RULE_SEEDED_FAKER);
     given->compares_folders = rules_apply_to_tests(grading, RULE_EQUAL_FOLDERS);
     given->keeps_ids = doc_keeps_ids(grading);
     if (!rules_apply_to_tests(grading, RULE_SEEDED_TESTS))

@@ -221,6 +221,8 @@ static void forget_results(struct prepare_work *work)
     mem_free_at(&self->requirements);
     opt_list_fini(&self->replacing);
     opt_list_fini(&self->replaced);
+    opt_list_fini(&self->copies);
+    opt_list_fini(&self->unchanged);
     opt_list_fini(&self->placed);
     mem_free_at(&self->lost_tests);
     mem_free_at(&self->misplaced);

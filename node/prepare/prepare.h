@@ -139,6 +139,7 @@ struct prepared {
     uint32_t services;         /* that run beside its tests, also if this node lacks them */
     struct opt_list replacing; /* the instructor's files that replace or shadow the project's */
     struct opt_list replaced;  /* as in struct doc_plan */
+    struct opt_list copies, unchanged; /* as in struct doc_plan */
     char *misplaced, *remedy;  /* as in struct doc_plan */
     struct opt_list placed;    /* notes about files that are taken for others (placement.h) */
     char *lost_tests;          /* its folder of tests, if the instructor's replaced it; or NULL */

@@ -24,6 +24,13 @@ static char *make_clashes_path(const struct prepare_work *work)
     return work->compares || work->placement ? mem_printf("%s/clashes.json", work->unit) : NULL;
 }
 
+static void read_texts(const json_t *array, size_t most, struct opt_list *out)
+{
+    for (size_t i = 0; i < json_array_size(array) && i < most; i++)
+        if (json_is_string(json_array_get(array, i)))
+            opt_list_add(out, json_string_value(json_array_get(array, i)));
+}
+
 /* Copies the report on clashes into the preparation's result. A missing clashes.json means that no
  * files clash. The instructor's test modules (`given`) are filtered out here, because only the
  * grading rules identify those with unusual names. */
@@ -36,10 +43,7 @@ static void read_clashes(struct prepare_work *work)
     owned_json *clashes = json_in_parse(buf_str(&text), text.len, NULL);
     const json_t *files = json_object_get(clashes, "replacing");
     const char *lost = json_in_str(clashes, "lost_tests", NULL);
-    const json_t *notes = json_object_get(clashes, "notes");
-    for (size_t i = 0; i < json_array_size(notes) && i < DOC_NOTES_MAX; i++)
-        if (json_is_string(json_array_get(notes, i)))
-            opt_list_add(&work->self.placed, json_string_value(json_array_get(notes, i)));
+    read_texts(json_object_get(clashes, "notes"), DOC_NOTES_MAX, &work->self.placed);
     if (!work->compares)
         return;
     for (size_t i = 0; i < json_array_size(files) && i < DOC_WORDS_MAX; i++) {
@@ -52,7 +56,9 @@ static void read_clashes(struct prepare_work *work)
         opt_list_add(&work->self.replacing, file);
         opt_list_add(&work->self.replaced,
                      json_in_str(json_object_get(clashes, "replaced"), file, ""));
+        opt_list_add(&work->self.copies, json_in_str(json_object_get(clashes, "copies"), file, ""));
     }
+    read_texts(json_object_get(clashes, "unchanged"), DOC_WORDS_MAX, &work->self.unchanged);
     work->self.lost_tests = lost && !work->keeps_own ? mem_strdup(lost) : NULL;
     work->self.misplaced = str_dup_or_null(json_in_str(clashes, "misplaced", NULL));
     work->self.remedy = str_dup_or_null(json_in_str(clashes, "remedy", NULL));

@@ -24,6 +24,8 @@ static void add_grading(struct hash_state *state, const struct doc_grading *grad
         add_text(state, "real runners 2");
     if (rules_apply_to_tests(grading, RULE_EXECUTABLE_SCRIPTS))
         add_text(state, "scripts");
+    if (rules_apply_to_tests(grading, RULE_HANDED_OUT_COPIES))
+        add_text(state, "copies");
 }
 
 struct hash unit_name(const struct hash *tree, const struct hash *overlay,

@@ -57,9 +57,27 @@ const char *doubts_rerun_advice(const struct doubts *self);
 bool doubts_counts_for_maximum(const struct weights_function *function);
 bool doubts_is_passed(const struct weights_function *function);
 
-/* Checks whether `file`, which replaces submitted ones, seems to be a starter file. If so, removes
- * those students' marks, warns and returns true (doubts_starters.c). */
-bool doubts_check_starter(struct doubts *self, const char *file);
+/* A file of the instructor's that replaces or shadows one of the project `p`. */
+struct doubts_clash {
+    const char *file;
+    const char *version; /* identifies the replaced Python module's content; else "" */
+    const char *copy;    /* identifies the content of any replaced file; "" if it is not known */
+    uint32_t p;
+};
+
+/* All clashes of one file; at least one. */
+struct doubts_clashes {
+    const struct doubts_clash *items;
+    size_t count;
+};
+
+/* Checks whether the file seems to be a starter file. If so, removes the marks of the students who
+ * have filled it in, warns and returns true (doubts_starters.c). */
+bool doubts_check_starter(struct doubts *self, struct doubts_clashes clashes);
+
+/* Warns of a file that withholds no mark. If most of its copies are equal, names the students who
+ * have another. `finding` is a clause that begins with "the". */
+void doubts_warn_of_clash(struct doubts *self, struct doubts_clashes clashes, const char *finding);
 
 /* Checks for packages that the solution or the whole class lacks, and for tests that any project
  * passes (doubts_class.c). */

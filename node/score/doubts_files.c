@@ -18,12 +18,6 @@
     "If it is the model solution, name it with the key \"solution\" in testmesh.ini, or with "     \
     "--solution. If it is a starter file, remove it from the tests."
 
-struct clash {
-    const char *file;
-    const char *version; /* identifies the replaced Python module's content; else "" */
-    uint32_t p;
-};
-
 /* Counts of the projects in which one file of the instructor replaces another. */
 struct tally {
     size_t students;
@@ -39,7 +33,7 @@ struct tally {
 
 static int compare_clashes(const void *a, const void *b)
 {
-    const struct clash *left = a, *right = b;
+    const struct doubts_clash *left = a, *right = b;
     int order = strcmp(left->file, right->file);
     return order ? order : strcmp(left->version, right->version);
 }
@@ -47,7 +41,7 @@ static int compare_clashes(const void *a, const void *b)
 /* The solution follows the students who have its version. */
 static int by_clash_and_project(const void *a, const void *b)
 {
-    const struct clash *left = a, *right = b;
+    const struct doubts_clash *left = a, *right = b;
     int order = compare_clashes(a, b);
     return order ? order : (left->p > right->p) - (left->p < right->p);
 }
@@ -99,10 +93,11 @@ static bool may_be_helper(const struct doubts *self, const struct tally *tally, 
            (!self->is_over || does_solution_pass(self->summary));
 }
 
-static void report_clash(struct doubts *self, const char *file, const struct tally *tally,
-                         size_t unplanned)
+static void report_clash(struct doubts *self, struct doubts_clashes clashes,
+                         const struct tally *tally, size_t unplanned)
 {
     struct summary *summary = self->summary;
+    const char *file = clashes.items[0].file;
     bool is_checked = summary_has_run(summary, summary_control(summary, DOC_CONTROL_EMPTY));
     /* Each attempt at an assignment is judged alone, so that no classmate changes its mark. */
     bool is_assignment = summary->hand_in.assignment && !summary->hand_in.student;
@@ -118,7 +113,7 @@ static void report_clash(struct doubts *self, const char *file, const struct tal
                    buf_str(&where));
     if (may_be_helper(self, tally, unplanned)) {
         summary->is_undecided |= !self->is_over;
-        doubts_warn(self, "replaces", file, mem_printf("T%s.", finding + 1));
+        doubts_warn_of_clash(self, clashes, finding);
         return;
     }
     bool is_students_work = may_be_students_work(summary, tally, unplanned);
@@ -135,23 +130,25 @@ static void report_clash(struct doubts *self, const char *file, const struct tal
                                    doubts_rerun_advice(self)));
     else if (tally->has_solution_module || (is_students_work && self->is_over))
         doubts_distrust(self, "replaces", file, finding, ADVICE);
-    else if (!doubts_check_starter(self, file))
-        doubts_warn(self, "replaces", file, mem_printf("T%s.", finding + 1));
+    else if (!doubts_check_starter(self, clashes))
+        doubts_warn_of_clash(self, clashes, finding);
 }
 
 /* Returns an owned array of all clashes, sorted by file and version, or NULL if there are none. */
-static struct clash *list_clashes(const struct doubts *self, size_t *count, size_t *unplanned)
+static struct doubts_clash *list_clashes(const struct doubts *self, size_t *count,
+                                         size_t *unplanned)
 {
     const struct summary *summary = self->summary;
-    struct clash *all = NULL;
+    struct doubts_clash *all = NULL;
     size_t capacity = 0;
     for (uint32_t p = 0; p < summary->project_count + summary->control_count; p++) {
         const struct doc_plan *plan = doc_plan(self->doc, p);
         *unplanned += !plan && summary->projects[p].phase != SUMMARY_FINISHED;
         for (size_t i = 0; plan && i < plan->replacing.count; i++) {
             const char *version = i < plan->replaced.count ? plan->replaced.items[i] : "";
+            const char *copy = i < plan->copies.count ? plan->copies.items[i] : "";
             array_append(all, *count, capacity,
-                         (struct clash){plan->replacing.items[i], version, p});
+                         (struct doubts_clash){plan->replacing.items[i], version, copy, p});
         }
     }
     if (all)
@@ -181,13 +178,13 @@ static enum likeness *compare_with_empty(const struct doubts *self)
 void doubts_check_files(struct doubts *self)
 {
     size_t count = 0, unplanned = 0;
-    owned_mem struct clash *all = list_clashes(self, &count, &unplanned);
+    owned_mem struct doubts_clash *all = list_clashes(self, &count, &unplanned);
     if (!all)
         return;
     owned_mem enum likeness *likeness = compare_with_empty(self);
     struct tally tally = {0};
     size_t sharing = 0; /* students so far who have the version of all[i] */
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0, first = 0; i < count; i++) {
         bool is_module = *all[i].version != '\0';
         if (i > 0 && compare_clashes(&all[i - 1], &all[i]) != 0)
             sharing = 0;
@@ -204,7 +201,9 @@ void doubts_check_files(struct doubts *self)
             tally.like_solution = sharing;
         }
         if (i + 1 == count || strcmp(all[i].file, all[i + 1].file) != 0) {
-            report_clash(self, all[i].file, &tally, unplanned);
+            report_clash(self, (struct doubts_clashes){&all[first], i + 1 - first}, &tally,
+                         unplanned);
+            first = i + 1;
             tally = (struct tally){0};
         }
     }

@@ -8,7 +8,7 @@ import hashlib
 import os
 import re
 from dataclasses import dataclass
-from typing import Any, Dict, Iterator, List, Optional, Set, Tuple
+from typing import Any, Dict, Iterator, List, Optional, Sequence, Set, Tuple
 
 from describe_caveats import ChangedRequirement
 from describe_conda import conda_line
@@ -39,6 +39,7 @@ TEST_FILES = tuple(
 )
 BASE_FILES = ("requirements.txt", "requirements/base.txt", "requirements/requirements.txt",
               "requirements/main.txt", "requirements/common.txt", "requirements/default.txt")
+GIVEN_FILES = ("requirements.txt", "tests/requirements.txt", "test/requirements.txt")
 # Lock files that no rule reads, each with advice on how to export it.
 OTHER_LOCKS = (
     ("poetry.lock", "poetry export --with dev -o requirements-test.txt"),
@@ -451,13 +452,16 @@ def from_pylock(project: Project, lines: ListBuilder) -> Found:
     return "pylock.toml", "pylock.toml lists every version"
 
 
-def find_given_list(project: Project) -> Optional[str]:
-    """Returns an instructor's requirements.txt, which replaces the student's even from the folder of tests."""
-    given = project.read(GIVEN_PATHS)
-    if not given:
-        return None
-    names = filter(None, (project.find(folder + "requirements.txt") for folder in ("", "tests/", "test/")))
-    return next((name for name in names if hashlib.blake2b(name.encode(), digest_size=32).hexdigest() in given), None)
+def is_given(project: Project, name: str) -> bool:
+    """Whether a file of code, settings or requirements is the instructor's."""
+    up, folder = (project.ancestors[-1], project.folder) if "INSTRUCTORS_LIST" in project.rules else ("", "")
+    path = os.fsencode(os.path.normpath(os.path.join(folder, name)))
+    return hashlib.blake2b(path, digest_size=32).hexdigest() in (project.read(up + GIVEN_PATHS) or "")
+
+
+def find_given_list(project: Project, names: Sequence[str] = GIVEN_FILES) -> Optional[str]:
+    """Returns the first of `names` that is an instructor's file."""
+    return next((name for name in map(project.find, names) if name and is_given(project, name)), None)
 
 
 def from_requirements_files(project: Project, lines: ListBuilder) -> Found:

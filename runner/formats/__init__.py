@@ -169,3 +169,4 @@ class Job(NamedTuple):
     withhold: Callable[[Any], None]  # (item): the project gets no mark, as the failure may not be its fault
     restart_clock: Callable[..., None]  # (item, may_interrupt=False): the running test gets its whole time limit again
     has_real_runners: bool  # as in Tree
+    seeds_faker: bool = False  # the rule SEEDED_FAKER

@@ -1,7 +1,7 @@
 """Makes random numbers reproducible, so that every student's project gets the same test inputs.
 
 A run is divided into nested scopes, such as an import, a test or a notebook cell. Entering a scope saves the global
-generators of `random` and NumPy and seeds them anew, and leaving it restores them. Numbers drawn in one scope therefore
+generators of `random`, NumPy and Faker and seeds them anew, and leaving it restores them. So numbers drawn in one scope
 do not shift those of another. A generator that the instructor's code has seeded can carry its state across scopes.
 Hypothesis, and generators created without a seed, get seeds derived from that of the scope.
 
@@ -104,7 +104,7 @@ class Libraries:
     `owner.root` is the project's folder, and `owner.is_given(path)` says whether a file is the instructor's.
     """
 
-    def __init__(self, scopes: Scopes, owner: Any) -> None:
+    def __init__(self, scopes: Scopes, owner: Any, seeds_faker: bool) -> None:
         self.scopes, self.owner = scopes, owner
         # pytest-randomly is obeyed only if the instructor has set its seed, since a single project may have installed
         # it.
@@ -112,6 +112,9 @@ class Libraries:
         self.patches = {"random": self._patch_random, "numpy.random": self._patch_numpy,
                         "hypothesis.core": self._patch_hypothesis,
                         "hypothesis.internal.conjecture.providers": self._patch_constants}
+        if seeds_faker:
+            self.patches["faker.generator"] = self._patch_faker
+        self.wrappers = {"random"}  # packages that seed a generator on behalf of their caller
 
     def watch_imports(self, loaders: Sequence[Any], enter_file: EnterFile) -> None:
         """Patches the libraries that are loaded, and the others when one of the classes `loaders` imports them."""
@@ -150,7 +153,7 @@ class Libraries:
     def _make_seed(self, frame: FrameType) -> int | None:
         """Returns a seed to use in place of system entropy if the caller is in the project's folder. Returns None for
         libraries, which need real entropy for temporary names."""
-        while frame.f_back and (package_of(frame) == "random" or frame.f_globals is globals()):
+        while frame.f_back and (package_of(frame) in self.wrappers or frame.f_globals is globals()):
             frame = frame.f_back
         path = frame.f_code.co_filename
         return self.scopes.top.make_seed(self.name_caller(path)) if path.startswith(self.owner.root) else None
@@ -180,6 +183,8 @@ class Libraries:
             __tracebackhide__ = True
             if self.obeys_randomly or package_of(sys._getframe(1)) != RANDOMLY:
                 own_set(*args, **words)
+                if library == "faker" and self._is_instructors(sys._getframe(1)):  # factory_boy seeds it in this way
+                    self.scopes.top.seeded.add(library)
 
         vars(module).update({"seed": seed, set_name: set_state})
         self.scopes.add(library, generator)
@@ -212,6 +217,15 @@ class Libraries:
         self._watch("numpy", random, "set_state", Global(lambda number: seed(number % 2**32), get, random.set_state))
         if original:
             vars(bits)["randbits"] = randbits
+
+    def _patch_faker(self, generator: Any) -> None:
+        """Its seed differs from that of `random`, or both would draw the same numbers."""
+        shared = generator.random
+        seed = shared.seed
+        self._watch("faker", shared, "setstate",
+                    Global(lambda number: seed(derive(number, "faker")), shared.getstate, shared.setstate))
+        generator.Generator._is_seeded = True  # otherwise binary() reads the system's entropy
+        self.wrappers.add("faker")
 
     def _patch_hypothesis(self, core: Any) -> None:
         """Acts as --hypothesis-seed does, which also turns off the database of examples."""

@@ -100,7 +100,7 @@ def list_jobs(root: str, state: State, grades: Any, restart_clock: Callback) -> 
                    for owner, part in state["parts"] if owner == name]
         yield name, importlib.import_module("." + name, PACKAGE), Job(
             root, data, modules, state["given"], state["notes"].append, grades.tell, grades.withhold, restart_clock,
-            state["has_real_runners"])
+            state["has_real_runners"], state.get("seeds_faker", False))
 
 
 def prepare(root: str, state: State) -> None:

@@ -32,7 +32,7 @@ class Hooks:
     """Patches the kernel to run our code around each cell. The metadata of a request has the cell's `place`, its name
     in tracebacks, and its `scope`, a text that selects its random seed."""
 
-    def __init__(self, kernel: Any, root: str, seed: int) -> None:
+    def __init__(self, kernel: Any, root: str, seed: int, seeds_faker: bool) -> None:
         self.kernel, self.root, self.seed = kernel, root, seed
         self.stdout = sys.stdout
         self.request: Any = None
@@ -41,7 +41,7 @@ class Hooks:
         self.scopes = _generators.Scopes(seed)
         # A seed in any cell counts as the instructor's: exercises often tell students to set it.
         owner = SimpleNamespace(root=root + os.sep, is_given=lambda path: path.startswith((root + os.sep, "<")))
-        Libraries(self.scopes, owner).watch_imports([SourceFileLoader], lambda file: lambda: None)
+        Libraries(self.scopes, owner, seeds_faker).watch_imports([SourceFileLoader], lambda file: lambda: None)
         shell = kernel.shell
         self.show, shell._showtraceback = shell._showtraceback, self._show_error
         self.parse, shell.compile.ast_parse = shell.compile.ast_parse, self._parse
@@ -113,7 +113,7 @@ class Hooks:
         self.show(kind, error, lines)
 
 
-def main(root: str, seed: int) -> None:
+def main(root: str, seed: int, seeds_faker: bool) -> None:
     """Runs the kernel like `python -m ipykernel_launcher`. Only errors during startup go to the process's standard
     error."""
     global hooks
@@ -130,7 +130,7 @@ def main(root: str, seed: int) -> None:
             app = IPKernelApp.instance()
             app.initialize()
             del sys.modules["debugpy"]
-            hooks = Hooks(app.kernel, root, seed)
+            hooks = Hooks(app.kernel, root, seed, seeds_faker)
         except BaseException:
             traceback.print_exc(file=errors)
             errors.flush()

@@ -42,6 +42,7 @@ def begin(job: dict[str, Any], root: str, modules: Sequence[str], more: Sequence
     jobs, given = load("_job"), job["given"]
     state = job["formats"] = jobs.read_vault(root, modules, given["has_formats"], more, given["has_real_runners"],
                                              is_complete=bool(given["hidden_seed"]))
+    state["seeds_faker"] = given["seeds_faker"]
     if given["hidden_seed"]:  # the hidden modules stay in the tree
         state["hidden_modules"], given["hidden"] = given["hidden"], []
     if state["run"] and job["together"]:

@@ -1,8 +1,8 @@
 """Gives the instructor's tests the same random inputs for every project.
 
 Each test, fixture, collector and import of a file of the tree runs in a scope. A scope seeds the global generators of
-`random` and NumPy from its own name, and restores them at its end. Its numbers therefore depend neither on the modules
-and tests that ran earlier in the process nor on the numbers that the project drew there.
+`random`, NumPy and Faker from its own name, and restores them at its end. Its numbers therefore depend neither on the
+modules and tests that ran earlier in the process nor on the numbers that the project drew there.
 
 A generator that the instructor's code has seeded is not seeded again. Its state is carried through each module as if
 pytest ran that module alone, or through all modules of a complete run.
@@ -35,7 +35,7 @@ class Seeder:
         self.thread = get_ident()
         self.randomly_seed: object = None
         self.scopes = Scopes(self.seed)
-        self.libraries = Libraries(self.scopes, owner)
+        self.libraries = Libraries(self.scopes, owner, job["given"]["seeds_faker"])
         # A process runs each import and shared fixture once, so later modules take the resulting states from here.
         self.after_import: dict[str, States] = {}
         self.after_fixture: dict[str, States] = {}

@@ -158,6 +158,7 @@ struct job_given {
     bool blocks_plugins;   /* RULE_NO_STUDENT_PLUGINS */
     bool finds_standard_names; /* RULE_STANDARD_NAMES */
     bool reports_missing;  /* RULE_CLASS_SYMPTOMS */
+    bool seeds_faker;      /* RULE_SEEDED_FAKER */
     bool compares_folders; /* RULE_EQUAL_FOLDERS */
     bool keeps_ids;        /* doc_keeps_ids() */
     const char *folder;    /* as in struct doc_grading; or NULL */

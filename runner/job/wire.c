@@ -104,7 +104,8 @@ static void put_given(msgpack_packer *packer, const struct wire_job *job)
         msgpack_pack_nil(packer);
         return;
     }
-    msgpack_pack_map(packer, 15);
+    msgpack_pack_map(packer, 16);
+    put_key_flag(packer, "seeds_faker", given->seeds_faker);
     put_key_flag(packer, "compares_folders", given->compares_folders);
     put_key_text(packer, "folder", given->folder ? given->folder : "");
     put_key_flag(packer, "keeps_ids", given->keeps_ids);

@@ -158,18 +158,20 @@ static bool differs(const struct file *a, const struct file *b)
 
 /* ---- clashes --------------------------------------------------------------------------------- */
 
-static bool shadows_module(const struct file_list *project, const struct file *file,
-                           const char *name)
+enum content { EQUAL, DIFFERENT };
+
+static const struct file *find_shadowed(const struct file_list *project, const struct file *file,
+                                        const char *name, enum content wanted)
 {
     for (size_t i = find_first_ending(project, name);
          i < project->count && compare_ending(project->files[i].key, name) == 0; i++) {
         const struct file *other = &project->files[i];
         size_t front = strlen(other->key) - strlen(name);
         if (other->is_python && (front == 0 || other->key[front - 1] == '/') &&
-            differs(file, other))
-            return true;
+            differs(file, other) == (wanted == DIFFERENT))
+            return other;
     }
-    return false;
+    return NULL;
 }
 
 static size_t tests_folder_len(const char *path)
@@ -186,20 +188,22 @@ static bool is_import_root(const char *roots, const char *key, size_t len)
     return len == tests_folder_len(key) || strstr(roots, line);
 }
 
-static bool is_clash(const struct file_list *project, const char *roots, const struct file *file)
+/* Returns a file of the project that `file` replaces or shadows; or NULL. */
+static const struct file *find_copy(const struct file_list *project, const char *roots,
+                                    const struct file *file, enum content wanted)
 {
     const struct file *same = find_same_path(project, file);
     if (given_is_module(file->path, NULL) || given_is_settings(file->path) ||
         placement_is_starter(project->placement, file->path))
-        return false;
-    if (same && differs(file, same))
-        return true;
+        return NULL;
+    if (same && differs(file, same) == (wanted == DIFFERENT))
+        return same;
     if (!file->is_python || strlen(file->key) == tests_folder_len(file->path))
-        return false;
-    bool found = shadows_module(project, file, file->key);
+        return NULL;
+    const struct file *found = find_shadowed(project, file, file->key, wanted);
     for (const char *slash = file->key; !found && (slash = strchr(slash, '/')) != NULL; slash++)
-        found = is_import_root(roots, file->key, (size_t)(slash - file->key)) &&
-                shadows_module(project, file, slash + 1);
+        if (is_import_root(roots, file->key, (size_t)(slash - file->key)))
+            found = find_shadowed(project, file, slash + 1, wanted);
     return found;
 }
 
@@ -249,33 +253,64 @@ static const struct file *find_displaced(const struct file_list *project,
     return found && differs(file, found) ? found : NULL;
 }
 
+/* Some of the instructor's files. */
+struct selection {
+    const struct file *files[CLASHES_MAX];
+    size_t count;
+};
+
+static struct selection select_with_copy(const struct file_list *project,
+                                         const struct file_list *tests, const char *roots,
+                                         enum content wanted)
+{
+    struct selection found = {0};
+    for (int is_python = 1; is_python >= 0; is_python--)
+        for (size_t i = 0; i < tests->count && found.count < CLASHES_MAX; i++)
+            if (tests->files[i].is_python == is_python &&
+                find_copy(project, roots, &tests->files[i], wanted))
+                found.files[found.count++] = &tests->files[i];
+    return found;
+}
+
+static void put_paths(struct json_out *json, const char *key, const struct selection *selection)
+{
+    if (selection->count == 0)
+        return;
+    json_out_key_array(json, key);
+    for (size_t i = 0; i < selection->count; i++)
+        json_out_str(json, selection->files[i]->path);
+    json_out_close_array(json);
+}
+
+static void put_version(struct json_out *json, const char *key, const struct file *own)
+{
+    if (!own)
+        return;
+    owned_mem char *version = mem_printf("%" PRIx64, hash_u64(&own->content, sizeof own->content));
+    json_out_key_str(json, key, version);
+}
+
 static void put_replacing(struct json_out *json, const struct file_list *project,
                           const struct file_list *tests)
 {
-    owned_buf roots = BUF_INIT;
-    const struct file *found[CLASHES_MAX];
-    size_t count = 0;
-    list_import_roots(tests, &roots);
-    for (int is_python = 1; is_python >= 0; is_python--)
-        for (size_t i = 0; i < tests->count && count < CLASHES_MAX; i++)
-            if (tests->files[i].is_python == is_python &&
-                is_clash(project, buf_str(&roots), &tests->files[i]))
-                found[count++] = &tests->files[i];
-    if (count == 0)
+    owned_buf text = BUF_INIT;
+    list_import_roots(tests, &text);
+    const char *roots = buf_str(&text);
+    const struct selection equal = select_with_copy(project, tests, roots, EQUAL);
+    const struct selection found = select_with_copy(project, tests, roots, DIFFERENT);
+    put_paths(json, "unchanged", &equal);
+    put_paths(json, "replacing", &found);
+    if (found.count == 0)
         return;
-    json_out_key_array(json, "replacing");
-    for (size_t i = 0; i < count; i++)
-        json_out_str(json, found[i]->path);
-    json_out_close_array(json);
     json_out_key_object(json, "replaced");
-    for (size_t i = 0; i < count; i++) {
-        const struct file *own = find_displaced(project, tests, buf_str(&roots), found[i]);
-        if (!own)
-            continue;
-        owned_mem char *version =
-            mem_printf("%" PRIx64, hash_u64(&own->content, sizeof own->content));
-        json_out_key_str(json, found[i]->path, version);
-    }
+    for (size_t i = 0; i < found.count; i++)
+        put_version(json, found.files[i]->path,
+                    find_displaced(project, tests, roots, found.files[i]));
+    json_out_close_object(json);
+    json_out_key_object(json, "copies");
+    for (size_t i = 0; i < found.count; i++)
+        put_version(json, found.files[i]->path,
+                    find_copy(project, roots, found.files[i], DIFFERENT));
     json_out_close_object(json);
 }
 

@@ -17,6 +17,8 @@
  *
  *     replacing   the paths of the instructor's files that clash
  *     replaced    for each that is imported in place of a project's module, that module's digest
+ *     copies      for each, the digest of the project's file
+ *     unchanged   the paths of the instructor's files that would clash if they were not equal
  *     lost_tests  the project's test folder, if the instructor's namesake lacks some of its content
  *     misplaced, remedy  see misplaced.h
  *

@@ -1,50 +1,16 @@
 """An instructor corrects the tests of a stored class, and a student's files get the mark that they deserve."""
 from __future__ import annotations
 
-import subprocess
 from pathlib import Path
-from typing import Any, Iterator
+from typing import Iterator
 
 import pytest
 import released
+from desk import FIXED, GOOD, HALF, WRONG, Desk
 from front import Front, find_nginx
-from node import PROGRAM, Node, environment
+from node import Node
 
 pytestmark = [pytest.mark.ci, pytest.mark.skipif(not find_nginx(), reason="needs nginx")]
-
-GOOD, HALF = "A, B = 1, 2\n", "A, B = 1, 0\n"
-FIXED = "import plot\ndef test_a(): assert plot.A == 1\ndef test_b(): assert plot.B == 2\n"
-WRONG = FIXED.replace("== 2", "== 3")
-CLASS = {"class/nora/plot.py": GOOD, "class/piet/plot.py": HALF, "solution/plot.py": GOOD,
-         "first/test_plot.py": WRONG, "fixed/test_plot.py": FIXED}
-
-
-class Desk:
-    """An instructor's folder. `marks` and `document` are those of the last evaluation that a command has started."""
-
-    def __init__(self, node: Node, folder: Path) -> None:
-        self.node, self.folder, self.id = node, folder, ""
-        self.document: Any = None
-        self.write(CLASS)
-
-    def write(self, files: dict[str, str]) -> None:
-        for path, text in files.items():
-            (self.folder / path).parent.mkdir(parents=True, exist_ok=True)
-            (self.folder / path).write_text(text)
-
-    def type(self, command: str) -> str:
-        done = subprocess.run([PROGRAM, *command.replace("ID", self.id).split(), "--node", self.node.address],
-                              cwd=self.folder, env=environment(), capture_output=True, text=True, check=False)
-        for line in done.stdout.splitlines():
-            if line.startswith("evaluation "):
-                self.id = line.split()[1]
-                self.document = self.node.wait_done(self.id)
-        return " ".join((done.stdout + done.stderr).split())
-
-    @property
-    def marks(self) -> list[float | None]:
-        marks = (project.get("mark", project["nota"]) for project in self.document["projects"].values())
-        return [mark and round(mark, 2) for mark in marks]
 
 
 @pytest.fixture(scope="module")
@@ -127,7 +93,7 @@ def test_a_starter_file_leaves_only_its_authors_without_a_mark(desk: Desk, file:
 def test_an_updated_helper_withholds_nothing(desk: Desk) -> None:
     desk.write({"class/sven/plot.py": GOOD, "fixed/units.py": "M = 1  # metre", "class/sven/units.py": "M = 2",
                 **{folder + "/units.py": "M = 1" for folder in ("solution", "class/nora", "class/piet")}})
-    desk.type("run class --tests fixed --solution solution")
+    assert "without their changes: sven." in desk.type("run class --tests fixed --solution solution")
     assert desk.marks == [20, 10, 20]
     desk.write({"solution/units.py": "M = 3"})
     desk.type("rerun ID --solution solution")
