@@ -150,7 +150,12 @@ void assignment_put_head(const json_t *assignment, struct buf *out)
     buf_putc(out, '\n');
     if (json_in_int(json_object_get(assignment, "tests"), "marking_rules", -1) == 0)
         buf_puts(out, "  tests      follow the earlier rules of marking\n");
-    put_lines(json_object_get(assignment, "warnings"), "warning: ", out);
+    assignment_put_warnings(assignment, out);
+}
+
+void assignment_put_warnings(const json_t *response, struct buf *out)
+{
+    put_lines(json_object_get(response, "warnings"), "warning: ", out);
 }
 
 /* Appends the remarks for a student's row, such as lateness or an adjusted mark. Each begins with

@@ -25,4 +25,7 @@ void assignment_put_attempts(const json_t *assignment, size_t width, struct buf 
 /* Appends the automatic marks that differ from those in `earlier`, and how many they are. */
 void assignment_put_changes(const json_t *earlier, const json_t *assignment, struct buf *out);
 
+/* Appends a line for each warning of an assignment, or of a dry run. */
+void assignment_put_warnings(const json_t *response, struct buf *out);
+
 #endif

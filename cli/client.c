@@ -57,14 +57,27 @@ json_t *client_ask_json(struct http_client *http, const struct http_request *req
     return value;
 }
 
+static bool is_also_warning(const json_t *response, const char *note)
+{
+    const json_t *warnings = json_object_get(response, "warnings");
+    for (size_t i = 0; i < json_array_size(warnings); i++) {
+        const char *warning = json_string_value(json_array_get(warnings, i));
+        if (warning != NULL && strstr(note, warning) != NULL)
+            return true;
+    }
+    return false;
+}
+
 void client_put_notes(const json_t *response, struct buf *out)
 {
     enum { SHOWN_BYTES = 4000 };
     const json_t *notes = json_object_get(response, "notes");
     for (size_t i = 0; i < json_array_size(notes); i++) {
         const char *text = json_string_value(json_array_get(notes, i));
+        if (text == NULL || is_also_warning(response, text))
+            continue;
         buf_puts(out, "note: ");
-        text_safe(text != NULL ? text : "", SHOWN_BYTES, out);
+        text_safe(text, SHOWN_BYTES, out);
         buf_putc(out, '\n');
     }
 }

@@ -1,5 +1,6 @@
 #include "cli/edit.h"
 
+#include "cli/assignment_text.h"
 #include "cli/tabular.h"
 #include "cli/verb.h"
 #include "proto/base/mem.h"
@@ -69,6 +70,7 @@ int edit_preview(struct http_client *http, const char *id, struct http_request r
     if (rc != 0 || response == NULL)
         return err->code;
     edit_print(response);
+    assignment_put_warnings(response, &last);
     buf_puts(&last, "dry run: nothing was changed\n");
     verb_print(&last);
     return 0;

@@ -9,7 +9,7 @@ MARKING = {"summary_init", "view_init", "view_init_export", "kept_weights_init",
 # Not handlers. Whoever adds one must be able to say how often it runs.
 ON_THE_LOOP = {
     "entry_derive",  # at most once for each change of a document
-    "revealed_list",  # once for each upload that replaces tests; marks only the controls
+    "comparison_list", "comparison_advises_move",  # for each upload that replaces tests
     "tell_all",  # commit statuses; pauses in proportion to its cost
 }
 FUNCTION = re.compile(r"^\w[^;{}()=]*?(\w+)\([^;{}]*\)(\n\{\n.*?^\}| \{[^\n]*\})$", re.M | re.S)

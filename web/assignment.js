@@ -254,7 +254,7 @@ export function assignment(main, id) {
         ...new Map(
           [...(found.problems ?? []).map(why => ({ why })), ...found.warnings].map(one => [one.why, one]),
         ).values(),
-      ],
+      ].filter(one => !it.warnings?.includes(one.why)),
     });
   });
 

@@ -117,6 +117,14 @@ export async function earlier(doc) {
     .slice(0, 5);
 }
 
+// Returns the id of the newest evaluation of the same class, if that is not `doc` itself.
+export async function successor({ id, name }) {
+  const { items } = await ask('/evaluation?' + new URLSearchParams({ name, limit: 1000 }));
+  const origin = items.find(item => item.id === id)?.origin ?? id;
+  const newest = items.find(item => item.origin === origin)?.id;
+  return newest === id ? undefined : newest;
+}
+
 export const live = (word, look = 'running') =>
   byId('live').replaceChildren(
     mayBeStale && look !== 'error' ? state('error', 'results may be out of date') : word && state(look, word),

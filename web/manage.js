@@ -1,7 +1,7 @@
 // The commands that act on a whole run (an evaluation): downloads, stopping, rerunning, adding late submissions,
 // renaming and deletion.
-import { address, button, fill, isolated, make, quiet } from './text.js';
-import { ask } from './data.js';
+import { address, button, fill, isolated, link, make, quiet } from './text.js';
+import { ask, successor } from './data.js';
 import { may } from './account.js';
 import { dialog, explain, input, sides } from './form.js';
 import { deleteAndLeave, openRun } from './edit.js';
@@ -33,7 +33,8 @@ function markAgain(base) {
     'Mark again',
     [
       quiet(
-        'Send only what you have corrected. Late submissions and adjusted marks stay, and so does this evaluation.',
+        'Send the whole folder of tests, because it replaces the earlier one. An empty field keeps what you sent before. ' +
+          'Late submissions and adjusted marks stay, and so does this evaluation.',
       ),
       sides(tests.element, solution.element),
       trustField(),
@@ -71,6 +72,22 @@ const remove = (base, doc) =>
     'Delete',
     () => deleteAndLeave(base + '?purge=1', '/'),
   );
+
+// Fills `element` with a link to the latest evaluation of the class, if `doc` is an earlier one.
+export async function pointToLatest(element, doc) {
+  const hasTests = 'marking_rules' in doc;
+  const isClass = !doc.assignment && (hasTests || Object.keys(doc.projects).length > 1);
+  const id = isClass && (await successor(doc));
+  element.hidden = !id;
+  if (id)
+    fill(
+      element,
+      make('span', {}, 'This class has been run again since. ', link(address('run', id), 'Open the latest evaluation')),
+      hasTests &&
+        may('evaluate', 'submit') &&
+        button('Mark again from there …', () => markAgain(address('evaluation', id))),
+    );
+}
 
 // Returns the element, and a function that takes each new document of the run. Calls `changed` after a change.
 // `grading` are further items for the menu of marks.

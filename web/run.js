@@ -32,7 +32,7 @@ import {
 import { ask, earlier, latest, watch } from './data.js';
 import { doubted, finished, hasNoTests, reasons } from './attention.js';
 import { compared } from './compare.js';
-import { commands } from './manage.js';
+import { commands, pointToLatest } from './manage.js';
 import { isBad, markCell, Matrix, nameCell, shareTests, whoFails } from './matrix.js';
 import { caveatNotes, elapsed, isSuite, progressBar, runName, faultNotes, verdict } from './overview.js';
 import { timeline } from './timeline.js';
@@ -189,6 +189,7 @@ export function run(main, id) {
   const title = make('h1');
   const headline = make('div');
   const about = quiet();
+  const newer = make('p', { className: 'box actions', hidden: true });
   const [actions, offerCommands] = commands(id, () => location.reload());
   const [now, marked, most] = [1, 2, 3].map(() => make('div'));
   const who = make('section', { className: 'box who-fails', hidden: true });
@@ -212,6 +213,7 @@ export function run(main, id) {
   fill(
     main,
     make('div', { className: 'head' }, make('div', {}, title, headline, about), actions),
+    newer,
     warnings,
     make(
       'div',
@@ -350,6 +352,7 @@ export function run(main, id) {
     warn(doubted(doc));
     offerCommands(doc);
     if (isFirst && !doc.assignment) offer();
+    if (isFirst) pointToLatest(newer, doc).catch(console.warn);
     document.title = `${name}: ${rows.filter(finished).length} of ${rows.length} done · testmesh`;
     fill(
       title,

@@ -168,6 +168,9 @@ struct doc_project {
     uint32_t committed_s; /* the time of a repository's commit, since 1970; 0: not known */
     uint32_t kept;        /* its row of `doc_req.kept`, from 1; 0: none */
     const char *tags;     /* as in struct doc_source; stored only with RULE_GIT_TAGS */
+    /* With RULE_INNER_FOLDERS, if it was the only project of a rerun's upload: the path from the
+     * folder that has its name to its files. NULL if there is none. */
+    const char *inner;
     /* These need RULE_FILE_LISTINGS, which hides them from older nodes, and no overlay. */
     bool is_listed;       /* `bundle` has a listing, and `tree` is the hash of the merged listing */
     struct doc_base base; /* if set, `bundle` is a patch to it */

@@ -28,6 +28,7 @@ static const struct field doc_project_rows[] = {
     {"kept", FIELD_UINT(kept, DOC_PROJECTS_MAX)},
     {"listed", FIELD_BOOL(is_listed)},
     {FIELD_INLINE(base, doc_base)},
+    {"inner", FIELD_TEXT(inner, DOC_PATH_MAX)},
 };
 static FIELD_TABLE(doc_project);
 #undef FIELD_STRUCT

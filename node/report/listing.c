@@ -57,6 +57,8 @@ static void put_entry(struct json_out *out, const struct store_entry *entry, siz
         json_out_key_real(out, "eval_time", (double)entry->eval_ms / 1e3, 3);
     document_put_time(out, "submitted_at", entry->created_ms);
     document_put_origin(out, entry->by, &entry->user, entry->rerun_of);
+    if (entry->rerun_of)
+        json_out_key_str(out, "origin", id_eval_format(entry->origin, id));
     json_out_key_uint(out, "projects", entry->projects);
     json_out_key_uint(out, "modules", entry->modules);
     json_out_key_real(out, "%passed", entry->marks.passed_e4 / 1e4, 4);

@@ -13,6 +13,7 @@
 #include "node/score/disclaimers.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/message.h"
 #include "proto/base/str.h"
 
 #include <string.h>
@@ -466,6 +467,13 @@ void doubts_find_disclaimers(struct summary *summary, const struct doc *doc)
         if (set & DISCLAIMER_BIT(disclaimer))
             append_warning(&self, disclaimer_kind(disclaimer), "",
                            mem_strdup(disclaimer_why(disclaimer)));
+    for (size_t i = 0; doc->req && i < doc->req->remark_count; i++) {
+        const struct doc_ignored *row = &doc->req->remarks[i];
+        enum message message = message_identify(row->code, NULL);
+        if (message == MESSAGE_TESTS_CHANGED || message == MESSAGE_NEWER_EVALUATION ||
+            message == MESSAGE_OTHER_FOLDER)
+            append_warning(&self, message_code(message), row->path, mem_strdup(row->why));
+    }
     struct doc_sets sets = doc_own_sets(doc);
     for (size_t i = 0; i < sets.count; i++)
         if (sets.items[i].lost)

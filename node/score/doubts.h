@@ -18,7 +18,8 @@ void doubts_find(struct summary *summary, const struct doc *doc, const struct we
 void doubts_find_disturbed(struct summary *summary);
 
 /* Adds the warnings about how the mesh reached the result (disclaimers.h). The limit on the number
- * of warnings does not apply to them. Also warns of inherited versions that were lost. */
+ * of warnings does not apply to them. Also warns of inherited versions that were lost, and of what
+ * a rerun or new tests have lost. */
 void doubts_find_disclaimers(struct summary *summary, const struct doc *doc);
 
 /* Removes the mark from the complete summary of a student's attempt, because the marks of its

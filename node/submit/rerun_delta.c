@@ -37,6 +37,7 @@ struct entry {
     bool is_named;  /* the request lists it in "projects" */
     char *own_name; /* owned: the unique name of a new project; else NULL */
     char *remark;   /* owned: tells the user how the upload was used; or NULL */
+    char *warning;  /* owned: the upload may be another student's; or NULL */
 };
 
 struct rerun {
@@ -184,6 +185,10 @@ static int merge_projects(struct rerun *self, struct err *err)
         else
             take_sent(self, &self->entries[earlier_of[i]], &sent->projects[i]);
     }
+    for (size_t i = 0; i < self->count; i++)
+        if (self->entries[i].sent)
+            self->entries[i].project.inner =
+                rerun_find_inner(self->request->folder, &self->entries[i].project);
     if (self->count > DOC_PROJECTS_MAX - DOC_CONTROLS)
         return err_refuse(
             err, ERR_UNPROCESSABLE, "archive-too-many-projects",
@@ -339,6 +344,8 @@ static bool is_outdated(const struct rerun *self, const struct doc_ignored *row)
     enum message message = message_identify(row->code, row->why);
     if (message == MESSAGE_VERSIONS_LOST || message == MESSAGE_NO_EFFECT)
         return true;
+    if (message == MESSAGE_NEWER_EVALUATION) /* stages_series.c decides */
+        return false;
     if (self->request->has_tests &&
         (strcmp(row->path, SUBMIT_TESTS_PATH) == 0 ||
          doc_choice_is_equal(row->path, self->earlier->req->grading->settings_path)))
@@ -382,6 +389,22 @@ static char *describe_sent(const struct rerun *self, const struct entry *entry)
                : mem_printf("%s (sent as %s)", what, as);
 }
 
+/* "extensions/ulla" and "ulla/hw3" look alike, so the outer folder names the project. A second
+ * student in "extensions" then replaces the first. */
+static void warn_of_other_folder(const struct rerun *self, struct entry *entry, struct rows *to)
+{
+    const char *name = entry->project.name, *now = entry->project.inner;
+    const char *before =
+        entry->earlier < 0 ? NULL : self->earlier->req->projects[entry->earlier].inner;
+    if (!before || !now || strcmp(before, now) == 0)
+        return;
+    entry->warning = mem_printf(
+        "%s/%.200s replaces %s/%.200s, because both count as the project %s. If these are two "
+        "students, send each student's own folder, without the folder around it.",
+        name, now, name, before, name);
+    add_row(to, (struct doc_ignored){before, entry->warning, message_code(MESSAGE_OTHER_FOLDER)});
+}
+
 static void remark_on_sent(const struct rerun *self, struct rows *to)
 {
     for (size_t i = 0; i < self->count; i++) {
@@ -390,6 +413,7 @@ static void remark_on_sent(const struct rerun *self, struct rows *to)
             continue;
         entry->remark = describe_sent(self, entry);
         add_row(to, (struct doc_ignored){.path = entry->project.name, .why = entry->remark});
+        warn_of_other_folder(self, entry, to);
     }
 }
 
@@ -559,6 +583,8 @@ static void build_delta(const struct rerun *self, struct delta *out)
     req.projects = projects;
     req.project_count = total;
     set_rules(self, delta.plan_count > 0, &req);
+    for (size_t p = 0; p < total && !rules_apply(&req, RULE_INNER_FOLDERS); p++)
+        projects[p].inner = NULL;
     owned_mem struct doc_set *sets = doc_bequeath_sets(self->earlier, &req.sets);
     if (is_run_of_checkout(self) || !rules_apply(&req, RULE_VERSION_SETS))
         req.sets.count = 0;
@@ -601,6 +627,7 @@ int rerun_delta(const struct doc *earlier, const struct rerun_request *request,
     for (size_t i = 0; i < self.count; i++) {
         free(entries[i].own_name);
         free(entries[i].remark);
+        free(entries[i].warning);
     }
     return rc;
 }

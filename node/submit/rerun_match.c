@@ -195,3 +195,17 @@ int rerun_match(const struct doc_req *earlier, const struct doc_req *sent, const
     side_fini(&self.sent);
     return rc;
 }
+
+const char *rerun_find_inner(const char *folder, const struct doc_project *project)
+{
+    if (!folder || project->student.platform)
+        return NULL;
+    owned_mem char *name = fold_name(project->student.name ? project->student.name : project->name);
+    for (const char *slash; (slash = strchr(folder, '/')) != NULL; folder = slash + 1) {
+        owned_mem char *part = mem_strndup(folder, (size_t)(slash - folder));
+        owned_mem char *folded = fold_name(part);
+        if (strcmp(folded, name) == 0)
+            return slash + 1;
+    }
+    return NULL;
+}

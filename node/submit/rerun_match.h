@@ -19,4 +19,8 @@
 int rerun_match(const struct doc_req *earlier, const struct doc_req *sent, const char *folder,
                 size_t *earlier_of, struct err *err) ERR_CHECKED;
 
+/* Returns the end of `folder`, which may be NULL, after the part that names the project. Returns
+ * NULL if nothing follows, or if a platform has named the student. */
+const char *rerun_find_inner(const char *folder, const struct doc_project *project);
+
 #endif

@@ -55,9 +55,20 @@ extern const struct submit_stage submit_stage_fetch_kept;
 extern const struct submit_stage submit_stage_read_marking;
 extern const struct submit_stage submit_stage_take_solution;
 
-/* stages_inherit.c */
+/* stages_series.c: look for tests and submissions that only other reruns of the class have. */
+extern const struct submit_stage submit_stage_list_series;
+extern const struct submit_stage submit_stage_read_series;
+
+/* stages_inherit.c: relate new tests to those that they replace. */
 extern const struct submit_stage submit_stage_fetch_previous;
 extern const struct submit_stage submit_stage_inherit;
+extern const struct submit_stage submit_stage_compare_previous;
+
+/* Says that the uploaded tests replace those of `previous`, the evaluation `base_id`. */
+void submit_replace_tests(struct submit *self, const struct doc *previous);
+
+/* Whether the uploaded tests lack a section [hidden], and so inherit the previous settings. */
+bool submit_needs_previous(const struct submit *self);
 
 /* Refuses new tests because the previous ones cannot be had. Returns ERR_UNAVAILABLE. */
 int submit_refuse_inheriting(const struct submit *self, struct err *err) ERR_CHECKED;

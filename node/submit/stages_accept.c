@@ -189,10 +189,15 @@ static void renew_remarks(struct submit *self, const struct submit_facts *facts)
 {
     struct doc_req *req = &self->announced_req;
     size_t count = 0;
-    self->remarks = mem_resize(self->remarks, req->remark_count + 2, sizeof *self->remarks);
-    for (size_t i = 0; i < req->remark_count; i++)
-        if (message_identify(req->remarks[i].code, req->remarks[i].why) != MESSAGE_OLD_ORDER)
+    self->remarks = mem_resize(self->remarks, req->remark_count + 3, sizeof *self->remarks);
+    if (self->series.warning)
+        self->remarks[count++] =
+            (struct doc_ignored){"", self->series.warning, message_code(MESSAGE_NEWER_EVALUATION)};
+    for (size_t i = 0; i < req->remark_count && count < DOC_IGNORED_MAX; i++) {
+        enum message message = message_identify(req->remarks[i].code, req->remarks[i].why);
+        if (message != MESSAGE_OLD_ORDER && message != MESSAGE_NEWER_EVALUATION)
             self->remarks[count++] = req->remarks[i];
+    }
     if (find_own_test_timeout_s(self) > 0 && req->options.test_timeout_s == 0) {
         count -= count == DOC_IGNORED_MAX;
         self->remarks[count++] = (struct doc_ignored){"",

@@ -1,8 +1,31 @@
-/* The stages by which new tests inherit settings from the tests that they replace
- * (runner/intake/given/inherit.h). They do nothing unless an earlier stage has set `base`. */
+/* The stages by which new tests take the place and the settings of the tests that they replace
+ * (runner/intake/given/previous.h), and are compared with them. Tests with their own [hidden]
+ * section need nothing from the previous ones, so they can also replace tests that are lost. */
 #include "node/submit/stages.h"
 
+#include "node/submit/comparison.h"
+#include "proto/base/ini.h"
 #include "proto/base/mem.h"
+
+static const struct given *get_uploaded_tests(const struct submit *self)
+{
+    const struct intake_result *tests = &self->unpacked[SUBMIT_TESTS];
+    return tests->project_count > 0 ? tests->projects[0].given : NULL;
+}
+
+bool submit_needs_previous(const struct submit *self)
+{
+    const struct given *given = get_uploaded_tests(self);
+    return given && !(given->settings && ini_has_section(given->settings, "hidden"));
+}
+
+void submit_replace_tests(struct submit *self, const struct doc *previous)
+{
+    self->base = previous->req->overlay;
+    self->previous = (struct previous_spec){
+        .inherits = previous->req->grading->settings_path && submit_needs_previous(self),
+        .may_move = self->input.may_move_tests || comparison_advises_move(previous)};
+}
 
 int submit_refuse_inheriting(const struct submit *self, struct err *err)
 {
@@ -30,7 +53,10 @@ static int on_fetched(struct submit *self, const struct submit_event *event,
                       const struct submit_facts *facts, struct err *err)
 {
     (void)facts;
-    return event->err || event->missing ? submit_refuse_inheriting(self, err) : 0;
+    if (!event->err && !event->missing)
+        return 0;
+    self->base = (struct hash){0};
+    return self->previous.inherits ? submit_refuse_inheriting(self, err) : 0;
 }
 
 const struct submit_stage submit_stage_fetch_previous = {fetch_previous, on_fetched};
@@ -44,7 +70,7 @@ static int unpack_again(struct submit *self, const struct submit_facts *facts,
         *out = (struct submit_effect){.kind = SUBMIT_UNPACK,
                                       .archive = SUBMIT_TESTS,
                                       .base = &self->base,
-                                      .intake = {.overlay = true}};
+                                      .intake = {.overlay = true, .previous = self->previous}};
     return 0;
 }
 
@@ -61,3 +87,36 @@ static int on_unpacked(struct submit *self, const struct submit_event *event,
 }
 
 const struct submit_stage submit_stage_inherit = {unpack_again, on_unpacked};
+
+/* ---- after the check ------------------------------------------------------------------------- */
+
+static int request_previous(struct submit *self, const struct submit_facts *facts,
+                            struct submit_effect *out, struct err *err)
+{
+    (void)facts;
+    (void)err;
+    if (self->base_id && get_uploaded_tests(self))
+        *out = (struct submit_effect){.kind = SUBMIT_ASK, .id = self->base_id};
+    return 0;
+}
+
+static int compare_with_previous(struct submit *self, const struct submit_event *event,
+                                 const struct submit_facts *facts, struct err *err)
+{
+    struct submit_grading *now = &self->grading;
+    const json_t *gone = get_uploaded_tests(self)->gone;
+    bool has_previous = event->doc && event->doc->req && doc_has_given_tests(event->doc->req);
+    __attribute__((cleanup(opt_list_fini))) struct opt_list notes = {0};
+    (void)facts;
+    (void)err;
+    if (!has_previous || !gone)
+        submit_grading_warn(now, "this node cannot get the previous tests, so it cannot name all "
+                                 "files that are gone and all tests that become visible");
+    if (has_previous)
+        comparison_list(event->doc, &now->doc, doc_words_of(&now->listed), gone, &notes);
+    for (size_t i = 0; i < notes.count; i++)
+        submit_grading_warn(now, notes.items[i]);
+    return 0;
+}
+
+const struct submit_stage submit_stage_compare_previous = {request_previous, compare_with_previous};

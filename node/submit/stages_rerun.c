@@ -8,7 +8,6 @@
 
 #include "node/store/ext.h"
 #include "node/submit/submit_run.h"
-#include "proto/base/ini.h"
 #include "proto/base/mem.h"
 #include "proto/base/str.h"
 
@@ -162,7 +161,6 @@ static int read_marking(struct submit *self, const struct submit_event *event,
     if (why || !input->rerun.has_tests)
         return why ? err_refuse(err, ERR_UNPROCESSABLE, "unprocessable", "%s", why) : 0;
     const struct doc_grading *grading = req->grading;
-    const struct given *given = self->unpacked[SUBMIT_TESTS].projects[0].given;
     input->seed = rules_seed(grading);
     input->rules = rules_of_mesh(facts->version);
     input->options.trusts_tests |= grading->trusts_tests;
@@ -175,9 +173,7 @@ static int read_marking(struct submit *self, const struct submit_event *event,
                                 .scale = doc_scale(grading),
                                 .student_count = doc_student_count(req)};
     self->base_id = input->rerun_of;
-    if (grading->settings_path && given &&
-        !(given->settings && ini_has_section(given->settings, "hidden")))
-        self->base = req->overlay;
+    submit_replace_tests(self, event->doc);
     return 0;
 }
 
@@ -282,6 +278,7 @@ static int on_merged(struct submit *self, const struct submit_event *event,
     (void)facts;
     if (event->err)
         return (*err = *event->err).code;
+    series_note_sent(&self->series, self->delta.req);
     delta_fini(&self->delta);
     self->delta = *event->merged;
     *event->merged = (struct delta){0};

@@ -54,6 +54,10 @@ static void put_question(const struct submit *self, const struct given *given, s
     for (size_t i = 0; i < given->module_count; i++)
         json_out_str(json, given->modules[i]);
     json_out_close_array(json);
+    if (given->gone) {
+        json_out_key(json, "gone");
+        json_out_value(json, given->gone);
+    }
     json_out_key_str(json, "settings_path", given->settings ? given->settings_path : "");
     json_out_key_array(json, "rows");
     if (given->settings && ini_read(given->settings, put_row, &question, &ignored))

@@ -8,7 +8,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#define STAGES_MAX 20
+#define STAGES_MAX 24
 
 #define BEGIN &submit_stage_admit, &submit_stage_look_up_key
 #define UNPACK                                                                                     \
@@ -17,8 +17,9 @@
     &submit_stage_survey, &submit_stage_check, &submit_stage_derive_solution,                      \
         &submit_stage_add_controls, &submit_stage_conceal
 #define MERGE                                                                                      \
-    &submit_stage_find_earlier, &submit_stage_merge_earlier, &submit_stage_fetch_kept,             \
-        &submit_stage_store, &submit_stage_announce
+    &submit_stage_find_earlier, &submit_stage_merge_earlier, &submit_stage_list_series,            \
+        &submit_stage_read_series, &submit_stage_fetch_kept, &submit_stage_store,                  \
+        &submit_stage_announce
 #define ACCEPT &submit_stage_store, &submit_stage_build_request, &submit_stage_announce
 
 /* The last stage of each row decides the outcome. A stage skips an archive that was not sent. */
@@ -44,6 +45,7 @@ static const struct submit_stage *const rerun_with_tests[STAGES_MAX] = {
     &submit_stage_fetch_previous,
     &submit_stage_inherit,
     CHECK,
+    &submit_stage_compare_previous,
     MERGE};
 
 static const struct submit_stage *const *choose_stages(const struct submit_input *input)
@@ -117,6 +119,7 @@ void submit_fini(struct submit *self)
     delta_fini(&self->inherited);
     opt_list_fini(&self->env_names);
     buf_fini(&self->question);
+    series_fini(&self->series);
     free(self->top_name);
     free(self->bundles);
     free(self->remarks);

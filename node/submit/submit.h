@@ -12,6 +12,7 @@
 #include "node/eval/secret.h"
 #include "node/mesh/mesh.h"
 #include "node/submit/input.h"
+#include "node/submit/series.h"
 #include "node/submit/submit_grading.h"
 #include "runner/git/url.h"
 
@@ -30,7 +31,9 @@ struct submit_facts {
     struct git_hosts git_hosts;
     /* Returns `order_ms` for a new request (order.h), and changes nothing. May be NULL. */
     uint64_t (*find_order)(const void *arg, const struct doc_req *req);
-    const void *order_arg;
+    /* Lists the reruns of `origin` as order_list_series() does. May be NULL. */
+    size_t (*list_series)(const void *arg, uint64_t origin, uint64_t out[SERIES_MAX]);
+    const void *order_arg; /* for both */
 };
 
 enum submit_effect_kind {
@@ -133,13 +136,14 @@ struct submit {
     struct wire_found found;       /* the evaluation that the key has started; or zeros */
     struct intake_result controls; /* the empty project and the solution (enum doc_control) */
     struct opt_list env_names;
-    struct buf question;      /* the survey's input, as JSON */
-    struct rules rules;       /* of the tests, fixed at the survey even if the mesh changes */
-    char *top_name;           /* the name for a project at the top of the archive */
-    struct git_url token_url; /* the first repository: only its host gets the token */
-    struct hash base;         /* the bundle that tests inherit from */
-    uint64_t base_id;         /* the evaluation with the tests to inherit from; or 0 */
-    struct delta inherited;   /* only its sets of versions */
+    struct buf question;           /* the survey's input, as JSON */
+    struct rules rules;            /* of the tests, fixed at the survey even if the mesh changes */
+    char *top_name;                /* the name for a project at the top of the archive */
+    struct git_url token_url;      /* the first repository: only its host gets the token */
+    struct hash base;              /* the bundle of the tests that are replaced */
+    struct previous_spec previous; /* how the new tests relate to it */
+    uint64_t base_id;              /* the evaluation that has that bundle; or 0 */
+    struct delta inherited;        /* only its sets of versions */
     struct {
         struct doc_base base; /* the base of its patch, or else the project's own bundle */
         struct hash patch;
@@ -147,6 +151,7 @@ struct submit {
         bool has_overlay;
     } changed;                 /* the only project of the earlier evaluation; or zero */
     const struct doc *earlier; /* the evaluation to rerun; set only within one step */
+    struct series series;      /* the other evaluations of its class */
     struct submit_bundle *bundles;
     struct secret secret; /* borrows from the input */
     struct hash sealed;

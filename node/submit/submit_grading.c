@@ -47,6 +47,12 @@ void submit_grading_note(struct submit_grading *self, const char *text)
     add_note(self, SUBMIT_TESTS_PATH, mem_strdup(text));
 }
 
+void submit_grading_warn(struct submit_grading *self, const char *text)
+{
+    submit_grading_note(self, text);
+    self->notes[self->note_count - 1].message = MESSAGE_TESTS_CHANGED;
+}
+
 bool submit_read_points(const char *text, uint32_t *milli)
 {
     uint64_t value = 0;
@@ -414,6 +420,10 @@ static int take_given(struct submit_grading *self, const struct given *given, st
                           DOC_GIVEN_FILES_MAX);
     if (take_survey(self, given->survey, err))
         return err->code;
+    if (given->place)
+        add_note(self, SUBMIT_TESTS_PATH,
+                 mem_printf("they are placed %s%.200s, like the previous tests",
+                            *given->place ? "in " : "at the top of each project", given->place));
     if (given->module_count == 0)
         add_note(
             self, "",

@@ -5,6 +5,7 @@
 #define NODE_SUBMIT_SUBMIT_GRADING_H
 
 #include "node/submit/submit_options.h"
+#include "proto/base/message.h"
 #include "proto/base/opt.h"
 #include "runner/intake/given/given.h"
 
@@ -14,6 +15,7 @@
 struct submit_note {
     char *path;
     char *why;
+    enum message message;
 };
 
 struct submit_grading {
@@ -56,6 +58,9 @@ bool submit_grading_inherits(const struct submit_grading *self, unsigned line);
 
 /* Adds a note about the tests as a whole. Copies `text`. */
 void submit_grading_note(struct submit_grading *self, const char *text);
+
+/* Likewise, for something that the tests lose of the previous ones. It also becomes a warning. */
+void submit_grading_warn(struct submit_grading *self, const char *text);
 
 /* Adds a note for each unknown form field, with a suggestion if the name looks like a typo. */
 void submit_grading_note_fields(struct submit_grading *self, const struct opt_list *names);

@@ -300,7 +300,9 @@ static bool has_bundle(const struct submit_job *self, size_t at)
 
 static void end_fetch(struct submit_job *self)
 {
-    struct submit_event event = {.kind = SUBMIT_RETURN, .err = failure_or_null(&self->failure)};
+    const struct err failure = self->failure;
+    struct submit_event event = {.kind = SUBMIT_RETURN, .err = failure_or_null(&failure)};
+    self->failure.code = ERR_NONE; /* the machine may go on without the files */
     for (size_t i = 0; i < self->effect.bundle_count && !event.missing; i++)
         if (!has_bundle(self, i))
             event.missing = &self->effect.bundles[i].hash;
@@ -433,6 +435,7 @@ static struct submit_effect next_effect(struct submit_job *self, const struct su
                                  .module_timeout_ms = host_module_timeout_ms(config->host),
                                  .git_hosts = config->git_hosts,
                                  .find_order = order_find,
+                                 .list_series = order_list_series,
                                  .order_arg = self->backend};
     rand_system(&facts.random, sizeof facts.random);
     while (facts.version < DOC_VERSION && !host_find_older(config->host, facts.version + 1, &older))

@@ -79,8 +79,8 @@ static void add_notes(struct draft *self, const struct submit_grading *grading)
                                                                    : DOC_IGNORED_MAX - count;
     struct doc_ignored *rows = mem_new_array(count + kept + 1, sizeof *rows);
     for (size_t i = 0; i < count; i++)
-        rows[i] =
-            (struct doc_ignored){.path = grading->notes[i].path, .why = grading->notes[i].why};
+        rows[i] = (struct doc_ignored){grading->notes[i].path, grading->notes[i].why,
+                                       message_code(grading->notes[i].message)};
     if (kept > 0)
         memcpy(rows + count, self->remarks, kept * sizeof *rows);
     free(self->remarks);

@@ -109,7 +109,7 @@ class Tree:
 
     def __init__(self, root: str, modules: Sequence[str] = (), rows: Sequence[Sequence[Any]] = (),
                  settings_path: str = "", test_timeout: float | None = None, has_real_runners: bool = True,
-                 has_solution: bool = False) -> None:
+                 has_solution: bool = False, gone: Sequence[str] = ()) -> None:
         """`rows` are the entries of testmesh.ini, each starting with section, key, value and line number."""
         self.root = root
         # True if tests run in the original tools, such as a Jupyter kernel. False for tests that were stored when
@@ -117,6 +117,7 @@ class Tree:
         self.has_real_runners = has_real_runners
         self.has_solution = has_solution  # the instructor has sent or named a model solution
         self.modules = list(modules)  # the paths of the files that are named like pytest modules
+        self.gone = gone  # the files of the previous tests, after their formats' changes, that this folder lacks
         self.settings_path = settings_path
         self.test_timeout = test_timeout  # seconds, if the instructor set it; 0: no limit
         own = [(key.lower(), value, line) for section, key, value, line, *_ in rows if section == "testmesh"]

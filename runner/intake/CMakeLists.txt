@@ -14,6 +14,7 @@ testmesh_room(intake
     SOURCES archive/foreign.c archive/inflate.c archive/limits.c archive/spool.c
             bundle/bundle.c bundle/bundle_walk.c bundle/edit.c bundle/patch.c
             layout/nested_open.c layout/project.c layout/spelling.c layout/unpack.c
-            given/clashes.c given/given.c given/inherit.c given/ini_files.c given/reserved.c given/solution.c
+            given/clashes.c given/given.c given/inherit.c given/ini_files.c given/previous.c
+            given/reserved.c given/solution.c
             extract.c helper.c helper_intake.c helper_materialise.c intake.c lockin.c manifest.c materialise.c
     USES intake_core cache child PkgConfig::ZIP PkgConfig::ZLIB PkgConfig::ARCHIVE PkgConfig::ZSTD PkgConfig::EVENT)

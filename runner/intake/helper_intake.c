@@ -10,8 +10,8 @@
 #include "runner/intake/archive/limits.h"
 #include "runner/intake/bundle/edit.h"
 #include "runner/intake/given/given.h"
-#include "runner/intake/given/inherit.h"
 #include "runner/intake/given/placement.h"
+#include "runner/intake/given/previous.h"
 #include "runner/intake/given/solution.h"
 #include "runner/intake/layout/layout_internal.h"
 #include "runner/intake/layout/nested.h"
@@ -36,6 +36,7 @@ struct task {
     const char *patch_path;
     bool is_base_listed;
     bool lists;
+    struct previous_spec previous; /* for an overlay with a base */
     const char **removed;
     size_t removed_count;
     int zip_fd;
@@ -90,7 +91,8 @@ static int look_into_tests(struct task *self, const char *name, struct bundle_fa
     facts->given = given_read(fd, err);
     if (!facts->given ||
         (self->spec.overlay && self->base_path &&
-         inherit_settings(self->base_fd, self->out_fd, name, &self->writer, facts, err)))
+         previous_apply(self->previous, self->base_fd, self->out_fd, name, &self->writer, facts,
+                        err)))
         return err->code;
     return solution_take_out(self->out_fd, name, &self->writer, facts, err);
 }
@@ -430,6 +432,10 @@ static bool parse_arguments(struct task *self, int argc, char **argv)
         }
         if (strcmp(argv[at], "--overlay") == 0)
             self->spec.overlay = true;
+        else if (strcmp(argv[at], "--inherit") == 0)
+            self->previous.inherits = true;
+        else if (strcmp(argv[at], "--may-move") == 0)
+            self->previous.may_move = true;
         else if (strcmp(argv[at], "--has-tests") == 0)
             self->spec.has_tests = true;
         else if (strcmp(argv[at], "--folder") == 0 && at + 1 < argc)
@@ -473,7 +479,7 @@ int helper_intake_main(int argc, char **argv)
         .spec.limits = ARCHIVE_LIMITS_DEFAULT};
     if (!parse_arguments(&task, argc, argv)) {
         fputs("usage: intake [--overlay] [--layout one|class] [--has-tests] [--name NAME] "
-              "[--folder FOLDER] "
+              "[--folder FOLDER] [--inherit] [--may-move] "
               "[--limits N,...] [--path PATH]... [--list] [--base BUNDLE | --listed-base BUNDLE "
               "[--patch BUNDLE]] [--removed PATH]... [--exact] ZIP OUT_DIR\n",
               stderr);

@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define ARGUMENTS_MAX 21 /* without lists */
+#define ARGUMENTS_MAX 23 /* without lists */
 
 struct intake {
     struct helper *helper;
@@ -102,6 +102,10 @@ struct intake *intake_start(struct event_base *base, const struct intake_spec *s
     }
     if (spec->overlay)
         argv[count++] = "--overlay";
+    if (spec->previous.inherits)
+        argv[count++] = "--inherit";
+    if (spec->previous.may_move)
+        argv[count++] = "--may-move";
     if (spec->has_tests)
         argv[count++] = "--has-tests";
     if (spec->folder) {

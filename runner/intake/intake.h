@@ -14,6 +14,7 @@
 #include "proto/base/student_facts.h"
 #include "runner/intake/archive/archive.h"
 #include "runner/intake/bundle/tar.h"
+#include "runner/intake/given/previous.h"
 #include "runner/intake/layout/layout.h"
 
 #include <stdbool.h>
@@ -93,8 +94,9 @@ struct intake_spec {
     size_t path_count;         /* at most INTAKE_PATHS_MAX */
     /* The zip has only what changed of one project since this bundle; NULL: it has everything. The
      * result is that of a zip with the whole project at its top. For an overlay, it is the tests
-     * whose settings are inherited (inherit.h). */
+     * that it replaces, as `previous` says. */
     const char *base_path;
+    struct previous_spec previous;
     bool is_base_listed;    /* bundle.h */
     const char *patch_path; /* the earlier patch to a listed base; or NULL */
     bool lists; /* a single project gets a listed bundle: a patch, if the base is listed and near */

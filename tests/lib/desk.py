@@ -17,7 +17,8 @@ CLASS = {"class/nora/plot.py": GOOD, "class/piet/plot.py": HALF, "solution/plot.
 class Desk:
     """An instructor's folder. `marks` and `document` are those of the last evaluation that a command has started."""
 
-    def __init__(self, node: Node, folder: Path) -> None:
+    def __init__(self, node: Node, folder: Path, token: str = "") -> None:
+        self.env = {**environment(), "TESTMESH_TOKEN": token} if token else environment()
         self.node, self.folder, self.id = node, folder, ""
         self.document: Any = None
         self.write(CLASS)
@@ -27,16 +28,25 @@ class Desk:
             (self.folder / path).parent.mkdir(parents=True, exist_ok=True)
             (self.folder / path).write_text(text)
 
-    def type(self, command: str) -> str:
+    def output(self, command: str) -> str:
         done = subprocess.run([PROGRAM, *command.replace("ID", self.id).split(), "--node", self.node.address],
-                              cwd=self.folder, env=environment(), capture_output=True, text=True, check=False)
-        for line in done.stdout.splitlines():
+                              cwd=self.folder, env=self.env, capture_output=True, text=True, check=False)
+        print("$ testmesh", command, "\n" + done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+    def type(self, command: str) -> str:
+        """Also reads the evaluation that the command has started. Returns the output as one line."""
+        text = self.output(command)
+        for line in text.splitlines():
             if line.startswith("evaluation "):
                 self.id = line.split()[1]
                 self.document = self.node.wait_done(self.id)
-        return " ".join((done.stdout + done.stderr).split())
+        return " ".join(text.split())
 
     @property
     def marks(self) -> list[float | None]:
         marks = (project.get("mark", project["nota"]) for project in self.document["projects"].values())
         return [mark and round(mark, 2) for mark in marks]
+
+    def warnings(self, kind: str) -> list[str]:
+        return [warning["why"] for warning in self.document["warnings"] if warning["kind"] == kind]

@@ -6,7 +6,7 @@ testmesh_room(assignments_core
 
 # Pure: the stages that assignments add to a submission.
 testmesh_room(assignment_stages_core
-    SOURCES revealed.c stages_hand_in.c stages_replace.c
+    SOURCES stages_hand_in.c stages_replace.c
     USES assignments_core submit_core)
 
 # The routes of assignments, and their work in the background.

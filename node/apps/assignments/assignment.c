@@ -97,6 +97,7 @@ static void read_tests(struct assignment *self, const struct doc_fact *fact)
                                   .changed_ms = fact ? fact->rev : 0,
                                   .seed = read_number(value, "seed", ID_EVAL_MAX),
                                   .scale = (uint32_t)read_number(value, "scale", DOC_SCALE_MAX),
+                                  .warnings = json_object_get(value, "warnings"),
                                   .takes_documents = json_in_bool(value, "documents", false),
                                   .has_solution = json_in_bool(value, "solution", false)};
     self->tests.rules = rules_of_marking((unsigned)read_number(value, "rules", RULES_MARKING_MAX));

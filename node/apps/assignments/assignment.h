@@ -59,8 +59,9 @@ struct assignment_tests {
     uint64_t id;       /* of the check */
     uint64_t previous; /* the check before the last change; 0: none */
     uint64_t changed_ms;
-    uint64_t seed;      /* secret; stays when the tests change */
-    struct rules rules; /* only rules_of_marking(), which also stay */
+    uint64_t seed;          /* secret; stays when the tests change */
+    struct rules rules;     /* only rules_of_marking(), which also stay */
+    const json_t *warnings; /* borrowed: texts on what they lost of the previous tests; or NULL */
     uint32_t scale;
     bool has_solution;
     bool takes_documents; /* the solution has only documents (runner/intake/layout/documents.h) */

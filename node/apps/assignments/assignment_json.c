@@ -167,6 +167,8 @@ void assignment_json_students(const struct assignment_shown *self, const struct 
     json_out_key_array(out, "warnings");
     for (size_t i = 0; i < warnings.count; i++)
         json_out_str(out, warnings.items[i]);
+    for (size_t i = 0; i < json_array_size(ledger->assignment->tests.warnings); i++)
+        json_out_value(out, json_array_get(ledger->assignment->tests.warnings, i));
     json_out_close_array(out);
     opt_list_fini(&warnings);
     json_out_key_array(out, "students");

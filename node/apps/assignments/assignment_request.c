@@ -201,6 +201,10 @@ static void show_dry_run(struct assignment_request *self)
     json_out_init(&out, &text);
     json_out_open_object(&out);
     impact_put(&self->changes, &self->edits.notes, &out);
+    if (json_array_size(self->edits.warnings) > 0) {
+        json_out_key(&out, "warnings");
+        json_out_value(&out, self->edits.warnings);
+    }
     json_out_close_object(&out);
     assignment_request_respond(self, 200, &text);
 }

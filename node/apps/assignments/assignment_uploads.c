@@ -6,6 +6,7 @@
 #include "node/apps/assignments/handlers.h"
 #include "node/apps/assignments/stages.h"
 #include "node/request/auth.h"
+#include "node/submit/comparison.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
 
@@ -86,8 +87,12 @@ static void store_tests(struct assignment_request *self, const struct submit *su
         assignment_request_refuse(self, &err);
         return;
     }
-    for (size_t i = 0; i < req->remark_count; i++)
+    self->edits.warnings = json_array();
+    for (size_t i = 0; i < req->remark_count; i++) {
         edits_note_about(&self->edits, req->remarks[i].path, req->remarks[i].why);
+        if (message_identify(req->remarks[i].code, NULL) == MESSAGE_TESTS_CHANGED)
+            json_array_append_new(self->edits.warnings, json_string(req->remarks[i].why));
+    }
     edits_set_tests(&self->edits, doc, submit->outcome.id, req->grading, takes_documents(submit));
     if (!self->is_dry_run)
         log_info("assignment_tests", "id=%" PRIu64 " tests=%" PRIu64 " user=%s", self->id,
@@ -157,6 +162,22 @@ static void *open_tests(struct http_exchange *x, void *arg, struct err *err)
 
 const struct http_form assignments_tests_form = ASSIGNMENT_FORM(open_tests);
 
+/* Whether at least half of a sample of the attempts warn that the tests belong in another place.
+ * Without a solution, only the students' code may show that. */
+static bool do_attempts_advise_move(struct store *store, const struct ledger *ledger)
+{
+    enum { SAMPLE = 16 };
+    size_t read = 0, advising = 0;
+    for (size_t i = 0; i < ledger->assignment->student_count && read < SAMPLE; i++) {
+        const struct ledger_attempt *attempt = ledger->rows[i].counted;
+        const struct doc *doc =
+            attempt && attempt->run ? store_find(store, ledger_evaluation(attempt), NULL) : NULL;
+        read += doc != NULL;
+        advising += doc && comparison_advises_move(doc);
+    }
+    return advising > 0 && 2 * advising >= read;
+}
+
 void assignments_set_tests(struct http_exchange *x, void *arg)
 {
     struct assignment_request *self = http_state(x);
@@ -172,6 +193,8 @@ void assignments_set_tests(struct http_exchange *x, void *arg)
     input->stages = replace_tests_stages;
     input->seed = ledger->assignment->tests.seed;
     input->rules = ledger->assignment->tests.rules;
+    input->may_move_tests =
+        do_attempts_advise_move(self->pending.request.backend->config.store, ledger);
     assignment_request_submit(self, on_later_check);
 }
 

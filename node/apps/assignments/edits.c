@@ -28,6 +28,7 @@ void edits_fini(struct edits *self)
     free(self->older);
     json_decref(self->now);
     opt_list_fini(&self->notes);
+    json_decref(self->warnings);
     *self = (struct edits){0};
 }
 
@@ -174,6 +175,8 @@ void edits_set_tests(struct edits *self, const struct doc *doc, uint64_t id,
                   (int)doc_scale(grading), "solution", has_solution);
     json_object_set_new(value, "rules", json_integer(rules_marking(rules_of_tests(grading))));
     json_object_set_new(value, "documents", json_boolean(takes_documents));
+    if (json_array_size(self->warnings) > 0)
+        json_object_set(value, "warnings", self->warnings);
     change_json(self, doc, ASSIGNMENT_TESTS, value);
     if (before.tests.has_solution && !has_solution)
         edits_note(self, mem_strdup("The earlier tests had a solution, and these have none: a "

@@ -15,7 +15,9 @@ struct edits {
     struct doc_fact *facts;
     size_t count, capacity;
     struct opt_list notes; /* for the instructor */
-    json_t *now;           /* private: the time that stands for "now" */
+    json_t *warnings; /* owned, or NULL: an array of texts that edits_set_tests() stores with the
+                         tests */
+    json_t *now;      /* private: the time that stands for "now" */
 };
 
 void edits_fini(struct edits *self);

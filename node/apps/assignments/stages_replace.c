@@ -1,20 +1,11 @@
-/* The submission stages for tests that replace those of an assignment. They fetch the previous
- * tests from their "check" (the evaluation that holds them), let the new tests inherit settings,
- * and name the tests that become visible. Tests with their own [hidden] section need nothing from
- * the previous ones, so they can also replace tests that are lost. */
+/* The submission stages for tests that replace those of an assignment. They find the "check", the
+ * evaluation that holds the previous tests, and take over its versions of packages. The rest is in
+ * node/submit/stages_inherit.c. */
 #include "node/apps/assignments/stages.h"
 
 #include "node/apps/assignments/derived_doc.h"
-#include "node/apps/assignments/revealed.h"
 #include "node/doc/doc_copy.h"
-#include "proto/base/ini.h"
 #include "proto/base/mem.h"
-
-static const struct given *get_uploaded_tests(const struct submit *self)
-{
-    const struct intake_result *tests = &self->unpacked[SUBMIT_TESTS];
-    return tests->project_count > 0 ? tests->projects[0].given : NULL;
-}
 
 /* ---- the previous tests ---------------------------------------------------------------------- */
 
@@ -24,7 +15,8 @@ static int request_previous_doc(struct submit *self, const struct submit_facts *
 {
     (void)facts;
     (void)err;
-    if (self->input.assignment && self->input.seed && get_uploaded_tests(self))
+    if (self->input.assignment && self->input.seed &&
+        self->unpacked[SUBMIT_TESTS].project_count > 0)
         *out = (struct submit_effect){.kind = SUBMIT_ASK,
                                       .id = self->base_id ? self->base_id : self->input.assignment};
     return 0;
@@ -33,19 +25,15 @@ static int request_previous_doc(struct submit *self, const struct submit_facts *
 static int find_previous(struct submit *self, const struct submit_event *event,
                          const struct submit_facts *facts, struct err *err)
 {
-    const char *settings = get_uploaded_tests(self)->settings;
     owned_assignment assignment = {0};
     (void)facts;
     if (!self->base_id && event->doc && assignment_read(&assignment, event->doc)) {
         self->base_id = assignment.tests.id;
         return self->base_id ? SUBMIT_STAGE_AGAIN : submit_refuse_inheriting(self, err);
     }
-    if (settings && ini_has_section(settings, "hidden"))
-        return 0;
-    if (!event->doc || !derived_doc_is_check(event->doc, self->input.assignment))
-        return submit_refuse_inheriting(self, err);
-    if (event->doc->req->grading->settings_path)
-        self->base = event->doc->req->overlay;
+    if (!derived_doc_is_check(event->doc, self->input.assignment))
+        return submit_needs_previous(self) ? submit_refuse_inheriting(self, err) : 0;
+    submit_replace_tests(self, event->doc);
     return 0;
 }
 
@@ -65,17 +53,13 @@ static int check_line(const struct submit_grading *now, const struct doc_grading
                       GIVEN_INHERITED ": %.100s names no test module", what);
 }
 
-static int compare_with_previous(struct submit *self, const struct submit_event *event,
-                                 const struct submit_facts *facts, struct err *err)
+static int take_over(struct submit *self, const struct submit_event *event,
+                     const struct submit_facts *facts, struct err *err)
 {
     struct submit_grading *now = &self->grading;
-    __attribute__((cleanup(opt_list_fini))) struct opt_list notes = {0};
     (void)facts;
-    if (!derived_doc_is_check(event->doc, self->input.assignment)) {
-        submit_grading_note(now, "this node cannot get the previous tests, so it cannot name the "
-                                 "tests that become visible");
+    if (!derived_doc_is_check(event->doc, self->input.assignment))
         return 0;
-    }
     const struct doc_grading *before = event->doc->req->grading;
     for (size_t i = 0; i < now->doc.hidden_count; i++)
         if (check_line(now, before, now->hidden[i].what, now->hidden[i].line, err))
@@ -86,21 +70,30 @@ static int compare_with_previous(struct submit *self, const struct submit_event 
     struct delta inherited = {0};
     owned_mem struct doc_set *sets = doc_bequeath_sets(event->doc, &inherited.sets);
     delta_copy(&inherited, &self->inherited);
-    revealed_list(event->doc, &now->doc, doc_words_of(&now->listed), &notes);
-    for (size_t i = 0; i < notes.count; i++)
-        submit_grading_note(now, notes.items[i]);
     return 0;
 }
 
-static const struct submit_stage stage_compare_previous = {request_previous_doc,
-                                                           compare_with_previous};
+static const struct submit_stage stage_take_over = {request_previous_doc, take_over};
 
-/* The stages of SUBMIT_CHECK in node/submit/submit.c, with four more among them. */
+/* The stages of SUBMIT_CHECK in node/submit/submit.c, with five more among them. */
 const struct submit_stage *const replace_tests_stages[] = {
-    &submit_stage_admit,           &submit_stage_look_up_key,     &submit_stage_unpack_tests,
-    &submit_stage_unpack_projects, &submit_stage_unpack_solution, &stage_find_previous,
-    &submit_stage_fetch_previous,  &submit_stage_inherit,         &submit_stage_survey,
-    &submit_stage_check,           &stage_compare_previous,       &submit_stage_derive_solution,
-    &submit_stage_add_controls,    &submit_stage_conceal,         &submit_stage_store,
-    &submit_stage_build_request,   &submit_stage_announce,        NULL,
+    &submit_stage_admit,
+    &submit_stage_look_up_key,
+    &submit_stage_unpack_tests,
+    &submit_stage_unpack_projects,
+    &submit_stage_unpack_solution,
+    &stage_find_previous,
+    &submit_stage_fetch_previous,
+    &submit_stage_inherit,
+    &submit_stage_survey,
+    &submit_stage_check,
+    &stage_take_over,
+    &submit_stage_compare_previous,
+    &submit_stage_derive_solution,
+    &submit_stage_add_controls,
+    &submit_stage_conceal,
+    &submit_stage_store,
+    &submit_stage_build_request,
+    &submit_stage_announce,
+    NULL,
 };

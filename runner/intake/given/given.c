@@ -285,6 +285,8 @@ void given_free(struct given *self)
         free_paths(self->without_toml);
     free(self->without_toml);
     json_decref(self->survey);
+    json_decref(self->gone);
+    free(self->place);
     free(self->settings);
     free(self->settings_path);
     free(self->solution.problem);
@@ -334,6 +336,11 @@ void given_write(struct json_out *json, const struct given *self)
         json_out_key_object(json, "without_toml");
         write_selection(json, self->without_toml);
         json_out_close_object(json);
+    }
+    if (self->gone) {
+        json_out_key_str(json, "place", self->place);
+        json_out_key(json, "gone");
+        json_out_value(json, self->gone);
     }
     write_solution(json, &self->solution);
     json_out_close_object(json);
@@ -399,6 +406,10 @@ int given_apply_survey(struct given *self, const char *report, struct err *err)
         return err_refuse(err, ERR_UNPROCESSABLE, "tests-refused", "%s", refusal);
     if (!json_object_get(self->survey, "modules"))
         return 0;
+    if (self->gone && json_object_get(self->survey, "gone")) { /* a format may move files back */
+        json_decref(self->gone);
+        self->gone = json_incref(json_object_get(self->survey, "gone"));
+    }
     free_paths(self);
     if (read_paths(json_object_get(self->survey, "modules"), &self->modules, &self->module_count) &&
         read_paths(json_object_get(self->survey, "files"), &self->files, &self->file_count))
@@ -417,6 +428,8 @@ struct given *given_from_json(const json_t *project)
     const char *settings = json_in_str(from, "settings", NULL);
     const char *path = json_in_str(from, "settings_path", NULL);
     const json_t *other = json_object_get(from, "without_toml");
+    self->place = str_dup_or_null(json_in_str(from, "place", NULL));
+    self->gone = json_incref(json_object_get(from, "gone"));
     self->without_toml = other ? mem_new(sizeof *self) : NULL;
     if (settings && is_path(path) && strlen(settings) <= (size_t)3 * GIVEN_SETTINGS_MAX) {
         self->settings = mem_strdup(settings);

@@ -44,6 +44,9 @@ struct given {
      * that file. Otherwise NULL. */
     struct given *without_toml;
     unsigned inherited_line; /* the first line of `settings` that comes from earlier tests; or 0 */
+    /* If they replace other tests (previous.h); else NULL. Both are owned. */
+    char *place;  /* the folder into which they were moved, with its slash; "" for the top */
+    json_t *gone; /* an array of the paths that only the previous tests have */
     struct given_solution solution;
     json_t *survey; /* the report of given_apply_survey(), owned; or NULL */
 };

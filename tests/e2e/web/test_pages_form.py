@@ -128,6 +128,18 @@ def test_a_class_is_marked_again(chromium: Browser, node: Node, tmp_path: pathli
     page.get_by_text("mean 20.00").wait_for()
     page.get_by_text("what has changed").wait_for()
 
+    latest = page.url.rpartition("/")[2]
+    write(tmp_path, {"test_other.py": calculators.TESTS})
+    page.goto(f"http://{node.address}/run/{id}")
+    assert page.get_by_text("Open the latest evaluation").get_attribute("href") == f"/run/{latest}"
+    check_accessible(page)
+    press(page, "Mark again from there …")
+    page.get_by_text("Send the whole folder of tests").wait_for()
+    choose(page, "Your tests", tmp_path / "test_other.py")
+    press(page, "Mark the class")
+    page.locator(".warnings").get_by_text("are gone: test_calc.py").wait_for()
+    assert node.evaluation(page.url.rpartition("/")[2])["rerun_of"] == latest
+
 
 def test_the_whole_job_without_the_client(chromium: Browser, node: Node, tmp_path: pathlib.Path) -> None:
     """Folders and a single test file, another scale, a late submission, the worksheet, and deletion."""

@@ -167,6 +167,7 @@ static const struct {
     {"grading", "generation", 9},
     {"plans", "copies", 9},
     {"plans", "unchanged", 9},
+    {"projects", "inner", 9},
     {"plans", "list", 9},
     {"plans", "date_open", 9},
     {"plans", "locked", 9},

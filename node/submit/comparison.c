@@ -2,7 +2,7 @@
  * same module if it is there, else to any newly arrived function of the same name. Then the two
  * visibilities are compared. The lists come from the "survey", which finds functions without
  * running the tests; for the previous tests, results add the generated ones. */
-#include "node/apps/assignments/revealed.h"
+#include "node/submit/comparison.h"
 
 #include "node/marks/visibility.h"
 #include "proto/base/array.h"
@@ -12,10 +12,12 @@
 #include <string.h>
 
 #define NOTE_BYTES (DOC_TEXT_MAX / 2) /* a longer list goes on in another note */
+#define NOTES_MAX  16                 /* for each kind of change */
 
-enum change { SHOWN, NAMED, PUBLISHED, GONE, UNKNOWN, CHANGES };
+enum change { LOST, SHOWN, NAMED, PUBLISHED, GONE, UNKNOWN, CHANGES };
 
 static const char *const openings[CHANGES] = {
+    [LOST] = "the new tests replace the previous ones as a whole, so these files are gone",
     [SHOWN] = "these hidden tests become visible to students",
     [NAMED] = "students now see the names of these hidden tests",
     [PUBLISHED] = "these hidden tests now become visible when you publish",
@@ -219,19 +221,37 @@ static void follow_cases(struct comparison *self, struct test test, bool is_list
 static void put_notes(const char *opening, json_t *names, struct opt_list *notes)
 {
     owned_buf text = BUF_INIT;
-    for (void *at = json_object_iter(names); at;) {
+    size_t left = json_object_size(names), end = notes->count + NOTES_MAX;
+    for (void *at = json_object_iter(names); at && notes->count < end;) {
         buf_printf(&text, "%s%s %s", text.len ? "" : opening, text.len ? "," : ":",
                    json_object_iter_key(at));
         at = json_object_iter_next(names, at);
+        left--;
         if (!at || text.len > NOTE_BYTES) {
+            if (left > 0 && notes->count + 1 == end)
+                buf_printf(&text, " and %zu more", left);
             opt_list_add(notes, buf_str(&text));
             buf_clear(&text);
         }
     }
 }
 
-void revealed_list(const struct doc *previous, const struct doc_grading *now,
-                   struct doc_words listed, struct opt_list *notes)
+/* The modules of other graders' formats are no files of the stored tests. */
+static void list_lost(struct comparison *self, const json_t *gone)
+{
+    const struct doc_grading *before = self->before.grading;
+    for (size_t m = 0; m < before->module_count; m++)
+        if (!find_module(&self->now, &self->before, before->modules[m]))
+            note_change(self, LOST, (struct test){before->modules[m], "", ""});
+    for (size_t i = 0; i < json_array_size(gone); i++) {
+        const char *path = json_string_value(json_array_get(gone, i));
+        if (path)
+            note_change(self, LOST, (struct test){path, "", ""});
+    }
+}
+
+void comparison_list(const struct doc *previous, const struct doc_grading *now,
+                     struct doc_words listed, const json_t *gone, struct opt_list *notes)
 {
     assert(previous->req && previous->req->grading);
     struct comparison self = {.arrived = json_object()};
@@ -244,6 +264,7 @@ void revealed_list(const struct doc *previous, const struct doc_grading *now,
     side_init(&self.now, now, listed);
     add_results(&self, &check);
     add_unlisted_modules(&self.before);
+    list_lost(&self, gone);
     list_arrived(&self);
     for (size_t i = 0; i < self.before.count; i++)
         follow_cases(&self, self.before.tests[i], i < self.before.listed_count);
@@ -254,4 +275,14 @@ void revealed_list(const struct doc *previous, const struct doc_grading *now,
     json_decref(self.arrived);
     side_fini(&self.before);
     side_fini(&self.now);
+}
+
+bool comparison_advises_move(const struct doc *previous)
+{
+    owned_summary summary;
+    summary_init(&summary, previous, NULL);
+    for (size_t i = 0; i < summary.warning_count; i++)
+        if (strcmp(summary.warnings[i].kind, "misplaced") == 0)
+            return true;
+    return false;
 }

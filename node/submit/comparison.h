@@ -1,0 +1,19 @@
+/* comparison: tells an instructor who replaces the tests of a class or an assignment what the new
+ * ones lose. Pure. `previous` is an evaluation that has the previous tests. */
+#ifndef NODE_SUBMIT_COMPARISON_H
+#define NODE_SUBMIT_COMPARISON_H
+
+#include "node/doc/doc.h"
+#include "proto/base/json.h"
+#include "proto/base/opt.h"
+
+/* Adds sentences for the staff to `notes`: the files that are gone, the hidden tests of which
+ * students will see more, and the tests that cannot be compared. The new tests have not run yet;
+ * `listed` has their functions as "MODULE::NAME". `gone` is as in struct given, and may be NULL. */
+void comparison_list(const struct doc *previous, const struct doc_grading *now,
+                     struct doc_words listed, const json_t *gone, struct opt_list *notes);
+
+/* Whether the evaluation warns that its tests belong in another place. */
+bool comparison_advises_move(const struct doc *previous);
+
+#endif

@@ -1,0 +1,221 @@
+"""Marking a class or an assignment again loses no tests and no submissions in silence."""
+from __future__ import annotations
+
+import csv
+import random
+from pathlib import Path
+from typing import Iterator
+
+import pytest
+import released
+import zips
+from course import STAFF, Course, token_options
+from desk import FIXED, GOOD, HALF, Desk
+from node import FULL, Node
+
+pytestmark = pytest.mark.ci
+
+READS = "import plot\ndef test_b(): assert plot.B == int(open('%s').read())\n"
+
+
+@pytest.fixture
+def desk(node: Node, tmp_path: Path) -> Desk:
+    return Desk(node, tmp_path)
+
+
+def test_files_that_are_gone_and_tests_that_show(desk: Desk) -> None:
+    desk.write({"tests/test_plot.py": FIXED, "tests/test_more.py": FIXED, "tests/data/rims.txt": "",
+                "tests/testmesh.ini": "[hidden]\ntest_plot.py::test_b = count\n", "sven/plot.py": GOOD})
+    desk.type("run class --tests tests")
+    desk.type("rerun ID --tests tests")
+    assert desk.warnings("tests-changed") == []
+    for command in "rerun ID --tests fixed/test_plot.py", "rerun ID --changed sven", "show ID", "export ID":
+        assert "warning: the new tests replace" in desk.type(command)
+    assert [why.partition(": ")[2] for why in desk.warnings("tests-changed")] == [
+        "tests/test_more.py, tests/data/rims.txt"]
+    desk.write({"fixed/testmesh.ini": "[hidden]\n"})
+    desk.type("rerun ID --tests fixed")
+    assert desk.warnings("tests-changed") == [
+        "these hidden tests become visible to students: tests/test_plot.py::test_b"]
+
+
+def test_a_pair_of_files_that_is_gone(desk: Desk) -> None:
+    desk.write({"mains/nora/main.py": "print(input())", "mains/piet/main.py": "print(1)",
+                **{f"{folder}/{number}.{end}": f"{number}\n" for end in ("in", "out")
+                   for folder, numbers in (("tests", "12"), ("copy", "12"), ("less", "1")) for number in numbers}})
+    desk.type("run mains --tests tests")
+    desk.type("rerun ID --tests copy")
+    assert desk.marks == [20, 10] and desk.warnings("tests-changed") == []
+    desk.type("rerun ID --tests less")
+    assert "2" in desk.warnings("tests-changed")[0]
+
+
+@pytest.mark.parametrize("first, second, place", [("tests", "fixed", "tests/"), ("fixed", "tests", ""),
+                                                  ("tests", "unit_tests", "tests/")])
+def test_new_tests_take_the_earlier_place(desk: Desk, first: str, second: str, place: str) -> None:
+    desk.write({f"class/piet/{place}b.txt": "0", f"class/nora/{place}b.txt": "0"})
+    for folder in first, second:
+        desk.write({f"{folder}/test_plot.py": READS % (place + "b.txt"), f"{folder}/b.txt": "2"})
+    desk.type(f"run class --tests {first} --solution solution")
+    assert "like the previous tests" in desk.type(f"rerun ID --tests {second}")
+    assert desk.marks == [20, 0] and desk.warnings("tests-changed") == []
+
+
+def test_they_move_if_a_warning_advised_it(desk: Desk) -> None:
+    for folder in "tests", "fixed":
+        desk.write({f"{folder}/test_plot.py": READS % "data/b.txt", f"{folder}/data/b.txt": "2"})
+    assert "in a folder with another name" in desk.type("run class --tests tests --solution solution")
+    desk.type("rerun ID --tests fixed")
+    assert desk.marks == [20, 0] and desk.warnings("tests-changed") == []
+
+
+def test_a_layout_of_their_own_stays_with_a_warning(desk: Desk) -> None:
+    desk.write({"whole/tests/test_plot.py": READS % "b.txt", "whole/b.txt": "2"})
+    desk.type("run class --tests first")
+    assert "are gone: test_plot.py" in desk.type("rerun ID --tests whole")
+    assert desk.marks == [20, 0]
+
+
+@pytest.mark.parametrize("newer, forked, lacks", [("--tests fixed", "--changed ulla", "the corrected tests"),
+                                                  ("--changed ulla", "--tests fixed", "the submission of ulla")])
+def test_a_rerun_of_an_earlier_evaluation_warns_until_it_is_whole(desk: Desk, newer: str, forked: str,
+                                                                  lacks: str) -> None:
+    desk.write({"ulla/plot.py": GOOD})
+    desk.type("run class --tests first")
+    first = desk.id
+    desk.type("rerun ID " + newer)
+    second = desk.id
+    for command in f"rerun {first} {forked}", "export ID", "rerun ID --changed class":
+        assert f"so it lacks {lacks} (evaluation {second})." in desk.type(command)
+    for cure in f"rerun ID {newer}", f"rerun {second} {forked}", f"rerun {first} {newer} {forked}":
+        desk.type(cure)
+        assert desk.marks == [20, 10, 20] and desk.warnings("newer-evaluation") == []
+
+
+def test_a_second_late_student_in_the_same_folder(desk: Desk) -> None:
+    desk.write({"monday/extensions/ulla/plot.py": GOOD, "friday/extensions/veit/plot.py": HALF})
+    desk.type("run class --tests fixed")
+    for _ in range(2):
+        desk.type("rerun ID --changed monday/extensions")
+        assert desk.warnings("other-folder") == []
+    for command in "rerun ID --changed friday/extensions", "export ID":
+        assert "warning: extensions/veit replaces extensions/ulla" in desk.type(command)
+    desk.type("rerun ID --changed monday/extensions/ulla")
+    desk.type("rerun ID --changed friday/extensions/veit")
+    assert desk.marks[-2:] == [20, 10] and desk.warnings("other-folder") == []
+
+
+@pytest.fixture(scope="module")
+def school(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
+    folder = tmp_path_factory.mktemp("school")
+    with Node(folder, *token_options(folder), is_warm=True) as running:
+        yield running
+
+
+def test_an_assignment_says_what_its_new_tests_lose(school: Node, tmp_path: Path) -> None:
+    desk = Desk(school, tmp_path, STAFF)
+    desk.write({"tests/test_plot.py": FIXED, "tests/test_more.py": FIXED, "roster.csv": "name\nnora\npiet\n"})
+    desk.output("assignment new lost --tests tests --roster roster.csv")
+    desk.output("assignment add lost class")
+    for command in ("assignment tests lost fixed --dry-run", "assignment tests lost fixed", "assignment show lost",
+                    "export lost"):
+        lines = {line for line in desk.output(command).splitlines() if line.endswith("gone: tests/test_more.py")}
+        assert [line.split()[0] for line in lines] == ["warning:"], command
+
+
+def test_students_do_not_see_the_warning(school: Node) -> None:
+    course = Course.create(school, STAFF, {"test_plot.py": FIXED, "answers.txt": ""}, "Ana\n")
+    tests = [("tests", "tests.zip", zips.of_files({"test_plot.py": FIXED}))]
+    assert "answers.txt" in course.ask("POST", course.path + "/tests", tests).json()["warnings"][0]
+    course.hand_in("Ana", {"plot.py": GOOD})
+    course.wait_marked()
+    page = course.get("/attempts", "Ana")
+    assert "answers.txt" not in str([page, course.get(f"/evaluation/{page['history'][-1]['evaluation']}", "Ana")])
+
+
+def test_the_attempts_may_advise_a_move(school: Node, tmp_path: Path) -> None:
+    desk = Desk(school, tmp_path, STAFF)
+    reader = "def read(): return open('data/b.txt').read()\n"
+    desk.write({"roster.csv": "name\nnora\npiet\n", "class/nora/plot.py": reader, "class/piet/plot.py": reader})
+    for folder in "tests", "fixed":
+        desk.write({f"{folder}/test_plot.py": "import plot\ndef test_it(): plot.read()\n", f"{folder}/data/b.txt": ""})
+    desk.output("assignment new moved --tests tests --roster roster.csv")
+    desk.output("assignment add moved class")
+    assert export(desk, "moved") == {"nora": 0, "piet": 0}
+    desk.output("assignment tests moved fixed")
+    assert export(desk, "moved") == {"nora": 20, "piet": 20}
+
+
+def export(desk: Desk, name: str) -> dict[str, float]:
+    desk.output(f"watch {name}")
+    said = desk.output(f"export {name} -o marks.csv")
+    assert (desk.folder / "marks.csv").exists(), said
+    rows = csv.DictReader((desk.folder / "marks.csv").read_text("utf-8-sig").splitlines())
+    (desk.folder / "marks.csv").unlink()
+    return {row["project"]: float(row["mark"]) for row in rows}
+
+
+def draw_tests(dice: random.Random) -> dict[str, str]:
+    """They read a file of which each student has an outdated copy."""
+    test = "import plot\ndef test_it(): assert plot.N >= int(open('tests/bounds.txt').read()[%d])\n"
+    return {"bounds.txt": "0" + "".join(dice.choices("123456789", k=3)),
+            "testmesh.ini": f"[points]\ntest_0.py = {dice.randint(1, 3)}\n",
+            **{f"test_{number}.py": test % number for number in range(dice.randint(2, 4))}}
+
+
+@pytest.mark.parametrize("seed", range(12 if FULL else 2))
+@pytest.mark.parametrize("kind", ["class", "assignment"])
+def test_any_sequence_ends_as_one_fresh_run(school: Node, tmp_path: Path, kind: str, seed: int) -> None:
+    dice, desk, name = random.Random(seed), Desk(school, tmp_path, STAFF), f"{kind}-{seed}"
+    students, tests, adjusted = ["nora", "piet", "sven", "ulla", "veit"], draw_tests(dice), {}
+
+    def hand_in(folder: str, chosen: list[str]) -> None:
+        for student in chosen:
+            files = {"plot.py": f"N = {dice.randrange(10)}\n", "tests/bounds.txt": "0000"}
+            desk.write({f"{top}/{student}/{path}": text for path, text in files.items() for top in (folder, "all")})
+
+    def write_tests(folder: str) -> None:
+        desk.write({f"{folder}/{path}": text for path, text in tests.items()})
+
+    hand_in("class", students[:3])
+    write_tests("tests")
+    desk.write({"roster.csv": "\n".join(["name", *students])})
+    if kind == "class":
+        late, correct = f"rerun {name} --changed", f"rerun {name} --tests"
+        desk.output(f"run class --tests tests --name {name}")
+    else:
+        late, correct = f"assignment add {name}", f"assignment tests {name}"
+        desk.output(f"assignment new {name} --tests tests --roster roster.csv")
+        desk.output(f"{late} class")
+    for step, action in enumerate(dice.sample(["late", "adjust", "correct"] * 3, 7)):
+        if action == "late":
+            hand_in(f"{step}/late", dice.sample(students, dice.randint(1, 2)))
+            desk.output(f"{late} {step}/late")
+        elif action == "adjust":
+            student = dice.choice(sorted(export(desk, name)))
+            adjusted[student] = dice.randrange(21)
+            desk.output(f"adjust {name} {student} {adjusted[student]} --comment Agreed")
+        else:
+            tests, folder = draw_tests(dice), f"{step}/{dice.choice(('tests', 'fixed', 'v2'))}"
+            write_tests(folder)
+            desk.output(f"{correct} {folder}")
+    write_tests("last/tests")
+    desk.output(f"run all --tests last/tests --name fresh-{name}")
+    assert export(desk, name) == {**export(desk, f"fresh-{name}"), **adjusted}
+
+
+@pytest.mark.soak
+def test_a_class_of_the_last_release_keeps_its_marks_until_it_gets_new_tests(tmp_path: Path) -> None:
+    with Node(tmp_path / "node", program=released.program(released.V0_5)) as old:
+        desk = Desk(old, tmp_path)
+        desk.write({"class/nora/tests/b.txt": "0", "class/piet/tests/b.txt": "0", "tests/notes.txt": ""})
+        for folder in "tests", "fixed":
+            desk.write({f"{folder}/test_plot.py": READS % "tests/b.txt" + "def test_hard(): assert False\n",
+                        f"{folder}/b.txt": "2"})
+        desk.type("run class --tests tests")
+        assert desk.marks == [None, None]
+    with Node(tmp_path / "node") as desk.node:
+        desk.type("rerun ID")
+        assert desk.marks == [None, None]
+        assert "are gone: tests/notes.txt" in desk.type("rerun ID --tests fixed")
+        assert desk.marks == [10, 0]
