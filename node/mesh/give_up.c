@@ -61,12 +61,21 @@ static const char *why_absent(struct mesh *self, const struct doc *doc, uint32_t
     return NULL;
 }
 
+static const char *why_no_secret(struct mesh *self, const struct doc *doc)
+{
+    char hex[HASH_HEX];
+    owned_mem char *why = mem_printf(
+        "its secret variables are lost, because the stored file %s is missing or damaged: only its "
+        "replicas had them, and they are not saved in a backup; send it again",
+        hash_hex(&doc->req->secret, hex));
+    return step_copy(self, why, strlen(why) + 1);
+}
+
 /* Returns a better reason for a fault of the mesh than the last failure gives; else NULL. */
 static const char *find_lack(struct mesh *self, const struct doc *doc, uint32_t p)
 {
     if (doc->req->env.count > 0 && !mesh_has_blob(self, &doc->req->secret))
-        return "its secret variables are lost: only its replicas had them, and they are not saved "
-               "in a backup; send it again";
+        return why_no_secret(self, doc);
     const char *unmet = why_unmet(self, doc, p);
     return unmet || failure_find(self, doc->id, p) ? unmet : why_absent(self, doc, p);
 }
