@@ -208,10 +208,10 @@ def test_seed(pytestconfig):
 def test_ids_with_an_index_may_have_another_order(node: Node, caller: Caller, tmp_path: Path) -> None:
     """This happens if the cases come from a folder's listing."""
     write(tmp_path, {"pytest.ini": "", "test_it.py": f"""import pytest
-WORDS = ["red", "green", "blue"][::1 if __file__.startswith({str(tmp_path)!r}) else -1]
-@pytest.mark.parametrize("given, word", [([number], word) for word in WORDS for number in range(2)])
+WORDS = ["red", "green" * 500, "blue"][::1 if __file__.startswith({str(tmp_path)!r}) else -1]
+@pytest.mark.parametrize("given, word", [(given, word) for word in WORDS for given in ([], {{}})])
 def test_it(given, word):
-    assert (given, word) != ([1], "red")
+    assert (given, word) != ({{}}, "red")
 """})
     done = caller.run(tmp_path, *mirror(node), "-v", "-k", "given1 or blue")
     assert outcomes(done) == [("test_it.py::test_it[given1-red]", "FAILED"),

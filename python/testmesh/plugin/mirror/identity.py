@@ -72,10 +72,10 @@ def to_slashes(text: str) -> str:
 
 
 def strip_indexes(item: pytest.Item, text: str) -> str:
-    """pytest names a value such as a dictionary by its argument and its index in the list: "given7" becomes "given"."""
+    """pytest names an object or a very long text by its argument and its index: "given7" becomes "given"."""
     values = getattr(getattr(item, "callspec", None), "params", {})
     for name, value in values.items():
-        if name in text and not isinstance(value, str):
+        if name in text and not (isinstance(value, str) and value in text):
             text = re.sub(r"(?<=[-\[])%s[0-9]+(?=[-\]])" % re.escape(name), name, text)
     return text
 
