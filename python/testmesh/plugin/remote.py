@@ -110,7 +110,8 @@ class Remote:
         """Cancels the evaluation, and takes its results so far. No error may replace the interruption."""
         self.results = Results({}, [], [])
         if not any(signals.take_in_thread(signals.once(self.evaluation.cancel), INTERRUPT_S)):
-            self.summary.warn(f"the mesh has not confirmed that evaluation {self.evaluation.id} is cancelled")
+            self.summary.notes.append(
+                f"warning: the mesh has not confirmed that evaluation {self.evaluation.id} is cancelled")
             return
         with contextlib.suppress(Exception):
             self.results = self._fetch(self.early)

@@ -99,11 +99,12 @@ def test_ctrl_c_does_not_wait_for_the_next_event(windows: Windows, tmp_path: Pat
         node.process.send_signal(signal.SIGSTOP)
         try:
             keys.write(b"\x03")
-            assert process.wait(20) == pytest.ExitCode.INTERRUPTED  # a read times out after 30 s
+            output = process.communicate(timeout=20)[0]  # a read times out after 30 s
+            assert process.returncode == pytest.ExitCode.INTERRUPTED, output.decode()
         finally:
             node.process.send_signal(signal.SIGCONT)
             process.kill()
-        id = node.get_json("/evaluation")["evaluations"][0]["id"]
+        id = node.get_json("/evaluation")["evaluations"][0]
         assert node.wait_done(id)["status"] == "cancelled"
 
 

@@ -6,9 +6,11 @@ reports the results. Then it runs here the tests that have no result. The hooks 
 
 from __future__ import annotations
 
+import math
+
 import pytest
 
-from testmesh.plugin import verdict
+from testmesh.plugin import signals, verdict
 from testmesh.plugin.early_failures import is_failure
 from testmesh.plugin.mirror.files import Files
 from testmesh.plugin.mirror.import_path import read_initial_path
@@ -20,6 +22,8 @@ from testmesh.plugin.mirror.tests import Tests
 from testmesh.plugin.mirror.totals import Totals
 from testmesh.plugin.mirror.upload import Upload
 from testmesh.plugin.remote import Remote
+
+INTERRUPTED_CLEANUP_S = 0.3
 
 
 class Mirror:
@@ -82,6 +86,7 @@ class Mirror:
         packages = Packages(self.start, remote.layout, Rejected(self.config), self.files.loaded.files)
         remote.check = packages.check
         trials: list[str] = []  # evaluations that only found out which packages the mesh lacks
+        wait_s = math.inf  # for their deletion
         try:
             while True:
                 present = set(local.missed.present)
@@ -93,9 +98,13 @@ class Mirror:
                         break
                 except NewPlan:
                     trials.append(remote.evaluation.id)
+        except KeyboardInterrupt:
+            wait_s = INTERRUPTED_CLEANUP_S
+            raise
         finally:  # only now, because the next one takes its files from them
+            deleted = set(signals.take_in_thread(filter(remote.evaluation.delete, trials), wait_s) if trials else ())
             remote.summary.details += [f"evaluation {id} only found out which packages the mesh lacks; it could not be "
-                                       "deleted" for id in trials if not remote.evaluation.delete(id)]
+                                       "deleted" for id in trials if id not in deleted]
         self.totals.equal = packages.count_equal(document)
         has_failed = remote.faults or any(map(is_failure, remote.results.tests))  # a difference may be the cause
         (remote.summary.details if has_failed else remote.summary.facts).extend(packages.notes(document))
