@@ -15,6 +15,7 @@ from describe_sources import name_of
 MARK = re.compile(r'#line \d+ "(.*)"')
 LINE = re.compile(r"(?:.*\\\n)*.*\n")  # with its continuations
 URL = re.compile(r"[\w+]+://")
+VERSIONED = re.compile(r"\s*(?P<name>[\w.-]+(\[[^]]*\])?)\s*([<>=!~(][^;#\n]*|(?=[;#]|$))(?P<marker>;[^#\\\n]*)?")
 REQUESTED = ("the format of the tests", "--with", "coverage")  # the origins that add_requested() names
 
 
@@ -58,18 +59,30 @@ def list_lines(project: Project, text: str) -> Iterator[Tuple[str, bool]]:
 
 
 def drop_overruled(project: Project, lists: Lists) -> None:
-    """Removes the student's requirements, constraints and overrides for the instructor's packages."""
+    """Removes the student's requirements, constraints and overrides for the instructor's packages. Extras stay."""
     basic = lists.basic
     named = {line.strip() for line, is_instructors in list_lines(project, basic.text) if is_instructors}
     names = {name_of(line) for line in named if not URL.match(line)} - {""}
     dropped: Set[str] = set()
 
+    def is_overruled(line: str, is_instructors: bool) -> bool:
+        return not is_instructors and line.strip() not in named and name_of(line) in names
+
+    longest = lists.longest_first()[0]
+    # A plugin that was pinned for another pytest may break every test.
+    frees_plugins = any(is_overruled(*row) and name_of(row[0]) == "pytest"
+                        for row in list_lines(project, longest.text + longest.constraints))
+
     def keep_others(text: str) -> str:
         kept: List[str] = []
         for line, is_instructors in list_lines(project, text):
-            if not is_instructors and name_of(line) in names and line.strip() not in named:
+            pin = VERSIONED.match(line)
+            is_plugin = frees_plugins and pin and not is_instructors and name_of(line).startswith("pytest-")
+            if is_plugin or is_overruled(line, is_instructors):
                 dropped.add(name_of(line))
-                line = "#\n" * line.count("\n")  # The following lines keep their numbers.
+                is_needed = pin and (is_plugin or "[" in pin["name"])
+                first = pin["name"] + (pin["marker"] or "") if pin and is_needed else "#"
+                line = first + "\n#" * (line.count("\n") - 1) + "\n"  # The following lines keep their numbers.
             kept.append(line)
         return "".join(kept)
 
@@ -78,5 +91,5 @@ def drop_overruled(project: Project, lists: Lists) -> None:
         each.overrides = each.overrides and keep_others(each.overrides).replace("#\n", "")  # already in plain form
         each.is_resolved = None
     if dropped:
-        project.note("the instructor's list decides on these packages, so the project's own lines for them are "
+        project.note("the instructor's list comes first, so the project's own versions of these packages are "
                      "ignored: " + abbreviate_list(sorted(dropped)))

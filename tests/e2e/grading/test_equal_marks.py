@@ -57,6 +57,14 @@ def test_the_instructors_list_is_always_installed(desk: Desk, tests: str, folder
     assert found == dict.fromkeys(lists, (20, True))
 
 
+def test_a_dropped_line_leaves_its_extras_and_frees_the_plugins(desk: Desk) -> None:
+    desk.write({"fixed/requirements.txt": "pytest\nurllib3\n", "class/piet/plot.py": "import socks\n" + GOOD,
+                "class/nora/requirements-dev.txt": "pytest==7.4.4\npytest-asyncio==0.23.2 ; os_name == 'posix'\n",
+                "class/piet/requirements-dev.txt": "urllib3[socks]\n"})
+    desk.type("run class --tests fixed")
+    assert desk.marks == [20, 20]
+
+
 FAKED = """import random, faker, plot, pytest
 EARLY = faker.Faker(["de_DE", "en_US"]).name()
 def test_drawn():
