@@ -3,6 +3,7 @@
 #include "cli/skip.h"
 #include "cli/withheld.h"
 #include "proto/base/file.h"
+#include "proto/base/folders.h"
 #include "proto/base/mem.h"
 
 #include <dirent.h>
@@ -111,14 +112,9 @@ static int no_dots(const struct dirent *entry)
     return strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0;
 }
 
-/* What says how projects are set up and marked is read at a project's top alone. */
 static bool goes_to_top(const struct walk *self, const char *name, unsigned depth)
 {
-    size_t len = strlen(name);
-    return self->is_tests && depth == 0 &&
-           (strcasecmp(name, "testmesh.ini") == 0 ||
-            (strncasecmp(name, "requirements", 12) == 0 && len > 4 &&
-             strcasecmp(name + len - 4, ".txt") == 0));
+    return self->is_tests && depth == 0 && folders_is_read_at_top(name);
 }
 
 /* In byte order: the same folder gives the same archive. */

@@ -399,8 +399,8 @@ static void warn_of_other_folder(const struct rerun *self, struct entry *entry, 
     if (!before || !now || strcmp(before, now) == 0)
         return;
     entry->warning = mem_printf(
-        "%s/%.200s replaces %s/%.200s, because both count as the project %s. If these are two "
-        "students, send each student's own folder, without the folder around it.",
+        "%s/%.200s replaces %s/%.200s, because both count as the project %s. If these are "
+        "two students, send each student's own folder, and ignore that project's mark.",
         name, now, name, before, name);
     add_row(to, (struct doc_ignored){before, entry->warning, message_code(MESSAGE_OTHER_FOLDER)});
 }

@@ -80,7 +80,7 @@ void series_check(struct series *self, const struct doc_req *merged)
     if (count > 0)
         self->warning = mem_printf(
             "This rerun goes back to an earlier evaluation of the class, so it lacks %s. Rerun it "
-            "with what is missing, or delete an evaluation that was a mistake.",
+            "with what is missing, or after deleting an evaluation that was a mistake.",
             buf_str(&text));
 }
 

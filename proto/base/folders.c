@@ -2,6 +2,7 @@
 
 #include "proto/base/mem.h"
 
+#include <fnmatch.h>
 #include <string.h>
 
 static const struct folder {
@@ -61,4 +62,10 @@ bool folders_not_collected(const char *name, size_t len)
             return true;
     }
     return len > 0 && name[0] == '.';
+}
+
+bool folders_is_read_at_top(const char *path)
+{
+    return strcasecmp(path, "testmesh.ini") == 0 ||
+           fnmatch("requirements*.txt", path, FNM_CASEFOLD | FNM_PATHNAME) == 0;
 }

@@ -23,4 +23,8 @@ const char *folders_why_dropped(const char *name, size_t len);
 /* Whether the folder is skipped when an instructor's upload is searched for test modules. */
 bool folders_not_collected(const char *name, size_t len);
 
+/* Whether an instructor's file belongs at the top of a project even if the tests go into a folder:
+ * testmesh.ini, and the lists of packages. A path with a folder does not. */
+bool folders_is_read_at_top(const char *path);
+
 #endif

@@ -95,7 +95,8 @@ def test_an_empty_section_shows_all_tests(school: Node) -> None:
     course = Course.create(school, STAFF, {**TESTS, "testmesh.ini": INI + "test_one[1] = name\n"}, "Ana\n")
     course.hand_in("Ana", CALC)
     moved = {"tests/test_open.py": OPEN["test_open.py"], "tests/test_final.py": EXAM}
-    (shown,) = replace(course, {**moved, "testmesh.ini": "[hidden]"})
+    gone, shown = replace(course, {**moved, "testmesh.ini": "[hidden]"})
+    assert gone.endswith("are gone: test_exam.py, test_open.py")
     assert sorted(shown.split(": ")[-1].split(", ")) == [
         "tests/test_final.py::test_a", "tests/test_final.py::test_b", "tests/test_open.py::test_one[1]",
         "tests/test_open.py::test_quiz"]

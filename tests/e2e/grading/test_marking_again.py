@@ -55,7 +55,9 @@ def test_a_pair_of_files_that_is_gone(desk: Desk) -> None:
 def test_new_tests_take_the_earlier_place(desk: Desk, first: str, second: str, place: str) -> None:
     desk.write({f"class/piet/{place}b.txt": "0", f"class/nora/{place}b.txt": "0"})
     for folder in first, second:
-        desk.write({f"{folder}/test_plot.py": READS % (place + "b.txt"), f"{folder}/b.txt": "2"})
+        desk.write({f"{folder}/test_plot.py": READS % (place + "b.txt"), f"{folder}/b.txt": "2",
+                    f"{folder}/testmesh.ini": "scale = 20\n", f"{folder}/requirements-dev.txt": "six\n",
+                    f"{folder}/conftest.py": "import six\n", f"{folder}/zoo/requirements.txt": ""})
     desk.type(f"run class --tests {first} --solution solution")
     assert "like the previous tests" in desk.type(f"rerun ID --tests {second}")
     assert desk.marks == [20, 0] and desk.warnings("tests-changed") == []
@@ -67,6 +69,14 @@ def test_they_move_if_a_warning_advised_it(desk: Desk) -> None:
     assert "in a folder with another name" in desk.type("run class --tests tests --solution solution")
     desk.type("rerun ID --tests fixed")
     assert desk.marks == [20, 0] and desk.warnings("tests-changed") == []
+
+
+def test_tests_that_name_their_folder_stay_in_it(desk: Desk) -> None:
+    for folder in "first", "tests":
+        desk.write({f"{folder}/test_plot.py": "from tests import helper\n" + FIXED, f"{folder}/helper.py": ""})
+    desk.type("run class --tests first")
+    desk.type("rerun ID --tests tests")
+    assert desk.marks == [20, 10]
 
 
 def test_a_layout_of_their_own_stays_with_a_warning(desk: Desk) -> None:
