@@ -627,7 +627,7 @@ def show(name, results):
     seconds = sum(result.seconds for result in results)  # one after the other; they run beside each other
     print("%-10s %5d passed  %3d failed  %3d skipped  %7.1f s" % (name, *counts, seconds))
     reasons = {}
-    for result in results:
+    for result in results if name != "unit" else ():  # A unit test skips only if it belongs to another build or size.
         for test, reason in result.skips:
             reasons.setdefault(reason, []).append(test)
     for reason, tests in sorted(reasons.items()):
