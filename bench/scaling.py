@@ -65,10 +65,11 @@ def run(arguments: list[str]) -> dict[str, tuple[float, float]]:
                 independent_s = measure(folder, [*client, "--independent"], FAILING).end_s
                 made.write(folder, {"new": {"testmesh.ini": f"[testmesh]\nsetup = sleep {SETUP_S}\n"}})
                 first_s = measure(folder, client, name="new").end_s
-            xdist_s = measure(folder, [python, "-m", "pytest", "-q", "-n", str(SLOTS * count)], FAILING).end_s
+            xdist = [python, "-m", "pytest", "-q", "-n", str(SLOTS * count)]
+            xdist_green_s, xdist_red_s = (measure(folder, xdist, failing).end_s for failing in ((), FAILING))
             print(f"{count} nodes: green {green_s:.1f} s, answer {red.answer_s:.1f} s, red {red.end_s:.1f} s, "
-                  f"independent {independent_s:.1f} s, pytest -n {xdist_s:.1f} s, first upload {first_s:.1f} s",
-                  flush=True)
+                  f"independent {independent_s:.1f} s, first upload {first_s:.1f} s; "
+                  f"pytest -n: green {xdist_green_s:.1f} s, red {xdist_red_s:.1f} s", flush=True)
             if count == NODES_OF_GOAL:
                 ratios = {"answer": ((red.answer_s - ALLOWANCE_S) / green_s, GOAL),
                           "independent": ((independent_s - ALLOWANCE_S) / green_s, GOAL),

@@ -147,5 +147,10 @@ def ratios(page: str, name_at: int, ratio_at: int) -> Dict[str, List[str]]:
 
 
 def test_each_figure_of_the_readme_is_that_of_its_benchmark() -> None:
-    headlines, measured = ratios("README.md", -1, -2), ratios("docs/operators/performance.md", 0, -1)
+    headlines, measured = ratios("README.md", -1, -2), ratios("docs/reference/benchmarks.md", 0, -1)
     assert headlines and headlines == {name: measured.get(name) for name in headlines}
+
+
+def test_the_scaling_of_the_readme_is_that_of_the_benchmark() -> None:
+    rows = re.findall(r"(?:\| [\d.]+ s ){4}\|", read("README.md"))
+    assert rows and all(row.replace(" s", "") in read("docs/reference/benchmarks.md") for row in rows)

@@ -1,6 +1,6 @@
 /* Whole meshes: how long deaths take to be known, that partitions heal, that loss kills nobody.
  * SWIM_SEEDS=n runs n seeds a figure instead of the few that every build runs; the figures in
- * docs/operators/performance.md are from 100. */
+ * docs/reference/benchmarks.md are from 100. */
 #include "tests/lib/rounds.h"
 #include "world.h"
 
