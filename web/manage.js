@@ -33,7 +33,8 @@ function markAgain(base) {
     'Mark again',
     [
       quiet(
-        'Send the whole folder of tests, because it replaces the earlier one. An empty field keeps what you sent before. ' +
+        'Send the whole folder of tests, because it replaces the earlier one. ' +
+          'An empty field keeps what you sent before. ' +
           'Late submissions and adjusted marks stay, and so does this evaluation.',
       ),
       sides(tests.element, solution.element),

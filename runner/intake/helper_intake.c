@@ -91,8 +91,8 @@ static int look_into_tests(struct task *self, const char *name, struct bundle_fa
     facts->given = given_read(fd, err);
     if (!facts->given ||
         (self->spec.overlay && self->base_path &&
-         previous_apply(self->previous, self->base_fd, self->out_fd, name, &self->writer, facts,
-                        err)))
+         previous_apply((struct previous_tests){self->base_fd, self->previous}, self->out_fd, name,
+                        &self->writer, facts, err)))
         return err->code;
     return solution_take_out(self->out_fd, name, &self->writer, facts, err);
 }

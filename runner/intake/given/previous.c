@@ -269,7 +269,7 @@ static void list_gone(struct given *given, const struct shift *shift, json_t *be
     }
 }
 
-int previous_apply(struct previous_spec spec, int previous_fd, int dir_fd, const char *name,
+int previous_apply(struct previous_tests previous, int dir_fd, const char *name,
                    struct bundle_writer *writer, struct bundle_facts *facts, struct err *err)
 {
     static const struct bundle_visitor listing = {.begin = list_item};
@@ -280,21 +280,22 @@ int previous_apply(struct previous_spec spec, int previous_fd, int dir_fd, const
     owned_fd int fd = openat(dir_fd, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
     if (fd < 0)
         return err_set(err, ERR_IO, "open a bundle again: %m");
-    if (bundle_walk(previous_fd, &listing, before, err) || bundle_walk(fd, &listing, now, err))
+    if (bundle_walk(previous.fd, &listing, before, err) || bundle_walk(fd, &listing, now, err))
         return err->code;
     find_shift(facts->given, before, now, &shift);
     const char *settings = facts->given->settings;
     __attribute__((cleanup(move_fini))) struct move move = {
         .shift = &shift, .before = before, .now = now, .writer = writer};
-    move.is_ruled_out =
-        !shift.sent || spec.may_move || (*shift.sent && settings && strstr(settings, shift.sent));
+    move.is_ruled_out = !shift.sent || previous.spec.may_move ||
+                        (*shift.sent && settings && strstr(settings, shift.sent));
     if (!move.is_ruled_out && bundle_walk(fd, &examining, &move, err))
         return err->code;
     bool is_placed = !move.is_ruled_out;
     if ((is_placed && move_bundle(&move, fd, dir_fd, name, facts, err)) ||
-        (spec.inherits && inherit_settings(previous_fd, dir_fd, name, writer, facts, err)))
+        (previous.spec.inherits && inherit_settings(previous.fd, dir_fd, name, writer, facts, err)))
         return err->code;
     /* A file that has moved without advice counts as gone, because a test may miss it. */
-    list_gone(facts->given, is_placed || spec.may_move ? &shift : &(struct shift){0}, before, now);
+    list_gone(facts->given, is_placed || previous.spec.may_move ? &shift : &(struct shift){0},
+              before, now);
     return 0;
 }

@@ -13,10 +13,15 @@ struct previous_spec {
     bool may_move; /* the new tests stay in the place for which they were sent */
 };
 
+struct previous_tests {
+    int fd; /* borrowed: their bundle */
+    struct previous_spec spec;
+};
+
 /* Places the new tests, which are the bundle `name` in the folder `dir_fd`, and lets them inherit.
- * Updates `facts`, and sets `place` and `gone` of `facts->given`. `previous_fd`, borrowed, is the
- * bundle of the previous tests. Blocks. Errors: those of inherit_settings() and given_read(). */
-int previous_apply(struct previous_spec spec, int previous_fd, int dir_fd, const char *name,
+ * Updates `facts`, and sets `place` and `gone` of `facts->given`. Blocks. Errors: those of
+ * inherit_settings() and given_read(). */
+int previous_apply(struct previous_tests previous, int dir_fd, const char *name,
                    struct bundle_writer *writer, struct bundle_facts *facts,
                    struct err *err) ERR_CHECKED;
 

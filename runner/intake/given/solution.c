@@ -212,7 +212,7 @@ int solution_take_out(int dir_fd, const char *name, struct bundle_writer *writer
     } else if (is_named) {
         struct bundle_facts rest = {0};
         rc = split_bundle(self, dir_fd, name, &rest, err);
-        if (!rc) {
+        if (rest.given) {
             rest.given->place = steal_ptr(&given->place);
             rest.given->gone = steal_ptr(&given->gone);
             given_free(given);
