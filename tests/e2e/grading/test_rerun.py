@@ -215,7 +215,9 @@ def test_the_client(node: Node, tmp_path) -> None:
     newest = node.get_json("/evaluation?by=desk")["items"][0]
     assert newest["rerun_of"] == first and newest["mean_nota"] == 20
     code, text = client("rerun", first, "--failed", "--json")
-    assert code == 1 and ran(json.loads(text)) == {"max": ["mul"]}
+    document, end = json.JSONDecoder().raw_decode(text)
+    assert code == 1 and ran(document) == {"max": ["mul"]}
+    assert f"the submission of tom (evaluation {newest['id']})" in text[end:]
     code, text = client("rerun", first, "--project", "eva")
     assert code == 4 and "eva" in text, text
     code, text = client("tests", first, "--failed", "--project", "eva")
