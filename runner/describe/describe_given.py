@@ -8,6 +8,7 @@ from typing import Iterator, List, Set, Tuple
 
 from describe_lists import Lists
 from describe_project import Project, abbreviate_list
+from describe_request import ORIGINS
 from describe_requirements import TEST_FILES, ListBuilder, PackageList, find_given_list, is_given
 from describe_settings import NAME, nearest_files, read_settings
 from describe_sources import name_of
@@ -16,7 +17,6 @@ MARK = re.compile(r'#line \d+ "(.*)"')
 LINE = re.compile(r"(?:.*\\\n)*.*\n")  # with its continuations
 URL = re.compile(r"[\w+]+://")
 VERSIONED = re.compile(r"\s*(?P<name>[\w.-]+(\[[^]]*\])?)\s*([<>=!~(][^;#\n]*|(?=[;#]|$))(?P<marker>;[^#\\\n]*)?")
-REQUESTED = ("the format of the tests", "--with", "coverage")  # the origins that add_requested() names
 
 
 def has_given_settings(project: Project) -> bool:
@@ -53,7 +53,7 @@ def list_lines(project: Project, text: str) -> Iterator[Tuple[str, bool]]:
         mark = MARK.match(line)
         if mark:
             file = mark[1].partition(" ")[0]  # a section or key may follow
-            is_instructors = mark[1] in REQUESTED or is_given(project, mark[1]) or (
+            is_instructors = mark[1] in ORIGINS or is_given(project, mark[1]) or (
                 has_given_settings(project) if file == NAME else is_given(project, file))
         yield line, is_instructors
 

@@ -12,6 +12,9 @@ from describe_reader import choose_python, parse_self_install
 from describe_requirements import ListBuilder, PackageList, dependency_groups, expand_group, own_dependencies
 from describe_tools import convert_table, poetry_extras
 
+# The origins of the lines that add_requested() appends.
+ORIGINS = OF_FORMAT, OF_OPTION, OF_COVERAGE = "the format of the tests", "--with", "coverage"
+
 
 class Request(NamedTuple):
     """The parsed arguments. Texts and lists are empty if their option is absent."""
@@ -118,9 +121,9 @@ def add_requested(project: Project, request: Request, lists: List[PackageList],
     """
     lines = ListBuilder(project)
     if packages:
-        lines.put_list(packages, "the format of the tests")
+        lines.put_list(packages, OF_FORMAT)
     if request.packages:
-        lines.put_list(request.packages, "--with")
+        lines.put_list(request.packages, OF_OPTION)
     owners = [project] + [part.inner for part in find_local_packages(project, lists[0].text)] \
         if request.extras or request.groups else []
     for kind, names, find in (("extra", request.extras, extras_of), ("dependency group", request.groups, groups_of)):
@@ -133,5 +136,7 @@ def add_requested(project: Project, request: Request, lists: List[PackageList],
             lines.put_list([line for rows in found for line in rows], "%s %s" % (kind, name))
     for each in lists:
         has_cov = re.search(r"(?im)^[^\S\n]*pytest[-_.]cov\b(?![-_.])", each.text + lines.text())
-        each.text += lines.text() + ('#line 1 "coverage"\npytest-cov\n' if request.coverage and not has_cov else "")
+        each.text += lines.text()
+        if request.coverage and not has_cov:
+            each.text += lines.mark(1, OF_COVERAGE) + "\npytest-cov\n"
     return None
