@@ -16,9 +16,8 @@
 #include <string.h>
 
 #define NEW_FILE "placed.zst.tmp"
-#define READ_MAX                                                                                   \
-    ((size_t)8 << 20) /* bytes of one source, and of all files that stay at the top                \
-                       */
+/* The limit in bytes of one source, and of all files that stay at the top. */
+#define READ_MAX ((size_t)8 << 20)
 
 /* Both folders are owned, and are "" or end with a slash. */
 struct shift {
