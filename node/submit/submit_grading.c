@@ -169,6 +169,9 @@ static int take_variable(struct submit_grading *self, const struct ini_row *row,
     if (strlen(definition) > DOC_TEXT_MAX || self->variables.count == DOC_WORDS_MAX)
         return refuse_row(self, row, "exceeds the limit of 128 variables of 2 KB each", err);
     opt_list_add(&self->variables, definition);
+    owned_mem char *why = ini_keys_explain_variable(row->key);
+    if (why)
+        add_note(self, self->path, mem_printf("line %u: %s", row->line, why));
     return 0;
 }
 
@@ -232,7 +235,7 @@ static const char *take_placement(struct submit_grading *self, const struct ini_
     bool is_folder = strcasecmp(row->key, "folder") == 0;
     self->has_submission |= strcasecmp(row->key, "submission") == 0;
     if (is_folder && self->doc.format_count > 0)
-        return "cannot be used with the format of another grader";
+        return "cannot be used with conceal or with the format of another grader";
     if (self->has_submission && self->folder)
         return "cannot be used here: folder also acts as submission, so set only one of them";
     return placement_add(&self->placement, row->key, row->value);

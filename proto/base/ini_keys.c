@@ -26,18 +26,18 @@ static const struct ini_key keys[] = {
     {"testmesh", "tox", .kind = INI_DESCRIBED},
     {"testmesh", "setup", .kind = INI_SETUP, .is_command = true},
     {"testmesh", "as_of", .kind = INI_AS_OF},
-    {"testmesh", "own_tests", .kind = INI_OWN_TESTS},
-    {"testmesh", "own_plugins", .kind = INI_OWN_PLUGINS},
-    {"testmesh", "solution", .kind = INI_SOLUTION},
-    {"testmesh", "test_timeout", .kind = INI_TEST_TIMEOUT},
-    {"testmesh", "scale", .kind = INI_SCALE},
-    {"testmesh", "submission", .kind = INI_PLACEMENT},
-    {"testmesh", "folder", .kind = INI_PLACEMENT},
-    {"testmesh", "accept", .kind = INI_PLACEMENT},
+    {"testmesh", "own_tests", .kind = INI_OWN_TESTS, .is_for_class = true},
+    {"testmesh", "own_plugins", .kind = INI_OWN_PLUGINS, .is_for_class = true},
+    {"testmesh", "solution", .kind = INI_SOLUTION, .is_for_class = true},
+    {"testmesh", "test_timeout", .kind = INI_TEST_TIMEOUT, .is_for_class = true},
+    {"testmesh", "scale", .kind = INI_SCALE, .is_for_class = true},
+    {"testmesh", "submission", .kind = INI_PLACEMENT, .is_for_class = true},
+    {"testmesh", "folder", .kind = INI_PLACEMENT, .is_for_class = true},
+    {"testmesh", "accept", .kind = INI_PLACEMENT, .is_for_class = true},
     {"testmesh", NULL, .kind = INI_UNKNOWN_KEY},
     {"env", NULL, .kind = INI_ENV},
-    {"points", NULL, .kind = INI_POINTS},
-    {"hidden", NULL, .kind = INI_HIDDEN},
+    {"points", NULL, .kind = INI_POINTS, .is_for_class = true},
+    {"hidden", NULL, .kind = INI_HIDDEN, .is_for_class = true},
     {NULL, NULL, .kind = INI_UNKNOWN_SECTION},
 };
 
@@ -71,4 +71,13 @@ char *ini_keys_explain(const char *name, const char *extra_keys)
     if (!nearest)
         return mem_printf("unknown key \"%.100s\"", name);
     return mem_printf("unknown key \"%.100s\"; did you mean \"%.*s\"?", name, (int)len, nearest);
+}
+
+char *ini_keys_explain_variable(const char *name)
+{
+    const char *key = ini_keys_find("", name)->name;
+    if (!key || strcmp(key, name) != 0)
+        return NULL;
+    return mem_printf("%s is in [env], so it is a variable; the setting belongs in [testmesh]",
+                      key);
 }

@@ -34,8 +34,9 @@ struct ini_key {
     const char *section; /* in lower case; NULL for an unknown one */
     const char *name;    /* NULL: any other key of the section */
     enum ini_kind kind;
-    bool is_command;  /* for a shell, so ; and # begin no comment */
-    bool has_markers; /* the value has requirements: `six ; python_version < "3"` is no comment */
+    bool is_for_class; /* it has an effect only in an instructor's tests */
+    bool is_command;   /* for a shell, so ; and # begin no comment */
+    bool has_markers;  /* the value has requirements: `six ; python_version < "3"` is no comment */
 };
 
 /* Returns a row of the table, never NULL. The section "" is [testmesh]. */
@@ -45,5 +46,9 @@ const struct ini_key *ini_keys_find(const char *section, const char *name);
  * key. `extra_keys` has further known keys, each after a space; if `name` is one of them, returns
  * NULL. */
 char *ini_keys_explain(const char *name, const char *extra_keys);
+
+/* Returns an owned message if a variable of [env] is spelled exactly like a key of [testmesh], as
+ * when the line was appended to the file. Otherwise returns NULL. */
+char *ini_keys_explain_variable(const char *name);
 
 #endif

@@ -87,10 +87,6 @@ def test_what_is_not_understood_is_named(settings: Settings, text: str, note: st
     assert settings(text)["notes"] == ["testmesh.ini " + note]
 
 
-def test_an_instructors_file_is_none_of_a_project(settings: Settings) -> None:
-    assert settings("[testmesh]\nscale = 100\n[points]\ntest_a.py = 10\n[hidden]\ntest_b.py = count")["notes"] == []
-
-
 def test_a_value_whose_meaning_has_changed_gets_a_note_without_it(settings: Settings) -> None:
     got = settings('dependencies = six ; os_name != "nt"\nrequirements = needs.txt ; old\n'
                    '[env]\nA = secret ; b\nB = "secret #1"\nC=#fff # white\nD = "a ; b"\nE =\n "a": "b"\n\n c\n')
@@ -118,3 +114,13 @@ def test_stored_tests_with_an_invalid_value_still_run(tmp_path: Path) -> None:
     assert (got["refusal"], got["requirements"]["text"]) == (None, "six\n")
     assert got["notes"] == ["the instructor's testmesh.ini line 1: install = wheel is not valid; the only value is "
                             "editable"]
+
+
+@pytest.mark.parametrize("text, notes", [
+    ("Test_Timeout = 2s", ["Test_Timeout applies only to an instructor's tests; for your own, use --test-timeout"]),
+    ("scale = 100\nfolder = src", ["scale applies only", "folder applies only"]),
+    ("[points]\ntest_a = 2\ntest_b = 3", ["[points] applies only"]),
+    ("[env]\nDIST = el9\ndist = no", ["line 3: dist is in [env]"])])
+def test_a_line_without_the_expected_effect_has_a_note(settings: Settings, text: str, notes: list[str]) -> None:
+    found = settings(text)["notes"]
+    assert len(found) == len(notes) and all(part in note for part, note in zip(notes, found)), found
