@@ -153,9 +153,11 @@ class ListBuilder:
 
     def put_text(self, text: str, name: str, depth: int, into_constraints: bool) -> None:
         """Adds lines in the format of a requirements file. Its includes are relative to the folder of `name`."""
-        pending, first = [], 1
-        for number, line in enumerate(text.translate(INVISIBLE_CHARACTERS).splitlines(), 1):
-            line, change = make_portable(line)
+        pending, first, is_form_noted = [], 1, False
+        for number, written in enumerate(text.translate(INVISIBLE_CHARACTERS).splitlines(), 1):
+            line, change = make_portable(written)
+            if line not in (written, "#") and not (change or is_form_noted):
+                change, is_form_noted = "pip would refuse lines of this form; this one is read as " + line, True
             if change:
                 self.project.note("%s line %d: %s" % (name, number, change))
             self_extras = parse_self_install(line)
@@ -189,11 +191,16 @@ class ListBuilder:
         """Returns the path of the file `target` that the file `name` includes, or None if the upload lacks it. The
         target may be quoted, or have escaped spaces or Windows separators."""
         target = target.strip("\"'")
-        variants = [os.path.join(os.path.dirname(name), variant) for variant in
-                    (target, target.replace("\\ ", " "), target.replace("\\", "/"))]
+        folder, spellings = os.path.dirname(name), (target, target.replace("\\ ", " "), target.replace("\\", "/"))
+        variants = [os.path.join(folder, spelling) for spelling in spellings]
         if "://" in target or self.project.resolve(variants[0]) is None:
             return None
-        return next((variant for variant in variants if self.project.exists(variant)), None)
+        beside = None
+        if "INSTRUCTORS_LIST" in self.project.rules and is_given(self.project, name):
+            # Clients move requirements*.txt from a folder tests to the top, away from their neighbours.
+            beside = find_given_list(self.project, [os.path.normpath(os.path.join(folder, step, spelling))
+                                                    for step in ("", "tests", "test", "..") for spelling in spellings])
+        return beside or next((variant for variant in variants if self.project.exists(variant)), None)
 
     def put_project(self, extras: List[str], name: str, number: int) -> None:
         self.project.facts.append("%s line %d installs the project itself: its dependencies are installed, "

@@ -57,6 +57,15 @@ def test_the_instructors_list_is_always_installed(desk: Desk, tests: str, folder
     assert found == dict.fromkeys(lists, (20, True))
 
 
+@pytest.mark.parametrize("tests", ["tests", "fixed"])
+def test_the_instructors_list_includes_its_own_neighbours(desk: Desk, tests: str) -> None:
+    desk.write({f"{tests}/requirements.txt": "-r base.txt\n", f"{tests}/base.txt": "-r requirements-more.txt\n",
+                f"{tests}/requirements-more.txt": "six\n", f"{tests}/test_plot.py": "import six\n" + FIXED,
+                "class/piet/base.txt": "my own notes\n"})
+    desk.type(f"run class --tests {tests}")
+    assert desk.marks == [20, 10]
+
+
 def test_a_dropped_line_leaves_its_extras_and_frees_the_plugins(desk: Desk) -> None:
     desk.write({"fixed/requirements.txt": "pytest\nurllib3\n", "class/piet/plot.py": "import socks\n" + GOOD,
                 "class/nora/requirements-dev.txt": "pytest==7.4.4\npytest-asyncio==0.23.2 ; os_name == 'posix'\n",
