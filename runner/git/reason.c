@@ -16,7 +16,7 @@ static bool is_one_of(const char *reason, const char *const *names, size_t count
 bool git_reason_is_projects(const char *reason)
 {
     static const char *const names[] = {
-        "repo-url",       "repo-page",      "repo-host",      "repo-address", "repo-redirect",
+        "repo-url",       "repo-page",      "repo-host",      "repo-redirect",
         "repo-not-found", "repo-token",     "repo-empty",     "repo-branch",  "repo-folder",
         "repo-commit",    "repo-too-large", "repo-forbidden", "repo-damaged", "repo-not-git",
         "repo-format",    "only-documents",

@@ -142,9 +142,7 @@ static int judge_failure(const struct transport *self, CURLcode code, const char
             "this node does not trust its certificate (SSL_CERT_FILE adds authorities)", err);
     default:
         if (self->is_refused)
-            return err_refuse(err, ERR_UNPROCESSABLE, "repo-address",
-                              "%s has the address %s, which is not public", self->spec.url->host,
-                              self->address);
+            return way_refuse_address(self->spec.url->host, self->address, err);
         return unreachable(self, "repo-unreachable", words, err);
     }
 }

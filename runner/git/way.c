@@ -47,9 +47,18 @@ void way_judge(const struct way *self, struct err *err)
     if (count == 0 || !err->reason || strcmp(err->reason, "repo-address") != 0)
         return;
     const struct egress_refusal *first = &refusals[0];
-    (void)err_refuse(err, ERR_UNPROCESSABLE, "repo-address", "%s has the address %s: %s",
-                     first->target.host, first->address[0] ? first->address : first->target.host,
-                     egress_verdict_words(first->verdict));
+    if (first->verdict == EGRESS_NOT_PUBLIC)
+        (void)way_refuse_address(first->target.host, first->address, err);
+    else
+        (void)err_refuse(err, ERR_UNPROCESSABLE, "repo-address", "%s is not allowed: %s",
+                         first->target.host, egress_verdict_words(first->verdict));
+}
+
+int way_refuse_address(const char *host, const char *address, struct err *err)
+{
+    return err_refuse(err, ERR_UNPROCESSABLE, "repo-address",
+                      "%s%s%s is not public; the operator can allow it with --git-allow-address",
+                      host, *address ? " at " : "", address);
 }
 
 void way_close(struct way *self)

@@ -48,6 +48,9 @@ void way_passed(struct way *self);
 /* Puts better words into a failure of the child's, where the proxy refused it something. */
 void way_judge(const struct way *self, struct err *err);
 
+/* Sets and returns the error for a host that is not public. `address` is "" if it is not known. */
+int way_refuse_address(const char *host, const char *address, struct err *err);
+
 void way_close(struct way *self);
 
 /* In the child, while it may still do anything: takes a network of its own. Returns the port of the

@@ -280,7 +280,7 @@ def test_addresses_that_are_not_public(server, tmp_path):
     with Node(tmp_path / "a", *server.node_options()[:2], env=server.node_env(), is_warm=True) as node:
         asked = len(server.requests())
         result = failure_of(node, server.url("o/calc"))
-        assert "(repo-address)" in result["message"] and result["blame"] == "project"
+        assert "--git-allow-address (repo-address)" in result["message"] and result["blame"] == "cluster"
         assert len(server.requests()) == asked
     with Node(tmp_path / "b", *server.node_options(), is_warm=True) as node:
         result = failure_of(node, server.url("o/calc"))
