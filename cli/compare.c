@@ -34,11 +34,12 @@ static size_t *join_tests(struct compare *self)
         mem_new_array(a->test_count + 1, sizeof *sorted_tests);
     size_t *earlier_index = mem_new_array(b->test_count + 1, sizeof *earlier_index);
     for (size_t i = 0; i < a->test_count; i++)
-        sorted_tests[i] = (struct named_index){a->tests[i], i};
+        sorted_tests[i] = (struct named_index){a->tests[i] + self->a.folder_len, i};
     qsort(sorted_tests, a->test_count, sizeof *sorted_tests, compare_names);
     self->a.test_count = a->test_count;
+    self->b.test_count = 0;
     for (size_t i = 0; i < b->test_count; i++) {
-        const struct named_index wanted = {.name = b->tests[i]};
+        const struct named_index wanted = {.name = b->tests[i] + self->b.folder_len};
         const struct named_index *found =
             bsearch(&wanted, sorted_tests, a->test_count, sizeof *sorted_tests, compare_names);
         earlier_index[i] = found != NULL ? found->index : SIZE_MAX;
@@ -46,6 +47,28 @@ static size_t *join_tests(struct compare *self)
         self->b.test_count += found == NULL;
     }
     return earlier_index;
+}
+
+/* Returns the length of the deepest folder that has all tests, with its slash. */
+static size_t measure_folder(const struct grid *grid)
+{
+    const char *first = grid->test_count > 0 ? grid->tests[0] : "";
+    size_t len = strcspn(first, ":");
+    for (size_t i = 0; i < grid->test_count; i++)
+        while (len > 0 && (first[len - 1] != '/' || strncmp(first, grid->tests[i], len) != 0))
+            len--;
+    return len;
+}
+
+/* Like join_tests(). If no name is on both sides, the tests may have moved to another folder. */
+static size_t *join_moved_tests(struct compare *self)
+{
+    owned_mem size_t *earlier_index = join_tests(self);
+    if (self->b.test_count < self->b.grid->test_count)
+        return steal_ptr(&earlier_index);
+    self->a.folder_len = measure_folder(self->a.grid);
+    self->b.folder_len = measure_folder(self->b.grid);
+    return join_tests(self);
 }
 
 /* Returns -1 for a failure or an error, 1 for a pass, and 0 for any other outcome. */
@@ -56,11 +79,11 @@ static int outcome_sign(char letter)
 
 /* Records the points that a test earned before and after, when its outcome sign is unchanged.
  * Returns whether they differ. */
-static bool compare_credit(const struct compare *self, const char *project,
+static bool compare_credit(const struct compare *self, const char *project, size_t earlier_index,
                            struct compare_change *change)
 {
     struct grid_credit then, now;
-    bool had_value = grid_credit(self->a.grid, project, change->test, &then);
+    bool had_value = grid_credit(self->a.grid, project, self->a.grid->tests[earlier_index], &then);
     bool has_value = grid_credit(self->b.grid, project, change->test, &now);
     if (!had_value && !has_value)
         return false;
@@ -85,7 +108,7 @@ static void compare_letters(struct compare_row *row, const struct compare *self,
         struct compare_change change = {
             .test = self->b.grid->tests[i], .before = before[earlier_index[i]], .after = after[i]};
         int now = outcome_sign(change.after), then = outcome_sign(change.before);
-        if (now == then && !compare_credit(self, row->project, &change))
+        if (now == then && !compare_credit(self, row->project, earlier_index[i], &change))
             continue;
         row->changes[row->change_count++] = change;
         row->passing += now > 0 && then < 0;
@@ -136,7 +159,7 @@ void compare_init(struct compare *out, const struct grid *a, const struct result
     out->a.projects = mem_new_array(a->row_count + 1, sizeof(void *));
     out->b.projects = mem_new_array(b->row_count + 1, sizeof(void *));
     out->rows = mem_new_array(b->row_count + 1, sizeof *out->rows);
-    owned_mem size_t *earlier_index = join_tests(out);
+    owned_mem size_t *earlier_index = join_moved_tests(out);
     for (size_t i = 0, k = 0; i < a->row_count || k < b->row_count;) {
         int order = i == a->row_count   ? 1
                     : k == b->row_count ? -1
@@ -243,6 +266,13 @@ static void put_unmatched(const struct compare_side *side, const char *ordinal, 
                    side->test_count == 1 ? " is" : "s are", ordinal);
 }
 
+static void put_folder(const struct compare_side *side, const char *after, struct buf *out)
+{
+    owned_mem char *folder = mem_strndup(side->grid->tests[0], side->folder_len);
+    text_safe(*folder ? folder : "the top folder", NAME_SHOWN, out);
+    buf_puts(out, after);
+}
+
 void compare_put_table(const struct compare *self, bool colour, struct buf *out)
 {
     size_t name_width = 0, changed = 0;
@@ -259,6 +289,11 @@ void compare_put_table(const struct compare *self, bool colour, struct buf *out)
             put_row(self, &self->rows[i], name_width, colour, out);
     buf_printf(out, "%zu of %zu projects changed: %zu tests pass now, %zu fail now\n", changed,
                self->row_count, self->passing, self->failing);
+    if (self->a.folder_len + self->b.folder_len > 0 &&
+        self->b.test_count < self->b.grid->test_count) {
+        put_folder(&self->a, " of the first is compared with ", out);
+        put_folder(&self->b, " of the second\n", out);
+    }
     put_unmatched(&self->a, "first", out);
     put_unmatched(&self->b, "second", out);
 }

@@ -34,6 +34,7 @@ struct compare_side {
     const char **projects;       /* the projects that only this evaluation has */
     size_t project_count;
     size_t test_count; /* the number of tests that only this evaluation has */
+    size_t folder_len; /* the bytes at the start of each test's name that the comparison skips */
 };
 
 struct compare {

@@ -3,10 +3,13 @@ from __future__ import annotations
 
 import json
 import subprocess
+from pathlib import Path
 
 import calculators
 import downloads
+import pytest
 import zips
+from desk import WRONG, Desk
 from node import PROGRAM, Node
 
 
@@ -52,3 +55,15 @@ def test_other_tests_are_no_change(node: Node) -> None:
     assert shown.returncode == 0, shown
     assert shown.stdout.endswith("0 fail now\n1 test is only in the first\n1 test is only in the second\n")
     assert "100.00 -> 50.00" in shown.stdout
+
+
+@pytest.mark.ci
+def test_tests_that_have_moved_to_another_folder(node: Node, tmp_path: Path) -> None:
+    desk = Desk(node, tmp_path)
+    desk.write({"tests/test_plot.py": WRONG})
+    desk.type("run class --tests tests")
+    first = desk.id
+    desk.type("run class --tests fixed")
+    shown = diff(node, first, desk.id).stdout
+    assert "now pass: test_b" in shown and "only in" not in shown and "tests/ of the first" in shown
+    assert diff(node, desk.id, first).returncode == 1
