@@ -370,9 +370,23 @@ static void add_rows(const struct rerun *self, struct rows *to, const struct doc
             add_row(to, earlier[i]);
 }
 
+/* Returns the platform that takes feedback back by its students' ids, if the class came from one.
+ */
+static enum platform find_feedback_platform(const struct doc_req *req)
+{
+    for (size_t p = 0; p < req->project_count; p++) {
+        struct student student;
+        student_read_stored(&req->projects[p], &student);
+        if (student.platform == PLATFORM_MOODLE || student.platform == PLATFORM_CANVAS)
+            return student.platform;
+    }
+    return PLATFORM_NONE;
+}
+
 /* Returns an owned remark on how an uploaded project was used. It names the uploaded folder or file
  * if that differs from the project's name. */
-static char *describe_sent(const struct rerun *self, const struct entry *entry)
+static char *describe_sent(const struct rerun *self, const struct entry *entry,
+                           enum platform platform)
 {
     const char *folder = self->request->folder;
     const char *as = folder && strchr(folder, '/') ? folder : entry->sent->name;
@@ -384,9 +398,16 @@ static char *describe_sent(const struct rerun *self, const struct entry *entry)
         : entry->is_changed     ? "replaces the earlier submission"
         : has_new_marking(self) ? "has the same files as before"
                                 : "has the same files as before and keeps its results";
-    return entry->sent->student.platform || strcmp(as, entry->project.name) == 0
-               ? mem_strdup(what)
-               : mem_printf("%s (sent as %s)", what, as);
+    if (entry->sent->student.platform)
+        return mem_strdup(what);
+    owned_buf text = BUF_INIT;
+    buf_puts(&text, what);
+    if (strcmp(as, entry->project.name) != 0)
+        buf_printf(&text, " (sent as %s)", as);
+    if (entry->earlier < 0 && platform != PLATFORM_NONE)
+        buf_printf(&text, "; it has no id from %s, so return its feedback file by hand",
+                   platform_title(platform));
+    return mem_strdup(buf_str(&text));
 }
 
 /* "extensions/ulla" and "ulla/hw3" look alike, so the outer folder names the project. A second
@@ -407,11 +428,14 @@ static void warn_of_other_folder(const struct rerun *self, struct entry *entry, 
 
 static void remark_on_sent(const struct rerun *self, struct rows *to)
 {
+    if (is_run_of_checkout(self))
+        return;
+    enum platform platform = find_feedback_platform(self->earlier->req);
     for (size_t i = 0; i < self->count; i++) {
         struct entry *entry = &self->entries[i];
         if (!entry->sent)
             continue;
-        entry->remark = describe_sent(self, entry);
+        entry->remark = describe_sent(self, entry, platform);
         add_row(to, (struct doc_ignored){.path = entry->project.name, .why = entry->remark});
         warn_of_other_folder(self, entry, to);
     }

@@ -215,6 +215,7 @@ def test_only_changes_are_sent(node, tmp_path, tmp_path_factory):
         whole = run(folder, "--mesh", empty.address)
         paths = [(at, f"/evaluation/{mesh_line(done)[0]}") for at, done in ((node, changed), (empty, whole))]
         assert {at.get_json(path)["name"] for at, path in paths} == {folder.name}
+        assert not any("earlier" in row["why"] for at, path in paths for row in at.get_json(path).get("remarks", ()))
         sources = [at.get(path + "/sources/project").body for at, path in paths]
     assert mesh_line(changed)[1] < 100 and mesh_line(whole)[1] > 2000
     assert said(changed) == said(whole)
