@@ -79,7 +79,7 @@ static bool put_token_error(const struct advice_refusal *refusal, const char *co
     if (refusal->token == ADVICE_OPERATOR_TOKEN && (refusal->status == 401 || is_forbidden))
         buf_printf(out,
                    "%.200s has another operator token\n  hint: name its data folder with --data, "
-                   "or its token with --operator-token-file",
+                   "its token with --operator-token-file, or another node with --node",
                    refusal->url);
     else if (refusal->status != 401)
         return false;

@@ -33,6 +33,27 @@ void client_note_missing(const struct http_answer *answer)
           stderr);
 }
 
+bool client_note_unfinished(struct http_client *http, const json_t *document)
+{
+    const char *id = json_in_str(document, "id", "");
+    (void)fflush(stdout);
+    if (strcmp(json_in_str(document, "assignment", ""), id) != 0) {
+        if (result_is_final(json_in_str(document, "status", "")))
+            return false;
+        fprintf(stderr, "testmesh: the evaluation has not ended; `testmesh watch %s` shows what is "
+                        "running\n", id);
+        return true;
+    }
+    struct err err = ERR_INIT;
+    owned_mem char *path = mem_printf("/assignments/%s", id);
+    owned_json *assignment = client_get_json(http, path, &err);
+    long long pending = json_in_int(assignment, "pending", 0);
+    if (pending > 0)
+        fprintf(stderr, "testmesh: %lld attempt%s still being marked\n", pending,
+                pending == 1 ? " is" : "s are");
+    return pending > 0;
+}
+
 json_t *client_get_json(struct http_client *http, const char *path, struct err *err)
 {
     return client_ask_json(http, &(struct http_request){.path = path}, err);

@@ -16,6 +16,10 @@ bool client_may_return(const struct err *err, uint64_t answered_ms);
 /* Prints a note to standard error if the response lacks the tests of modules; once in a process. */
 void client_note_missing(const struct http_answer *answer);
 
+/* Says on standard error if more results are to come, and returns whether it did. `document` is the
+ * JSON of an evaluation or of an assignment's class. */
+bool client_note_unfinished(struct http_client *http, const json_t *document);
+
 /* Asks for `path` and reads the answer as JSON. Returns owned, or NULL. */
 json_t *client_get_json(struct http_client *http, const char *path, struct err *err) ERR_CHECKED;
 

@@ -257,6 +257,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
                    ? verb_fail(&err)
                    : CLI_PASSED;
     verb_warn(document);
+    (void)client_note_unfinished(http, document);
     bool is_withheld = warnings_withheld(document) != NULL;
     bool has_marks = self->format != FORMAT_JUNIT || self->into != NULL;
     if (is_withheld && has_marks)

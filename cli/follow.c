@@ -137,15 +137,18 @@ static void show_status(struct follow *self)
         log_long_step(self);
         log_long_tests(self);
     }
+    const char *long_test = NULL;
+    for (size_t i = 0; long_test == NULL && i < json_array_size(self->long_turns); i++)
+        long_test = find_long_test(self, i);
+    if (long_test != NULL && !is_quiet(self) && seen_add(&self->seen, "/hang", ""))
+        terminal_printf(&self->terminal,
+                        "hint: if a test hangs, `testmesh run --test-timeout 10s` shows where\n");
     if (!self->terminal.live || self->result.id == NULL)
         return;
     owned_buf line = BUF_INIT;
     double elapsed_s = (double)(clock_mono_ms() - self->start_ms) / 1000;
     double age_s = (double)(clock_mono_ms() - self->told_ms) / 1000;
     size_t width = terminal_width(&self->terminal) - 1;
-    const char *long_test = NULL;
-    for (size_t i = 0; long_test == NULL && i < json_array_size(self->long_turns); i++)
-        long_test = find_long_test(self, i);
     if (long_test != NULL)
         report_long_test(&self->result, long_test, elapsed_s, width, &line);
     else

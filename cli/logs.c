@@ -162,6 +162,7 @@ static int print_failed(const struct logs_options *self, struct http_client *htt
     if (printed == 0)
         printf("no module has failed%s; `testmesh show %s --modules` lists the modules\n",
                result.final ? "" : " so far", id);
+    (void)client_note_unfinished(http, document);
     return 0;
 }
 

@@ -64,17 +64,20 @@ void report_module(const struct result *result, const struct result_module *modu
 {
     owned_buf cell = BUF_INIT;
     owned_buf outcome = BUF_INIT;
-    text_safe(module->outcome, 20, &outcome);
+    bool is_running = module->state == RESULT_RUNNING;
+    text_safe(is_running ? "running" : module->outcome, 20, &outcome);
     text_cell(buf_str(&outcome), 12, true, &cell);
-    text_styled(style_of(module->outcome), buf_str(&cell), colour, out);
+    text_styled(is_running ? TEXT_PLAIN : style_of(module->outcome), buf_str(&cell), colour, out);
     buf_putc(out, ' ');
     text_safe(result->projects[module->project].label, NAME_SHOWN, out);
     buf_puts(out, "  ");
     text_safe(module->path, NAME_SHOWN, out);
-    buf_puts(out, "  ");
-    put_counts(&module->counts, out);
-    buf_puts(out, "  ");
-    text_duration(module->time_s, out);
+    if (!is_running) {
+        buf_puts(out, "  ");
+        put_counts(&module->counts, out);
+        buf_puts(out, "  ");
+        text_duration(module->time_s, out);
+    }
     if (strcmp(module->blame, "cluster") == 0)
         buf_puts(out, "  (a fault of the mesh, not of the tests)");
     buf_putc(out, '\n');

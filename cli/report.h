@@ -17,7 +17,7 @@ void report_add_verdict(struct tabular *table, const json_t *subject);
 void report_losses(const struct result *result, struct buf *out);
 
 /* Appends one line about a module that is done: "passed  calc  tests/test_a.py  12 passed  0.31 s".
- */
+ * The line of a running module ends with its path. */
 void report_module(const struct result *result, const struct result_module *module, bool colour,
                    struct buf *out);
 

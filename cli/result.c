@@ -163,6 +163,12 @@ static int read_fetch(struct result_fetch *out, const char *name, const json_t *
     return rc;
 }
 
+bool result_is_final(const char *status)
+{
+    return strcmp(status, "done") == 0 || strcmp(status, "cancelled") == 0 ||
+           strcmp(status, "failed") == 0;
+}
+
 bool result_is_fetching(const struct result_fetch *self)
 {
     return self->phase != NULL && strcmp(self->phase, "done") != 0 &&
@@ -320,8 +326,7 @@ static int read_root(struct result *self, const json_t *root, struct err *err)
     self->wait = json_in_str(json_object_get(root, "wait"), "message", NULL);
     self->id = mem_strdup(id);
     self->status = mem_strdup(status);
-    self->final = strcmp(status, "done") == 0 || strcmp(status, "cancelled") == 0 ||
-                  strcmp(status, "failed") == 0;
+    self->final = result_is_final(status);
     self->incomplete = json_in_bool(root, "incomplete", false);
     int rc = get_count(root, "executed", &location, &self->executed, err);
     if (rc == 0)

@@ -125,6 +125,9 @@ const struct result_project *result_find(const struct result *self, const char *
  * or more than one project. */
 const json_t *result_find_module(const struct result *self, const char *path);
 
+/* Returns whether an evaluation with this status has ended. */
+bool result_is_final(const char *status);
+
 /* Returns whether the clone is still waiting or in progress. */
 bool result_is_fetching(const struct result_fetch *self);
 

@@ -354,7 +354,8 @@ static void tell_packed(const struct pack *pack)
     if (pack->path == NULL)
         return;
     owned_buf line = BUF_INIT;
-    buf_printf(&line, "sending %zu files and folders, ", pack->files);
+    buf_printf(&line, "sending %zu %s, ", pack->files,
+               pack->files == 1 ? "file" : "files and folders");
     text_size(pack->bytes, &line);
     if (pack->skipped > 0)
         buf_printf(&line, " (%zu left out: version control, environments, caches)", pack->skipped);

@@ -77,7 +77,7 @@ static void show(struct http_client *http, const struct result *result,
     terminal_init(&terminal, stdout);
     warnings_put(result->json, terminal.colour, &out);
     for (size_t i = 0; options->modules && i < result->module_count; i++) {
-        if (result->modules[i].state == RESULT_DONE)
+        if (result->modules[i].state != RESULT_PENDING)
             report_module(result, &result->modules[i], terminal.colour, &out);
     }
     report_faults(result, terminal.colour, &out);

@@ -147,13 +147,6 @@ static int submit_request(struct http_client *http, const char *body, char **id,
 
 /* ---- the result ------------------------------------------------------------------------------ */
 
-static bool is_final(const json_t *result)
-{
-    const char *status = json_in_str(result, "status", "");
-    return strcmp(status, "done") == 0 || strcmp(status, "cancelled") == 0 ||
-           strcmp(status, "failed") == 0;
-}
-
 static int exit_code_of(const json_t *result)
 {
     if (strcmp(json_in_str(result, "status", ""), "cancelled") == 0)
@@ -207,7 +200,7 @@ static int await_result(struct http_client *http, const char *id, bool is_json)
         owned_json *result = json_in_parse(buf_str(&answer.body), answer.body.len, &err);
         if (!result)
             break;
-        if (is_final(result)) {
+        if (result_is_final(json_in_str(result, "status", ""))) {
             print_result(result, &answer.body, is_json);
             return exit_code_of(result);
         }

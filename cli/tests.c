@@ -288,8 +288,13 @@ static int run(const void *options, const struct opt_list *operands, const struc
     }
     if (self.count > 0 || self.options->shared.json)
         return CLI_PASSED;
+    owned_mem char *path = mem_printf("/evaluation/%s", id);
+    owned_json *document = client_get_json(http, path, &err);
+    bool is_unfinished = document != NULL && client_note_unfinished(http, document);
     if (self.options->failed)
         puts("no test failed");
+    else if (is_unfinished)
+        puts("no tests so far");
     else
         printf("no tests; testmesh show %s shows the reason\n", query.id);
     return CLI_PASSED;

@@ -157,6 +157,11 @@ def test_a_long_test_is_named_and_a_cancelled_log_is_explained(front: Node) -> N
     watcher = Watcher(front, id)
     try:
         watcher.wait_for("test_cart.py::test_change, for over 10 s")
+        watcher.wait_for("--test-timeout")
+        assert "running      loop  test_cart.py\n" in in_a_pipe(front, "show", id, "--modules").stdout
+        for command in ["logs"], ["tests"], ["tests", "--failed"]:
+            done = in_a_pipe(front, *command, id)
+            assert f"`testmesh watch {id}`" in done.stderr and "shows the reason" not in done.stdout
     finally:
         in_a_pipe(front, "cancel", id)
     watcher.finish()
