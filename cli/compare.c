@@ -7,6 +7,7 @@
 #include "cli/text.h"
 #include "proto/base/grade.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 
 #include <string.h>
 
@@ -49,18 +50,19 @@ static size_t *join_tests(struct compare *self)
     return earlier_index;
 }
 
-/* Returns the length of the deepest folder that has all tests, with its slash. */
+/* Returns the length of "tests/" or "test/" if all tests are in that folder, or else 0. */
 static size_t measure_folder(const struct grid *grid)
 {
-    const char *first = grid->test_count > 0 ? grid->tests[0] : "";
-    size_t len = strcspn(first, ":");
+    bool is_singular = grid->test_count > 0 && str_starts_with(grid->tests[0], "test/");
+    const char *folder = is_singular ? "test/" : "tests/";
     for (size_t i = 0; i < grid->test_count; i++)
-        while (len > 0 && (first[len - 1] != '/' || strncmp(first, grid->tests[i], len) != 0))
-            len--;
-    return len;
+        if (!str_starts_with(grid->tests[i], folder))
+            return 0;
+    return strlen(folder);
 }
 
-/* Like join_tests(). If no name is on both sides, the tests may have moved to another folder. */
+/* Like join_tests(). If no name is on both sides, the tests may have entered or left that folder.
+ */
 static size_t *join_moved_tests(struct compare *self)
 {
     owned_mem size_t *earlier_index = join_tests(self);

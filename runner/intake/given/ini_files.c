@@ -19,18 +19,7 @@ struct writer {
     struct opt_list notes;
 };
 
-static char *explain_class_key(const struct ini_row *row, const struct ini_key *key)
-{
-    if (!key->name)
-        return mem_printf("[%s] applies only to an instructor's tests", key->section);
-    return mem_printf("%s applies only to an instructor's tests%s", row->key,
-                      row->kind == INI_TEST_TIMEOUT
-                          ? "; for your own, use --test-timeout of testmesh run, or pytest-timeout"
-                          : "");
-}
-
-/* Returns the note on a project's row, owned, or NULL. It never has the value, which may be a
- * secret. */
+/* Returns the note on a row, owned, or NULL. It never has the value, which may be a secret. */
 static char *explain_row(const struct ini_row *row)
 {
     if (row->kind == INI_MISTAKE)
@@ -40,10 +29,7 @@ static char *explain_row(const struct ini_row *row)
                           row->section);
     if (row->kind == INI_UNKNOWN_KEY)
         return ini_keys_explain(row->key, "");
-    const struct ini_key *key = ini_keys_find(row->section, row->key);
-    if (key->is_for_class)
-        return explain_class_key(row, key);
-    if (row->kind != INI_ENV && !key->has_markers)
+    if (row->kind != INI_ENV && !ini_keys_find(row->section, row->key)->has_markers)
         return NULL;
     if (row->has_semicolon_comment)
         return mem_printf("%.100s: the text from \" ;\" on is a comment; to keep it, as earlier "
@@ -53,7 +39,7 @@ static char *explain_row(const struct ini_row *row)
         return mem_printf("%.100s: the \"#\" in quotes is part of the value; earlier releases cut "
                           "the value there",
                           row->key);
-    return row->kind == INI_ENV ? ini_keys_explain_variable(row->key) : NULL;
+    return NULL;
 }
 
 static int put_row(void *arg, const struct ini_row *row, struct err *err)
@@ -63,12 +49,9 @@ static int put_row(void *arg, const struct ini_row *row, struct err *err)
     ini_put_row(self->json, row);
     owned_mem char *why = self->notes.count < INI_FILES_NOTES_MAX ? explain_row(row) : NULL;
     if (why) {
-        bool is_on_section =
-            row->kind == INI_UNKNOWN_SECTION || row->kind == INI_POINTS || row->kind == INI_HIDDEN;
-        unsigned line = is_on_section ? row->section_line : row->line;
+        unsigned line = row->kind == INI_UNKNOWN_SECTION ? row->section_line : row->line;
         owned_mem char *note = mem_printf("line %u: %s", line, why);
-        if (self->notes.count == 0 || strcmp(self->notes.items[self->notes.count - 1], note) != 0)
-            opt_list_add(&self->notes, note);
+        opt_list_add(&self->notes, note);
     }
     return 0;
 }

@@ -67,3 +67,12 @@ def test_tests_that_have_moved_to_another_folder(node: Node, tmp_path: Path) -> 
     shown = diff(node, first, desk.id).stdout
     assert "now pass: test_b" in shown and "only in" not in shown and "tests/ of the first" in shown
     assert diff(node, desk.id, first).returncode == 1
+
+
+@pytest.mark.ci
+def test_namesakes_in_other_folders_are_other_tests(node: Node) -> None:
+    ids = [node.submit(zips.of_files({"shop.py": "", f"tests/{kind}/test_a.py": f"def test_a(): assert {passes}\n"}))
+           for kind, passes in (("unit", True), ("integration", False))]
+    for each in ids:
+        node.wait_done(each)
+    assert diff(node, *ids).returncode == 0
