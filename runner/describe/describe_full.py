@@ -144,6 +144,6 @@ def find_full(project: Project, found: PackageList) -> Optional[PackageList]:
     full.lines.put_settings()
     project.notes[:] = [note for note in project.notes if NOT_INSTALLED not in note]
     named = ([found.source] if found.source != "none" else []) + full.used
-    pinned = '#line 1 "%s"\n%s\n' % (lock, "\n".join(pins)) if pins else ""
+    pinned = '#line 0 "%s"\n%s\n' % (lock, "\n".join(pins)) if pins else ""
     return PackageList(" + ".join(named[:4] + ([lock] if pins else [])), "%s in the project" % " and ".join(named[:4]),
                        found.text + full.lines.text(), found.constraints + pinned, basic_files + full.lines.files)

@@ -72,7 +72,7 @@ def keep_own(project: Project, lists: Lists) -> List[LocalPackage]:
         for part in parts:
             if part.needs:
                 needs = "\n".join(line for line in part.needs if "\n" not in line)
-                found.text = drop_local_lines('%s#line 1 "%s"\n%s\n' % (found.text, part.path, needs), names, project)
+                found.text = drop_local_lines('%s#line 0 "%s"\n%s\n' % (found.text, part.path, needs), names, project)
     return parts
 
 

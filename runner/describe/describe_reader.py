@@ -69,23 +69,25 @@ class RejectedLine(Exception):
 
 def logical_lines(text: str) -> Iterator[Tuple[str, str]]:
     """Yields each line with its place in the user's files. Strips comments and joins continuation lines. As in C,
-    `#line 3 "name"` sets the place of the next line."""
-    place, number, pending, first = "line", 0, "", 0
+    `#line 3 "name"` sets the place of the next line. After `#line 0`, the lines are items of a setting and have no
+    numbers."""
+    name, number, pending, place, has_numbers = "", 0, "", "", True
     for line in re.split(r"\r\n|\r|\n", text):
         mark = re.match(r'#line (\d+) "(.*)"$', line)
         if mark:
-            place, number = mark.group(2) + " line", int(mark.group(1)) - 1
+            name, number, has_numbers = mark.group(2), int(mark.group(1)) - 1, mark.group(1) != "0"
             continue
         number += 1
-        first = first if pending else number
+        if not pending:
+            place = ("%s line %d" % (name, number)).lstrip() if has_numbers else name
         bare = line if re.search(r"(^| )%shttps?://\S+$" % INDEX_MARK, line) else re.sub(r"(^|\s)#.*", "", line)
         if bare == line and line.endswith("\\"):
             pending += line[:-1] + " "
             continue
-        yield (pending + bare).replace("\t", " ").strip(), "%s %d" % (place, first)
+        yield (pending + bare).replace("\t", " ").strip(), place
         pending = ""
     if pending.strip():
-        yield pending.strip(), "%s %d" % (place, first)
+        yield pending.strip(), place
 
 
 def parse_self_install(line: str) -> Optional[List[str]]:
@@ -146,7 +148,7 @@ def normalise_requirement(line: str, changes: List[str], least: Dict[str, str]) 
             raise RejectedLine("source", "requirement-source",
                                BAD_SOURCE % line[:100], "") from error
         raise RejectedLine("syntax", "requirement-syntax",
-                           "%s %s" % (str(error).split("\n")[0][:200], SYNTAX_HINT), "") from error
+                           '"%.100s" is not valid %s' % (mask_credentials(line), SYNTAX_HINT), "") from error
     if found.url and not URL.match(found.url):
         raise RejectedLine("source", "requirement-source", BAD_SOURCE % line[:100], "")
     text = str(canonicalize_name(found.name))

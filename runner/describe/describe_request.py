@@ -138,5 +138,5 @@ def add_requested(project: Project, request: Request, lists: List[PackageList],
         has_cov = re.search(r"(?im)^[^\S\n]*pytest[-_.]cov\b(?![-_.])", each.text + lines.text())
         each.text += lines.text()
         if request.coverage and not has_cov:
-            each.text += lines.mark(1, OF_COVERAGE) + "\npytest-cov\n"
+            each.text += lines.mark(0, OF_COVERAGE) + "\npytest-cov\n"
     return None

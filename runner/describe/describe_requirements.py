@@ -40,6 +40,8 @@ TEST_FILES = tuple(
 BASE_FILES = ("requirements.txt", "requirements/base.txt", "requirements/requirements.txt",
               "requirements/main.txt", "requirements/common.txt", "requirements/default.txt")
 GIVEN_FILES = ("requirements.txt", "tests/requirements.txt", "test/requirements.txt")
+# Clients take these out of an instructor's folder tests, as in folders_is_read_at_top() in C.
+MOVED_TO_TOP = re.compile(r"(\./)?requirements[^/\\]*\.txt", re.I)
 # Lock files that no rule reads, each with advice on how to export it.
 OTHER_LOCKS = (
     ("poetry.lock", "poetry export --with dev -o requirements-test.txt"),
@@ -113,7 +115,7 @@ class ListBuilder:
     def mark(self, number: int, name: str) -> str:
         return '#line %d "%s"' % (number, name.replace('"', "'").replace("\n", " "))
 
-    def put(self, lines: List[str], name: str, number: int = 1) -> None:
+    def put(self, lines: List[str], name: str, number: int = 0) -> None:
         self.size += sum(len(line) + 1 for line in lines)
         if self.size > LIST_MAX:
             self.project.note(ChangedRequirement("the requirements are larger than 8 MiB; the rest was ignored"))
@@ -164,6 +166,9 @@ class ListBuilder:
             include = re.match(r"\s*(-r|--requirement|-c|--constraint)(?:\s*=\s*|\s+|(?<=-[rc]))"
                                r"(\"[^\"]+\"|'[^']+'|(?:\\.|\S)+)\s*(#.*)?$", line)
             target = self.resolve_include(name, include.group(2)) if include else None
+            if include and not target and include.group(2).startswith("..") and is_given(self.project, name):
+                self.project.note("%s line %d: the instructor's list is read at the project's top, so it cannot "
+                                  "include a file above; list those packages in it" % (name, number))
             if target is None and self_extras is None:
                 pending.append(line)  # This keeps an unresolved include, which describe_reader.py refuses later.
                 continue
@@ -191,16 +196,12 @@ class ListBuilder:
         """Returns the path of the file `target` that the file `name` includes, or None if the upload lacks it. The
         target may be quoted, or have escaped spaces or Windows separators."""
         target = target.strip("\"'")
-        folder, spellings = os.path.dirname(name), (target, target.replace("\\ ", " "), target.replace("\\", "/"))
-        variants = [os.path.join(folder, spelling) for spelling in spellings]
+        variants = [os.path.join(os.path.dirname(name), variant) for variant in
+                    (target, target.replace("\\ ", " "), target.replace("\\", "/"))]
         if "://" in target or self.project.resolve(variants[0]) is None:
             return None
-        beside = None
-        if "INSTRUCTORS_LIST" in self.project.rules and is_given(self.project, name):
-            # Clients move requirements*.txt from a folder tests to the top, away from their neighbours.
-            beside = find_given_list(self.project, [os.path.normpath(os.path.join(folder, step, spelling))
-                                                    for step in ("", "tests", "test", "..") for spelling in spellings])
-        return beside or next((variant for variant in variants if self.project.exists(variant)), None)
+        return find_former_neighbour(self.project, name, target) or \
+            next((variant for variant in variants if self.project.exists(variant)), None)
 
     def put_project(self, extras: List[str], name: str, number: int) -> None:
         self.project.facts.append("%s line %d installs the project itself: its dependencies are installed, "
@@ -217,7 +218,7 @@ class ListBuilder:
         uv = uv_settings(self.project)
         bounds = [" ".join(line.split()) for line in strings(uv.get("constraint-dependencies"))]
         if bounds:
-            self.constraints += [self.mark(1, "[tool.uv] constraint-dependencies")] + bounds
+            self.constraints += [self.mark(0, "[tool.uv] constraint-dependencies")] + bounds
         if uv.get("override-dependencies") and "PROJECT_TOOLS" not in self.project.rules:
             self.project.note(ChangedRequirement("[tool.uv] override-dependencies is ignored"))
 
@@ -446,7 +447,7 @@ def from_uv_lock(project: Project, lines: ListBuilder) -> Found:
             "dependency-groups" not in project.pyproject:
         return None
     used = put_dependencies(project, lines)
-    lines.constraints += ['#line 1 "uv.lock"'] + uv_pins(project, lock)
+    lines.constraints += ['#line 0 "uv.lock"'] + uv_pins(project, lock)
     lines.files.append("uv.lock")
     return "uv.lock", "uv.lock pins the versions of %s" % (", ".join(used) or "nothing")
 
@@ -469,6 +470,17 @@ def is_given(project: Project, name: str) -> bool:
 def find_given_list(project: Project, names: Sequence[str] = GIVEN_FILES) -> Optional[str]:
     """Returns the first of `names` that is an instructor's file."""
     return next((name for name in map(project.find, names) if name and is_given(project, name)), None)
+
+
+def find_former_neighbour(project: Project, name: str, target: str) -> Optional[str]:
+    """Returns the instructor's file that its list `name` includes as `target`, if only one of the two was moved."""
+    folder, base = os.path.split(name)
+    is_moved, is_target_moved = (bool(MOVED_TO_TOP.fullmatch(path)) for path in (base, target))
+    if "INSTRUCTORS_LIST" not in project.rules or is_moved == is_target_moved or not is_given(project, name):
+        return None
+    steps = ("", "tests", "test") if is_moved else ("", "..")
+    return find_given_list(project, [os.path.normpath(os.path.join(folder, step, target.replace("\\", "/")))
+                                     for step in steps])
 
 
 def from_requirements_files(project: Project, lines: ListBuilder) -> Found:

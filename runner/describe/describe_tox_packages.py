@@ -88,7 +88,7 @@ def put_pins(project: Project, lines: ListBuilder, python: str) -> str:
         project.note("the tox environment asks for other versions than %s: %s" % (source, ", ".join(overruled)))
         source = "a part of " + source  # uv can export only the whole lock.
     if kept:
-        lines.constraints += [lines.mark(1, source), *kept]
+        lines.constraints += [lines.mark(0, source), *kept]
     return source if kept else ""
 
 

@@ -44,7 +44,7 @@ def add_overrides(project: Project, lists: List[PackageList]) -> None:
 
 
 def apply_export(project: Project, lists: List[PackageList], python: str) -> None:
-    lists = [found for found in lists if '#line 1 "uv.lock"' in found.constraints]
+    lists = [found for found in lists if '#line 0 "uv.lock"' in found.constraints]
     lock = project.toml(project.uv_lock() or "") if lists else None
     if not lock:
         return
@@ -80,7 +80,7 @@ def export_list(project: Project, lock: Dict[str, Any], found: PackageList) -> O
     indexes = {name_of(line): line[line.index(" " + INDEX_MARK):] for line in lines if " " + INDEX_MARK in line}
     pins = [line + indexes.get(name_of(line), "") for line in exported if PIN.match(line)]
     others = ["#" if line in covered else line for line in lines]  # the lines keep their numbers
-    found.text = "\n".join([*others, '#line 1 "the export of uv.lock"', *pins, ""])
+    found.text = "\n".join([*others, '#line 0 "the export of uv.lock"', *pins, ""])
     found.is_resolved = not any(map(name_of, others)) and not any(" @ " in line for line in exported) and \
         not is_part_of_pytest(project, lock)
     return None

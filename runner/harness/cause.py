@@ -292,7 +292,7 @@ class Causes:
         path = self._find_sign(LISTED, re.escape(name).replace("_", "[-_.]"))
         if path:
             remedy = ": --with PACKAGE adds it" if is_url() else \
-                ": choose the packages with `requirements` in testmesh.ini"
+                ": check the spelling, or choose the packages with `requirements` in testmesh.ini"
             return Known("; %s lists its package, but that entry was not used%s" % (path, remedy))
         if is_url():
             return "; the project does not seem to list a package for %s: --with PACKAGE adds one" % name

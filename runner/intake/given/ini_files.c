@@ -17,6 +17,8 @@
 struct writer {
     struct json_out *json;
     struct opt_list notes;
+    struct buf for_class; /* the keys and sections that only instructors have, each after ", " */
+    bool has_timeout;
 };
 
 /* Returns the note on a row, owned, or NULL. It never has the value, which may be a secret. */
@@ -39,7 +41,29 @@ static char *explain_row(const struct ini_row *row)
         return mem_printf("%.100s: the \"#\" in quotes is part of the value; earlier releases cut "
                           "the value there",
                           row->key);
-    return NULL;
+    return row->kind == INI_ENV ? ini_keys_explain_variable(row->key) : NULL;
+}
+
+static void gather_class_key(struct writer *self, const struct ini_row *row)
+{
+    const struct ini_key *key = ini_keys_find(row->section, row->key);
+    if (!key->is_for_class)
+        return;
+    owned_mem char *item =
+        key->name ? mem_printf(", %s", key->name) : mem_printf(", [%s]", key->section);
+    if (!strstr(buf_str(&self->for_class), item))
+        buf_puts(&self->for_class, item);
+    self->has_timeout |= row->kind == INI_TEST_TIMEOUT;
+}
+
+static void note_class_keys(struct writer *self)
+{
+    if (self->for_class.len == 0 || self->notes.count == INI_FILES_NOTES_MAX)
+        return;
+    owned_mem char *note = mem_printf(
+        "has settings that apply only in an instructor's tests:%s%s", buf_str(&self->for_class) + 1,
+        self->has_timeout ? "; for your own, use --test-timeout or pytest-timeout" : "");
+    opt_list_add(&self->notes, note);
 }
 
 static int put_row(void *arg, const struct ini_row *row, struct err *err)
@@ -47,6 +71,8 @@ static int put_row(void *arg, const struct ini_row *row, struct err *err)
     struct writer *self = arg;
     (void)err;
     ini_put_row(self->json, row);
+    if (row->kind != INI_MISTAKE)
+        gather_class_key(self, row);
     owned_mem char *why = self->notes.count < INI_FILES_NOTES_MAX ? explain_row(row) : NULL;
     if (why) {
         unsigned line = row->kind == INI_UNKNOWN_SECTION ? row->section_line : row->line;
@@ -67,6 +93,7 @@ static void put_file(struct json_out *json, const char *path, bool is_given, con
     json_out_key_bool(json, "is_given", is_given);
     json_out_key_array(json, "rows");
     ini_read_all(text, put_row, &self);
+    note_class_keys(&self);
     json_out_close_array(json);
     json_out_key_array(json, "notes");
     if (unread)
@@ -76,6 +103,7 @@ static void put_file(struct json_out *json, const char *path, bool is_given, con
     json_out_close_array(json);
     json_out_close_object(json);
     opt_list_fini(&self.notes);
+    buf_fini(&self.for_class);
 }
 
 void ini_files_put(struct json_out *json, const char *path, bool is_given, const void *bytes,

@@ -66,6 +66,16 @@ def test_the_instructors_list_includes_its_own_neighbours(desk: Desk, tests: str
     assert desk.marks == [20, 10]
 
 
+def test_the_instructors_list_may_include_the_students(desk: Desk) -> None:
+    desk.write({"fixed/requirements-dev.txt": "-r requirements.txt\n", "fixed/tests/requirements.txt": "idna\n",
+                "class/nora/requirements.txt": "six\n", "class/nora/plot.py": "import six\n" + GOOD,
+                "class/piet/requirements.txt": ""})
+    desk.type("run class --tests fixed")
+    assert desk.marks == [20, 10]
+    desk.write({"tests/requirements.txt": "-r ../requirements.txt\n", "tests/test_plot.py": FIXED})
+    assert "cannot include a file above" in desk.type("run class --tests tests") and desk.marks == [None, None]
+
+
 def test_a_dropped_line_leaves_its_extras_and_frees_the_plugins(desk: Desk) -> None:
     desk.write({"fixed/requirements.txt": "pytest\nurllib3\n", "class/piet/plot.py": "import socks\n" + GOOD,
                 "class/nora/requirements-dev.txt": "pytest==7.4.4\npytest-asyncio==0.23.2 ; os_name == 'posix'\n",

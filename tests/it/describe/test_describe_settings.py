@@ -116,11 +116,16 @@ def test_stored_tests_with_an_invalid_value_still_run(tmp_path: Path) -> None:
                             "editable"]
 
 
-@pytest.mark.parametrize("text, notes", [
-    ("Test_Timeout = 2s", ["Test_Timeout applies only to an instructor's tests; for your own, use --test-timeout"]),
-    ("scale = 100\nfolder = src", ["scale applies only", "folder applies only"]),
-    ("[points]\ntest_a = 2\ntest_b = 3", ["[points] applies only"]),
-    ("[env]\nDIST = el9\ndist = no", ["line 3: dist is in [env]"])])
-def test_a_line_without_the_expected_effect_has_a_note(settings: Settings, text: str, notes: list[str]) -> None:
-    found = settings(text)["notes"]
-    assert len(found) == len(notes) and all(part in note for part, note in zip(notes, found)), found
+@pytest.mark.parametrize("text, ending", [
+    ("Test_Timeout = 2s", "instructor's tests: test_timeout; for your own, use --test-timeout or pytest-timeout"),
+    ("scale = 100\nfolder = src\n[points]\ntest_a = 2\ntest_b = 3", "instructor's tests: scale, folder, [points]"),
+    ("[env]\nDIST = el9\ndist = no", "3: dist is in [env], so it is a variable; the setting belongs in [testmesh]")])
+def test_lines_without_the_expected_effect_have_one_note(settings: Settings, text: str, ending: str) -> None:
+    (note,) = settings(text)["notes"]
+    assert note.endswith(ending)
+
+
+def test_a_mistyped_requirement_is_quoted_and_has_no_invented_line(settings: Settings) -> None:
+    found = settings("", **{"pyproject.toml": '[project]\nname = "a"\ndependencies = ["six=>1"]\n'})
+    (row,) = found["requirements"]["rows"]
+    assert row["place"] == "pyproject.toml" and row["words"].startswith('"six=>1" is not valid')
