@@ -190,6 +190,8 @@ static void put_note(const struct result *result, size_t index, struct buf *out)
         is_marked(result) && result->withheld == NULL)
         buf_puts(&note,
                  note.len > 0 ? "; no mark: a fault of the mesh" : "no mark: a fault of the mesh");
+    if (no_tests == NULL && strcmp(result->status, "cancelled") == 0)
+        no_tests = "cancelled";
     if (project->modules == 0 && result->final && *words == '\0' && note.len == 0)
         text_safe(no_tests != NULL ? no_tests : "no tests found", NOTE_SHOWN, &note);
     if (*words != '\0') {

@@ -280,19 +280,21 @@ static int run(const void *options, const struct opt_list *operands, const struc
                                       .detail = self.options->detail || self.options->failed,
                                       .for_students = self.options->for_students,
                                       .limit = PAGE_SIZE};
+    owned_mem char *path = mem_printf("/evaluation/%s?project=/", id); /* without any project */
+    owned_json *document = client_get_json(http, path, &err);
+    if (document == NULL)
+        return verb_fail(&err);
     size_t rounds = self.options->failed ? countof(bad) : 1;
     for (size_t i = 0; i < rounds; i++) {
         query.outcome = self.options->failed ? bad[i] : NULL;
         if (client_each_test(http, &query, take_item, &self, &err) != 0)
             return verb_fail(&err);
     }
+    bool is_unfinished = client_note_unfinished(http, document);
     if (self.count > 0 || self.options->shared.json)
         return CLI_PASSED;
-    owned_mem char *path = mem_printf("/evaluation/%s", id);
-    owned_json *document = client_get_json(http, path, &err);
-    bool is_unfinished = document != NULL && client_note_unfinished(http, document);
     if (self.options->failed)
-        puts("no test failed");
+        puts(is_unfinished ? "no test failed in the finished modules" : "no test failed");
     else if (is_unfinished)
         puts("no tests so far");
     else

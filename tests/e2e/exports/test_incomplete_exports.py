@@ -33,6 +33,7 @@ def test_marks_that_are_still_to_come(tmp_path: Path) -> None:
         desk.output("run class --tests fixed --name held --no-wait")
         assert "still being marked" in desk.output("export plots")
         assert "has not ended" in desk.output("export held")
+        assert "has not ended" in desk.output("tests held --json")
         gate.open(node)
         wait_for(lambda: "testmesh:" not in desk.output("export plots") + desk.output("export held"), "the marks", 60,
                  node.tail)

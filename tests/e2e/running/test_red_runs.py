@@ -162,6 +162,9 @@ def test_a_long_test_is_named_and_a_cancelled_log_is_explained(front: Node) -> N
         for command in ["logs"], ["tests"], ["tests", "--failed"]:
             done = in_a_pipe(front, *command, id)
             assert f"`testmesh watch {id}`" in done.stderr and "shows the reason" not in done.stdout
+        queued = submit(front, "queued", {"test_queued.py": PASSES})
+        in_a_pipe(front, "cancel", queued)
+        assert "no tests found" not in in_a_pipe(front, "show", queued).stdout
     finally:
         in_a_pipe(front, "cancel", id)
     watcher.finish()
