@@ -261,8 +261,11 @@ static int take_row(void *arg, const struct ini_row *row, struct err *err)
     assert(row->kind != INI_MISTAKE);
     bool is_option =
         row->kind == INI_TEST_TIMEOUT || row->kind == INI_OWN_TESTS || row->kind == INI_SCALE;
-    if (is_option && self->earlier.is_set && submit_grading_inherits(self, row->line))
+    if (is_option && self->earlier.is_set && submit_grading_inherits(self, row->line)) {
+        if (row->kind == INI_TEST_TIMEOUT)
+            self->doc.test_timeout_ms = self->earlier.test_timeout_ms;
         return 0; /* an option of the earlier evaluation may have overridden it */
+    }
     switch (row->kind) {
     case INI_POINTS:
         return take_points(self, row, err);
@@ -385,7 +388,9 @@ static int take_survey(struct submit_grading *self, const json_t *survey, struct
         buf_printf(&self->keys, " %s", text);
     for (size_t i = 0; (text = text_at(survey, "warnings", i)); i++)
         add_note(self, SUBMIT_TESTS_PATH, mem_strdup(text));
-    if (timeout_ms > 0)
+    /* The earlier evaluation's limit may be the instructor's choice, so a format only raises it. */
+    uint32_t earlier_ms = self->earlier.test_timeout_ms;
+    if (self->earlier.is_set ? earlier_ms > 0 && timeout_ms > earlier_ms : timeout_ms > 0)
         self->doc.test_timeout_ms =
             timeout_ms < TIMEOUT_MAX_MS ? (uint32_t)timeout_ms : TIMEOUT_MAX_MS;
     take_runs(self, survey);

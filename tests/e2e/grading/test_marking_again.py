@@ -115,6 +115,17 @@ def test_a_second_late_student_in_the_same_folder(desk: Desk) -> None:
     assert desk.marks[-2:] == [20, 10] and desk.warnings("other-folder") == []
 
 
+@pytest.mark.parametrize("setting, option", [("600s", ""), ("20s", ""), ("", "--test-timeout 600s")])
+def test_the_time_limit_outlasts_that_of_a_format(desk: Desk, setting: str, option: str) -> None:
+    for folder in "old", "new":
+        desk.write({f"{folder}/.github/classroom/autograding.json":
+                    '{"tests": [{"name": "%s", "run": "python3 plot.py", "timeout": 1}]}' % folder})
+    if setting:
+        desk.write({"old/testmesh.ini": f"test_timeout = {setting}\n"})
+    desk.type(f"run class --tests old {option}")
+    assert "test_timeout differs" not in desk.type("rerun ID --tests new") and desk.marks == [20, 20]
+
+
 @pytest.fixture(scope="module")
 def school(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
     folder = tmp_path_factory.mktemp("school")
