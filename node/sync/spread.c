@@ -18,6 +18,7 @@ struct news {
     uint64_t id;          /* first: see byid.h */
     struct delta *deltas; /* owned; in the order in which they were stored */
     size_t count, capacity;
+    bool is_for_flush;    /* dropped at `all_ms`, unless a flush comes first */
     size_t replicated;    /* The replicas already have so many of them. */
     uint64_t replicas_ms; /* When the replicas get the rest, or NEVER. */
     uint64_t all_ms;      /* When all peers do. */
@@ -58,18 +59,36 @@ static uint64_t find_next_tick(const struct sync *self, uint64_t period_ms)
     return (self->now_ms / period_ms + 1) * period_ms;
 }
 
-static void queue_delta(struct sync *self, const struct delta *delta)
+static struct news *keep_delta(struct sync *self, const struct delta *delta)
 {
     struct news *news = byid_find(self->news, self->news_count, delta->id);
     if (!news) {
         news = mem_new(sizeof *news);
-        *news = (struct news){
-            .id = delta->id, .replicas_ms = NEVER, .all_ms = find_next_tick(self, NEWS_BATCH_MS)};
+        *news = (struct news){.id = delta->id, .is_for_flush = true, .replicas_ms = NEVER};
         self->news = byid_add(self->news, &self->news_count, &self->news_room, news);
     }
     struct delta copy;
     delta_copy(delta, &copy);
     array_append(news->deltas, news->count, news->capacity, copy);
+    return news;
+}
+
+/* A plan is visible on the node that made it before its leader has it. A read that begins in
+ * between can only get it from here. */
+static void keep_for_flush(struct sync *self, const struct delta *delta)
+{
+    struct news *news = keep_delta(self, delta);
+    if (news->is_for_flush)
+        news->all_ms = self->now_ms + SYNC_FLUSH_WAIT_MS;
+    self->push_ms = u64_min(self->push_ms, news->all_ms);
+}
+
+static void queue_delta(struct sync *self, const struct delta *delta)
+{
+    struct news *news = keep_delta(self, delta);
+    if (news->is_for_flush)
+        news->all_ms = find_next_tick(self, NEWS_BATCH_MS);
+    news->is_for_flush = false;
     if (delta->fence) /* It may name other replicas. */
         news->replicated = 0;
     uint64_t due_ms = delta->seal ? self->now_ms : find_next_tick(self, NEWS_SOON_MS);
@@ -96,6 +115,8 @@ void spread_learned(struct sync *self, const struct delta *delta)
         rounds_expect_news(self);
     if (is_sender(self, doc, &whole))
         queue_delta(self, &whole);
+    else if (delta->plan_count > 0 && spread_is_work(delta))
+        keep_for_flush(self, delta);
 }
 
 void spread_copied(struct sync *self, const struct delta *delta)
@@ -191,6 +212,10 @@ void spread_tick(struct sync *self)
     self->push_ms = NEVER;
     for (size_t i = 0; i < self->news_count; i++) {
         struct news *news = self->news[i];
+        if (news->is_for_flush && self->now_ms >= news->all_ms) {
+            free_news(news);
+            continue;
+        }
         if (self->now_ms >= u64_min(news->replicas_ms, news->all_ms)) {
             send_news(self, news, TO_REPLICAS);
             news->replicated = news->count;
@@ -209,8 +234,10 @@ void spread_tick(struct sync *self)
 
 void spread_flush(struct sync *self)
 {
-    for (size_t i = 0; i < self->news_count; i++)
+    for (size_t i = 0; i < self->news_count; i++) {
         self->news[i]->all_ms = self->push_ms = self->now_ms;
+        self->news[i]->is_for_flush = false;
+    }
     spread_tick(self);
 }
 

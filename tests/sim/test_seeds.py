@@ -61,3 +61,8 @@ def test_every_wait_has_a_reason_and_an_end(scenario):
 
 def test_a_repository_whose_token_was_lost_with_its_holders_ends():
     assert seeds("--seed", 980336, "--count", 1)[0] == 1
+
+
+@pytest.mark.parametrize("seed", (24, 41, 77))
+def test_a_read_shows_a_plan_that_its_leader_still_lacks(seed):
+    assert seeds("--scenario", "refresh", "--seed", seed)[0] == 1
