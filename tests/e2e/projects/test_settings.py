@@ -41,7 +41,9 @@ def send(node: Node, **fields: dict[str, str]) -> Any:
 def test_in_a_project(node: Node) -> None:
     [project] = send(node, file={**PROJECT, **TESTS})["projects"].values()
     assert project["nota"] == 20, project
-    assert [note.split(":")[0] for note in project["notes"]] == ["testmesh.ini line 4", "testmesh.ini line 5"]
+    assert [note.split(":")[0] for note in project["notes"]] == [
+        "testmesh.ini line 4", "testmesh.ini line 5",
+        "testmesh.ini has settings that apply only in an instructor's tests"]
 
 
 def test_beside_the_tests(node: Node) -> None:
