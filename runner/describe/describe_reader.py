@@ -147,8 +147,10 @@ def normalise_requirement(line: str, changes: List[str], least: Dict[str, str]) 
         if re.match(r"[\w.-]+\s*(\[[^\]]*\])?\s*@", line):
             raise RejectedLine("source", "requirement-source",
                                BAD_SOURCE % line[:100], "") from error
-        raise RejectedLine("syntax", "requirement-syntax",
-                           '"%.100s" is not valid %s' % (mask_credentials(line), SYNTAX_HINT), "") from error
+        # The rest of the line is not quoted, because it may be a secret, as in TOKEN=abc.
+        name = re.match(r"[\w.-]{1,100}(?=\s*(\[|;|[=<>!~^]+\s*\d))", line)
+        raise RejectedLine("syntax", "requirement-syntax", "%s is not valid %s" % (
+            "the requirement for " + name.group() if name else "a requirement", SYNTAX_HINT), "") from error
     if found.url and not URL.match(found.url):
         raise RejectedLine("source", "requirement-source", BAD_SOURCE % line[:100], "")
     text = str(canonicalize_name(found.name))

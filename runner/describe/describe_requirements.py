@@ -159,7 +159,8 @@ class ListBuilder:
         for number, written in enumerate(text.translate(INVISIBLE_CHARACTERS).splitlines(), 1):
             line, change = make_portable(written)
             if line not in (written, "#") and not (change or is_form_noted):
-                change, is_form_noted = "pip would refuse lines of this form; this one is read as " + line, True
+                change = "pip would refuse lines of this form; they are read as a package and its version"
+                is_form_noted = True
             if change:
                 self.project.note("%s line %d: %s" % (name, number, change))
             self_extras = parse_self_install(line)

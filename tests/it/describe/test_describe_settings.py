@@ -125,7 +125,15 @@ def test_lines_without_the_expected_effect_have_one_note(settings: Settings, tex
     assert note.endswith(ending)
 
 
-def test_a_mistyped_requirement_is_quoted_and_has_no_invented_line(settings: Settings) -> None:
+def test_a_mistyped_requirement_is_named_and_has_no_invented_line(settings: Settings) -> None:
     found = settings("", **{"pyproject.toml": '[project]\nname = "a"\ndependencies = ["six=>1"]\n'})
     (row,) = found["requirements"]["rows"]
-    assert row["place"] == "pyproject.toml" and row["words"].startswith('"six=>1" is not valid')
+    assert row["place"] == "pyproject.toml" and row["words"].startswith("the requirement for six is not valid")
+
+
+@pytest.mark.parametrize("line", ["TOKEN=hunter2", "TOKEN = 1hunter2", "TOKEN=1hunter2", "TOKEN 1hunter2",
+                                  "password: hunter2", "export KEY='hunter2'", "hunter2==", "hunter2!x"])
+def test_a_secret_that_strayed_into_a_list_is_in_no_message(settings: Settings, line: str) -> None:
+    found = settings("", **{"requirements.txt": line})
+    messages = str([found["notes"], found["requirements"]["rows"]])
+    assert "requirements.txt line 1" in messages and "hunter2" not in messages
