@@ -275,6 +275,15 @@ static void put_folder(const struct compare_side *side, const char *after, struc
     buf_puts(out, after);
 }
 
+void compare_put_pairing(const struct compare *self, struct buf *out)
+{
+    if (self->a.folder_len + self->b.folder_len == 0 ||
+        self->b.test_count == self->b.grid->test_count)
+        return;
+    put_folder(&self->a, " of the first is compared with ", out);
+    put_folder(&self->b, " of the second", out);
+}
+
 void compare_put_table(const struct compare *self, bool colour, struct buf *out)
 {
     size_t name_width = 0, changed = 0;
@@ -291,11 +300,6 @@ void compare_put_table(const struct compare *self, bool colour, struct buf *out)
             put_row(self, &self->rows[i], name_width, colour, out);
     buf_printf(out, "%zu of %zu projects changed: %zu tests pass now, %zu fail now\n", changed,
                self->row_count, self->passing, self->failing);
-    if (self->a.folder_len + self->b.folder_len > 0 &&
-        self->b.test_count < self->b.grid->test_count) {
-        put_folder(&self->a, " of the first is compared with ", out);
-        put_folder(&self->b, " of the second\n", out);
-    }
     put_unmatched(&self->a, "first", out);
     put_unmatched(&self->b, "second", out);
 }

@@ -57,4 +57,7 @@ void compare_fini(struct compare *self);
 void compare_put_table(const struct compare *self, bool colour, struct buf *out);
 void compare_put_json(const struct compare *self, struct buf *out);
 
+/* Appends a sentence if the tests were paired across different folders, and otherwise nothing. */
+void compare_put_pairing(const struct compare *self, struct buf *out);
+
 #endif

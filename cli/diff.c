@@ -65,6 +65,10 @@ static int print_changes(const struct side *first, const struct side *second, bo
         compare_put_table(&compare, terminal.colour, &out);
         verb_say(&out);
     }
+    owned_buf pairing = BUF_INIT;
+    compare_put_pairing(&compare, &pairing);
+    if (pairing.len > 0)
+        fprintf(stderr, "testmesh: %s\n", buf_str(&pairing));
     if (first->grid.waiting + second->grid.waiting > 0)
         fprintf(stderr, "testmesh: some tests are missing: no reachable node has them\n");
     return compare.failing > 0 ? CLI_FAILED : CLI_PASSED;
