@@ -407,7 +407,7 @@ static char *describe_sent(const struct rerun *self, const struct entry *entry,
     if (entry->earlier < 0 && platform != PLATFORM_NONE)
         buf_printf(&text, "; it has no id from %s, so return its feedback file by hand",
                    platform_title(platform));
-    return mem_strdup(buf_str(&text));
+    return buf_steal(&text);
 }
 
 /* "extensions/ulla" and "ulla/hw3" look alike, so the outer folder names the project. A second

@@ -20,6 +20,9 @@ def test_a_late_folder_without_the_platforms_id(node: Node, tmp_path: Path) -> N
     desk.type("run moodle --tests fixed")
     assert ["has no id from Moodle" in desk.type(f"rerun ID --changed {name}") for name in ("late", "Piet", "Eva")] == [
         False, False, True]
+    desk.write({"canvas/langnora_1101_55001_plot.py": GOOD, "canvas/bospiet_1102_55002_plot.py": GOOD})
+    desk.type("run canvas --tests fixed")
+    assert "has no id from Canvas" in desk.type("rerun ID --changed Eva")
     desk.type("run class --tests fixed")
     assert "has no id" not in desk.type("rerun ID --changed Eva")
 

@@ -47,10 +47,12 @@ def test_in_a_project(node: Node) -> None:
 
 
 def test_beside_the_tests(node: Node) -> None:
-    document = send(node, file=PROJECT, tests={**TESTS, "testmesh.ini": "colour = red\n" + SETTINGS})
+    settings = f"colour = red\n{SETTINGS}[env]\ndist = no\n"
+    document = send(node, file=PROJECT, tests={**TESTS, "testmesh.ini": settings})
     [project] = document["projects"].values()
     assert project["nota"] == 20 and not project.get("notes"), project
     assert "line 1: unknown key" in json.dumps(document)
+    assert "line 10: dist is in [env]" in json.dumps(document)
 
 
 @pytest.mark.parametrize("line", ["python = newest", "install = wheel", "dist = each", "dependencies = six, toolz",
