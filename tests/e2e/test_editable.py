@@ -256,6 +256,7 @@ if has_compiler():
                                                "def test_it():\n    assert answer() == 42\n"})
 
 
+@pytest.mark.soak
 def test_a_project_is_built_where_its_tests_need_it(installing_node):
     upload = upload_for(installing_node, NEEDY, "scm", "broken")
     rows = installing_node.wait_done(installing_node.submit(upload))["projects"]

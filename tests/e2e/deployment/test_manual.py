@@ -45,6 +45,7 @@ def env(tmp_path: Path) -> dict[str, str]:
     return {**environment(), "PATH": f"{folder}:{os.environ['PATH']}", "COLUMNS": "80", "NO_COLOR": "1"}
 
 
+@pytest.mark.soak
 def test_the_readme_installs_what_it_uses(node: Node, clone: Path) -> None:
     shutil.copytree(Path(ROOT, "python"), clone / "python")
     for name in "README.md", "LICENSE", "CMakeLists.txt", ".gitignore":

@@ -76,6 +76,7 @@ class CalcTest(unittest.TestCase):
 """
 
 
+@pytest.mark.soak
 def test_the_python_grader_has_the_installed_project_and_its_image(grade: Grade) -> None:
     """For rui the action counts four tests: the two functions, and the two subtests that fail."""
     def student(body: str, pyproject: str = PYPROJECT) -> Files:

@@ -184,7 +184,7 @@ def draw_tests(dice: random.Random) -> dict[str, str]:
             **{f"test_{number}.py": test % number for number in range(dice.randint(2, 4))}}
 
 
-@pytest.mark.parametrize("seed", range(12 if FULL else 2))
+@pytest.mark.parametrize("seed", range(12 if FULL else 1))
 @pytest.mark.parametrize("kind", ["class", "assignment"])
 def test_any_sequence_ends_as_one_fresh_run(school: Node, tmp_path: Path, kind: str, seed: int) -> None:
     dice, desk, name = random.Random(seed), Desk(school, tmp_path, STAFF), f"{kind}-{seed}"

@@ -48,6 +48,7 @@ def break_pytest(node: Node) -> None:
     shutil.rmtree(folder)
 
 
+@pytest.mark.soak
 def test_a_worker_with_a_cleaned_folder_costs_no_mark(tmp_path: Path) -> None:
     with Mesh(tmp_path, 2, ["--slots", "1"]) as mesh:
         worker = new_worker(mesh, "--slots", "2").start()

@@ -38,6 +38,7 @@ def test_options_that_a_plugin_adds_are_kept(node: Node, caller: Caller, tmp_pat
     assert "1 failed, 1 passed" in done.stdout and "2 collected, 2 ran on 1 node, 0 here" in done.stdout, done.stdout
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("words, is_divided", [
     ("-n 2", True), ("-nauto --dist worksteal", True), ("-n 1", False), ("-n 2 --dist=loadfile", False),
     ("-n 2 --mesh-dist=loadfile", False)])

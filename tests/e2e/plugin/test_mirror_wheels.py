@@ -77,6 +77,7 @@ def node(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactor
         yield running
 
 
+@pytest.mark.soak
 def test_equal_sets_share_an_environment_that_has_nothing_else(node: Node, index: Index) -> None:
     index.add_wheel("needy", requires=["unasked"])
     wheels = [publish(index, "plain", {"INFO/entry_points.txt": "[console_scripts]\nplain = plain:main\n"}),

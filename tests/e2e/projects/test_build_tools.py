@@ -73,6 +73,7 @@ def test_a_skipped_test_of_the_instructor_gives_no_mark(lacking: Node) -> None:
     assert project["nota"] is None and LACK in project["message"], project
 
 
+@pytest.mark.soak
 def test_a_rerun_uses_the_tools_as_soon_as_they_are_installed(tmp_path: Path) -> None:
     with Node(tmp_path, "--python", PYTHON, start=False) as node:
         node.prefix = WITHOUT_HEADERS
@@ -86,6 +87,7 @@ def test_a_rerun_uses_the_tools_as_soon_as_they_are_installed(tmp_path: Path) ->
         assert marks == [[None, None], [20, 20]]
 
 
+@pytest.mark.soak
 def test_the_only_node_with_the_tools_gets_the_projects(tmp_path: Path) -> None:
     """More nodes lack them than the leader would try one by one. A fault of the code is the project's again."""
     with Mesh(tmp_path, 5, ["--slots", "1", "--python", PYTHON], start=False) as mesh:

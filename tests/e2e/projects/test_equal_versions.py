@@ -81,6 +81,7 @@ def test_nodes_with_different_choices_agree(tmp_path: Path, index: Index, instal
         assert marked in ([1] * 8, [2] * 8)
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("installer", INSTALLERS)
 def test_reruns_inherit_and_lose_only_what_the_index_has_lost(tmp_path: Path, index: Index, installer: str) -> None:
     students = write(tmp_path / "class", {"ana/port.py": "", "rui/port.py": "#"})
@@ -101,6 +102,7 @@ def test_reruns_inherit_and_lose_only_what_the_index_has_lost(tmp_path: Path, in
         assert re.findall(r"[\w-]+==[\d.]+", warning) == ["tidelib==1.0"]
 
 
+@pytest.mark.soak
 def test_a_missing_package_gets_another_chance_beside_the_inherited_versions(tmp_path: Path, index: Index) -> None:
     def rerun() -> str:
         forget_environments(node)

@@ -1,6 +1,5 @@
 """A package index that fails never lowers a mark, with uv and with pip."""
 
-import concurrent.futures
 import itertools
 import os
 import pathlib
@@ -22,6 +21,7 @@ pytestmark = pytest.mark.ci
 UV = os.environ.get("TESTMESH_UV") or shutil.which("uv")
 PATH = "/usr/bin:/bin"
 INSTALLERS = {name: {"PATH": PATH, "TESTMESH_UV": uv} for name, uv in (("pip", "/nonexistent/uv"), ("uv", UV)) if uv}
+PIP_WITH_FULL = [*INSTALLERS.keys() - {"pip"}, pytest.param("pip", marks=pytest.mark.soak)]
 SILENCE = 0
 RESULTS_S = 1800 if FULL else 300
 
@@ -106,17 +106,17 @@ def check(installer: str, folder: pathlib.Path, wheels: pathlib.Path) -> None:
             assert results(node, {"denied": projects["denied"]}) == {"denied": "passed"}, installer
 
 
-def test_an_index_error_gives_full_marks_or_no_mark(tmp_path: pathlib.Path, wheels: pathlib.Path) -> None:
-    """Both installers run side by side, because most of the time is spent in pauses."""
-    with concurrent.futures.ThreadPoolExecutor() as pool:
-        list(pool.map(lambda installer: check(installer, tmp_path / installer, wheels), INSTALLERS))
+@pytest.mark.parametrize("installer", PIP_WITH_FULL)
+def test_an_index_error_gives_full_marks_or_no_mark(tmp_path: pathlib.Path, wheels: pathlib.Path,
+                                                    installer: str) -> None:
+    check(installer, tmp_path, wheels)
 
 
 PHRASE = "Request failed after 3 attempts: no model file"
 STRICT = ("options", None, None, b'{"strict_requirements": true}')
 
 
-@pytest.mark.parametrize("installer", [*INSTALLERS.keys() - {"pip"}, pytest.param("pip", marks=pytest.mark.soak)])
+@pytest.mark.parametrize("installer", PIP_WITH_FULL)
 def test_the_index_decides_whether_a_build_script_met_an_index_error(tmp_path: pathlib.Path, wheels: pathlib.Path,
                                                                      installer: str) -> None:
     def needing(name: str) -> bytes:

@@ -115,6 +115,7 @@ def test_an_instructors_tests_ignore_it(node: Node) -> None:
     assert project["passed"] == 1 and any("migrate has no effect" in note for note in project["notes"])
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("mode", ["mirror", "detect"])
 def test_the_plugin_reuses_it_in_any_terminal(node: Node, tmp_path: Path, mode: str) -> None:
     def run(**variables: str) -> str:
@@ -167,6 +168,7 @@ def recipe(heading: str) -> list[str]:
     return re.findall(r"```\w+\n(.*?)```", text, re.S)
 
 
+@pytest.mark.soak
 @needs_postgresql
 def test_the_recipe_for_alembic(node: Node, tmp_path: Path) -> None:
     """The project is as `alembic init` makes it."""
@@ -185,6 +187,7 @@ def test_the_recipe_for_alembic(node: Node, tmp_path: Path) -> None:
         assert done.returncode == 0 and f"mesh: migrate: {expected}" in done.stdout, done.stdout + done.stderr
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("engine", ["sqlite3", pytest.param("postgresql", marks=needs_postgresql)])
 def test_the_recipe_for_django(node: Node, engine: str) -> None:
     ini, script = recipe("Django")[:2]

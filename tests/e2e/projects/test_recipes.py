@@ -114,7 +114,7 @@ def test_versions_outlast_a_new_release_of_a_package(tmp_path: Path) -> None:
             assert project["passed"] == 1 and not project["notes"], project
 
 
-@pytest.mark.ci
+@pytest.mark.soak
 def test_recipes_of_tox_a_date_and_a_lock_file_are_repeated(tmp_path: Path) -> None:
     if not UV:
         pytest.skip("needs uv")

@@ -151,6 +151,7 @@ def test_from_the_worksheet_to_the_worksheet(chromium: Browser, guarded: Node, t
     chromium.check_quiet(401)
 
 
+@pytest.mark.soak
 @pytest.mark.skipif(find_nginx() is None, reason="nginx is not installed")
 def test_through_nginx_while_a_node_is_killed(chromium: Browser, tmp_path: pathlib.Path) -> None:
     with mesh_with_tokens(tmp_path, 3) as mesh, Front(tmp_path / "front", [node.home for node in mesh.nodes]) as front:

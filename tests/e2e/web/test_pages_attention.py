@@ -90,7 +90,7 @@ def test_withheld_marks_are_not_green_and_warnings_are_short(chromium: Browser, 
     chromium.check_quiet()
 
 
-@pytest.mark.ci
+@pytest.mark.soak
 def test_a_node_that_dies_before_its_first_result_is_named(chromium: Browser, tmp_path: pathlib.Path) -> None:
     with Mesh(tmp_path, 3, ["--slots", "2"]) as mesh:
         names = {member["address"]: member["name"] for member in mesh[0].get_json("/nodes")["nodes"]}

@@ -58,6 +58,7 @@ def test_slots_fill_and_empty(chromium: Browser, tmp_path: Path) -> None:
         check_accessible(page, THEMES)
 
 
+@pytest.mark.soak
 def test_many_workers_while_stats_refuses(chromium: Browser, node: Node) -> None:
     def add_workers(route: Any) -> None:
         (own,) = route.fetch().json()["nodes"]

@@ -64,6 +64,7 @@ def test_each_kind_of_link(git: GitServer, front: Node, page: str, expected: dic
         "requested": found["requested"], **expected}
 
 
+@pytest.mark.soak
 def test_forks_and_folders_stay_apart(chromium: Browser, git: GitServer, front: Node) -> None:
     git.repository("ines/lab", {"test_sum.py": GOOD})
     git.repository("tomas/lab", {"test_sum.py": BAD, "more/test_more.py": GOOD})
@@ -137,6 +138,7 @@ def test_the_history_has_only_runs_that_the_viewer_may_read(git: GitServer, tmp_
         assert ask(node, tokens["rui"], "GET", path).status == 404
 
 
+@pytest.mark.soak
 def test_advice_names_the_field_that_helps(chromium: Browser, git: GitServer, front: Node) -> None:
     def run_again(fields: dict[str, str]) -> None:
         press(page, "Test again …")

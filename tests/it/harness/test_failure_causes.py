@@ -204,6 +204,7 @@ def test_a_module_that_pytest_needs_is_named(jail):
     assert (result["outcome"], result["blame"]) == ("error", "project")
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("folder", ["", "work/"])
 def test_any_name_of_the_library_is_as_under_plain_pytest(env, tmp_path, folder):
     names = subprocess.check_output([str(env / "bin/python"), "-c", LISTED], text=True).split()

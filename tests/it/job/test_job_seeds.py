@@ -177,6 +177,7 @@ def test_a_traceback_shows_nothing_of_the_seeding(jail: Runner) -> None:
         assert [case["longrepr"] for case in seeded["cases"]] == [case["longrepr"] for case in plain["cases"]]
 
 
+@pytest.mark.soak
 def test_numpy_and_hypothesis(tmp_path: pathlib.Path) -> None:
     runner = with_packages(tmp_path, "numpy", "hypothesis")
     files = {
