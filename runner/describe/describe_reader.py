@@ -128,6 +128,13 @@ def raise_index_offer(line: str, url: str, changes: List[str]) -> None:
         item[:100], url[:200], ALLOW_HINT), "%s %s" % (url, item))
 
 
+def explain_syntax(line: str, error: Exception) -> str:
+    """Names the package and what the parser expected. The rest of the line may be a secret, as in TOKEN=abc."""
+    name = re.match(r"""["']?([\w.-]{1,100})(?:[\s,;\[(<>~^]|!=|=+[^=])""", line)
+    subject = "the requirement for " + name.group(1) if name else "a requirement"
+    return "%s is not valid: %.200s %s" % (subject, str(error).partition("\n")[0], SYNTAX_HINT)
+
+
 def normalise_requirement(line: str, changes: List[str], least: Dict[str, str]) -> str:
     """Returns one requirement in plain form, or raises RejectedLine.
 
@@ -147,10 +154,7 @@ def normalise_requirement(line: str, changes: List[str], least: Dict[str, str]) 
         if re.match(r"[\w.-]+\s*(\[[^\]]*\])?\s*@", line):
             raise RejectedLine("source", "requirement-source",
                                BAD_SOURCE % line[:100], "") from error
-        # The rest of the line is not quoted, because it may be a secret, as in TOKEN=abc.
-        name = re.match(r"[\w.-]{1,100}(?=\s*(\[|;|[=<>!~^]+\s*\d))", line)
-        raise RejectedLine("syntax", "requirement-syntax", "%s is not valid %s" % (
-            "the requirement for " + name.group() if name else "a requirement", SYNTAX_HINT), "") from error
+        raise RejectedLine("syntax", "requirement-syntax", explain_syntax(line, error), "") from error
     if found.url and not URL.match(found.url):
         raise RejectedLine("source", "requirement-source", BAD_SOURCE % line[:100], "")
     text = str(canonicalize_name(found.name))

@@ -125,10 +125,12 @@ def test_lines_without_the_expected_effect_have_one_note(settings: Settings, tex
     assert note.endswith(ending)
 
 
-def test_a_mistyped_requirement_is_named_and_has_no_invented_line(settings: Settings) -> None:
-    found = settings("", **{"pyproject.toml": '[project]\nname = "a"\ndependencies = ["six=>1"]\n'})
+@pytest.mark.parametrize("item", ["six=>1", "six==latest", "six 1.17", "six>=", "six (^1)", "six, idna", "six,",
+                                  "'six>=1'", "six; python_version<3.11", "six[a"])
+def test_a_mistyped_requirement_is_named_and_has_no_invented_line(settings: Settings, item: str) -> None:
+    found = settings("", **{"pyproject.toml": f'[project]\nname = "a"\ndependencies = ["{item}"]\n'})
     (row,) = found["requirements"]["rows"]
-    assert row["place"] == "pyproject.toml" and row["words"].startswith("the requirement for six is not valid")
+    assert row["place"] == "pyproject.toml" and row["words"].startswith("the requirement for six is not valid: Exp")
 
 
 @pytest.mark.parametrize("line", ["TOKEN=hunter2", "TOKEN = 1hunter2", "TOKEN=1hunter2", "TOKEN 1hunter2",
