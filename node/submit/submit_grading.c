@@ -9,6 +9,7 @@
 #include "proto/base/ini.h"
 #include "proto/base/mem.h"
 #include "proto/base/str.h"
+#include "proto/base/u64.h"
 #include "runner/intake/given/placement.h"
 #include "runner/services/services.h"
 
@@ -180,6 +181,15 @@ bool submit_read_timeout(const char *text, uint64_t *ms)
     *ms = 0;
     return strcasecmp(text, "none") == 0 ||
            (opt_read_duration_ms(text, ms) && *ms <= TIMEOUT_MAX_MS);
+}
+
+/* The earlier evaluation's limit may be the instructor's choice, so a format only raises it. */
+static void take_format_timeout(struct submit_grading *self, uint64_t ms)
+{
+    uint32_t earlier_ms = self->earlier.test_timeout_ms;
+    self->format_timeout_ms = (uint32_t)u64_min(ms, TIMEOUT_MAX_MS);
+    if (!self->earlier.is_set || (earlier_ms > 0 && ms > earlier_ms))
+        self->doc.test_timeout_ms = self->format_timeout_ms;
 }
 
 static int take_test_timeout(struct submit_grading *self, const struct ini_row *row,
@@ -388,11 +398,8 @@ static int take_survey(struct submit_grading *self, const json_t *survey, struct
         buf_printf(&self->keys, " %s", text);
     for (size_t i = 0; (text = text_at(survey, "warnings", i)); i++)
         add_note(self, SUBMIT_TESTS_PATH, mem_strdup(text));
-    /* The earlier evaluation's limit may be the instructor's choice, so a format only raises it. */
-    uint32_t earlier_ms = self->earlier.test_timeout_ms;
-    if (self->earlier.is_set ? earlier_ms > 0 && timeout_ms > earlier_ms : timeout_ms > 0)
-        self->doc.test_timeout_ms =
-            timeout_ms < TIMEOUT_MAX_MS ? (uint32_t)timeout_ms : TIMEOUT_MAX_MS;
+    if (timeout_ms > 0)
+        take_format_timeout(self, (uint64_t)timeout_ms);
     take_runs(self, survey);
     int rc = add_placement(self, "submission", json_in_str(survey, "submission", NULL), err);
     for (size_t i = 0; !rc && (text = text_at(survey, "starters", i)); i++)
@@ -471,6 +478,12 @@ static void note_changes(struct submit_grading *self)
         if (rows[i].differs)
             add_note(self, SUBMIT_TESTS_PATH,
                      mem_printf("%s differs from that of the earlier evaluation", rows[i].key));
+    if (earlier->is_set && self->doc.test_timeout_ms == earlier->test_timeout_ms &&
+        self->format_timeout_ms > 0 && self->format_timeout_ms != earlier->test_timeout_ms)
+        add_note(self, SUBMIT_TESTS_PATH,
+                 mem_printf("test_timeout stays as in the earlier evaluation, although the format "
+                            "has %g s",
+                            self->format_timeout_ms / 1e3));
 }
 
 int submit_grading_read(struct submit_grading *self, const struct given *given,

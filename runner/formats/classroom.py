@@ -236,7 +236,7 @@ def describe_steps(tree: Tree, path: str, steps: Sequence[Step], base: str, warn
         steps = [step._replace(points=None) for step in steps]
     seconds = max(step.seconds for step in steps)
     if seconds > SECONDS_MAX and tree.test_timeout is None:
-        warnings.append("%s allows a test up to %g s; here the limit is %d s, unless testmesh.ini sets test_timeout" % (
+        warnings.append("%s allows a test up to %g s; here the default is %d s, which test_timeout overrides" % (
             path, seconds, SECONDS_MAX))
     # Hidden tests run last, because a program could keep their input in a file and print it in a later test.
     hidden = [key.rpartition("::")[2] for key in tree.hidden]

@@ -28,6 +28,14 @@ static bool has_remaining_tests(const struct verdict *self)
     return false;
 }
 
+static const char *name_time_limit(const struct verdict *self, const struct job_end *end)
+{
+    if (!end->is_marker)
+        return self->given ? "test_timeout" : "--test-timeout";
+    /* A format turns the limits in its files into markers. */
+    return self->given && self->given->has_credit ? "the test's own limit" : "@pytest.mark.timeout";
+}
+
 void verdict_explain_end(const struct verdict *self, const struct job_end *end, char *text,
                          size_t size)
 {
@@ -37,9 +45,7 @@ void verdict_explain_end(const struct verdict *self, const struct job_end *end, 
     const char *name = WIFSIGNALED(status) ? sigabbrev_np(WTERMSIG(status)) : NULL;
     if (end->late_ms)
         snprintf(text, size, "did not finish within %g s (%s)", end->late_ms / 1000.0,
-                 end->is_marker ? "@pytest.mark.timeout"
-                 : self->given  ? "test_timeout"
-                                : "--test-timeout");
+                 name_time_limit(self, end));
     else if (self->ended)
         snprintf(text, size, "it ended the whole run");
     else if (end->struck != JOB_LIMIT_NONE)

@@ -123,7 +123,18 @@ def test_the_time_limit_outlasts_that_of_a_format(desk: Desk, setting: str, opti
     if setting:
         desk.write({"old/testmesh.ini": f"test_timeout = {setting}\n"})
     desk.type(f"run class --tests old {option}")
-    assert "test_timeout differs" not in desk.type("rerun ID --tests new") and desk.marks == [20, 20]
+    shown = desk.type("rerun ID --tests new")
+    assert "test_timeout differs" not in shown and desk.marks == [20, 20]
+    assert "test_timeout stays as in the earlier evaluation, although the format has 60 s" in shown
+
+
+def test_a_lowered_limit_of_a_format_applies(desk: Desk) -> None:
+    for folder, command, minutes in ("old", "true", 1), ("new", "sleep 600", 0.01):
+        desk.write({f"{folder}/.github/classroom/autograding.json":
+                    '{"tests": [{"name": "a", "run": "%s", "timeout": %g}]}' % (command, minutes)})
+    desk.type("run class --tests old")
+    desk.type("rerun ID --tests new")
+    assert "within 0.6 s (the test's own limit)" in desk.output(f"tests {desk.id} --failed")
 
 
 @pytest.fixture(scope="module")

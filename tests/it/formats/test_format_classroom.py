@@ -184,7 +184,7 @@ def test_a_missing_compiler_gives_no_marks(tmp_path, monkeypatch):
 @pytest.mark.parametrize("tests, words", [
     (changed("exact,contains", "contains"), 'test "exact": it has no points'),
     (changed("actions/checkout@v4", "some/action@v1"), "these steps are not run: some/action@v1"),
-    (changed("timeout: 1, max-score: 8", "max-score: 8"), "allows a test up to 600 s; here the limit is 120 s"),
+    (changed("timeout: 1, max-score: 8", "max-score: 8"), "allows a test up to 600 s; here the default is 120 s"),
     ({**classrooms.AUTOGRADING, **classrooms.WORKFLOW}, "autograding.json is ignored"),
     (autograding({"name": "a", "run": "pytest"}), "each student's own copy counts"),
     ({"test_a.py": "", **autograding({"name": "a", "run": "true"})}, "none names test_a.py"),
