@@ -66,7 +66,8 @@ def test_tests_that_have_moved_to_another_folder(node: Node, tmp_path: Path) -> 
     desk.type("run class --tests fixed")
     shown = diff(node, first, desk.id).stdout
     assert "now pass: test_b" in shown and "only in" not in shown
-    assert "tests/ of the first is compared with the top folder" in diff(node, first, desk.id, "--json").stderr
+    for options in [], ["--json"]:
+        assert "tests/ of the first is compared with the top folder" in diff(node, first, desk.id, *options).stderr
     assert diff(node, desk.id, first).returncode == 1
 
 
