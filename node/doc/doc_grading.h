@@ -103,8 +103,8 @@ struct doc_grading {
     /* The instructor's files are placed below this folder of each project, and the tests start
      * there; or NULL. The paths in this struct do not include it. Needs RULE_TESTS_FOLDER. */
     const char *folder;
-    /* "MODULE::FILE" for each other file of the instructor's that a module imports or names. Needs
-     * RULE_STARTER_FILES. */
+    /* "MODULE::FILE" for each file of the instructor's that a module imports or names, and that may
+     * be a starter file. Needs RULE_STARTER_FILES. */
     const char *const *uses;
     size_t use_count;
 };

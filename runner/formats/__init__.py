@@ -92,6 +92,7 @@ class Found(NamedTuple):
     solution: Mapping[str, bytes] = {}  # the files of a model solution; one that the instructor names wins
     submission: str = ""             # the folder for the student's files
     starters: Sequence[str] = ()     # files and folders that do not replace the student's
+    not_starters: Sequence[str] = ()  # files that the original grader never takes from a submission
     seconds: float | None = None     # the time limit of each test and of the collection, unless the instructor set one
     # The total points, in place of the sum over all modules. 0 means that the points are known only at run time.
     maximum: float | None = None

@@ -4,17 +4,18 @@ from __future__ import annotations
 import ast
 import posixpath
 import re
-from typing import Iterator, Sequence
+from typing import Iterable, Iterator, Sequence
 
 from ._python import Suite, stem_of
 
 LIKE_POINTS = re.compile(r"(?i)(\w+_|max)?(points?|pts|score|weight|marks|grade|credit|worth)")
 
 
-def list_used_files(suite: Suite, modules: Sequence[str]) -> Iterator[str]:
-    """Yields "MODULE::FILE" for each other file of the tests that a module imports or names."""
+def list_used_files(suite: Suite, modules: Sequence[str], not_starters: Iterable[str]) -> Iterator[str]:
+    """Yields "MODULE::FILE" for each file of the tests that a module imports or names, and that may be a starter
+    file."""
     by_name: dict[str, list[str]] = {}
-    for path in sorted(set(suite.tree.paths) - set(modules)):
+    for path in sorted(set(suite.tree.paths).difference(modules, not_starters)):
         for name in [posixpath.basename(path)] + [stem_of(path)] * path.endswith(".py"):
             by_name.setdefault(name, []).append(path)
     for module in filter(suite.files.__contains__, modules if by_name else ()):

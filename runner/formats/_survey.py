@@ -288,7 +288,8 @@ def survey(root: str, question: Mapping[str, Any], out: int) -> dict[str, Any]:
         with contextlib.suppress(RecursionError):  # pytest may still run such a file
             suite, modules = Suite(tree), report.get("modules", tree.modules)
             report["functions"] = list_functions(suite, modules, name_modules(found))
-            report["uses"] = [each for each in list_used_files(suite, modules)
+            not_starters = {path for each in found.values() for path in each.not_starters}
+            report["uses"] = [each for each in list_used_files(suite, modules, not_starters)
                               if len(ascii(each)) <= LISTED_BYTES][:LISTED_MAX]
             if not found and not any(row[0] == "points" for row in question.get("rows", ())):
                 warnings += warn_of_decorators(suite, modules)

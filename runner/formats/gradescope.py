@@ -130,6 +130,8 @@ def read_for_unittest(tree: Tree, route: Route, runner: Runner, has_weights: boo
     # With these keys of testmesh.ini, files are not where the script expects them, so its copying is not imitated.
     copies = None if {"submission", "setup"} & set(tree.options) else route.copies
     return found._replace(
+        not_starters=[path for path in tree.paths
+                      if copies is not None and not any(_gradescope.is_copied(path, *copy) for copy in copies)],
         modules=[complete_module(module, found, facts, runner, has_weights) for module in found.modules],
         warnings=[*("%s: %s" % (text, _shell.abbreviate_list(names)) for text, names in lists.items() if names),
                   *found.warnings],

@@ -189,3 +189,18 @@ def test_a_script_that_stays_in_its_folder_and_replaces_a_text(node: Node) -> No
         "tests/test_a.py": tests, "answer.txt": "your answer"})
     assert marks(document) == {"ana": 20, "rui": 0}
     assert "at the top of the submission: answer.txt" in str(document["projects"]["rui"]["notes"])
+
+
+@pytest.mark.parametrize("copied, mark", [("calc.py", 10), ("*", None)])
+def test_only_a_file_that_the_script_copies_can_be_a_starter_file(node: Node, copied: str, mark: int | None) -> None:
+    tests = HEAD + """class T(unittest.TestCase):
+    @weight(1)
+    def test_data(self): self.assertEqual(calc.add(int(open("data.txt").read()), 1), 8)
+    @weight(1)
+    def test_too_hard(self): self.fail()
+"""
+    document = grade(node, {"ana/calc.py": GOOD, "ana/data.txt": "1", "rui/calc.py": GOOD}, {
+        **BASE, "run_autograder": SCRIPT.replace("calc.py /autograder/source/calc.py", copied + " /autograder/source"),
+        "tests/test_a.py": tests, "data.txt": "7", "testmesh.ini": "gradescope = tests\n"})
+    assert marks(document) == {"ana": mark, "rui": 10}
+    assert [warning["path"] for warning in document["warnings"] if warning["kind"] == "replaces"] == ["data.txt"]
