@@ -120,7 +120,7 @@ def read_list(project: Project, name: str) -> Group:
     file = ListBuilder(project)
     if project.exists(name):
         file.put_file(name)
-    return Group(name, [HASH.sub("", line).strip() for line, _ in logical_lines(file.text())
+    return Group(name, [HASH.sub("", line).strip() for line, *_ in logical_lines(file.text())
                         if name_of(line) or line.startswith(INDEX_OPTIONS)], "dev")
 
 

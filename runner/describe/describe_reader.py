@@ -67,10 +67,10 @@ class RejectedLine(Exception):
     """A line that is not passed to the installer. The arguments are the kind, reason, words and value of its row."""
 
 
-def logical_lines(text: str) -> Iterator[Tuple[str, str]]:
-    """Yields each line with its place in the user's files. Strips comments and joins continuation lines. As in C,
-    `#line 3 "name"` sets the place of the next line. After `#line 0`, the lines are items of a setting and have no
-    numbers."""
+def logical_lines(text: str) -> Iterator[Tuple[str, str, bool]]:
+    """Yields each line, its place in the user's files, and whether it is an item of a setting. Strips comments and
+    joins continuation lines. As in C, `#line 3 "name"` sets the place of the next line. After `#line 0`, the lines are
+    items and have no numbers."""
     name, number, pending, place, has_numbers = "", 0, "", "", True
     for line in re.split(r"\r\n|\r|\n", text):
         mark = re.match(r'#line (\d+) "(.*)"$', line)
@@ -84,10 +84,10 @@ def logical_lines(text: str) -> Iterator[Tuple[str, str]]:
         if bare == line and line.endswith("\\"):
             pending += line[:-1] + " "
             continue
-        yield (pending + bare).replace("\t", " ").strip(), place
+        yield (pending + bare).replace("\t", " ").strip(), place, not has_numbers
         pending = ""
     if pending.strip():
-        yield pending.strip(), place
+        yield pending.strip(), place, not has_numbers
 
 
 def parse_self_install(line: str) -> Optional[List[str]]:
@@ -113,8 +113,11 @@ def read_option(line: str) -> str:
         return "%s was ignored: %s" % (option, DROPPED[option])
     if line in ("--pre", "--require-hashes"):
         return ""
-    raise RejectedLine("wrong", "requirement-option", "%s is refused: %s" % (
-        line[:100], REFUSED.get(option, "installer options are not supported")), "")
+    if option in REFUSED:
+        raise RejectedLine("wrong", "requirement-option", "%s is refused: %s" % (line[:100], REFUSED[option]), "")
+    # The value of an unknown option may be a secret.
+    raise RejectedLine("wrong", "requirement-option",
+                       "%.100s is refused: installer options are not supported" % option, "")
 
 
 def raise_index_offer(line: str, url: str, changes: List[str]) -> None:
@@ -128,14 +131,16 @@ def raise_index_offer(line: str, url: str, changes: List[str]) -> None:
         item[:100], url[:200], ALLOW_HINT), "%s %s" % (url, item))
 
 
-def explain_syntax(line: str, error: Exception) -> str:
-    """Names the package and what the parser expected. The rest of the line may be a secret, as in TOKEN=abc."""
-    name = re.match(r"""["']?([\w.-]{1,100})(?:[\s,;\[(<>~^]|!=|=+[^=])""", line)
+def explain_syntax(line: str, error: Exception, is_item: bool) -> str:
+    """Names the package and what the parser expected. The rest of the line may be a secret, as in TOKEN=abc. So may the
+    first word of a file's line, if no operator and value follow it; an item has no line number, and needs that word."""
+    follower = "" if is_item else r"(?:[\s,;\[(<>~^]|!=|=+[^=])"
+    name = re.match(r"""["']?([\w.-]{1,100})""" + follower, line)
     subject = "the requirement for " + name.group(1) if name else "a requirement"
     return "%s is not valid: %.200s %s" % (subject, str(error).partition("\n")[0], SYNTAX_HINT)
 
 
-def normalise_requirement(line: str, changes: List[str], least: Dict[str, str]) -> str:
+def normalise_requirement(line: str, changes: List[str], least: Dict[str, str], is_item: bool = False) -> str:
     """Returns one requirement in plain form, or raises RejectedLine.
 
     `least` has minimum versions by package. A note on each modification is appended to `changes`.
@@ -154,7 +159,7 @@ def normalise_requirement(line: str, changes: List[str], least: Dict[str, str]) 
         if re.match(r"[\w.-]+\s*(\[[^\]]*\])?\s*@", line):
             raise RejectedLine("source", "requirement-source",
                                BAD_SOURCE % line[:100], "") from error
-        raise RejectedLine("syntax", "requirement-syntax", explain_syntax(line, error), "") from error
+        raise RejectedLine("syntax", "requirement-syntax", explain_syntax(line, error, is_item), "") from error
     if found.url and not URL.match(found.url):
         raise RejectedLine("source", "requirement-source", BAD_SOURCE % line[:100], "")
     text = str(canonicalize_name(found.name))
@@ -179,6 +184,14 @@ def normalise_requirement(line: str, changes: List[str], least: Dict[str, str]) 
         raise RejectedLine("url", "requirement-source",
                            "packages from a URL, such as of %s, are not allowed on this node" % host, text)
     return text
+
+
+def is_requirement(line: str) -> bool:
+    try:
+        Requirement(line)
+    except InvalidRequirement:
+        return False
+    return True
 
 
 def is_active(found: Requirement) -> bool:
@@ -214,8 +227,8 @@ def read_lines(text: str, notes: List[str], least: Dict[str, str] = LEAST) -> Tu
     in `notes`. `least` has minimum versions by package."""
     items, rows, pre = set(), [], ""
     lines = list(logical_lines(text))
-    least = least_versions([line for line, _ in lines], least)
-    for line, place in lines:
+    least = least_versions([line for line, *_ in lines], least)
+    for line, place, is_item in lines:
         changes: List[str] = []
         try:
             if not PRINTABLE.match(line):
@@ -231,7 +244,7 @@ def read_lines(text: str, notes: List[str], least: Dict[str, str] = LEAST) -> Tu
                 if note:
                     notes.append("%s: %s" % (place, note))
             elif line:
-                items.add(normalise_requirement(line, changes, least))
+                items.add(normalise_requirement(line, changes, least, is_item))
                 notes.extend(type(message)("%s: %s" % (place, message)) for message in changes)
         except RejectedLine as rejected:
             kind, reason, message, value = rejected.args

@@ -17,7 +17,7 @@ from describe_project import (
     INPUT_ERRORS, INVISIBLE_CHARACTERS, LINES_MAX, LIST_MAX, Project, normalise, read_once, strings, table,
     text_or_none,
 )
-from describe_reader import INDEX_MARK, parse_self_install
+from describe_reader import INDEX_MARK, is_requirement, parse_self_install
 from describe_settings import read_settings
 from describe_sources import NAME, general_indexes, name_of, uv_settings, with_sources
 from describe_tests_require import add_tests_require
@@ -158,9 +158,8 @@ class ListBuilder:
         pending, first, is_form_noted = [], 1, False
         for number, written in enumerate(text.translate(INVISIBLE_CHARACTERS).splitlines(), 1):
             line, change = make_portable(written)
-            if line not in (written, "#") and not (change or is_form_noted):
-                change = "pip would refuse lines of this form; they are read as a package and its version"
-                is_form_noted = True
+            if line not in (written, "#") and not (change or is_form_noted) and is_requirement(line):
+                change, is_form_noted = "pip would refuse lines of this form; this one is read as " + line, True
             if change:
                 self.project.note("%s line %d: %s" % (name, number, change))
             self_extras = parse_self_install(line)

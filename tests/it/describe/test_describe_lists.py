@@ -85,7 +85,7 @@ def test_what_conda_list_exports(project: Describe) -> None:
                                        "python=3.9.7=h1_1\nsix=1.17.0=py39_0\ntabulate=0.9\n"})
     assert lines(full(got)) == ["six==1.17.0.*", "tabulate==0.9.*"]
     assert [note for note in got["notes"] if "pip" in note] == [
-        "requirements.txt line 4: pip would refuse lines of this form; they are read as a package and its version"]
+        "requirements.txt line 4: pip would refuse lines of this form; this one is read as six==1.17.0.*"]
 
 
 RTF = (r"{\rtf1\ansi\deff0{\fonttbl{\f0 Calibri;}}{\*\generator x;}\viewkind4\pard\f0\fs22 six==1.17.0\par" "\r\n"

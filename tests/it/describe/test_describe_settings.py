@@ -126,7 +126,7 @@ def test_lines_without_the_expected_effect_have_one_note(settings: Settings, tex
 
 
 @pytest.mark.parametrize("item", ["six=>1", "six==latest", "six 1.17", "six>=", "six (^1)", "six, idna", "six,",
-                                  "'six>=1'", "six; python_version<3.11", "six[a"])
+                                  "'six>=1'", "six; python_version<3.11", "six[a", "six=="])
 def test_a_mistyped_requirement_is_named_and_has_no_invented_line(settings: Settings, item: str) -> None:
     found = settings("", **{"pyproject.toml": f'[project]\nname = "a"\ndependencies = ["{item}"]\n'})
     (row,) = found["requirements"]["rows"]
@@ -134,8 +134,9 @@ def test_a_mistyped_requirement_is_named_and_has_no_invented_line(settings: Sett
 
 
 @pytest.mark.parametrize("line", ["TOKEN=hunter2", "TOKEN = 1hunter2", "TOKEN=1hunter2", "TOKEN 1hunter2",
-                                  "password: hunter2", "export KEY='hunter2'", "hunter2==", "hunter2!x"])
+                                  "password: hunter2", "export KEY='hunter2'", "hunter2==", "hunter2!x",
+                                  "--password hunter2", "--password=hunter2", "-phunter2"])
 def test_a_secret_that_strayed_into_a_list_is_in_no_message(settings: Settings, line: str) -> None:
     found = settings("", **{"requirements.txt": line})
     messages = str([found["notes"], found["requirements"]["rows"]])
-    assert "requirements.txt line 1" in messages and "hunter2" not in messages
+    assert messages.count("requirements.txt line 1") == 1 and "hunter2" not in messages
