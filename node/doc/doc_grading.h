@@ -107,6 +107,9 @@ struct doc_grading {
      * be a starter file. Needs RULE_STARTER_FILES. */
     const char *const *uses;
     size_t use_count;
+    /* `test_timeout_ms` comes from an option or from testmesh.ini, and is neither the default nor a
+     * format's. Needs RULE_CHOSEN_TIMEOUT. */
+    bool is_timeout_chosen;
 };
 
 /* Says whether the survey found a format. Returns false if `self` is NULL. */

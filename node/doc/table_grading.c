@@ -123,6 +123,7 @@ static const struct field doc_grading_rows[] = {
     {"file_rules", FIELD_BOOL(switches.has_file_rules)},
     {"uses", FIELD_TEXTS(uses, use_count, DOC_LISTED_MAX), .flags = FIELD_ASSERTED},
     {"generation", FIELD_UINT(switches.generation, UINT32_MAX)},
+    {"timeout_chosen", FIELD_BOOL(is_timeout_chosen)},
 };
 FIELD_TABLE(doc_grading, .after_read = check_grading, .after_copy = finish_grading);
 #undef FIELD_STRUCT

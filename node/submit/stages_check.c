@@ -65,6 +65,7 @@ static int check_settings(struct submit *self, const struct submit_facts *facts,
     grading->doc.trusts_tests =
         input->options.trusts_tests && rules_apply_to_tests(&grading->doc, RULE_CLASS_SYMPTOMS);
     grading->doc.loads_own_plugins &= rules_apply_to_tests(&grading->doc, RULE_NO_STUDENT_PLUGINS);
+    grading->doc.is_timeout_chosen &= rules_apply_to_tests(&grading->doc, RULE_CHOSEN_TIMEOUT);
     if (facts->version >= DOC_VERSION_LISTED) {
         grading->doc.listed = doc_words_of(&grading->listed).items;
         grading->doc.listed_count = grading->doc.hidden_count > 0 ? grading->listed.count : 0;

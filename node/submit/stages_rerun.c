@@ -169,6 +169,7 @@ static int read_marking(struct submit *self, const struct submit_event *event,
                                 .has_solution = grading->control_count > DOC_CONTROL_SOLUTION,
                                 .counts_own = grading->counts_own,
                                 .keeps_own = grading->keeps_own,
+                                .is_timeout_chosen = grading->is_timeout_chosen,
                                 .test_timeout_ms = grading->test_timeout_ms,
                                 .scale = doc_scale(grading),
                                 .student_count = doc_student_count(req)};

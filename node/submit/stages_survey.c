@@ -42,14 +42,15 @@ static int put_row(void *arg, const struct ini_row *row, struct err *err)
 static void put_question(const struct submit *self, const struct given *given, struct buf *out)
 {
     uint32_t asked_timeout_s = self->input.options.test_timeout_s;
-    struct question question = {0};
+    const struct submit_earlier *earlier = &self->input.options.earlier;
+    struct question question = {.has_timeout = earlier->is_timeout_chosen,
+                                .timeout_ms = earlier->test_timeout_ms};
     struct json_out *json = &question.json;
     struct err ignored = ERR_INIT; /* submit_stage_check reports invalid settings later */
     json_out_init(json, out);
     json_out_open_object(json);
     json_out_key_bool(json, "has_real_runners", rules_have(self->rules, RULE_REAL_RUNNERS));
-    json_out_key_bool(json, "has_solution",
-                      has_own_solution(self, given) || self->input.options.earlier.has_solution);
+    json_out_key_bool(json, "has_solution", has_own_solution(self, given) || earlier->has_solution);
     json_out_key_array(json, "modules");
     for (size_t i = 0; i < given->module_count; i++)
         json_out_str(json, given->modules[i]);

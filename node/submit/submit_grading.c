@@ -183,13 +183,10 @@ bool submit_read_timeout(const char *text, uint64_t *ms)
            (opt_read_duration_ms(text, ms) && *ms <= TIMEOUT_MAX_MS);
 }
 
-/* The earlier evaluation's limit may be the instructor's choice, so a format only raises it. */
-static void take_format_timeout(struct submit_grading *self, uint64_t ms)
+static void choose_timeout(struct submit_grading *self, uint32_t ms)
 {
-    uint32_t earlier_ms = self->earlier.test_timeout_ms;
-    self->format_timeout_ms = (uint32_t)u64_min(ms, TIMEOUT_MAX_MS);
-    if (!self->earlier.is_set || (earlier_ms > 0 && ms > earlier_ms))
-        self->doc.test_timeout_ms = self->format_timeout_ms;
+    self->doc.test_timeout_ms = ms;
+    self->doc.is_timeout_chosen = true;
 }
 
 static int take_test_timeout(struct submit_grading *self, const struct ini_row *row,
@@ -199,7 +196,7 @@ static int take_test_timeout(struct submit_grading *self, const struct ini_row *
     if (!submit_read_timeout(row->value, &ms))
         return refuse_row(self, row, "must be a time such as 10s or 2m, at most 24h, or \"none\"",
                           err);
-    self->doc.test_timeout_ms = (uint32_t)ms;
+    choose_timeout(self, (uint32_t)ms);
     return 0;
 }
 
@@ -273,7 +270,7 @@ static int take_row(void *arg, const struct ini_row *row, struct err *err)
         row->kind == INI_TEST_TIMEOUT || row->kind == INI_OWN_TESTS || row->kind == INI_SCALE;
     if (is_option && self->earlier.is_set && submit_grading_inherits(self, row->line)) {
         if (row->kind == INI_TEST_TIMEOUT)
-            self->doc.test_timeout_ms = self->earlier.test_timeout_ms;
+            choose_timeout(self, self->earlier.test_timeout_ms);
         return 0; /* an option of the earlier evaluation may have overridden it */
     }
     switch (row->kind) {
@@ -398,8 +395,8 @@ static int take_survey(struct submit_grading *self, const json_t *survey, struct
         buf_printf(&self->keys, " %s", text);
     for (size_t i = 0; (text = text_at(survey, "warnings", i)); i++)
         add_note(self, SUBMIT_TESTS_PATH, mem_strdup(text));
-    if (timeout_ms > 0)
-        take_format_timeout(self, (uint64_t)timeout_ms);
+    if (timeout_ms > 0 && !self->doc.is_timeout_chosen)
+        self->doc.test_timeout_ms = (uint32_t)u64_min((uint64_t)timeout_ms, TIMEOUT_MAX_MS);
     take_runs(self, survey);
     int rc = add_placement(self, "submission", json_in_str(survey, "submission", NULL), err);
     for (size_t i = 0; !rc && (text = text_at(survey, "starters", i)); i++)
@@ -423,6 +420,7 @@ static int take_given(struct submit_grading *self, const struct given *given, st
     self->doc.has_settings = given->has_pytest;
     self->doc.test_timeout_ms =
         self->earlier.is_set ? self->earlier.test_timeout_ms : SUBMIT_TEST_TIMEOUT_MS;
+    self->doc.is_timeout_chosen = self->earlier.is_timeout_chosen;
     self->doc.scale = self->earlier.scale;
     self->doc.counts_own = self->earlier.counts_own;
     self->doc.keeps_own = self->earlier.keeps_own;
@@ -478,12 +476,6 @@ static void note_changes(struct submit_grading *self)
         if (rows[i].differs)
             add_note(self, SUBMIT_TESTS_PATH,
                      mem_printf("%s differs from that of the earlier evaluation", rows[i].key));
-    if (earlier->is_set && self->doc.test_timeout_ms == earlier->test_timeout_ms &&
-        self->format_timeout_ms > 0 && self->format_timeout_ms != earlier->test_timeout_ms)
-        add_note(self, SUBMIT_TESTS_PATH,
-                 mem_printf("test_timeout stays as in the earlier evaluation, although the format "
-                            "has %g s",
-                            self->format_timeout_ms / 1e3));
 }
 
 int submit_grading_read(struct submit_grading *self, const struct given *given,
@@ -501,7 +493,7 @@ int submit_grading_read(struct submit_grading *self, const struct given *given,
         self->doc.keeps_own = options->own_tests == SUBMIT_OWN_KEEP;
     }
     if (options->test_timeout_s > 0)
-        self->doc.test_timeout_ms = options->test_timeout_s * 1000;
+        choose_timeout(self, options->test_timeout_s * 1000);
     if (options->scale > 0)
         self->doc.scale = options->scale;
     note_changes(self);

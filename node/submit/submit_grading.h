@@ -32,7 +32,6 @@ struct submit_grading {
     struct opt_list listed; /* the test functions that the survey found */
     struct opt_list uses;   /* as in struct doc_grading */
     struct submit_earlier earlier;
-    uint32_t format_timeout_ms; /* the time limit of a test in the format, or 0 */
     struct buf placement;
     struct buf keys; /* further ini keys that the formats read, each after a space */
     struct doc_points *points;

@@ -18,7 +18,7 @@ enum submit_own { SUBMIT_OWN_UNSET, SUBMIT_OWN_SKIP, SUBMIT_OWN_COUNT, SUBMIT_OW
  */
 struct submit_earlier {
     bool is_set;
-    bool has_solution, counts_own, keeps_own;
+    bool has_solution, counts_own, keeps_own, is_timeout_chosen;
     uint32_t test_timeout_ms, scale;
     size_t student_count;
 };

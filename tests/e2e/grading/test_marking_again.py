@@ -115,25 +115,47 @@ def test_a_second_late_student_in_the_same_folder(desk: Desk) -> None:
     assert desk.marks[-2:] == [20, 10] and desk.warnings("other-folder") == []
 
 
-@pytest.mark.parametrize("setting, option", [("600s", ""), ("20s", ""), ("", "--test-timeout 600s")])
-def test_the_time_limit_outlasts_that_of_a_format(desk: Desk, setting: str, option: str) -> None:
-    for folder in "old", "new":
-        desk.write({f"{folder}/.github/classroom/autograding.json":
-                    '{"tests": [{"name": "%s", "run": "python3 plot.py", "timeout": 1}]}' % folder})
+def write_steps(desk: Desk, folder: str, command: str, minutes: float) -> None:
+    desk.write({f"{folder}/.github/classroom/autograding.json":
+                '{"tests": [{"name": "%s", "run": "%s", "timeout": %g}]}' % (folder, command, minutes)})
+
+
+@pytest.mark.parametrize("setting, option", [("1s", ""), ("", "--test-timeout 1s")])
+def test_a_short_time_limit_outlasts_that_of_a_format(desk: Desk, setting: str, option: str) -> None:
+    for folder, command in ("old", "true"), ("new", "true"), ("newer", "sleep 3"):
+        write_steps(desk, folder, command, 10)
     if setting:
         desk.write({"old/testmesh.ini": f"test_timeout = {setting}\n"})
     desk.type(f"run class --tests old {option}")
-    shown = desk.type("rerun ID --tests new")
-    assert "test_timeout differs" not in shown and desk.marks == [20, 20]
-    assert "test_timeout stays as in the earlier evaluation, although the format has 60 s" in shown
+    for command in "rerun ID --tests new", "rerun ID --project nora", "rerun ID --tests newer":
+        shown = desk.type(command)
+        assert "test_timeout differs" not in shown and "the default is" not in shown
+    assert "within 1 s (test_timeout)" in desk.output(f"tests {desk.id} --failed")
 
 
-def test_a_lowered_limit_of_a_format_applies(desk: Desk) -> None:
-    for folder, command, minutes in ("old", "true", 1), ("new", "sleep 600", 0.01):
-        desk.write({f"{folder}/.github/classroom/autograding.json":
-                    '{"tests": [{"name": "a", "run": "%s", "timeout": %g}]}' % (command, minutes)})
+@pytest.mark.parametrize("setting, option", [("600s", ""), ("20s", ""), ("", "--test-timeout 600s")])
+def test_the_time_limit_outlasts_that_of_a_format(desk: Desk, setting: str, option: str) -> None:
+    for folder in "old", "new":
+        write_steps(desk, folder, "python3 plot.py", 1)
+    if setting:
+        desk.write({"old/testmesh.ini": f"test_timeout = {setting}\n"})
+    desk.type(f"run class --tests old {option}")
+    assert "test_timeout differs" not in desk.type("rerun ID --tests new") and desk.marks == [20, 20]
+
+
+def test_a_changed_limit_of_a_format_applies(desk: Desk) -> None:
+    write_steps(desk, "old", "true", 1)
+    write_steps(desk, "lower", "sleep 600", 0.01)
+    write_steps(desk, "higher", "sleep 1; python3 plot.py", 1)
     desk.type("run class --tests old")
-    desk.type("rerun ID --tests new")
+    shown = desk.type("rerun ID --tests lower")
+    assert "test_timeout differs" in shown and "no project finishes it within 0.6 s" in shown
+    assert "test_timeout differs" in desk.type("rerun ID --tests higher") and desk.marks == [20, 20]
+
+
+def test_a_step_with_a_shorter_limit_is_not_blamed_on_a_marker(desk: Desk) -> None:
+    write_steps(desk, "old", "sleep 600", 0.01)
+    desk.type("run class --tests old --test-timeout 60s")
     assert "within 0.6 s (the test's own limit)" in desk.output(f"tests {desk.id} --failed")
 
 

@@ -165,6 +165,7 @@ static const struct {
     {"res", "startup_ms", 9},
     {"res", "repeat_ms", 9},
     {"grading", "generation", 9},
+    {"grading", "timeout_chosen", 9},
     {"plans", "copies", 9},
     {"plans", "unchanged", 9},
     {"projects", "inner", 9},
