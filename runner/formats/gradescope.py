@@ -23,6 +23,7 @@ KEYS = (_gradescope.KEY, "maximum")
 RUN = "gradescope"
 HAS_WEIGHTS = re.compile(r"\b(weight|partial_credit)\s*(\(|as\b)|__weight__")
 NEEDS_HOME = re.compile(r"/autograder\b|\bcheck_submitted_files\(")
+NAMES_SUBMISSION = re.compile(r"""[/"']submission[/"']|SUBMISSION_BASE""")
 NEEDS_PYTEST = re.compile(r"\bpytest\.(fixture|mark\.(?!timeout))|\bdef (setup|teardown)_(module|class|method)\b")
 LIBRARY = "gradescope_utils/autograder_utils/json_test_runner.py"
 # Submitted files that the script would not copy are moved here, because `testmesh repro` must not delete any.
@@ -130,8 +131,7 @@ def read_for_unittest(tree: Tree, route: Route, runner: Runner, has_weights: boo
     # With these keys of testmesh.ini, files are not where the script expects them, so its copying is not imitated.
     copies = None if {"submission", "setup"} & set(tree.options) else route.copies
     return found._replace(
-        not_starters=[path for path in tree.paths
-                      if copies is not None and not any(_gradescope.is_copied(path, *copy) for copy in copies)],
+        not_starters=list_never_submitted(tree, copies),
         modules=[complete_module(module, found, facts, runner, has_weights) for module in found.modules],
         warnings=[*("%s: %s" % (text, _shell.abbreviate_list(names)) for text, names in lists.items() if names),
                   *found.warnings],
@@ -139,6 +139,15 @@ def read_for_unittest(tree: Tree, route: Route, runner: Runner, has_weights: boo
               "pattern": runner.pattern, "copies": copies, "starts_at_home": route.starts_at_home,
               "generates": facts.generates, "sets": facts.sets,
               "library": [path[:-len(LIBRARY)] for path in tree.paths if path.endswith(LIBRARY)]}), facts
+
+
+def list_never_submitted(tree: Tree, copies: list[tuple[str, bool]] | None) -> list[str]:
+    """Returns the instructor's files in whose place Gradescope never uses a submitted one. That is not known if the
+    tests may read the folder of the submission themselves."""
+    texts = (text for path, text in _gradescope.list_python(tree).items() if not is_library(path))
+    if copies is None or any(map(NAMES_SUBMISSION.search, texts)):
+        return []
+    return [path for path in tree.paths if not any(_gradescope.is_copied(path, *copy) for copy in copies)]
 
 
 def complete_module(module: Module, found: Found, facts: FactReader, runner: Runner, has_weights: bool) -> Module:

@@ -204,3 +204,17 @@ def test_only_a_file_that_the_script_copies_can_be_a_starter_file(node: Node, co
         "tests/test_a.py": tests, "data.txt": "7", "testmesh.ini": "gradescope = tests\n"})
     assert marks(document) == {"ana": mark, "rui": 10}
     assert [warning["path"] for warning in document["warnings"] if warning["kind"] == "replaces"] == ["data.txt"]
+
+
+def test_a_file_that_the_tests_use_in_the_submission_can_be_a_starter_file(node: Node) -> None:
+    tests = HEAD + """sys.path.insert(0, "/autograder/submission")
+import stats
+class T(unittest.TestCase):
+    @weight(1)
+    def test_add(self): self.assertEqual(calc.add(2, 3), 5)
+    @weight(1)
+    def test_mean(self): self.assertEqual(stats.MEAN, 2)
+"""
+    files = {"ana/stats.py": "MEAN = 2", **{name + "/calc.py": GOOD for name in ("ana", "rui", "eva")}}
+    document = grade(node, files, {**BASE, "tests/test_a.py": tests, "stats.py": "MEAN = None"})
+    assert marks(document) == {"ana": None, "rui": 10, "eva": 10}
