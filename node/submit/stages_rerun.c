@@ -161,6 +161,7 @@ static int read_marking(struct submit *self, const struct submit_event *event,
     if (why || !input->rerun.has_tests)
         return why ? err_refuse(err, ERR_UNPROCESSABLE, "unprocessable", "%s", why) : 0;
     const struct doc_grading *grading = req->grading;
+    bool knows_choice = rules_apply_to_tests(grading, RULE_CHOSEN_TIMEOUT);
     input->seed = rules_seed(grading);
     input->rules = rules_of_mesh(facts->version);
     input->options.trusts_tests |= grading->trusts_tests;
@@ -170,6 +171,7 @@ static int read_marking(struct submit *self, const struct submit_event *event,
                                 .counts_own = grading->counts_own,
                                 .keeps_own = grading->keeps_own,
                                 .is_timeout_chosen = grading->is_timeout_chosen,
+                                .is_timeout_default = !grading->is_timeout_chosen && knows_choice,
                                 .test_timeout_ms = grading->test_timeout_ms,
                                 .scale = doc_scale(grading),
                                 .student_count = doc_student_count(req)};

@@ -395,7 +395,7 @@ static int take_survey(struct submit_grading *self, const json_t *survey, struct
         buf_printf(&self->keys, " %s", text);
     for (size_t i = 0; (text = text_at(survey, "warnings", i)); i++)
         add_note(self, SUBMIT_TESTS_PATH, mem_strdup(text));
-    if (timeout_ms > 0 && !self->doc.is_timeout_chosen)
+    if (timeout_ms > 0 && !self->earlier.is_timeout_chosen)
         self->doc.test_timeout_ms = (uint32_t)u64_min((uint64_t)timeout_ms, TIMEOUT_MAX_MS);
     take_runs(self, survey);
     int rc = add_placement(self, "submission", json_in_str(survey, "submission", NULL), err);
@@ -418,9 +418,9 @@ static int take_given(struct submit_grading *self, const struct given *given, st
     self->doc.files = modules.out;
     self->doc.file_count = given->file_count;
     self->doc.has_settings = given->has_pytest;
-    self->doc.test_timeout_ms =
-        self->earlier.is_set ? self->earlier.test_timeout_ms : SUBMIT_TEST_TIMEOUT_MS;
-    self->doc.is_timeout_chosen = self->earlier.is_timeout_chosen;
+    self->doc.test_timeout_ms = self->earlier.is_set && !self->earlier.is_timeout_default
+                                    ? self->earlier.test_timeout_ms
+                                    : SUBMIT_TEST_TIMEOUT_MS;
     self->doc.scale = self->earlier.scale;
     self->doc.counts_own = self->earlier.counts_own;
     self->doc.keeps_own = self->earlier.keeps_own;
@@ -462,6 +462,18 @@ static int take_given(struct submit_grading *self, const struct given *given, st
     return rc;
 }
 
+/* Says so, because the instructor may have removed the setting to get the default. */
+static void keep_chosen_timeout(struct submit_grading *self)
+{
+    uint32_t ms = self->earlier.test_timeout_ms;
+    owned_mem char *limit = ms > 0 ? mem_printf("%g s", ms / 1e3) : mem_strdup("none");
+    choose_timeout(self, ms);
+    add_note(self, SUBMIT_TESTS_PATH,
+             mem_printf("test_timeout stays %s, as you set it for the earlier evaluation; "
+                        "testmesh.ini can set another",
+                        limit));
+}
+
 static void note_changes(struct submit_grading *self)
 {
     const struct submit_earlier *earlier = &self->earlier;
@@ -494,6 +506,8 @@ int submit_grading_read(struct submit_grading *self, const struct given *given,
     }
     if (options->test_timeout_s > 0)
         choose_timeout(self, options->test_timeout_s * 1000);
+    if (self->earlier.is_timeout_chosen && !self->doc.is_timeout_chosen)
+        keep_chosen_timeout(self);
     if (options->scale > 0)
         self->doc.scale = options->scale;
     note_changes(self);

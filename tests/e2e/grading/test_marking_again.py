@@ -130,6 +130,7 @@ def test_a_short_time_limit_outlasts_that_of_a_format(desk: Desk, setting: str, 
     for command in "rerun ID --tests new", "rerun ID --project nora", "rerun ID --tests newer":
         shown = desk.type(command)
         assert "test_timeout differs" not in shown and "the default is" not in shown
+    assert setting or "test_timeout stays 1 s, as you set it for the earlier evaluation" in shown
     assert "within 1 s (test_timeout)" in desk.output(f"tests {desk.id} --failed")
 
 
@@ -141,6 +142,21 @@ def test_the_time_limit_outlasts_that_of_a_format(desk: Desk, setting: str, opti
         desk.write({"old/testmesh.ini": f"test_timeout = {setting}\n"})
     desk.type(f"run class --tests old {option}")
     assert "test_timeout differs" not in desk.type("rerun ID --tests new") and desk.marks == [20, 20]
+
+
+def test_a_note_says_that_a_removed_time_limit_stays(desk: Desk) -> None:
+    desk.write({"first/testmesh.ini": "test_timeout = 20s\n", "fixed/testmesh.ini": "scale = 20\n"})
+    desk.type("run class --tests first")
+    assert "test_timeout stays 20 s" in desk.type("rerun ID --tests fixed")
+    desk.write({"fixed/testmesh.ini": "test_timeout = 20s\n"})
+    assert "test_timeout" not in desk.type("rerun ID --tests fixed")
+
+
+def test_the_limit_of_a_format_ends_with_the_format(desk: Desk) -> None:
+    write_steps(desk, "old", "python3 plot.py", 0.01)
+    desk.write({"fixed/test_slow.py": "import plot, time\ndef test_slow(): time.sleep(1)\n"})
+    desk.type("run class --tests old")
+    assert "test_timeout differs" in desk.type("rerun ID --tests fixed") and desk.marks == [20, 13.33]
 
 
 def test_a_changed_limit_of_a_format_applies(desk: Desk) -> None:
