@@ -14,7 +14,7 @@ from describe_project import Project
 from describe_reader import LEAST, LEAST_OF_RECIPES, read_lines
 from describe_recipe import add_constraints
 from describe_request import Request
-from describe_requirements import PackageList, find_requirements, own_dependencies
+from describe_requirements import PackageList, find_requirements, is_given, own_dependencies
 from describe_settings import Settings
 from describe_tox import Tox
 from describe_tox_packages import tox_requirements
@@ -87,10 +87,13 @@ def in_plain_form(project: Project, lists: Lists) -> Lists:
     """Returns the lists as an installer may see them. A rejected line outside of the basic list costs only a note."""
     least = LEAST_OF_RECIPES if "PACKAGE_DATES" in project.rules else LEAST
 
+    def title(name: str) -> str:
+        return "the instructor's " + name if is_given(project, name) else name
+
     def check(found: PackageList, notes: List[str]) -> PackageList:
         has_origins = "PACKAGE_ORIGINS" in project.rules
         (text, rows), (constraints, more) = (
-            read_lines(yield_torch_index(lines) if has_origins else lines, notes, least)
+            read_lines(yield_torch_index(lines) if has_origins else lines, notes, least, title)
             for lines in (found.text, found.constraints))
         plain = replace(found, text=text, constraints=constraints, rows=rows + more)
         if has_origins:

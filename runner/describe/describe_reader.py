@@ -16,7 +16,7 @@ Each row also has "place" (the user's file and line), and the "reason" code and 
 """
 import contextlib
 import re
-from typing import Dict, Iterator, List, Optional, Tuple
+from typing import Callable, Dict, Iterator, List, Optional, Tuple
 
 from packaging.requirements import InvalidRequirement, Requirement
 from packaging.specifiers import InvalidSpecifier, SpecifierSet
@@ -67,15 +67,15 @@ class RejectedLine(Exception):
     """A line that is not passed to the installer. The arguments are the kind, reason, words and value of its row."""
 
 
-def logical_lines(text: str) -> Iterator[Tuple[str, str, bool]]:
+def logical_lines(text: str, title: Callable[[str], str] = str) -> Iterator[Tuple[str, str, bool]]:
     """Yields each line, its place in the user's files, and whether it is an item of a setting. Strips comments and
     joins continuation lines. As in C, `#line 3 "name"` sets the place of the next line. After `#line 0`, the lines are
-    items and have no numbers."""
+    items and have no numbers. `title` turns a name into its text for messages."""
     name, number, pending, place, has_numbers = "", 0, "", "", True
     for line in re.split(r"\r\n|\r|\n", text):
         mark = re.match(r'#line (\d+) "(.*)"$', line)
         if mark:
-            name, number, has_numbers = mark.group(2), int(mark.group(1)) - 1, mark.group(1) != "0"
+            name, number, has_numbers = title(mark.group(2)), int(mark.group(1)) - 1, mark.group(1) != "0"
             continue
         number += 1
         if not pending:
@@ -115,6 +115,9 @@ def read_option(line: str) -> str:
         return ""
     if option in REFUSED:
         raise RejectedLine("wrong", "requirement-option", "%s is refused: %s" % (line[:100], REFUSED[option]), "")
+    if option == "-" and value:
+        raise RejectedLine("wrong", "requirement-option",
+                           "a line that begins with a dash and a space is refused: this file is not YAML", "")
     # The value of an unknown option may be a secret.
     raise RejectedLine("wrong", "requirement-option",
                        "%.100s is refused: installer options are not supported" % option, "")
@@ -186,12 +189,13 @@ def normalise_requirement(line: str, changes: List[str], least: Dict[str, str], 
     return text
 
 
-def is_requirement(line: str) -> bool:
+def is_requirement(text: str) -> bool:
+    """Whether `text` is a valid requirement, and not the name of a list."""
     try:
-        Requirement(line)
-    except InvalidRequirement:
+        Requirement(text)
+    except (InvalidRequirement, RecursionError):
         return False
-    return True
+    return not text.lower().endswith((".txt", ".in"))
 
 
 def is_active(found: Requirement) -> bool:
@@ -222,11 +226,12 @@ def mask_credentials(text: str) -> str:
     return re.sub(r"(?<=://)(?:[^/\s]*@|[^/\s:]*:(?!\d+\b)[^/\s]*(?=:?\s|$))", "***@", text)
 
 
-def read_lines(text: str, notes: List[str], least: Dict[str, str] = LEAST) -> Tuple[str, List[Dict[str, str]]]:
+def read_lines(text: str, notes: List[str], least: Dict[str, str] = LEAST,
+               title: Callable[[str], str] = str) -> Tuple[str, List[Dict[str, str]]]:
     """Returns the requirements of `text` in plain form, and the rows for rejected lines. Harmless changes are reported
-    in `notes`. `least` has minimum versions by package."""
+    in `notes`. `least` has minimum versions by package, and `title` is as in logical_lines()."""
     items, rows, pre = set(), [], ""
-    lines = list(logical_lines(text))
+    lines = list(logical_lines(text, title))
     least = least_versions([line for line, *_ in lines], least)
     for line, place, is_item in lines:
         changes: List[str] = []

@@ -28,8 +28,7 @@ from typing import Any, Dict, List, NamedTuple, Optional, Sequence, Tuple
 
 from describe_places import REPOSITORY, SLASH, find_linked_folder
 from describe_project import Project, read_once, strings
-from describe_reader import read_lines
-from packaging.requirements import InvalidRequirement, Requirement
+from describe_reader import is_requirement, read_lines
 from packaging.specifiers import InvalidSpecifier, SpecifierSet
 
 NAME = "testmesh.ini"
@@ -268,14 +267,6 @@ def is_specifier(text: str) -> bool:
     except InvalidSpecifier:
         return False
     return True
-
-
-def is_requirement(text: str) -> bool:
-    try:
-        Requirement(text)
-    except (InvalidRequirement, RecursionError):
-        return False
-    return not text.lower().endswith((".txt", ".in"))
 
 
 def read_requirements(project: Project, text: str) -> Tuple[List[str], List[str]]:

@@ -175,6 +175,13 @@ def test_a_step_with_a_shorter_limit_is_not_blamed_on_a_marker(desk: Desk) -> No
     assert "within 0.6 s (the test's own limit)" in desk.output(f"tests {desk.id} --failed")
 
 
+def test_a_student_is_not_blamed_for_a_typo_in_the_instructors_list(desk: Desk) -> None:
+    desk.write({"fixed/requirements.txt": "idna=>1\n", "class/piet/requirements-test.txt": "six=>1\n"})
+    shown = desk.type("run class --tests fixed")
+    assert "nora, piet: the instructor's requirements.txt line 1: left out" in shown
+    assert "instructor's requirements-test.txt" not in shown
+
+
 @pytest.fixture(scope="module")
 def school(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
     folder = tmp_path_factory.mktemp("school")

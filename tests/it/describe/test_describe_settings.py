@@ -133,6 +133,11 @@ def test_a_mistyped_requirement_is_named_and_has_no_invented_line(settings: Sett
     assert row["place"] == "pyproject.toml" and row["words"].startswith("the requirement for six is not valid: Exp")
 
 
+def test_an_item_of_a_yaml_list_is_recognised(settings: Settings) -> None:
+    (row,) = settings("", **{"requirements.txt": "- six=1.16.0"})["requirements"]["rows"]
+    assert row["words"] == "a line that begins with a dash and a space is refused: this file is not YAML"
+
+
 @pytest.mark.parametrize("line", ["TOKEN=hunter2", "TOKEN = 1hunter2", "TOKEN=1hunter2", "TOKEN 1hunter2",
                                   "password: hunter2", "export KEY='hunter2'", "hunter2==", "hunter2!x",
                                   "--password hunter2", "--password=hunter2", "-phunter2"])
