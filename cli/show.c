@@ -91,6 +91,10 @@ static void show(struct http_client *http, const struct result *result,
     notes_put(result, options->notes, &out);
     client_put_bottleneck(http, result, &out);
     verb_say(&out);
+    (void)fflush(stdout);
+    if (result->counts.failed + result->counts.errors > 0)
+        fprintf(stderr, "testmesh: `testmesh tests %s --failed --detail` shows the failures\n",
+                result->id);
 }
 
 static int show_recipe(struct http_client *http, const struct result *result, const char *project,

@@ -50,7 +50,7 @@ static void finish(struct job *self)
         snprintf(self->lost_text, sizeof(self->lost_text), "a process of the job cannot be killed");
     struct job_end end = job_end_of(self);
     job_keep_last_output(self);
-    job_end_dump(self);
+    job_end_dump(self, &end);
     if (job_preload_moves(self, &end) || job_drops_neighbours(self, &end))
         return;
     job_tell_turn(self, false);

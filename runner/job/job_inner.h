@@ -276,9 +276,9 @@ bool job_only_moves_module(const struct job *self, enum supervise_limit limit);
 
 /* Call the first just before `limit` strikes. It returns the signal that makes the process print
  * its stacks, or zeros if none are wanted. Call the second when the process has ended. It adds the
- * stacks to the running test and to the output. */
+ * stacks to the running test and to the output, which also says if a test was stopped. */
 struct supervise_rung job_begin_dump(struct job *self, enum supervise_limit limit);
-void job_end_dump(struct job *self);
+void job_end_dump(struct job *self, const struct job_end *end);
 
 /* Tells `spec.early` of a test that has failed because its process has ended as `end` says. */
 void job_tell_death(struct job *self, const struct job_end *end);

@@ -3,13 +3,11 @@
  * The limit is recorded first. The process then gets SIGABRT, on which pytest's faulthandler prints
  * the stacks of all threads. From that moment its records are ignored and its output goes to
  * `dump`, so a test that handles the signal cannot change its result. */
-#include "proto/base/mem.h"
 #include "runner/job/job_inner.h"
 #include "runner/job/stacks.h"
 #include "runner/job/verdict_case.h"
 
 #include <signal.h>
-#include <string.h>
 
 #define KILL_AFTER_MS 300
 #define DUMP_BYTES    ((size_t)256 << 10) /* of its end, which has the main thread */
@@ -62,24 +60,31 @@ static void keep_stacks_of_crash(struct job *self)
         verdict_case_set_stacks(test, buf_str(&stacks));
 }
 
-void job_end_dump(struct job *self)
+static void take_dump(struct job *self, struct buf *stacks)
 {
-    owned_buf stacks = BUF_INIT;
     owned_buf dump = BUF_INIT;
-    if (!self->is_dumping) {
-        keep_stacks_of_crash(self);
-        return;
-    }
     capture_text(&self->dump, &dump);
-    put_stacks(self, buf_str(&dump), &stacks);
+    put_stacks(self, buf_str(&dump), stacks);
     capture_fini(&self->dump);
     self->is_dumping = false;
     struct verdict_case *test = job_running_test(self);
     if (test)
-        verdict_case_set_stacks(test, stacks.len > 0 ? buf_str(&stacks)
-                                                     : "pytest's faulthandler gave no stack.\n");
-    if (stacks.len == 0)
+        verdict_case_set_stacks(test, stacks->len > 0 ? buf_str(stacks)
+                                                      : "pytest's faulthandler gave no stack.\n");
+}
+
+void job_end_dump(struct job *self, const struct job_end *end)
+{
+    owned_buf stacks = BUF_INIT;
+    if (self->is_dumping)
+        take_dump(self, &stacks);
+    else
+        keep_stacks_of_crash(self);
+    if (stacks.len == 0 && end->late_ms == 0)
         return;
-    owned_mem char *text = mem_printf("\n\nStopped at a time limit.\n\n%s\n", buf_str(&stacks));
-    job_add_output(self, text, strlen(text));
+    owned_buf text = BUF_INIT;
+    buf_puts(&text, "\n\nStopped at a time limit.\n");
+    if (stacks.len > 0)
+        buf_printf(&text, "\n%s\n", buf_str(&stacks));
+    job_add_output(self, buf_str(&text), text.len);
 }

@@ -182,6 +182,15 @@ def test_a_student_is_not_blamed_for_a_typo_in_the_instructors_list(desk: Desk) 
     assert "instructor's requirements-test.txt" not in shown
 
 
+def test_show_and_logs_lead_to_an_instructors_test_that_hangs(desk: Desk) -> None:
+    desk.write({"fixed/test_slow.py": "import plot, time\ndef test_slow(): time.sleep(0 if plot.B else 600)\n"})
+    desk.type("run class/nora --tests fixed")
+    assert "--failed" not in desk.output("show ID")
+    desk.type("run class/piet --tests fixed/test_slow.py --test-timeout 1s")
+    assert f"`testmesh tests {desk.id} --failed --detail`" in desk.output("show ID")
+    assert desk.output("logs ID").rstrip().endswith("Stopped at a time limit.")
+
+
 @pytest.fixture(scope="module")
 def school(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
     folder = tmp_path_factory.mktemp("school")
