@@ -83,14 +83,19 @@ def grade(node: Node, students: dict[str, dict[str, str]], tests: dict[str, str]
 
 
 @pytest.mark.soak
-def test_the_same_points_as_nbgrader(node: Node, tmp_path: pathlib.Path) -> None:
+def test_the_same_points_as_nbgrader(node: Node) -> None:
+    students = {name: files for name, (files, _) in ipynb.NBGRADER_CLASS.items()}
+    assert grade(node, students, ipynb.SOURCE) == ipynb.NBGRADER_POINTS
+
+
+@pytest.mark.soak
+def test_nbgrader_gives_the_expected_points(tmp_path: pathlib.Path) -> None:
     """nbgrader 0.9.6 lets the last copy of a cell count, but then stops at the metadata that it gave the others."""
     python = install(tmp_path, ipynb.NBGRADER)
     students = {name: files for name, (files, _) in ipynb.NBGRADER_CLASS.items()}
     accepted = [name for name in students if name != "duplicated"]
     ipynb.make_course(python, tmp_path / "course", ipynb.SOURCE, {name: students[name] for name in accepted})
     assert ipynb.autograde(python, tmp_path / "course") == {name: ipynb.NBGRADER_POINTS[name] for name in accepted}
-    assert grade(node, students, ipynb.SOURCE) == ipynb.NBGRADER_POINTS
     ipynb.make_course(python, tmp_path / "kernel", ipynb.KERNEL_SOURCE, {"ana": ipynb.KERNEL_STUDENT})
     assert ipynb.autograde(python, tmp_path / "kernel") == {"ana": ipynb.KERNEL_POINTS}
 
