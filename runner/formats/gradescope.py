@@ -23,7 +23,7 @@ KEYS = (_gradescope.KEY, "maximum")
 RUN = "gradescope"
 HAS_WEIGHTS = re.compile(r"\b(weight|partial_credit)\s*(\(|as\b)|__weight__")
 NEEDS_HOME = re.compile(r"/autograder\b|\bcheck_submitted_files\(")
-NAMES_SUBMISSION = re.compile(r"""[/"']submission[/"']|SUBMISSION_BASE""")
+SOURCE_BYTES_MAX = 1 << 20  # a larger file is data, and is not searched for a path
 NEEDS_PYTEST = re.compile(r"\bpytest\.(fixture|mark\.(?!timeout))|\bdef (setup|teardown)_(module|class|method)\b")
 LIBRARY = "gradescope_utils/autograder_utils/json_test_runner.py"
 # Submitted files that the script would not copy are moved here, because `testmesh repro` must not delete any.
@@ -143,9 +143,10 @@ def read_for_unittest(tree: Tree, route: Route, runner: Runner, has_weights: boo
 
 def list_never_submitted(tree: Tree, copies: list[tuple[str, bool]] | None) -> list[str]:
     """Returns the instructor's files in whose place Gradescope never uses a submitted one. That is not known if the
-    tests may read the folder of the submission themselves."""
-    texts = (text for path, text in _gradescope.list_python(tree).items() if not is_library(path))
-    if copies is None or any(map(NAMES_SUBMISSION.search, texts)):
+    tests may read the folder of the submission themselves, so any mention of it outside of the script counts."""
+    sources = (path for path in tree.paths if path != _gradescope.SCRIPT and not is_library(path)
+               and os.path.getsize(os.path.join(tree.root, path)) <= SOURCE_BYTES_MAX)
+    if copies is None or any(b"submission" in tree.read(path).lower() for path in sources):
         return []
     return [path for path in tree.paths if not any(_gradescope.is_copied(path, *copy) for copy in copies)]
 

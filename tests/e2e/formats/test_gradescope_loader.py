@@ -206,8 +206,12 @@ def test_only_a_file_that_the_script_copies_can_be_a_starter_file(node: Node, co
     assert [warning["path"] for warning in document["warnings"] if warning["kind"] == "replaces"] == ["data.txt"]
 
 
-def test_a_file_that_the_tests_use_in_the_submission_can_be_a_starter_file(node: Node) -> None:
-    tests = HEAD + """sys.path.insert(0, "/autograder/submission")
+@pytest.mark.parametrize("folder, more", [("'/autograder/submission'", {}),
+                                          ("'cd /autograder/submission && ls'.split()[1]", {}),
+                                          ("open('place.txt').read()", {"place.txt": "/autograder/submission"})])
+def test_a_file_that_the_tests_use_in_the_submission_can_be_a_starter_file(node: Node, folder: str,
+                                                                           more: dict[str, str]) -> None:
+    tests = HEAD + f"""sys.path.insert(0, {folder})
 import stats
 class T(unittest.TestCase):
     @weight(1)
@@ -216,5 +220,5 @@ class T(unittest.TestCase):
     def test_mean(self): self.assertEqual(stats.MEAN, 2)
 """
     files = {"ana/stats.py": "MEAN = 2", **{name + "/calc.py": GOOD for name in ("ana", "rui", "eva")}}
-    document = grade(node, files, {**BASE, "tests/test_a.py": tests, "stats.py": "MEAN = None"})
+    document = grade(node, files, {**BASE, **more, "tests/test_a.py": tests, "stats.py": "MEAN = None"})
     assert marks(document) == {"ana": None, "rui": 10, "eva": 10}
