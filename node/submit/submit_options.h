@@ -19,8 +19,8 @@ enum submit_own { SUBMIT_OWN_UNSET, SUBMIT_OWN_SKIP, SUBMIT_OWN_COUNT, SUBMIT_OW
 struct submit_earlier {
     bool is_set;
     bool has_solution, counts_own, keeps_own;
-    /* Whether the instructor set `test_timeout_ms`, or left it to the format or the default. Neither
-     * is known without RULE_CHOSEN_TIMEOUT. */
+    /* Whether the instructor set `test_timeout_ms`, or left it to the format or the default.
+     * Neither is known without RULE_CHOSEN_TIMEOUT. */
     bool is_timeout_chosen, is_timeout_default;
     uint32_t test_timeout_ms, scale;
     size_t student_count;

@@ -3,6 +3,7 @@
 This is the one place that decides which sources count. The other modules read a source, or build one list.
 """
 from dataclasses import replace
+from functools import partial
 from typing import List, NamedTuple, Optional, Tuple
 
 from describe_ci import Ci
@@ -14,7 +15,7 @@ from describe_project import Project
 from describe_reader import LEAST, LEAST_OF_RECIPES, read_lines
 from describe_recipe import add_constraints
 from describe_request import Request
-from describe_requirements import PackageList, find_requirements, is_given, own_dependencies
+from describe_requirements import PackageList, find_requirements, own_dependencies, title_of
 from describe_settings import Settings
 from describe_tox import Tox
 from describe_tox_packages import tox_requirements
@@ -86,9 +87,7 @@ def add_versions(project: Project, rules: Rules, lists: Lists, testmesh: Setting
 def in_plain_form(project: Project, lists: Lists) -> Lists:
     """Returns the lists as an installer may see them. A rejected line outside of the basic list costs only a note."""
     least = LEAST_OF_RECIPES if "PACKAGE_DATES" in project.rules else LEAST
-
-    def title(name: str) -> str:
-        return "the instructor's " + name if is_given(project, name) else name
+    title = partial(title_of, project)
 
     def check(found: PackageList, notes: List[str]) -> PackageList:
         has_origins = "PACKAGE_ORIGINS" in project.rules

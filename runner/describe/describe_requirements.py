@@ -161,7 +161,7 @@ class ListBuilder:
             if line not in (written, "#") and not (change or is_form_noted) and is_requirement(line):
                 change, is_form_noted = "pip would refuse lines of this form; this one is read as " + line, True
             if change:
-                self.project.note("%s line %d: %s" % (name, number, change))
+                self.project.note("%s line %d: %s" % (title_of(self.project, name), number, change))
             self_extras = parse_self_install(line)
             include = re.match(r"\s*(-r|--requirement|-c|--constraint)(?:\s*=\s*|\s+|(?<=-[rc]))"
                                r"(\"[^\"]+\"|'[^']+'|(?:\\.|\S)+)\s*(#.*)?$", line)
@@ -465,6 +465,11 @@ def is_given(project: Project, name: str) -> bool:
     up, folder = (project.ancestors[-1], project.folder) if "INSTRUCTORS_LIST" in project.rules else ("", "")
     path = os.fsencode(os.path.normpath(os.path.join(folder, name)))
     return hashlib.blake2b(path, digest_size=32).hexdigest() in (project.read(up + GIVEN_PATHS) or "")
+
+
+def title_of(project: Project, name: str) -> str:
+    """Returns the name of a file for messages, which must not blame a student for the instructor's lines."""
+    return "the instructor's " + name if is_given(project, name) else name
 
 
 def find_given_list(project: Project, names: Sequence[str] = GIVEN_FILES) -> Optional[str]:

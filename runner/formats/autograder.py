@@ -148,7 +148,7 @@ def normalise_script(script: bytes) -> bytes:
 
 def run_script(job: Job) -> _shell.Result:
     def stop(number: int, frame: object) -> NoReturn:
-        raise Failure("run_autograder exceeds its time limit (test_timeout, which is %d s by default)" % SECONDS)
+        raise Failure("run_autograder exceeds its time limit (test_timeout: %d s by default, at least 60 s)" % SECONDS)
 
     env = _shell.make_environment(job.root)
     tools = env["PATH"].split(os.pathsep)[0]

@@ -176,9 +176,10 @@ def test_a_step_with_a_shorter_limit_is_not_blamed_on_a_marker(desk: Desk) -> No
 
 
 def test_a_student_is_not_blamed_for_a_typo_in_the_instructors_list(desk: Desk) -> None:
-    desk.write({"fixed/requirements.txt": "idna=>1\n", "class/piet/requirements-test.txt": "six=>1\n"})
+    desk.write({"fixed/requirements.txt": "idna=>1\nsix=1.17\n", "class/piet/requirements-test.txt": "six=>1\n"})
     shown = desk.type("run class --tests fixed")
     assert "nora, piet: the instructor's requirements.txt line 1: left out" in shown
+    assert "the instructor's requirements.txt line 2: pip would refuse" in shown
     assert "instructor's requirements-test.txt" not in shown
 
 
