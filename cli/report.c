@@ -188,8 +188,9 @@ static void put_note(const struct result *result, size_t index, struct buf *out)
     put_outcomes(result, index, &note);
     if (!project->has_nota && !project->is_adjusted && !project->is_ungraded &&
         is_marked(result) && result->withheld == NULL)
-        buf_puts(&note,
-                 note.len > 0 ? "; no mark: a fault of the mesh" : "no mark: a fault of the mesh");
+        buf_printf(&note, "%s%s", note.len > 0 ? "; " : "",
+                   project->is_concealed ? "no mark shown: some tests are hidden"
+                                         : "no mark: a fault of the mesh");
     if (no_tests == NULL && strcmp(result->status, "cancelled") == 0)
         no_tests = "cancelled";
     if (project->modules == 0 && result->final && *words == '\0' && note.len == 0)

@@ -123,6 +123,7 @@ static int read_modules(struct result *self, size_t project, const json_t *modul
         self->module_count++;
         owner->modules++;
         owner->modules_done += module->state == RESULT_DONE;
+        owner->is_concealed |= json_in_bool(value, "hidden", false) && !self->incomplete;
         add_counts(&owner->counts, &module->counts);
         add_counts(&self->counts, &module->counts);
     }
@@ -468,7 +469,8 @@ int result_exit_code(const struct result *self, double fail_under)
     if (strcmp(self->status, "failed") == 0 || self->incomplete)
         return CLI_CLUSTER;
     for (size_t i = 0; i < self->project_count; i++) {
-        if (!self->projects[i].has_nota && !self->projects[i].is_ungraded)
+        const struct result_project *project = &self->projects[i];
+        if (!project->has_nota && !project->is_ungraded && !project->is_concealed)
             return CLI_CLUSTER;
     }
     for (size_t i = 0; i < self->project_count; i++) {

@@ -42,7 +42,8 @@ struct result_project {
     const char *label;     /* the unique name to display; owned by the result */
     bool is_late;          /* the learning platform flagged the submission as late */
     uint64_t failed_skips; /* skipped tests of the instructor's that count as failed */
-    bool has_nota;         /* false after a fault of the mesh, or if marks are withheld */
+    bool has_nota;         /* false after a fault of the mesh, or if it is withheld or concealed */
+    bool is_concealed;     /* the viewer is a student who may not see all results, or the mark */
     double nota;           /* from 0 to the scale; above it with extra credit */
     bool is_adjusted;      /* the staff has set `mark` by hand, which replaces `nota` */
     double mark;

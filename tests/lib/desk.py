@@ -21,6 +21,7 @@ class Desk:
         self.env = {**environment(), "TESTMESH_TOKEN": token} if token else environment()
         self.node, self.folder, self.id = node, folder, ""
         self.document: Any = None
+        self.exit_code = 0  # of the last command
         self.write(CLASS)
 
     def write(self, files: dict[str, str]) -> None:
@@ -31,6 +32,7 @@ class Desk:
     def output(self, command: str) -> str:
         done = subprocess.run([PROGRAM, *command.replace("ID", self.id).split(), "--node", self.node.address],
                               cwd=self.folder, env=self.env, capture_output=True, text=True, check=False)
+        self.exit_code = done.returncode
         print("$ testmesh", command, "\n" + done.stdout + done.stderr)
         return done.stdout + done.stderr
 

@@ -220,6 +220,16 @@ def test_students_do_not_see_the_warning(school: Node) -> None:
     assert "answers.txt" not in str([page, course.get(f"/evaluation/{page['history'][-1]['evaluation']}", "Ana")])
 
 
+def test_a_mark_that_is_not_published_is_no_fault_of_the_mesh(school: Node, tmp_path: Path) -> None:
+    tests = {"test_plot.py": FIXED, "testmesh.ini": "[hidden]\ntest_plot.py::test_b = count\n"}
+    course = Course.create(school, STAFF, tests, "Ana\n")
+    course.hand_in("Ana", {"plot.py": GOOD})
+    course.wait_marked()
+    desk = Desk(school, tmp_path, course.links["Ana"])
+    shown = desk.output("show " + course.get("/attempts", "Ana")["history"][-1]["evaluation"])
+    assert "no mark shown: some tests are hidden" in shown and "fault" not in shown and desk.exit_code == 0
+
+
 def test_the_attempts_may_advise_a_move(school: Node, tmp_path: Path) -> None:
     desk = Desk(school, tmp_path, STAFF)
     reader = "def read(): return open('data/b.txt').read()\n"
