@@ -13,6 +13,7 @@
 #include "node/score/as_of.h"
 #include "node/score/attention.h"
 #include "node/score/caveats.h"
+#include "node/score/repeat_cost.h"
 #include "node/score/skips.h"
 #include "node/score/suite_verdict.h"
 #include "proto/base/clock.h"
@@ -287,7 +288,7 @@ static void put_project(struct json_out *out, const struct view *view,
         json_out_key_str(out, "as_of", project->as_of);
     if (project->is_aged)
         json_out_key_str(out, "suggested_as_of", project->suggested_date);
-    project_notes_put(summary, project, out);
+    project_notes_put(view->doc->req, summary, project, out);
     put_faults(out, project);
     if (project->coverage > 0)
         json_out_key_real(out, "coverage", (project->coverage - 1) / 1e2, 2);
@@ -542,7 +543,8 @@ void document_put_links(struct json_out *out, uint64_t id)
     json_out_close_object(out);
 }
 
-static void put_order_check(struct json_out *out, struct order_check check)
+static void put_order_check(struct json_out *out, const struct doc_req *req,
+                            struct order_check check)
 {
     if (check.ms < NOTABLE_CHECK_MS)
         return;
@@ -551,8 +553,8 @@ static void put_order_check(struct json_out *out, struct order_check check)
         check.failed ? mem_printf("%u", check.failed) : mem_strdup("Tests have");
     owned_mem char *message =
         mem_printf("%s failed so far. The mesh now checks whether the order of the modules "
-                   "matters, which takes about %u s; independent = yes in testmesh.ini skips that.",
-                   count, seconds);
+                   "matters, which takes about %u s; %s skips that.",
+                   count, seconds, repeat_cost_remedy(req));
     json_out_key_object(out, "order_check");
     put_count(out, "failed", check.failed);
     json_out_key_uint(out, "seconds", seconds);
@@ -607,7 +609,7 @@ static void put_overview(struct json_out *out, const struct view *view,
     if (!seal) {
         put_optional(out, "step", steps[live->step]);
         put_wait(out, live);
-        put_order_check(out, live->order_check);
+        put_order_check(out, view->doc->req, live->order_check);
     } else if (doc_is_final(view->doc) && seal->taken_from && seal->taken_by) {
         json_out_key_object(out, "takeover");
         put_leader(out, "from", seal->taken_from);

@@ -82,8 +82,8 @@ static void put_codes(const struct notes *self)
     json_out_close_array(self->out);
 }
 
-void project_notes_put(const struct summary *summary, const struct summary_project *project,
-                       struct json_out *out)
+void project_notes_put(const struct doc_req *req, const struct summary *summary,
+                       const struct summary_project *project, struct json_out *out)
 {
     struct notes self = {.out = out, .messages = BUF_INIT};
     json_out_key_array(out, "notes");
@@ -101,8 +101,8 @@ void project_notes_put(const struct summary *summary, const struct summary_proje
             &self, MESSAGE_COSTLY_REPEATS,
             mem_printf(
                 "repeats changed no outcome; if each module can run by itself and harms no other, "
-                "independent = yes in testmesh.ini avoids them, and saves about %" PRIu64 " s",
-                repeats_ms / 1000));
+                "%s avoids them, and saves about %" PRIu64 " s",
+                repeat_cost_remedy(req), repeats_ms / 1000));
     if (project->elsewhere > 0)
         put_owned(&self, MESSAGE_LEFT_TO_CALLER,
                   mem_printf("tests left to the caller's machine: %" PRIu64, project->elsewhere));

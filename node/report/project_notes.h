@@ -7,7 +7,7 @@
 #include "proto/base/json.h"
 
 /* Writes "notes" into an open object, and "note_codes" if a note has a code. */
-void project_notes_put(const struct summary *summary, const struct summary_project *project,
-                       struct json_out *out);
+void project_notes_put(const struct doc_req *req, const struct summary *summary,
+                       const struct summary_project *project, struct json_out *out);
 
 #endif

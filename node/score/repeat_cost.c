@@ -36,3 +36,8 @@ uint64_t repeat_cost_ms(const struct summary *summary, const struct summary_proj
     cost_ms += (tests_ms - cost_ms) * alone_ms / (total_ms + alone_ms);
     return cost_ms >= NOTABLE_MS && 5 * cost_ms > summary->eval_ms ? cost_ms : 0;
 }
+
+const char *repeat_cost_remedy(const struct doc_req *req)
+{
+    return req && req->kind == DOC_GIT ? "--independent" : "independent = yes in testmesh.ini";
+}

@@ -9,4 +9,8 @@
  * Otherwise returns 0. */
 uint64_t repeat_cost_ms(const struct summary *summary, const struct summary_project *project);
 
+/* Returns the static name of the setting that avoids repeats. The sender of a URL cannot change a
+ * file, and is told the option. `req` may be NULL. */
+const char *repeat_cost_remedy(const struct doc_req *req);
+
 #endif

@@ -1,6 +1,7 @@
 """A repository is installed as its author installs it: with its build, its groups and the version of its tag."""
 import json
 import os
+from pathlib import Path
 from typing import Any, Dict, Iterator
 
 import gitserver
@@ -8,6 +9,7 @@ import pytest
 import zips
 from node import Node
 from packages import Index
+from red_runs import apart, in_a_pipe
 
 pytestmark = pytest.mark.ci
 
@@ -30,6 +32,7 @@ def build_wheel(folder, settings, metadata):
     return "shop-1-py3-none-any.whl"
 """
 OPTIONAL = NAME + '[project.optional-dependencies]\nlids = ["lidlib"]\n[dependency-groups]\njars = ["jarlib"]\n'
+SLEEPS = "import time\ndef test_work(): time.sleep(5)\n"
 
 
 def check(*lines: str) -> Dict[str, str]:
@@ -61,6 +64,7 @@ REPOSITORIES = {
     "checkout": check("subprocess.run(['git', 'ls-files'], capture_output=True, check=True)"),
     "unlisted": {"test_a.py": "import jarlib\n", "test_b.py": "import os\nos.environ['KEY']\n",
                  "test_c.py": "import shop_pb2\n", "shop.proto": ""},
+    "slow": {"test_a.py": apart(SLEEPS), "test_b.py": apart("def test_value(): assert False\n" + SLEEPS)},
 }
 
 
@@ -141,3 +145,11 @@ def test_advice_for_a_url_names_no_file(run: Any, node: Node) -> None:
     said = str([row, *node.tests(row["id"])])
     assert all(words in said for words in ("with --env", "with --setup", "a package for jarlib")), said
     assert "testmesh.ini" not in said and "requirements.txt" not in said, said
+
+
+def test_advice_on_repeats_names_an_option_for_a_url(server: gitserver.GitServer, tmp_path: Path) -> None:
+    server.repository("o/slow", REPOSITORIES["slow"])
+    with Node(tmp_path, "--slots", "2", *server.node_options(), env=server.node_env(installs=True)) as node:
+        said = in_a_pipe(node, "run", server.url("o/slow"), "--strict").stdout
+    assert "--independent skips that" in said and "--independent avoids them" in said, said
+    assert "testmesh.ini" not in said, said
