@@ -373,6 +373,16 @@ static const char *text_at(const json_t *survey, const char *key, size_t at)
     return json_string_value(json_array_get(json_object_get(survey, key), at));
 }
 
+/* `format_ms` is the format's limit, or 0. Without one, the limit of an earlier release's
+ * evaluation stays. If that is not the default, it counts as chosen, so later reruns keep it. */
+static void take_default_timeout(struct submit_grading *self, int64_t format_ms)
+{
+    if (format_ms > 0)
+        self->doc.test_timeout_ms = (uint32_t)u64_min((uint64_t)format_ms, TIMEOUT_MAX_MS);
+    else
+        self->doc.is_timeout_chosen = self->doc.test_timeout_ms != SUBMIT_TEST_TIMEOUT_MS;
+}
+
 /* Applies the survey's report. This comes before testmesh.ini, which overrides it. */
 static int take_survey(struct submit_grading *self, const json_t *survey, struct err *err)
 {
@@ -395,8 +405,8 @@ static int take_survey(struct submit_grading *self, const json_t *survey, struct
         buf_printf(&self->keys, " %s", text);
     for (size_t i = 0; (text = text_at(survey, "warnings", i)); i++)
         add_note(self, SUBMIT_TESTS_PATH, mem_strdup(text));
-    if (timeout_ms > 0 && !self->earlier.is_timeout_chosen)
-        self->doc.test_timeout_ms = (uint32_t)u64_min((uint64_t)timeout_ms, TIMEOUT_MAX_MS);
+    if (!self->earlier.is_timeout_chosen)
+        take_default_timeout(self, timeout_ms);
     take_runs(self, survey);
     int rc = add_placement(self, "submission", json_in_str(survey, "submission", NULL), err);
     for (size_t i = 0; !rc && (text = text_at(survey, "starters", i)); i++)

@@ -316,3 +316,13 @@ def test_a_class_of_the_last_release_keeps_its_marks_until_it_gets_new_tests(tmp
         assert desk.marks == [None, None]
         assert "are gone: tests/notes.txt" in desk.type("rerun ID --tests fixed")
         assert desk.marks == [10, 0]
+
+
+def test_a_time_limit_of_the_last_release_outlasts_several_reruns(tmp_path: Path) -> None:
+    with Node(tmp_path / "node", program=released.program(released.V0_5)) as old:
+        desk = Desk(old, tmp_path)
+        desk.type("run class --tests first --test-timeout 200s")
+    with Node(tmp_path / "node") as desk.node:
+        for folder in "fixed", "first":
+            assert "test_timeout differs" not in desk.type(f"rerun ID --tests {folder}")
+        assert desk.marks == [10, 10] and "test_timeout stays 200 s" in desk.type("rerun ID --tests fixed")
