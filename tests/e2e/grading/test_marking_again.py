@@ -122,7 +122,7 @@ def write_steps(desk: Desk, folder: str, command: str, minutes: float) -> None:
 
 @pytest.mark.parametrize("setting, option", [("1s", ""), ("", "--test-timeout 1s")])
 def test_a_short_time_limit_outlasts_that_of_a_format(desk: Desk, setting: str, option: str) -> None:
-    for folder, command in ("old", "true"), ("new", "true"), ("newer", "sleep 3"):
+    for folder, command in ("old", "true"), ("new", "true"), ("newer", "sleep 600"):
         write_steps(desk, folder, command, 10)
     if setting:
         desk.write({"old/testmesh.ini": f"test_timeout = {setting}\n"})
