@@ -302,7 +302,7 @@ def test_any_sequence_ends_as_one_fresh_run(school: Node, tmp_path: Path, kind: 
 
 
 @pytest.mark.soak
-def test_a_class_of_the_last_release_keeps_its_marks_until_it_gets_new_tests(tmp_path: Path) -> None:
+def test_a_class_of_0_5_keeps_its_marks_until_it_gets_new_tests(tmp_path: Path) -> None:
     with Node(tmp_path / "node", program=released.program(released.V0_5)) as old:
         desk = Desk(old, tmp_path)
         desk.write({"class/nora/tests/b.txt": "0", "class/piet/tests/b.txt": "0", "tests/notes.txt": ""})
@@ -318,7 +318,8 @@ def test_a_class_of_the_last_release_keeps_its_marks_until_it_gets_new_tests(tmp
         assert desk.marks == [10, 0]
 
 
-def test_a_time_limit_of_the_last_release_outlasts_several_reruns(tmp_path: Path) -> None:
+@pytest.mark.soak
+def test_a_time_limit_of_0_5_outlasts_several_reruns(tmp_path: Path) -> None:
     with Node(tmp_path / "node", program=released.program(released.V0_5)) as old:
         desk = Desk(old, tmp_path)
         desk.type("run class --tests first --test-timeout 200s")

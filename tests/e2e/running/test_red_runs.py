@@ -173,6 +173,7 @@ def test_a_long_test_is_named_and_a_cancelled_log_is_explained(front: Node) -> N
         assert (logs.stdout + logs.stderr).count("was not kept; --test-timeout") == 1
 
 
+@pytest.mark.soak
 def test_a_mixed_mesh_ignores_the_test_timeout_and_knows_no_caveats(tmp_path: pathlib.Path) -> None:
     with Mesh(tmp_path, 2, ["--slots", "1"], start=False) as mesh:
         mesh[1].program = released.program(released.V0_5)
