@@ -1030,7 +1030,7 @@ HOST_REAL_IP            address of this machine for nodes on other machines, wit
 TESTMESH_CA_BUNDLE      certificate authorities for package indexes and git hosts, with docker
 TESTMESH_WORKERS        number of nodes beside the four, with docker (0)
 TESTMESH_PYTHON_VERSIONS
-                        Pythons to install for the nodes, or none ("3.9 3.11 3.12 3.13 3.14")
+                        Pythons to install for the nodes, or none ("3.9 3.11 3.12 3.13 3.14 3.15")
 TESTMESH_STATE          folder for data, logs and tools (.testmesh)
 TESTMESH_PROGRAM        program to use instead of building one
 TESTMESH_JOBS           number of parallel compilers (number of cores)

@@ -11,7 +11,7 @@ set -euo pipefail
 folder=$1
 shift
 read -ra versions <<<"${*//,/ }"
-[[ ${#versions[@]} -gt 0 ]] || versions=(3.9 3.11 3.12 3.13 3.14)
+[[ ${#versions[@]} -gt 0 ]] || versions=(3.9 3.11 3.12 3.13 3.14 3.15)
 [[ ${versions[*]} != none ]] || exit 0
 limit_s=300 # for each version
 

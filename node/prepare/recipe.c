@@ -36,10 +36,11 @@ static struct recipe_python choose_python(const struct recipe_inputs *inputs)
 {
     const struct describe *project = inputs->project;
     const struct doc_req *req = inputs->req;
+    bool is_met = project->python && !project->is_python_unmet;
     struct recipe_python python = {.source = find_python_source(req, project->python),
                                    .version = project->python,
                                    .is_wish = project->is_python_wish,
-                                   .unmet = project->python ? NULL : project->requires_python};
+                                   .unmet = is_met ? NULL : project->requires_python};
     if (req->pythons.count == 0 || (req->options.python && !python.version))
         return python;
     python.is_strict = req->options.has_strict_verdicts && !python.is_wish;

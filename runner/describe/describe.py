@@ -39,6 +39,7 @@
      "python": str|null,            one of the VERSIONS, see describe_python.py
      "is_python_wish": bool,        another one may do: it is of the tools that the project uses
      "is_python_declared": bool,    a pin or the workflow names it
+     "is_python_unmet": bool,       "requires_python" allows only newer versions
      "other_pythons": [str],        that may replace it, if more of the packages have wheels for them
      "may_need_newer": bool,        it names no Python, and has a syntax error that a newer one might accept
      "as_of": str|null, "is_date_open": bool, "is_locked": bool,     see describe_date.py

@@ -14,6 +14,7 @@ LOCK_FILES = ("uv.lock", "pylock.toml", "poetry.lock", "pdm.lock", "Pipfile.lock
 RELEASE_DAYS = {8: 14, 9: 5, 10: 4, 11: 24, 12: 2}
 USUAL_RELEASE_DAY = 7
 OLDEST_PYTEST_DAY = "2021-08-30"  # the release date of 6.2.5, the oldest supported pytest
+YOUNG_MINOR = 15  # Many packages have no wheels from this Python on. Another value needs a new rule.
 
 
 class Date(NamedTuple):
@@ -29,7 +30,7 @@ def find_date(project: Project, ini_value: Optional[str], request: Request) -> D
         project.note("as_of in the project's testmesh.ini is ignored, because there are instructor's tests")
     day = request.as_of or (None if request.given else ini_value)
     if not day or day == "none":
-        return Date(None, not day, request.versions)
+        return Date(None, not day, sorted(request.versions, key=lambda version: rank_youth(request, version)))
     if day < OLDEST_PYTEST_DAY:
         project.note("the pytest of %s is too old for testmesh; a version from 6.2.5 on is used, which old packages "
                      "and conftest.py files may not support" % day)
@@ -46,16 +47,23 @@ def is_later(version: str, day: str) -> bool:
     return "%d-10-%02d" % (2011 + minor, RELEASE_DAYS.get(minor, USUAL_RELEASE_DAY)) > day
 
 
+def rank_youth(request: Request, version: str) -> int:
+    """A sort key that puts the versions from YOUNG_MINOR on last, oldest first. The default keeps its place."""
+    is_young = "NEWEST_PYTHON" in request.rules and minor_of(version) >= YOUNG_MINOR and version != request.versions[0]
+    return minor_of(version) if is_young else 0
+
+
 def order_pythons(request: Request, day: str) -> List[str]:
     """Sorts the available versions: those that existed on `day`, newest first, and then the later ones, oldest first.
     Versions outside of `request.dated_pythons` come last. Under AS_DECLARED, the default leads if it existed, except
     in the retry after its failure."""
     keeps_default = "AS_DECLARED" in request.author_rules and not request.dated_pythons
 
-    def rank(version: str) -> Tuple[bool, bool, bool, int]:
+    def rank(version: str) -> Tuple[bool, bool, bool, int, int]:
         minor, later = minor_of(version), is_later(version, day)
         leads = keeps_default and version == request.versions[0] and not later
-        return minor not in map(minor_of, request.dated_pythons), later, not leads, minor if later else -minor
+        return (minor not in map(minor_of, request.dated_pythons), later, not leads,
+                0 if later else rank_youth(request, version), minor if later else -minor)
 
     return sorted(request.versions, key=rank)
 

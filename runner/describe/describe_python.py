@@ -3,7 +3,8 @@
 A version from the request, from the name of a selected tox environment or from the instructor comes first. Otherwise
 the project's version ranges filter the available versions. Among these, a pin such as .python-version decides, or else
 the versions that the workflow tests, or else the default. Without a pin, the cutoff date of the packages caps the
-version, and the node may still take another candidate for its wheels (runner/env/fit.py).
+version, and the node may still take another candidate for its wheels (runner/env/fit.py). A range or a workflow that
+is above all available versions gets the newest.
 """
 import os
 import re
@@ -34,6 +35,7 @@ class PythonChoice(NamedTuple):
     is_unnamed: bool         # Neither the request, the instructor nor the project says anything about the version.
     others: Sequence[str] = ()  # allowed versions that may replace it, if more of the packages have wheels for them
     is_declared: bool = False   # A pin or the workflow names it, so a replacement is a caveat.
+    is_unmet: bool = False      # `requires` allows only newer versions than the nodes have; this is their newest.
 
 
 def find_python(project: Project, request: Request, settings: Settings, declared: Optional[str],
@@ -49,6 +51,10 @@ def find_python(project: Project, request: Request, settings: Settings, declared
         found = PythonChoice(choose_python(required, date.pythons), required, False, False)
     else:
         found = choose_by_project(project, request, required, date, ci)
+    if not found.version and found.requires and "NEWEST_PYTHON" in request.rules:
+        newest = max(date.pythons, key=minor_of)
+        if choose_python(found.requires, ["3.%d" % minor for minor in range(minor_of(newest) + 1, 100)]):
+            return found._replace(version=newest, is_wish=False, is_unmet=True)
 
     releases = [release for release in request.here if release.startswith(found.version + ".")]
     if releases and not choose_python(required, releases):
@@ -108,6 +114,11 @@ def choose_by_workflow(project: Project, request: Request, date: Date, allowed: 
             project.note("Python 3.%d is preferred, because the project's workflow tests only %s; --python chooses "
                          "another" % (minor_of(named[0]), shown))
         return named, True
+    oldest = min(minors or (ci.job.pythons if ci else ()), default=0)
+    if allowed and "NEWEST_PYTHON" in request.rules and oldest > max(map(minor_of, date.pythons)):
+        project.note(OtherPython("the project's workflow tests no Python before 3.%d, which no node has; the newest "
+                                 "suitable version is preferred" % oldest))
+        return sorted(cap_pythons(request, date, allowed), key=minor_of, reverse=True), False
     if minors and allowed:
         project.note(OtherPython("the project's workflow tests only Python %s, which %s" % (
             shown, "the project does not allow" if set(minors) & set(map(minor_of, date.pythons)) else "no node has")))

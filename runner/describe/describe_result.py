@@ -73,7 +73,7 @@ def as_json(found: Description) -> Dict[str, Any]:
 
         "requires_python": python.requires, "python": python.version or None, "is_python_wish": python.is_wish,
         "other_pythons": list(python.others), "as_of": found.date.day, "is_date_open": found.date.is_open,
-        "is_python_declared": python.is_declared,
+        "is_python_declared": python.is_declared, "is_python_unmet": python.is_unmet,
 
         "tox": found.tox, "run": found.run or None, "services": found.services or None, "settings": found.settings,
         "questions": found.questions, "refusal": found.refusal, "notes": found.notes,

@@ -173,6 +173,7 @@ int describe_decode(struct describe *self, const char *json, size_t len, struct 
     self->may_need_newer = json_in_bool(root, "may_need_newer", false);
     self->is_python_wish = json_in_bool(root, "is_python_wish", false);
     self->is_python_declared = json_in_bool(root, "is_python_declared", false);
+    self->is_python_unmet = json_in_bool(root, "is_python_unmet", false);
     self->pytest_config = dup_or_null(json_object_get(root, "pytest"), "config_file");
     static const char *const keys[LIST_KINDS] = {
         NULL, "of_job", "extended", "grouped", "full", "requirements", "unborrowed"};

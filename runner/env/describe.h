@@ -99,6 +99,7 @@ struct describe {
     size_t other_python_count;
     bool is_python_wish;   /* another one may do: `python` is of the tools that the project uses */
     bool is_python_declared; /* a pin or its workflow names `python` */
+    bool is_python_unmet;    /* `requires_python` allows only newer versions than `python` */
     char *pytest_config;   /* the file that pytest takes its settings from, or NULL */
     bool editable;         /* testmesh.ini: install = editable */
     char as_of[sizeof "2020-08-07"]; /* the date of the packages; "" for today's */

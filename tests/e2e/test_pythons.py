@@ -73,15 +73,16 @@ def test_the_command_of_a_version_manager(tmp_path):
 
 
 def test_requires_python_chooses(tmp_path):
-    """The first that satisfies it; where none does the first of all, as a person would try."""
+    """The first that satisfies it; if it is above all, the newest."""
     system, managed, path = both()
+    newest = max(system, managed, key=lambda version: int(version.split(".")[1]))
     with Node(tmp_path, "--python", SYSTEM, "--python", path, is_warm=True) as node:
         files = {**saying("old", system, f"=={system}"), **saying("new", managed, f"=={managed}"),
-                 **saying("any", system), **saying("none", system, ">=3.99")}
+                 **saying("any", system), **saying("none", newest, ">=3.99")}
         document = node.wait_done(node.submit(zips.of_files(files)))
         check_passed(document, "old", "new", "any", "none")
         notes = {name: "\n".join(row["notes"]) for name, row in document["projects"].items()}
-        assert "asks for Python >=3.99" in notes["none"] and system in notes["none"]
+        assert "asks for Python >=3.99" in notes["none"] and newest in notes["none"]
         assert not any("asks for Python" in notes[name] for name in ("old", "new", "any"))
 
 

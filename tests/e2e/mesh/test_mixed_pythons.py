@@ -26,7 +26,7 @@ def minor_of(python: str) -> str:
 def find_other() -> str:
     """An interpreter of another minor version than the system's."""
     found = sorted(glob.glob(os.path.expanduser("~/.pyenv/versions/3.*/bin/python3")))
-    found += filter(None, (shutil.which(f"python3.{minor}") for minor in range(9, 15)))
+    found += filter(None, (shutil.which(f"python3.{minor}") for minor in range(9, 20)))
     for python in found:
         if minor_of(python) not in ("", "3.8", minor_of(SYSTEM)):
             return python
@@ -85,12 +85,13 @@ def test_only_the_instructor_chooses_the_version_of_a_class(mixed: tuple[Mesh, s
 
 def test_each_project_runs_on_the_version_that_it_needs(mixed: tuple[Mesh, str, str]) -> None:
     mesh, usual, rare = mixed
+    newest = max(usual, rare, key=lambda version: int(version[2:]))
     files = {"plain/tests/test_a.py": expecting(usual), "rare/pyproject.toml": requiring(rare),
              "rare/tests/test_a.py": expecting(rare), "future/pyproject.toml": requiring("3.60"),
-             "future/tests/test_a.py": expecting(usual)}
+             "future/tests/test_a.py": expecting(newest)}
     projects = mesh[0].wait_done(mesh[0].submit(zips.of_files(files)))["projects"]
     assert {name: (row["nota"], row["python"]) for name, row in projects.items()} == {
-        "plain": (20, usual), "rare": (20, rare), "future": (20, usual)}
+        "plain": (20, usual), "rare": (20, rare), "future": (20, newest)}
     assert any("which no node has" in note for note in projects["future"]["notes"])
     strict = [("options", None, None, b'{"strict": true}')]
     future = mesh[0].wait_done(mesh[0].submit(zips.of_files(files), fields=strict))["projects"]["future"]
