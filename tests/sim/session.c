@@ -183,6 +183,7 @@ void runner_start(struct sim *self, struct sim_node *node, const struct mesh_eff
     if (!ready || !pythons_is_same(ready->python, plan->python) || !versions_fit(&basis, plan)) {
         SOMETIMES(START_REFUSED);
         job->kind = SIM_JOB_REFUSED;
+        job->has_slot = false; /* executor_fail() takes none, so a stop may free it at once */
         job_schedule(self, node, job, SIM_WORKED, SIM_MS);
         return;
     }
