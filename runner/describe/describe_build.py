@@ -63,7 +63,8 @@ def find_build(project: Project, may_require: bool, is_as_author: bool = False) 
     if backend == "hatchling.build":  # it would ask for this only after a first environment has been installed
         requires = [*requires, "editables~=0.3"]
     mark = '#line 0 "pyproject.toml [build-system] requires"\n'
-    text, rows = read_lines(mark + "".join(" ".join(line.split()) + "\n" for line in requires), project.notes)
+    text, rows = read_lines(mark + "".join(" ".join(line.split()) + "\n" for line in requires), project.notes,
+                            locate=project.locate_item)
     return {"requires": {"text": text, "rows": rows}, "backend": backend, "path": path,
             "is_declared": is_as_author and has_build and is_package,
             "makes": made_by_build(project) if may_require and has_build else None}

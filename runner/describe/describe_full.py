@@ -15,7 +15,7 @@ from describe_locks import read_lock_pins
 from describe_project import Project
 from describe_requirements import NOT_INSTALLED, TEST_FILES, ListBuilder, PackageList, own_dependencies, test_groups
 from describe_run import django_settings, django_version
-from describe_sources import name_of
+from describe_sources import name_of, valid_names
 from describe_tests import find_pytest_settings
 from describe_tools import TOOL_READERS, Group
 
@@ -96,7 +96,7 @@ class FullList:
             kept = select_needed(self.project, lines, self.names, str(find_pytest_settings(self.project)[2]))
         for group in self.for_developers:
             self.put([line for line in group.lines if line in kept], group.source)
-        self.project.unneeded |= set(map(name_of, lines)) - self.names
+        self.project.unneeded |= valid_names(lines) - self.names
 
     def unlisted(self, items: List[str]) -> List[str]:
         """Returns the items whose packages are not listed yet. An earlier line wins, because it may pin a version."""

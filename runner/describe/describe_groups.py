@@ -14,7 +14,7 @@ from describe_project import INPUT_ERRORS, Project, find_workspace, normalise, s
 from describe_reader import HASH, INDEX_OPTIONS, logical_lines
 from describe_request import groups_of
 from describe_requirements import ListBuilder, PackageList, dependency_groups, expand_group, own_dependencies
-from describe_sources import name_of, uv_settings, with_sources
+from describe_sources import name_of, uv_settings, valid_names, with_sources
 from describe_tests import find_pytest_settings
 from describe_tools import TEST_NAMES, Group, poetry_extras
 from packaging.requirements import Requirement
@@ -78,7 +78,7 @@ def choose_groups(project: Project, found: PackageList, text: str, of_job: Group
     for group in [read_extra(project, "dev")] + ([] if has_test_group else [read_group(project, "dev")]):
         lines = [line for line in group.lines if name_of(line) not in listed]
         if lines and has_test_list:
-            project.unneeded.update(map(name_of, lines))
+            project.unneeded.update(valid_names(lines))
             lines = select_needed(project, lines, listed, str(find_pytest_settings(project)[2]))
         named |= set(map(name_of, lines))
         yield group._replace(lines=lines)
@@ -141,7 +141,7 @@ def find_of_job(project: Project, fullest: PackageList, ci: Ci) -> Optional[Pack
     listed = package_names(fullest.text)
     new = [line for group in groups for line in group.lines if name_of(line) not in listed]
     needed = set(new and select_needed(project, new, listed, str(find_pytest_settings(project)[2])))
-    project.unneeded.update(map(name_of, new))
+    project.unneeded.update(valid_names(new))
     for group in groups:
         kept = [line for line in group.lines if line in needed and name_of(line) not in listed]
         if any(map(name_of, kept)):

@@ -14,7 +14,7 @@ from describe_origins import add_origins, yield_torch_index
 from describe_project import Project
 from describe_reader import LEAST, LEAST_OF_RECIPES, read_lines
 from describe_recipe import add_constraints
-from describe_request import Request
+from describe_request import ORIGINS, Request
 from describe_requirements import PackageList, find_requirements, own_dependencies, title_of
 from describe_settings import Settings
 from describe_tox import Tox
@@ -89,10 +89,13 @@ def in_plain_form(project: Project, lists: Lists) -> Lists:
     least = LEAST_OF_RECIPES if "PACKAGE_DATES" in project.rules else LEAST
     title = partial(title_of, project)
 
+    def locate(item: str, source: str) -> str:
+        return source if source in ORIGINS else project.locate_item(item, source)
+
     def check(found: PackageList, notes: List[str]) -> PackageList:
         has_origins = "PACKAGE_ORIGINS" in project.rules
         (text, rows), (constraints, more) = (
-            read_lines(yield_torch_index(lines) if has_origins else lines, notes, least, title)
+            read_lines(yield_torch_index(lines) if has_origins else lines, notes, least, title, locate)
             for lines in (found.text, found.constraints))
         plain = replace(found, text=text, constraints=constraints, rows=rows + more)
         if has_origins:

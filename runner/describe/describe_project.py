@@ -126,6 +126,25 @@ class Project:
         return "setup.py computes %s, and testmesh does not run it" % keyword + \
             self.remedy("; list the packages in a requirements-test.txt")
 
+    def locate_item(self, item: str, source: str) -> str:
+        """Returns the file and line of an item of the setting `source`, or `source` if the item is not found. The
+        parsers keep no line numbers, so this searches the files that were read, and those of a local package whose
+        folder begins `source`. Without the item's exact text, it looks for a key of Poetry's or Pipenv's tables."""
+        local = [os.path.join(source.partition(" ")[0], name) for name in ("pyproject.toml", "setup.cfg", "setup.py")]
+        names = [name for name in dict.fromkeys([*self.texts, "testmesh.ini", *local])
+                 if not name.endswith((".py", ".lock")) or os.path.basename(name) == "setup.py"]
+        key, *values = re.findall(r"[\w.-]+", item.partition(";")[0]) or [item]
+        exact = r"(?<![\w.-])%s\s*(?:[\"';#]|$)" % re.escape(item)
+        in_table = r"^\s*[\"']?%s[\"']?\s*=" % re.escape(key) + "".join("(?=.*%s)" % re.escape(each) for each in values)
+        for pattern in exact, in_table:
+            places = ["%s line %d" % (name, number) for name in names
+                      for number, line in enumerate((self.read(name) or "").split("\n"), 1)
+                      if key in line and not line.lstrip().startswith("#") and
+                      re.search(pattern, line.replace('\\"', '"'))]
+            if places:
+                return " or ".join(places[:3])
+        return source
+
     def resolve(self, name: object) -> Optional[str]:
         """Returns the real path for a name that is relative to the project, or None if it leads out of the upload."""
         if not isinstance(name, str) or not name or "\0" in name or os.path.isabs(name):

@@ -134,16 +134,13 @@ def raise_index_offer(line: str, url: str, changes: List[str]) -> None:
         item[:100], url[:200], ALLOW_HINT), "%s %s" % (url, item))
 
 
-def explain_syntax(line: str, error: Exception, is_item: bool) -> str:
-    """Names the package and what the parser expected. The rest of the line may be a secret, as in TOKEN=abc. So may the
-    first word of a file's line, if no operator and value follow it; an item has no line number, and needs that word."""
-    follower = "" if is_item else r"(?:[\s,;\[(<>~^]|!=|=+[^=])"
-    name = re.match(r"""["']?([\w.-]{1,100})""" + follower, line)
-    subject = "the requirement for " + name.group(1) if name else "a requirement"
-    return "%s is not valid: %.200s %s" % (subject, str(error).partition("\n")[0], SYNTAX_HINT)
+def explain_syntax(error: Exception) -> str:
+    """Says what the parser expected. Any word of the line may be a secret, and the error's own text quotes it."""
+    reason = getattr(error.__cause__, "message", "")
+    return "a requirement is not valid%s %s" % (reason and ": " + reason, SYNTAX_HINT)
 
 
-def normalise_requirement(line: str, changes: List[str], least: Dict[str, str], is_item: bool = False) -> str:
+def normalise_requirement(line: str, changes: List[str], least: Dict[str, str]) -> str:
     """Returns one requirement in plain form, or raises RejectedLine.
 
     `least` has minimum versions by package. A note on each modification is appended to `changes`.
@@ -162,7 +159,7 @@ def normalise_requirement(line: str, changes: List[str], least: Dict[str, str], 
         if re.match(r"[\w.-]+\s*(\[[^\]]*\])?\s*@", line):
             raise RejectedLine("source", "requirement-source",
                                BAD_SOURCE % line[:100], "") from error
-        raise RejectedLine("syntax", "requirement-syntax", explain_syntax(line, error, is_item), "") from error
+        raise RejectedLine("syntax", "requirement-syntax", explain_syntax(error), "") from error
     if found.url and not URL.match(found.url):
         raise RejectedLine("source", "requirement-source", BAD_SOURCE % line[:100], "")
     text = str(canonicalize_name(found.name))
@@ -226,11 +223,13 @@ def mask_credentials(text: str) -> str:
     return re.sub(r"(?<=://)(?:[^/\s]*@|[^/\s:]*:(?!\d+\b)[^/\s]*(?=:?\s|$))", "***@", text)
 
 
-def read_lines(text: str, notes: List[str], least: Dict[str, str] = LEAST,
-               title: Callable[[str], str] = str) -> Tuple[str, List[Dict[str, str]]]:
+def read_lines(text: str, notes: List[str], least: Dict[str, str] = LEAST, title: Callable[[str], str] = str,
+               locate: Optional[Callable[[str, str], str]] = None) -> Tuple[str, List[Dict[str, str]]]:
     """Returns the requirements of `text` in plain form, and the rows for rejected lines. Harmless changes are reported
-    in `notes`. `least` has minimum versions by package, and `title` is as in logical_lines()."""
-    items, rows, pre = set(), [], ""
+    in `notes`. `least` has minimum versions by package, and `title` is as in logical_lines(). `locate` is
+    Project.locate_item() or the like."""
+    items, pre = set(), ""
+    rows: List[Dict[str, str]] = []
     lines = list(logical_lines(text, title))
     least = least_versions([line for line, *_ in lines], least)
     for line, place, is_item in lines:
@@ -249,10 +248,12 @@ def read_lines(text: str, notes: List[str], least: Dict[str, str] = LEAST,
                 if note:
                     notes.append("%s: %s" % (place, note))
             elif line:
-                items.add(normalise_requirement(line, changes, least, is_item))
+                items.add(normalise_requirement(line, changes, least))
                 notes.extend(type(message)("%s: %s" % (place, message)) for message in changes)
         except RejectedLine as rejected:
             kind, reason, message, value = rejected.args
+            if locate and is_item and kind == "syntax" and len(rows) < ROWS_MAX:
+                place = locate(line, place)
             row = {"kind": kind, "reason": reason, "place": place, "words": mask_credentials(message),
                    "value": mask_credentials(value)}
             if row not in rows:

@@ -6,12 +6,12 @@ such lines to the node, which allows or refuses them.
 """
 import os
 import re
-from typing import Any, Dict, List, Tuple
+from typing import Any, Dict, List, Set, Tuple
 
 from packaging.markers import Marker
 
 from describe_project import INPUT_ERRORS, Project, find_workspace, normalise, read_once, table
-from describe_reader import ALSO_PUBLIC, INDEX_MARK
+from describe_reader import ALSO_PUBLIC, INDEX_MARK, is_requirement
 
 PUBLIC_INDEX = re.compile(r"https?://pypi\.(python\.)?org(/|$)")
 NAME = re.compile(r"\s*([A-Za-z0-9][\w.-]*)\s*(\[[^\]]*\])?")
@@ -21,6 +21,11 @@ def name_of(line: str) -> str:
     """Returns the normalised package name of a requirement; "" for any other line."""
     found = NAME.match(line)
     return normalise(found.group(1)) if found else ""
+
+
+def valid_names(lines: List[str]) -> Set[str]:
+    """Returns the names that a message may show. The first word of an invalid line may be a secret."""
+    return {name_of(line) for line in lines if is_requirement(re.split(r"\s(?:#|--)", line)[0])}
 
 
 def tables(value: object) -> List[Dict[str, Any]]:

@@ -4,7 +4,7 @@ import re
 from typing import Dict, List
 
 from describe_project import Project
-from describe_sources import name_of
+from describe_sources import name_of, valid_names
 from describe_tests import find_pytest_settings, list_sources
 
 
@@ -20,5 +20,5 @@ def add_tests_require(project: Project, lines: List[str], extras: Dict[str, List
     words = "\n".join([str(find_pytest_settings(project)[2]), *texts]).lower()
     plugins = {line: re.fullmatch(r"pytest-(\w+).*", name_of(line)) for line in lines}
     unused = [line for line, plugin in plugins.items() if plugin and plugin[1] not in words]
-    project.unneeded.update(map(name_of, unused))
+    project.unneeded.update(valid_names(unused))
     extras["dev"] = extras.get("dev", []) + [line for line in lines if line not in unused]

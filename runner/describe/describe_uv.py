@@ -36,7 +36,7 @@ def add_overrides(project: Project, lists: List[PackageList]) -> None:
     lines = ListBuilder(project)
     lines.put_list(strings(uv_settings(project).get("override-dependencies")),
                    "[tool.uv] override-dependencies")
-    text, rows = read_lines(lines.text(), project.notes)
+    text, rows = read_lines(lines.text(), project.notes, locate=project.locate_item)
     for row in rows:
         project.note("%(place)s: ignored: %(words)s" % row)
     for found in lists:

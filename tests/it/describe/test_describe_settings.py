@@ -127,10 +127,10 @@ def test_lines_without_the_expected_effect_have_one_note(settings: Settings, tex
 
 @pytest.mark.parametrize("item", ["six=>1", "six==latest", "six 1.17", "six>=", "six (^1)", "six, idna", "six,",
                                   "'six>=1'", "six; python_version<3.11", "six[a", "six=="])
-def test_a_mistyped_requirement_is_named_and_has_no_invented_line(settings: Settings, item: str) -> None:
+def test_a_mistyped_requirement_has_its_line_and_the_reason(settings: Settings, item: str) -> None:
     found = settings("", **{"pyproject.toml": f'[project]\nname = "a"\ndependencies = ["{item}"]\n'})
     (row,) = found["requirements"]["rows"]
-    assert row["place"] == "pyproject.toml" and row["words"].startswith("the requirement for six is not valid: Exp")
+    assert row["place"] == "pyproject.toml line 3" and row["words"].startswith("a requirement is not valid: Exp")
 
 
 def test_an_item_of_a_yaml_list_is_recognised(settings: Settings) -> None:
