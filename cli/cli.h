@@ -36,6 +36,8 @@ struct cli_parts {
     char *(*check_build_tools)(const char *python);
     /* index_check(); for `doctor`. */
     bool (*check_indexes)(struct buf *lines);
+    /* index_check_pip_risk(); for `doctor`. */
+    const char *(*explain_pip_risk)(void);
     /* jail_try() and jail_put_apparmor() for this program; for `doctor`. */
     int (*try_sandbox)(const char *folder, const char *bwrap, struct buf *advice, struct err *err);
     void (*put_apparmor)(struct buf *out);

@@ -112,6 +112,7 @@ int main(int argc, char **argv)
         .list_services = service_list_installed,
         .check_build_tools = build_tools_check,
         .check_indexes = index_check,
+        .explain_pip_risk = index_check_pip_risk,
         .try_sandbox = try_sandbox,
         .put_apparmor = put_apparmor,
         .node = &node_option_table,

@@ -124,6 +124,9 @@ static int read_settings(struct env_store *self, const struct env_config *config
     env_settings_add_authorities(settings, variables, authorities_add);
     for (const char *at = buf_str(&settings->ignored); *at != '\0'; at += strcspn(at, "\n") + 1)
         log_warn("variable_ignored", "%.*s", (int)strcspn(at, "\n"), at);
+    const char *risk = self->uv == NULL ? env_settings_explain_pip_risk(settings) : NULL;
+    if (risk != NULL)
+        add_warning(self, risk);
     return settings->error != NULL ? err_set(err, ERR_INVALID, "%s", settings->error) : 0;
 }
 

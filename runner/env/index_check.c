@@ -112,3 +112,12 @@ bool index_check(struct buf *lines)
     env_settings_fini(&settings);
     return is_fine;
 }
+
+const char *index_check_pip_risk(void)
+{
+    struct env_settings settings;
+    env_settings_init(&settings, (const char *const *)environ, false);
+    const char *risk = env_settings_explain_pip_risk(&settings);
+    env_settings_fini(&settings);
+    return risk;
+}

@@ -11,4 +11,7 @@
  * indexes work and nothing is ignored. */
 bool index_check(struct buf *lines);
 
+/* Returns env_settings_explain_pip_risk() for this process's environment: static, or NULL. */
+const char *index_check_pip_risk(void);
+
 #endif

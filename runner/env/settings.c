@@ -82,6 +82,15 @@ const char *env_settings_get(const struct env_settings *self, const char *name)
     return find((const char *const *)self->vars, name);
 }
 
+const char *env_settings_explain_pip_risk(const struct env_settings *self)
+{
+    const char *others = env_settings_get(self, "PIP_EXTRA_INDEX_URL");
+    if (self->no_index || others == NULL || others[strspn(others, " \t\n")] == '\0')
+        return NULL;
+    return "with pip and PIP_EXTRA_INDEX_URL, a public package can replace a private one of the "
+           "same name: install uv";
+}
+
 static void add_bind(struct env_settings *self, const char *path, size_t len)
 {
     for (size_t i = 0; i < self->bind_count; i++) {

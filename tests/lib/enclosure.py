@@ -122,11 +122,12 @@ class Enclosure:
     def wait(self, condition: Callable[[], Any], what: str) -> Any:
         return wait_for(condition, what, WAIT_S, self.tail, pause=1)
 
-    def serve_pytest(self) -> None:
-        """Serves pytest and its dependencies to nodes that have the variables INDEX."""
+    def serve_pytest(self, *others: str) -> None:
+        """Serves pytest, `others` and their dependencies to installers that have the variables INDEX."""
         wheels = DOWNLOADS / "wheels"
-        if not glob.glob(f"{wheels}/pytest-*.whl"):
-            must(sys.executable, "-m", "pip", "download", "--dest", wheels, "pytest")
+        for name in ("pytest", *others):
+            if not glob.glob(f"{wheels}/{name}-*.whl"):
+                must(sys.executable, "-m", "pip", "download", "--dest", wheels, name)
         self.start("index", sys.executable, "-m", "http.server", "--bind", ADDRESS, "--directory", wheels, "8000")
 
 

@@ -77,8 +77,9 @@ systemctl() {
         systemctl stop testmesh
         install -d -m "$(unit StateDirectoryMode)" -o "$(unit User)" "/var/lib/$(unit StateDirectory)"
         start-stop-daemon --start --background --no-close --make-pidfile --pidfile /run/testmesh.pid \\
-            --chuid "$(unit User)" --chdir "$(unit WorkingDirectory)" --startas /usr/bin/env -- -i PATH=/usr/bin \\
-            $(cat "$(unit EnvironmentFile)") $(unit ExecStart) >>"$FOLDER/logs/node$MACHINE.log" 2>&1 ;;
+            --chuid "$(unit User)" --chdir "$(unit WorkingDirectory)" --startas /usr/bin/env -- -i \\
+            PATH=/usr/local/bin:/usr/bin $(cat "$(unit EnvironmentFile)") $(unit ExecStart) \\
+            >>"$FOLDER/logs/node$MACHINE.log" 2>&1 ;;
     *) return 1 ;;
     esac
 }
@@ -99,7 +100,7 @@ class Machine:
     def __init__(self, inside: enclosure.Enclosure, number: int) -> None:
         self.inside, self.folder = inside, inside.folder
         self.variables = {"FOLDER": str(self.folder), "MACHINE": str(number), "PATH": "/usr/sbin:/usr/bin",
-                          "HOME": str(self.folder), "PYTHONPATH": os.path.join(ROOT, "python")}
+                          "HOME": str(self.folder), "PYTHONPATH": os.path.join(ROOT, "python"), **enclosure.INDEX}
         inside.start(f"machine{number}", "unshare", "--mount", "--net", "bash", "-ec", BOOT, "-", str(number),
                      self.folder)
         file = self.folder / f"machine{number}.pid"
@@ -126,7 +127,7 @@ def server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Machine]:
                            "tests/test_calc.py": TEST, "roster.txt": "Ana Silva\n"})
     enclosure.must("cmake", "--install", Path(PROGRAM).parent, env={**os.environ, "DESTDIR": str(folder / "package")})
     with enclosure.Enclosure(folder) as inside:
-        inside.serve_pytest()
+        inside.serve_pytest("uv")
         machine = Machine(inside, 1)
         said = machine.run("".join(block for heading in ("Install", "Token and host name", "TLS")
                                    for block in read_commands(heading)))
@@ -135,6 +136,7 @@ def server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Machine]:
         machine.variables["SSL_CERT_FILE"] = str(authority.file)
         check, = read_commands("Check it")
         assert "alive" in machine.run(check.replace("=TOKEN", "=" + token))
+        assert "installer  uv " in (folder / "logs" / "node1.log").read_text()
         machine.variables.update(TESTMESH_NODE=URL, TESTMESH_TOKEN=token)
         yield machine
 

@@ -129,6 +129,18 @@ def test_a_passed_test_or_an_instructor_keeps_the_mark(node: Node) -> None:
     assert node.wait_done(node.submit(upload, fields=[tests]))["projects"]["ana"]["nota"] == 0
 
 
+@pytest.mark.parametrize("has_uv, has_index", [(False, True), (False, False), (True, True)])
+def test_with_pip_the_risk_of_an_extra_index_is_named(company: Index, tmp_path: Path, has_uv: bool,
+                                                      has_index: bool) -> None:
+    options = [] if has_uv else ["--uv", "/nonexistent/uv"]
+    variables = {"PIP_INDEX_URL": company.url, "PIP_EXTRA_INDEX_URL": company.url if has_index else " "}
+    with Node(tmp_path, *options, env=variables) as node:
+        doctor = subprocess.run([PROGRAM, "doctor", "--node", node.address, *options], capture_output=True, text=True,
+                                env={**environment(), **variables}, check=False).stdout
+        for text in Path(node.log).read_text(), doctor:
+            assert ("can replace a private one" in " ".join(text.split())) == (has_index and not has_uv), text
+
+
 def test_doctor_tries_the_indexes_and_lists_ignored_settings(company: Index, locked: Index, tmp_path: Path) -> None:
     (tmp_path / ".pip").mkdir()
     (tmp_path / ".pip/pip.conf").write_text(f"[global]\nindex-url = {company.url}\n")
