@@ -185,11 +185,17 @@ static bool runs_strangers(const struct build *self)
     return step == BUILD_RESOLVE || step == BUILD_BUILDS || step == BUILD_PIP || step == BUILD_SIFT;
 }
 
+static void forget_choice(struct build *self)
+{
+    leave_lend(self);
+    (void)self->spec.chosen(self->arg, NULL);
+    buf_clear(&self->pins);
+}
+
 static void sift(struct build *self, const char *output)
 {
     struct err err = ERR_INIT;
-    leave_lend(self);
-    (void)self->spec.chosen(self->arg, NULL);
+    forget_choice(self);
     if (build_sift_prepare(self, output, &err) != 0)
         fail_here(self, err.text);
     else
@@ -198,9 +204,7 @@ static void sift(struct build *self, const char *output)
 
 static void fit(struct build *self)
 {
-    leave_lend(self);
-    (void)self->spec.chosen(self->arg, NULL);
-    buf_clear(&self->pins);
+    forget_choice(self);
     self->was_fitted = true;
     next(self, BUILD_FIT);
 }
@@ -217,6 +221,12 @@ static void fail_by_words(struct build *self, const char *output)
     struct diagnosis blame = blame_read(output, &words);
     if (self->step == BUILD_PROBE && !blame.is_cluster) /* The project has no part in this step. */
         blame = (struct diagnosis){true, false, "index-unreachable"};
+    if (self->step == BUILD_WHEELS && self->pins.len > 0 &&
+        strcmp(blame.reason, ENV_NOT_FOUND) == 0) { /* The index has changed since the resolver ran. */
+        forget_choice(self);
+        self->step = BUILD_RESOLVE;
+        blame = (struct diagnosis){true, false, "index-unreachable"};
+    }
     if (build_may_fit(self) && !blame.is_cluster) {
         fit(self);
         return;

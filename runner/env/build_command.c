@@ -269,6 +269,8 @@ static void take_uv(struct build_command *self, const struct build *build, const
         args(self, (const char *const[]){"-q", "--no-header", "--no-annotate", NULL});
     if (build->step == BUILD_WHEELS)
         arg(self, "--no-build");
+    if (uses_shared_cache(build)) /* Its pages of the index may be older than the resolver's. */
+        arg(self, "--refresh");
     /* The tree has no build backend. Unlike --no-build, this does not change the chosen versions. */
     if (build->step == BUILD_RESOLVE && build_may_fit(build))
         arg(self, "--no-build-isolation");

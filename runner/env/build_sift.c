@@ -30,7 +30,6 @@ bool build_may_sift(const struct build *self, const struct diagnosis *blame)
 int build_sift_prepare(struct build *self, const char *output, struct err *err)
 {
     owned_mem char *path = mem_printf("%s/in/failed.txt", self->spec.work);
-    buf_clear(&self->pins);
     if (++self->sifted == ROUNDS_MAX)
         buf_printf(&self->no_build, "--only-binary " ALL_PACKAGES "\n");
     owned_mem char *errors_path = mem_printf("%s/in/index-errors.txt", self->spec.work);

@@ -25,7 +25,7 @@
  *   seek      in a mesh: whether another node has these packages, or is installing them. If so,
  *   unpack    its parcel (parcel.h) takes the place of wheels and compile
  *   wheels    those versions, all of them from wheels: no stranger's code runs, so this step may
- *             use the cache that all share
+ *             use the cache that all share, though not its pages of the index
  *   fit       only with `other_pythons`, before anything is built: whether one of them has wheels
  *             for more of the packages (fit.py). Until then, the resolver cannot build either
  *   builds    only where a chosen version has no wheel; with the cache that is thrown away
@@ -96,6 +96,7 @@
 /* Reasons in struct env_failure. */
 #define ENV_NO_DATES     "no-dates"
 #define ENV_FAILED_BUILD "package-build"
+#define ENV_NOT_FOUND    "package-not-found"
 /* Its message is one of `other_pythons`, a space, and a clause with the reason. */
 #define ENV_OTHER_PYTHON "other-python"
 
