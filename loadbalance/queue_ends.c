@@ -186,7 +186,8 @@ void queue_ended(struct queue *self, const struct queue_event *event, struct que
     struct queue_task *task = queue_task_find(run->eval, &run->work);
     bool is_lost = event->ending.end == WORK_LOST && !is_chore;
     if (task && task->state != TASK_WAITING &&
-        (is_lost || (event->ending.is_passed_on && !task->is_second))) {
+        (is_lost || (event->ending.is_passed_on && (!task->is_second || task->shortfall > 0)))) {
+        task->shortfall = task->is_second ? 0 : event->ending.shortfall;
         task->is_second |= !is_lost;
         task->passed_by = event->peer;
         task->passed_ms = event->now_ms;

@@ -51,6 +51,7 @@ struct queue_task {
     uint64_t deferred_by; /* … and its node; 0: none was */
     struct repeats repeats;
     bool is_second; /* it was passed on because its result was doubted */
+    uint8_t shortfall; /* as in struct work */
     uint8_t losses; /* of any kind */
     uint8_t runner_losses;
     uint8_t node_losses;

@@ -10,11 +10,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define SET_BYTES 48 /* that a set counts for, besides its texts */
+
 static_assert(offsetof(struct doc_set, list) == 0, "sets are compared by their first field");
 
 static size_t count_bytes(const struct doc_set *set)
 {
-    return sizeof *set + strlen(set->versions) + (set->left_out ? strlen(set->left_out) : 0);
+    return SET_BYTES + strlen(set->versions) + (set->left_out ? strlen(set->left_out) : 0) +
+           (set->older ? strlen(set->older) : 0);
 }
 
 uint64_t doc_set_id(const struct doc_set *set)

@@ -82,6 +82,7 @@ static const struct field doc_set_rows[] = {
     {"versions", FIELD_TEXT(versions, DOC_VERSIONS_MAX), .flags = FIELD_ALWAYS},
     {"left_out", FIELD_TEXT(left_out, DOC_LEFT_OUT_MAX)},
     {"lost", FIELD_TEXT(lost, DOC_TEXT_MAX)},
+    {"older", FIELD_TEXT(older, DOC_TEXT_MAX)},
 };
 FIELD_TABLE(doc_set);
 #undef FIELD_STRUCT

@@ -474,11 +474,20 @@ static void take_modules(void *arg, struct prepared *prepared)
 
 static void start(struct project *project, const struct doc *doc, bool is_own);
 
-/* Before a package is left out, another node is to ask its own index. */
-static void pass_on(struct project *project)
+/* Before a project does without a package that this node could not find or build, another node is
+ * to try. Returns whether the chore has ended for that. */
+static bool pass_on_if_short(struct project *project, const struct prepared *prepared)
 {
+    const struct work *chore = &project->chore;
+    uint8_t shortfall = prepare_count_shortfall(prepared);
+    bool may_pass = chore->turn == WORK_FIRST || (chore->turn == WORK_SECOND && chore->shortfall > 0);
+    if (!may_pass || shortfall <= chore->shortfall || has_plan(project) ||
+        prepared->setup.outcome == OUTCOME_CANCELLED)
+        return false;
     log_info("chore_passed_on", "eval=%" PRIu64 " project=%u", project->eval, project->p);
-    tell_ending(project, (struct work_ending){.end = WORK_CANCELLED, .is_passed_on = true}, NULL);
+    struct work_ending ending = {.end = WORK_CANCELLED, .is_passed_on = true, .shortfall = shortfall};
+    tell_ending(project, ending, NULL);
+    return true;
 }
 
 static void take_environment(void *arg, struct prepared *prepared)
@@ -486,13 +495,11 @@ static void take_environment(void *arg, struct prepared *prepared)
     struct project *project = arg;
     struct executor *self = project->owner;
     const struct doc_grading *grading = grading_of(project);
-    if (prepared->setup.blame != BLAME_CLUSTER && cancel_if_outdated(project))
+    if (prepared->setup.blame != BLAME_CLUSTER &&
+        (cancel_if_outdated(project) || pass_on_if_short(project, prepared)))
         return;
     if (prepared->setup.outcome != OUTCOME_NONE)
         tell_failure(project, prepared);
-    else if (prepared->env && (prepared->env->has_missing_from_index || prepared->installed.lost) &&
-             project->chore.turn == WORK_FIRST && !has_plan(project))
-        pass_on(project);
     else if (grading && grading->module_count > 0 && grading->counts_own && !project->own)
         start(project, executor_doc(self, project->eval), true);
     else

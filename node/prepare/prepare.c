@@ -19,6 +19,7 @@
 #include "proto/base/file.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
+#include "proto/base/u64.h"
 #include "runner/env/env_uv.h"
 #include "runner/services/services.h"
 
@@ -520,6 +521,14 @@ void prepare_add_failed_lists(const struct prepared *self, const struct doc *doc
     for (const struct setup_trial *each = self->work->setups.latest; each; each = each->earlier)
         if (each->report.set_list && setup_has_failed_list(&each->report))
             versions_add(basis, doc, (struct doc_set){.list = each->report.set_list});
+}
+
+uint8_t prepare_count_shortfall(const struct prepared *self)
+{
+    uint64_t sum = 0;
+    for (const struct setup_trial *each = self->work->setups.latest; each; each = each->earlier)
+        sum += each->report.shortfall;
+    return (uint8_t)u64_min(sum, UINT8_MAX);
 }
 
 bool prepare_is_date_open(const struct prepared *self)

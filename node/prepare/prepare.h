@@ -167,6 +167,9 @@ bool prepare_is_built(const struct prepared *self);
 /* Likewise `doc_recipe.is_date_open`. */
 bool prepare_is_date_open(const struct prepared *self);
 
+/* Returns the shortfall (enum work_turn) of all set-ups that were tried. */
+uint8_t prepare_count_shortfall(const struct prepared *self);
+
 /* Adds the lists that could not be installed. */
 void prepare_add_failed_lists(const struct prepared *self, const struct doc *doc,
                               struct versions_basis *basis);

@@ -60,6 +60,7 @@ struct setup_report {
     uint64_t set_list; /* as in struct doc_set; 0 if no sets apply */
     bool is_installed;
     size_t left_out_count;
+    size_t shortfall; /* packages that this node could not find or build, and another node might */
 
     struct setup_imports imports;
 

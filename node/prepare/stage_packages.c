@@ -33,10 +33,12 @@ static bool is_overruled_by_user(const struct doc_words *with, const char *note)
 /* Adds each line of `text` as a note for the user. The user's own choices are no caveats. */
 static void note_lines(struct prepare_work *work, enum message message, const char *text)
 {
-    for (; *text != '\0'; text += strcspn(text, "\n") + 1)
+    for (size_t len; *text != '\0'; text += len + (text[len] == '\n')) {
+        len = strcspn(text, "\n");
         stage_note_as(work,
                       is_overruled_by_user(&work->req->options.with, text) ? MESSAGE_NONE : message,
-                      mem_strndup(text, strcspn(text, "\n")));
+                      mem_strndup(text, len));
+    }
 }
 
 static size_t count_lines(const char *text)
@@ -107,6 +109,7 @@ static void report_project(struct prepare_work *work)
     report->source = stage_keep_text(work, project->lists[report->list].source);
     report->shorter_source = shorter ? stage_keep_text(work, shorter) : "no packages";
     report->is_installed = false;
+    report->shortfall = 0;
 }
 
 /* Looks up the evaluation's set of versions for the list, and copies it without the lost pins. */
@@ -138,6 +141,7 @@ static void bind_versions(struct prepare_work *work, const struct describe_list 
     }
     work->bound.versions = arena_text(work->arena, buf_str(&kept), DOC_VERSIONS_MAX);
     work->bound.left_out = arena_text(work->arena, set->left_out, DOC_LEFT_OUT_MAX);
+    work->bound.older = stage_keep_text(work, set->older);
 }
 
 /* The packages that an inherited set lacks may be available by now. */
@@ -238,18 +242,39 @@ static enum setup_failure classify(const struct env_failure *failure)
     return failure->blame == BLAME_CLUSTER ? SETUP_MESH_FAULT : SETUP_UNINSTALLED;
 }
 
+/* A node that follows a set of versions sees no failed build, so the set has the notes. */
+static const char *find_older(const struct prepare_work *work, const struct env *env)
+{
+    return work->bound.older ? work->bound.older : env->older;
+}
+
+/* Conflicts of versions are the same on every node, and a set of versions leaves no choice. */
+static size_t count_shortfall(struct prepare_work *work, const struct operation_end *end)
+{
+    const struct env *env = end->env;
+    if (work->bound.versions && !retries_omissions(work))
+        return work->bound.lost != NULL;
+    if (!env)
+        return strcmp(end->env_failure->reason, ENV_FAILED_BUILD) == 0 ||
+               strcmp(end->env_failure->reason, ENV_NOT_FOUND) == 0;
+    bool is_short = env->has_missing_from_index || env->has_failed_build;
+    return is_short ? count_lines(env->missing) + count_lines(env->older) : 0;
+}
+
 static enum stage_result report_env(struct prepare_work *work, const struct env *env)
 {
     struct setup_report *report = stage_report(work);
     owned_buf pins = BUF_INIT;
     if (report->set_list) {
+        const char *older = rules_have(work->rules, RULE_OLDER_WHEELS) ? find_older(work, env) : "";
         packages_list_pins(env, &pins);
         work->self.installed = (struct doc_set){
             .list = report->set_list,
             .versions = arena_text(work->arena, buf_str(&pins), pins.len),
             .left_out =
                 *env->missing ? arena_text(work->arena, env->missing, DOC_LEFT_OUT_MAX) : NULL,
-            .lost = work->bound.lost};
+            .lost = work->bound.lost,
+            .older = *older ? stage_keep_text(work, older) : NULL};
     }
     struct doc_set expected = work->bound;
     if (retries_omissions(work)) {
@@ -276,6 +301,7 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
     const struct env_failure *failure = end->env_failure;
     if (env ? env->has_failed_build : strcmp(failure->reason, ENV_FAILED_BUILD) == 0)
         stage_note_failed_build(work, work->python);
+    stage_report(work)->shortfall += count_shortfall(work, end);
     if (env)
         return report_env(work, env);
     bool may_lose_pin = work->bound.versions && work->is_bound_inherited &&
@@ -320,6 +346,7 @@ static enum stage_result use_env(struct prepare_work *work)
                                  work->self.python[0] ? "no node has" : "this node does not have",
                                  env->python_version));
     note_lines(work, MESSAGE_CHANGED_REQUIREMENT, env->left_out);
+    note_lines(work, MESSAGE_CHANGED_REQUIREMENT, find_older(work, env));
     write_job_file(work, "left-out", env->left_out);
     write_job_file(work, "omitted", env->missing);
     return work->req->options.is_mirror ? read_mirror_comparison(work) : STAGE_DONE;

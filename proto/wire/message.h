@@ -143,6 +143,7 @@ struct wire_job_ref { /* one attempt to be started */
     uint8_t turn;     /* enum work_turn */
     uint8_t order;    /* enum work_order */
     bool follows_loss; /* as in struct work */
+    uint8_t shortfall; /* likewise */
     uint8_t repeats;   /* `work.repeats.kinds` */
     uint32_t failures; /* `work.repeats.failures` */
     uint32_t alike;    /* `work.repeats.alike` */

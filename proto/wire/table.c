@@ -126,10 +126,11 @@ PART_SHAPE(absent_node, wire_absent_node, ID(wire_absent_node, node), U64(wire_a
 PART_SHAPE(ref, wire_ref, WORK_IDS(wire_ref));
 PART_SHAPE(done, wire_done, U32(wire_done, p), U32(wire_done, m), FENCE(wire_done),
            U16(wire_done, n));
-GROWN_SHAPE(job, wire_job_ref, 8, WORK_IDS(wire_job_ref), ID(wire_job_ref, plan),
+GROWN_SHAPE(job, wire_job_ref, 9, WORK_IDS(wire_job_ref), ID(wire_job_ref, plan),
             U32(wire_job_ref, est_ms), U16(wire_job_ref, session), U8(wire_job_ref, turn),
             U8(wire_job_ref, order), BOOL(wire_job_ref, follows_loss), ID(wire_job_ref, lost_on),
-            U8(wire_job_ref, repeats), U32(wire_job_ref, failures), U32(wire_job_ref, alike));
+            U8(wire_job_ref, repeats), U32(wire_job_ref, failures), U32(wire_job_ref, alike),
+            U8(wire_job_ref, shortfall));
 PART_SHAPE(running, wire_running, WORK_EVAL(wire_running, work), U32(wire_running, work.p),
            U32(wire_running, work.m), PART(wire_running, work.ballot, fence),
            U16(wire_running, work.n), U32(wire_running, elapsed_ms), U8(wire_running, phase));
@@ -176,7 +177,7 @@ FIELDS(refuse, EVAL(wire_refuse), FENCE(wire_refuse), U8(wire_refuse, why),
 FIELDS(result, WORK(wire_result, ending.work), ENUM(wire_result, ending.end, WORK_UNPREPARED),
        ENUM(wire_result, ending.blame, BLAME_COUNT - 1), BYTES(wire_result, delta, WIRE_DELTA_MAX),
        U32(wire_result, ending.took_ms), BOOL(wire_result, keep),
-       BOOL(wire_result, ending.is_passed_on));
+       BOOL(wire_result, ending.is_passed_on), U8(wire_result, ending.shortfall));
 FIELDS(result_ok, EVAL(wire_result_ok),
        LIST(wire_result_ok, done, done_count, WIRE_WORK_MAX, done));
 FIELDS(beat, U8(wire_beat, free_slots), U32(wire_beat, eta_ms),

@@ -25,7 +25,10 @@
 #define WORK_MODULES_MAX  100000 /* of one project */
 
 /* A node that doubts its own result may pass the work on to another node, once. For example, its
- * machine has disturbed the module, or its package index lacks a package. */
+ * machine has disturbed the module, or it could not find or build a package.
+ *
+ * A chore's *shortfall* counts the packages that its node could not get. If the second node has a
+ * greater one than the first, it passes the chore on once more, and the third result counts. */
 enum work_turn {
     WORK_ONLY,   /* no other node could take it: this result counts */
     WORK_FIRST,  /* it may be passed on */
@@ -71,6 +74,7 @@ struct work {
     uint16_t n;        /* the number of the attempt, from 1 under each ballot */
     uint8_t turn;      /* enum work_turn; set only on the node that runs the attempt */
     uint8_t order;     /* enum work_order; set only on that node, too */
+    uint8_t shortfall; /* with WORK_SECOND: that of the first node; 0 if this turn is final */
     bool follows_loss; /* an earlier attempt began and was lost; set only on that node, too */
     uint64_t lost_on;  /* with `follows_loss`: that attempt's node, or 0 from an older leader */
     struct repeats repeats; /* of the module, in all its attempts */
@@ -116,7 +120,8 @@ struct work_ending {
     enum blame blame;
     uint32_t
         took_ms; /* the duration of a chore, or of a deferred module; 0 if it was not measured */
-    bool is_passed_on; /* with WORK_CANCELLED and WORK_FIRST: another node should repeat it */
+    bool is_passed_on; /* with WORK_CANCELLED: another node should repeat it (enum work_turn) */
+    uint8_t shortfall; /* of a chore that is passed on */
 };
 
 /* Returns whether `a` and `b` identify the same attempt. */

@@ -58,7 +58,7 @@ static int read_no_build(struct build *self, const json_t *names, struct err *er
     return 0;
 }
 
-static void read_notes(struct build *self, const json_t *notes)
+static void read_notes(const struct build *self, const json_t *notes, struct buf *out)
 {
     size_t i;
     const json_t *note;
@@ -69,7 +69,7 @@ static void read_notes(struct build *self, const json_t *notes)
             continue;
         owned_buf redacted = BUF_INIT;
         env_settings_redact(self->spec.settings, text, strlen(text), &redacted);
-        buf_printf(&self->result.omitted.notes, "%.*s\n", NOTE_MAX, buf_str(&redacted));
+        buf_printf(out, "%.*s\n", NOTE_MAX, buf_str(&redacted));
     }
 }
 
@@ -129,7 +129,8 @@ int build_sift_take(struct build *self, const struct buf *json, struct buf *pins
                                     requirements_have(list, "pytest") ? "" : "pytest\n");
     size_t old_notes_len = omitted->notes.len;
     buf_puts(pins, json_in_str(report, "pins", ""));
-    read_notes(self, json_object_get(report, "left_out"));
+    read_notes(self, json_object_get(report, "left_out"), &omitted->notes);
+    read_notes(self, json_object_get(report, "older"), &omitted->older);
     omitted->is_from_index |= json_is_true(json_object_get(report, "from_index"));
     int rc = use_lists(self, requirements, mem_strdup(json_in_str(report, "constraints", "")), err);
     if (rc == 0 && !follows_request(self)) {

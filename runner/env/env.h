@@ -188,6 +188,7 @@ struct env {
     /* The same without reasons, equal on all nodes that lack the same: sorted lines as omitted.h
      * defines them, at most ENV_MISSING_MAX bytes; "" for a complete environment */
     const char *missing;
+    const char *older; /* a note on each older wheel that replaces a failed build; may be "" */
     bool has_missing_from_index; /* the index lacks one of them: no failed build, no conflict */
     bool has_failed_build;       /* a package was left out or replaced after its build had failed */
     uint64_t bytes;

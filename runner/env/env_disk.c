@@ -78,6 +78,7 @@ void env_entry_fill(struct env_store *self, struct entry *entry, const struct py
         .pytest_version = home->pytest,
         .left_out = buf_str(&entry->omitted.notes),
         .missing = buf_str(&entry->omitted.lines),
+        .older = buf_str(&entry->omitted.older),
         .has_missing_from_index = entry->omitted.is_from_index,
         .has_failed_build = entry->omitted.has_failed_build,
         .bytes = home->bytes,

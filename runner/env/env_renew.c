@@ -158,6 +158,13 @@ void env_renew_fini(struct env_store *self)
     }
 }
 
+/* A failed build is part of a choice, so that later requests learn of it. */
+static void put_versions(const struct env *env, struct buf *out)
+{
+    packages_list_pins(env, out);
+    buf_puts(out, env->has_failed_build ? "after a failed build" : "");
+}
+
 static void on_renewed(void *arg, const struct env *env, const struct env_failure *failure)
 {
     struct renewal *self = arg;
@@ -165,7 +172,7 @@ static void on_renewed(void *arg, const struct env *env, const struct env_failur
     owned_buf versions = BUF_INIT;
     bool is_complete = env && *env->missing == '\0';
     if (env) {
-        packages_list_pins(env, &versions);
+        put_versions(env, &versions);
         env_release(store, env);
     }
     bool is_changed = is_complete && strcmp(buf_str(&versions), buf_str(&self->versions)) != 0;
@@ -237,7 +244,7 @@ static struct renewal *start_renewal(struct env_store *store, struct env_ticket 
     store->renewals = self;
     memcpy(self->list, cause->renews, sizeof self->list);
     memcpy(self->choice.key, cause->entry->key, sizeof choice.key);
-    packages_list_pins(&cause->entry->env, &self->versions);
+    put_versions(&cause->entry->env, &self->versions);
     ticket->wish.generation = self->generation;
     ticket->entry = env_first_entry(store, ticket);
     memcpy(self->key, ticket->entry->key, sizeof self->key);

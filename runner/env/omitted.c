@@ -141,6 +141,7 @@ void omitted_put(const struct omitted *self, struct json_out *out)
 {
     json_out_key_str(out, "left_out", buf_str(&self->notes));
     json_out_key_str(out, "missing", buf_str(&self->lines));
+    json_out_key_str(out, "older", buf_str(&self->older));
     json_out_key_bool(out, "missing_from_index", self->is_from_index);
     json_out_key_bool(out, "failed_build", self->has_failed_build);
     json_out_key_uint(out, "missing_since_ms", self->found_ms);
@@ -150,6 +151,7 @@ void omitted_read(struct omitted *self, const json_t *object)
 {
     buf_puts(&self->notes, json_in_str(object, "left_out", ""));
     buf_puts(&self->lines, json_in_str(object, "missing", self->notes.len > 0 ? "?\n" : ""));
+    buf_puts(&self->older, json_in_str(object, "older", ""));
     self->is_from_index = json_is_true(json_object_get(object, "missing_from_index"));
     self->has_failed_build = json_in_bool(object, "failed_build", false);
     self->found_ms = (uint64_t)json_in_int(object, "missing_since_ms", 0);
@@ -163,10 +165,12 @@ void omitted_copy(struct omitted *self, const struct omitted *from)
                              .found_ms = from->found_ms};
     buf_puts(&self->lines, buf_str(&from->lines));
     buf_puts(&self->notes, buf_str(&from->notes));
+    buf_puts(&self->older, buf_str(&from->older));
 }
 
 void omitted_fini(struct omitted *self)
 {
     buf_fini(&self->lines);
     buf_fini(&self->notes);
+    buf_fini(&self->older);
 }

@@ -23,6 +23,7 @@
 struct omitted {
     struct buf lines;      /* in the format above */
     struct buf notes;      /* for users, with the reasons; one per line */
+    struct buf older;      /* likewise, on older wheels that replace failed builds */
     bool is_from_index;    /* the index lacks at least one of the packages or versions */
     bool has_failed_build; /* a build from source has failed, even if no line is omitted */
     uint64_t found_ms;     /* when the omission was found, by the wall clock */

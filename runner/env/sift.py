@@ -12,7 +12,8 @@ lists of the same names in TEMP. The result is printed as JSON, for build_sift.c
      "pins": text,           the versions that COMMAND chose for these lists, or ""
      "no_build": [name],     packages that have no wheel and failed to build
      "from_index": bool,     whether the index lacks a package or a version that is in "left_out"
-     "left_out": [text]}     a note for each requirement that was dropped or unpinned
+     "left_out": [text],     a note for each requirement that was dropped or unpinned
+     "older": [text]}        a note for each failed build that the resolver has avoided with older versions
 
 The output of failed runs goes to standard error, so that the node can recognise an unreachable index, which is no
 reason to drop anything. The exit code is 1 if nothing can be installed at all, or as soon as COMMAND itself, and not a
@@ -191,6 +192,15 @@ def failed_builds(error: str) -> List[str]:
     return sorted(set(map(normalised, found)))
 
 
+def explain_older(name: str, chosen: str, why: str) -> str:
+    """`chosen` is the output of a resolver that could not build the package `name`."""
+    words = " ".join(re.findall(r"(?m)^Would install (.*)", chosen)) or chosen
+    versions = {normalised(other): version for other, version in re.findall(r"([\w.-]+)(?:==|-)(\d[\w.!+]*)", words)}
+    change = "%s %s is used, because a newer release" % (name, versions[name]) if name in versions else \
+        "older versions of the packages that need %s are used, because it" % name
+    return "%s cannot be built here%s%s" % (change, why and ": " + why, WHEEL)
+
+
 def read(folder: str, name: str) -> str:
     try:
         with open(os.path.join(folder, name), encoding="utf-8", errors="replace", newline="") as file:
@@ -280,9 +290,13 @@ def sift(inputs: str, folder: str, command: List[str]) -> Dict[str, object]:
                                if line.is_constraint or strip_version(line) in kept else "left out", explain(line))
              for line in dropped]
     requirements, constraints = to_lists(kept)
-    pins = "" if " --hash=" in requirements + constraints else installer.chosen.get((requirements, constraints), "")
-    return {"requirements": requirements, "constraints": constraints, "pins": pins, "no_build": no_build,
-            "from_index": from_index, "left_out": sorted(notes)}
+    chosen = installer.chosen.get((requirements, constraints), "")
+    older = [explain_older(name, chosen, scripts.get(name, "")) for name in failed_builds(error)
+             if not any(name in names_in(note) for note in notes)]
+    if ":all:" in no_build:
+        older.append("after several failed builds only wheels are used, so packages may have older versions")
+    return {"requirements": requirements, "constraints": constraints, "no_build": no_build, "from_index": from_index,
+            "pins": "" if " --hash=" in requirements + constraints else chosen, "left_out": sorted(notes), "older": older}
 
 
 def main() -> int:

@@ -186,6 +186,7 @@ static const struct {
     {"projects", "test_files", 9},
     {"sources", "test_files", 9},
     {"", "sets", 9},
+    {"sets", "older", 10},
 };
 
 static unsigned version_of(const char *under, const char *key)

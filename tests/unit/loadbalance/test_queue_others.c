@@ -186,6 +186,32 @@ static void a_chore_that_was_passed_on_goes_to_another_node(void **unused)
     assert_int_equal(turn(), WORK_SECOND);
 }
 
+static void passes_on_short(uint64_t id, uint8_t shortfall)
+{
+    step((struct queue_event){
+        .kind = QUEUE_ENDED,
+        .peer = id,
+        .ending = {assigned(0), WORK_CANCELLED, .is_passed_on = true, .shortfall = shortfall}});
+}
+
+static void a_chore_goes_back_once_from_a_node_that_lacks_more(void **unused)
+{
+    (void)unused;
+    peer_with(A, 11);
+    peer_with(B, 11);
+    given_a_project(11);
+    claim_chore(A, 1, NULL, 0);
+    passes_on_short(A, 1);
+    claim_chore(B, 1, NULL, 0);
+    assert_int_equal(said(WIRE_ASSIGN)->msg.assign.work[0].shortfall, 1);
+    passes_on_short(B, 2);
+    claim_chore(B, 1, NULL, 0);
+    assert_int_equal(assigned_count(), 0);
+    claim_chore(A, 1, NULL, 0);
+    assert_int_equal(turn(), WORK_SECOND);
+    assert_int_equal(said(WIRE_ASSIGN)->msg.assign.work[0].shortfall, 0);
+}
+
 static void forgiven_time_moves_the_deadline(void **unused)
 {
     (void)unused;
@@ -314,6 +340,7 @@ int main(void)
         TOLD(it_stays_if_no_other_node_may_prepare_the_project),
         TOLD(it_goes_back_if_the_other_node_never_asks),
         TOLD(a_chore_that_was_passed_on_goes_to_another_node),
+        TOLD(a_chore_goes_back_once_from_a_node_that_lacks_more),
         TOLD(only_a_module_that_had_begun_follows_a_loss),
         TOLD(the_step_of_a_preparation_ends_with_its_node),
         TOLD(forgiven_time_moves_the_deadline),

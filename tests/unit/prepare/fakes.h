@@ -188,6 +188,7 @@ static inline void fake_end_env(enum blame blame, const char *left_out)
                       .site_packages = ENV_ROOT "/absent",
                       .python_version = version,
                       .missing = "",
+                      .older = "",
                       .left_out = left_out};
     fake.envs_held++;
     done(fake.arg, mem_dup(&env, sizeof env), NULL);
