@@ -176,6 +176,7 @@ static int open_envs(struct node *self, struct err *err)
         .allowed_indexes = &self->options.allow_index,
         .build_wall_ms = (uint32_t)self->options.env_timeout_ms,
         .max_age_ms = self->options.env_max_age_ms,
+        .renews_early = !self->options.is_env_max_age_set,
         .cap_bytes = self->options.envs_max_bytes ? self->options.envs_max_bytes : UINT64_MAX,
         .evicted = on_env_evicted,
         .evicted_arg = self};

@@ -172,7 +172,9 @@ static const struct opt_row rows[] = {
     {ROW("env-timeout", "ENV_TIMEOUT", OPT_DURATION, env_timeout_ms), .min = SECOND, .max = DAY,
      .fallback = "600s", .help = "Time to install one set of requirements"},
     {ROW("env-max-age", "ENV_MAX_AGE", OPT_DURATION, env_max_age_ms), .fallback = "24h",
-     .help = "Age after which a new evaluation looks for newer versions of its packages; 0: never"},
+     .is_set_offset = offsetof(struct node_options, is_env_max_age_set),
+     .help = "Age after which a new evaluation looks for newer versions of its packages; 0: never. "
+             "Unless it is set, uv also looks in the background after an hour"},
     {ROW("shared-envs", "SHARED_ENVS", OPT_STRING, shared_envs), .metavar = "PATH",
      .help = "Folder in which the nodes of one user on this machine share installed environments; "
              "on the file system of the data folders"},

@@ -86,6 +86,7 @@ struct node_options {
     struct opt_list allow_index; /* URLs of the further indexes that projects may name */
     uint64_t env_timeout_ms;
     uint64_t env_max_age_ms; /* 0: no limit */
+    bool is_env_max_age_set;
     char *shared_envs; /* NULL: none */
     uint64_t envs_max_bytes; /* 0: no limit */
     uint64_t keep_ms;        /* 0: for ever */

@@ -4,6 +4,7 @@
 #include "node/doc/doc_part.h"
 #include "node/doc/doc_tables.h"
 #include "proto/base/mem.h"
+#include "proto/base/message.h"
 #include "proto/base/u64.h"
 
 #include <assert.h>
@@ -60,14 +61,34 @@ bool doc_has_room_for_set(const struct doc *doc, const struct doc_set *set)
     return strlen(set->versions) <= DOC_VERSIONS_MAX && bytes <= DOC_SETS_BYTES_MAX;
 }
 
+static bool has_failed_to_start(const struct doc *doc, uint32_t p, const struct doc_plan *plan)
+{
+    const struct doc_rec *rec = plan && plan->module_count > 0 ? doc_counted(doc, p, 0) : NULL;
+    owned_mem char *found = rec && rec->codes ? message_find(MESSAGE_NO_START, rec->codes, NULL) : NULL;
+    return found != NULL;
+}
+
+/* Appends the ids of the sets with which pytest could not start, as uint64_t. */
+static void list_broken_sets(const struct doc *doc, struct buf *ids)
+{
+    for (uint32_t p = 0; p < doc->req->project_count; p++) {
+        const struct doc_plan *plan = doc_plan(doc, p);
+        if (has_failed_to_start(doc, p, plan) && plan->use_count > 0)
+            buf_append(ids, &plan->uses[0].set, sizeof plan->uses[0].set);
+    }
+}
+
 struct doc_set *doc_bequeath_sets(const struct doc *doc, struct doc_sets *out)
 {
     struct doc_sets own = doc_own_sets(doc), inherited = doc->req->sets;
     struct doc_set *all = mem_new_array(own.count + inherited.count + 1, sizeof *all);
     size_t count = 0, bytes = 0;
+    owned_buf broken = BUF_INIT;
+    list_broken_sets(doc, &broken);
     for (size_t i = 0; i < own.count + inherited.count; i++) {
         struct doc_set set = i < own.count ? own.items[i] : inherited.items[i - own.count];
-        if (i >= own.count && doc_sets_find(own, set.list))
+        if ((i >= own.count && doc_sets_find(own, set.list)) ||
+            memmem(buf_str(&broken), broken.len, &set.id, sizeof set.id))
             continue;
         set.lost = NULL;
         bytes += count_bytes(&set);

@@ -57,8 +57,8 @@ const struct doc_set *doc_find_set(const struct doc *doc, uint64_t list, bool *i
 /* Says whether a node may still propose this set. */
 bool doc_has_room_for_set(const struct doc *doc, const struct doc_set *set);
 
-/* Lists the sets that a later request inherits. `out` borrows from `doc` and from the returned
- * array, which is owned. */
+/* Lists the sets that a later request inherits: all but those with which pytest could not start.
+ * `out` borrows from `doc` and from the returned array, which is owned. */
 struct doc_set *doc_bequeath_sets(const struct doc *doc, struct doc_sets *out);
 
 /* The parts of doc_plan_fits(), doc_has() and doc_apply() that concern sets. The last returns

@@ -296,6 +296,21 @@ static void report(struct attempt *attempt_owned, const struct work_ending *endi
     executor_settle(project);
 }
 
+/* Reports the result as a fault of the mesh. Its code keeps reruns from inheriting the versions. */
+static void report_no_start(struct attempt *attempt_owned)
+{
+    const struct doc *doc = executor_doc(attempt_owned->project->owner, attempt_owned->work.eval);
+    struct delta delta = attempt_owned->delta;
+    struct doc_rec rec = delta.res[0];
+    owned_mem char *message = mem_printf(PREPARE_NO_START ": %s", rec.message ? rec.message : "");
+    owned_mem char *codes = mem_printf("%s \n", message_code(MESSAGE_NO_START));
+    rec.blame = BLAME_CLUSTER;
+    rec.message = message;
+    rec.codes = doc && rules_apply(doc->req, RULE_MESSAGE_CODES) ? codes : NULL;
+    delta.res = &rec;
+    report(attempt_owned, &attempt_owned->ending, &delta);
+}
+
 static void on_checked(void *arg, bool is_sound)
 {
     struct attempt *attempt = arg;
@@ -311,7 +326,10 @@ static void on_checked(void *arg, bool is_sound)
     if (!is_sound)
         attempt->ending =
             (struct work_ending){.work = *work, .end = WORK_LOST, .blame = BLAME_CLUSTER};
-    report(attempt, &attempt->ending, is_sound && has_result ? &attempt->delta : NULL);
+    if (is_sound && has_result && prepare_cannot_start(attempt->prepared))
+        report_no_start(attempt);
+    else
+        report(attempt, &attempt->ending, is_sound && has_result ? &attempt->delta : NULL);
 }
 
 static void tell_end(struct attempt *attempt_owned, const struct work_ending *ending,

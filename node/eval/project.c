@@ -424,6 +424,9 @@ static void on_self_check(void *arg, bool is_sound)
     struct project *project = arg;
     prepare_done_fn *next = project->after_check;
     project->after_check = NULL;
+    if (prepare_cannot_start(project->busy))
+        project->busy->setup = (struct doc_setup){
+            .outcome = OUTCOME_SETUP_FAILED, .blame = BLAME_CLUSTER, .message = PREPARE_NO_START};
     if (project->is_cancelled || !is_sound)
         tell_end(project, project->is_cancelled ? WORK_CANCELLED : WORK_LOST, BLAME_CLUSTER, NULL);
     else

@@ -21,6 +21,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/u64.h"
 #include "runner/env/env_uv.h"
+#include "runner/env/requirements.h"
 #include "runner/services/services.h"
 
 #include <assert.h>
@@ -540,6 +541,13 @@ bool prepare_is_date_open(const struct prepared *self)
 bool prepare_is_damaged(const struct prepared *self)
 {
     return units_are_damaged(self->work) || (self->env && self->env->is_damaged);
+}
+
+bool prepare_cannot_start(const struct prepared *self)
+{
+    const struct describe_list *list = &self->describe.lists[self->list];
+    return self->env && self->env->cannot_start && !self->work->req->options.is_mirror &&
+           (list->is_given || requirements_have_only(list->requirements, "pytest"));
 }
 
 void prepare_cancel(struct prepared *self)

@@ -181,6 +181,11 @@ struct doc_choices prepare_choices(const struct prepared *self);
  * a half that is under way ends as cancelled, and a new preparation gets sound files. */
 bool prepare_is_damaged(const struct prepared *self);
 
+#define PREPARE_NO_START "pytest cannot start with the installed packages, even without the project's files"
+
+/* After a self-check: says whether that is so, although the project has added no package. */
+bool prepare_cannot_start(const struct prepared *self);
+
 /* Fills what a job of this project needs in `spec`: environment, layers, project. Borrows from
  * `self`. */
 void prepare_fill(const struct prepared *self, struct job_spec *spec);

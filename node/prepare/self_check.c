@@ -23,7 +23,8 @@
 
 struct request {
     struct request *next;
-    const struct prepared *prepared;
+    const struct prepared *prepared; /* NULL for the trial of a renewal */
+    const struct env *env;           /* or NULL */
     bool wants_run;
     bool is_covered; /* the current check will answer this request */
     self_check_fn *done;
@@ -42,6 +43,7 @@ struct self_check {
     const struct env *env;     /* the environment of the covered requests; or NULL */
     const char *python;        /* the Python version of `env`; NULL: the node's default */
     const struct env *control; /* the environment with only pytest, held during its run */
+    unsigned no_start_count;   /* of environments; one that replaces them may have the same key */
     bool has_stale_servers; /* the warm Python servers may have loaded or mounted damaged files */
 };
 
@@ -60,12 +62,31 @@ struct harness_task {
 
 static const char *get_env_key(const struct env *env) { return env ? env->key : ""; }
 
+static bool is_damaged(const struct request *request)
+{
+    return request->prepared ? prepare_is_damaged(request->prepared) : request->env->is_damaged;
+}
+
+static void add_request(struct self_check *self, struct request request)
+{
+    struct request **at = &self->requests;
+    while (*at)
+        at = &(*at)->next;
+    *at = mem_dup(&request, sizeof request);
+    event_active(self->answer, EV_TIMEOUT, 0);
+}
+
+static void try_renewal(void *self, const struct env *env, env_tried_fn *done, void *arg)
+{
+    add_request(self, (struct request){.env = env, .wants_run = true, .done = done, .arg = arg});
+}
+
 /* Answers the requests that were covered or are known to have failed. Must not run during a check,
  * which borrows from its requests. */
 static void answer_requests(struct self_check *self)
 {
     for (struct request **at = &self->requests; *at;) {
-        bool is_sound = !self_check_is_sick(self) && !prepare_is_damaged((*at)->prepared);
+        bool is_sound = !self_check_is_sick(self) && !is_damaged(*at);
         if (is_sound && !(*at)->is_covered) {
             at = &(*at)->next;
             continue;
@@ -83,19 +104,20 @@ static void begin_check(struct self_check *self)
 {
     bool wants_run = false;
     const struct prepared *last = NULL;
-    self->env = self->requests->prepared->env;
+    self->env = self->requests->env;
     self->python = self->env ? self->env->interpreter->version : NULL;
     const char *key = get_env_key(self->env);
     for (struct request *request = self->requests; request; request = request->next) {
-        request->is_covered = strcmp(get_env_key(request->prepared->env), key) == 0;
+        request->is_covered = strcmp(get_env_key(request->env), key) == 0;
         if (!request->is_covered)
             continue;
         wants_run |= request->wants_run;
-        if (request->prepared != last)
+        if (request->prepared && request->prepared != last)
             units_check(request->prepared->work);
         last = request->prepared;
     }
-    health_begin(&self->health, hash_u64(key, strlen(key)), wants_run, clock_mono_ms());
+    health_begin(&self->health, hash_u64(key, strlen(key)) + self->no_start_count,
+                 wants_run && !(self->env && self->env->cannot_start), clock_mono_ms());
     event_active(self->wake, EV_TIMEOUT, 0);
 }
 
@@ -238,8 +260,13 @@ static void on_operation(void *arg, const struct operation_end *end)
     } else if (end->env_failure) {
         end_step(self, HEALTH_UNKNOWN, end->env_failure->message);
     } else {
+        const struct verdict_result *verdict = &end->job->verdict;
+        if (verdict->may_be_node_fault && verdict->blame != BLAME_CLUSTER) {
+            env_store_note_no_start(self->host->config.envs, self->control ? self->control : self->env);
+            self->no_start_count++;
+        }
         release_control(self);
-        end_step(self, judge_run(&end->job->verdict), end->job->verdict.message);
+        end_step(self, judge_run(verdict), verdict->message);
     }
 }
 
@@ -286,12 +313,14 @@ struct self_check *self_check_new(struct prepare_host *host, self_check_fn *chan
                                 .wake = evtimer_new(host->config.base, on_wake, self),
                                 .answer = evtimer_new(host->config.base, on_answer, self),
                                 .operation = {.done = on_operation, .arg = self}};
+    env_store_set_trial(host->config.envs, try_renewal, self);
     return self;
 }
 
 void self_check_free(struct self_check *self_owned)
 {
     owned_mem struct self_check *self = self_owned;
+    env_store_set_trial(self->host->config.envs, NULL, NULL);
     while (self->requests) {
         owned_mem struct request *request = self->requests;
         self->requests = request->next;
@@ -305,12 +334,11 @@ void self_check_free(struct self_check *self_owned)
 void self_check_request(struct self_check *self, const struct prepared *prepared, bool wants_run,
                         self_check_fn *done, void *arg)
 {
-    struct request **at = &self->requests;
-    while (*at)
-        at = &(*at)->next;
-    *at = mem_new(sizeof **at);
-    **at = (struct request){.prepared = prepared, .wants_run = wants_run, .done = done, .arg = arg};
-    event_active(self->answer, EV_TIMEOUT, 0);
+    add_request(self, (struct request){.prepared = prepared,
+                                       .env = prepared->env,
+                                       .wants_run = wants_run,
+                                       .done = done,
+                                       .arg = arg});
 }
 
 bool self_check_is_sick(const struct self_check *self) { return health_is_sick(&self->health); }

@@ -2,6 +2,9 @@
  * check before it reports such a failure. A node that fails the check is sick, and rebuilds its
  * files until it is sound again; health.h has the steps.
  *
+ * A check also tells the store of environments if pytest cannot start in one, and is the trial of
+ * its renewals (env_trial_fn).
+ *
  * One check runs at a time, for all waiting requests of one environment. Callbacks come from the
  * event loop, never from within a call. */
 #ifndef NODE_PREPARE_SELF_CHECK_H

@@ -35,6 +35,8 @@ static int take_value(struct parse *self, const struct opt_row *row, const char 
     if (*origin != ORIGIN_NONE && *origin != self->origin)
         return 0;
     *origin = (uint8_t)self->origin;
+    if (row->is_set_offset > 0)
+        *(bool *)((char *)self->target + row->is_set_offset) = self->origin != ORIGIN_DEFAULT;
     char place[PLACE_MAX];
     struct opt_place where = {
         .text = place, .one_item = self->origin == ORIGIN_FLAG || self->origin == ORIGIN_CONFIG};

@@ -71,6 +71,7 @@ struct opt_row {
     const char *help;      /* one sentence without a final stop */
     bool is_explained;     /* `help` states the values and the default itself */
     size_t offset;         /* offsetof(the caller's struct, member) */
+    size_t is_set_offset;  /* likewise of a bool that says whether a user set the value; 0: none */
 };
 
 struct opt_table {

@@ -82,6 +82,7 @@ static struct describe_list take_list(const json_t *from)
         .constraints = mem_strdup(json_in_str(from, "constraints", "")),
         .overrides = mem_strdup(json_in_str(from, "overrides", "")),
         .is_resolved = json_in_bool(from, "is_resolved", false),
+        .is_given = json_in_bool(from, "is_given", false),
         .has_torch_builds = json_in_bool(from, "has_torch_builds", false),
         .mirror = take_json(json_object_get(from, "mirror"), JSON_OBJECT),
         .source = mem_strndup(json_in_str(from, "source", "none"), NOTE_MAX),

@@ -400,7 +400,8 @@ static struct entry *find_current(struct env_store *self, char key[HASH_HEX], co
 {
     for (struct entry *entry; (entry = env_entry_find(self, key)) != NULL;) {
         bool is_current = entry->state != ENTRY_READY || lacks_exactly(entry, leave_out) ||
-                          !omitted_is_expired(&entry->omitted, clock_wall_ms());
+                          !(omitted_is_expired(&entry->omitted, clock_wall_ms()) ||
+                            entry->env.cannot_start);
         if (is_current && !entry->env.is_damaged)
             return entry;
         if (env_disk_retire(self, entry))

@@ -146,6 +146,7 @@ struct env_config {
     uint32_t build_wall_ms;      /* 0: 600,000 */
     uint32_t failure_ms;         /* a failure is remembered for, 0: 300,000 */
     uint64_t max_age_ms;         /* of a choice of versions for `is_fresh`; 0: any */
+    bool renews_early;           /* with uv, also after an hour, in the background */
     uint64_t cap_bytes;          /* finished environments in all, 0: 8 GiB */
     uint64_t build_max_bytes;    /* all that one build writes; 0: half of cap_bytes */
     unsigned builds_max;         /* at once, 0: 4; they wait for the network */
@@ -195,6 +196,7 @@ struct env {
     bool hit; /* existed when it was asked for */
     bool is_aged; /* `is_fresh` could not be met; read it in the callback */
     bool is_damaged; /* becomes true when a check finds damage; ask for the environment again */
+    bool cannot_start; /* becomes true with env_store_note_no_start() */
 };
 
 /* Why there is none; the outcome is setup_failed. Borrowed, for the time of the callback. */
@@ -296,6 +298,19 @@ bool env_store_is_checking(const struct env_store *self, const char *key);
 /* As after a start: each folder is checked at its next request, and failures and downloaded wheels
  * are forgotten. */
 void env_store_distrust(struct env_store *self);
+
+/* Records that pytest cannot start in `env`, even without a project's files. The environment then
+ * serves only requests that name its versions, and is removed when nobody uses it. */
+void env_store_note_no_start(struct env_store *self, const struct env *env);
+
+/* Runs pytest without tests in `env`, and calls env_store_note_no_start() if that fails. Then it
+ * calls `done` from the loop, unless the store is about to be freed. `is_sound` is false if the node
+ * or the folder is damaged. */
+typedef void env_tried_fn(void *renewal, bool is_sound);
+typedef void env_trial_fn(void *arg, const struct env *env, env_tried_fn *done, void *renewal);
+
+/* From now on new versions of a renewal count only after this trial; NULL: at once. */
+void env_store_set_trial(struct env_store *self, env_trial_fn *trial, void *arg);
 
 /* From now on builds ask these; NULL: nobody. Borrows. */
 void env_store_set_peers(struct env_store *self, const struct env_peers *peers);

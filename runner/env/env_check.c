@@ -9,6 +9,7 @@
 #include "runner/env/env_inner.h"
 
 #include <assert.h>
+#include <string.h>
 
 #define CHECK_NICE 5
 #define REPORT_MAX ((size_t)8 * ERR_TEXT_MAX) /* an error's text, escaped */
@@ -106,4 +107,12 @@ void env_store_distrust(struct env_store *self)
         self->entries[i]->is_checked = false;
         self->entries[i]->until_ms = 0;
     }
+}
+
+void env_store_note_no_start(struct env_store *self, const struct env *env)
+{
+    log_warn("env_cannot_start", "key=%.12s", env->key);
+    for (size_t i = 0; i < self->entry_count; i++)
+        if (strcmp(env_entry_home(self->entries[i])->key, env->key) == 0)
+            self->entries[i]->env.cannot_start = true;
 }

@@ -82,6 +82,7 @@ void env_entry_fill(struct env_store *self, struct entry *entry, const struct py
         .has_missing_from_index = entry->omitted.is_from_index,
         .has_failed_build = entry->omitted.has_failed_build,
         .bytes = home->bytes,
+        .cannot_start = home->env.cannot_start,
     };
     entry->env.binds[entry->env.bind_count++] = (struct env_bind){home->dir, root};
     for (size_t i = 0; i < python->bind_count; i++)
@@ -261,18 +262,20 @@ bool env_disk_retire(struct env_store *self, struct entry *entry)
     return true;
 }
 
-static struct entry *find_idle_damaged(const struct env_store *self)
+static struct entry *find_idle_useless(const struct env_store *self)
 {
-    for (size_t i = 0; i < self->entry_count; i++)
-        if (self->entries[i]->env.is_damaged && is_idle(self, self->entries[i]))
+    for (size_t i = 0; i < self->entry_count; i++) {
+        const struct env *env = &self->entries[i]->env;
+        if ((env->is_damaged || env->cannot_start) && is_idle(self, self->entries[i]))
             return self->entries[i];
+    }
     return NULL;
 }
 
 void env_disk_evict(struct env_store *self)
 {
-    for (struct entry *damaged; (damaged = find_idle_damaged(self)) != NULL;)
-        evict(self, damaged);
+    for (struct entry *useless; (useless = find_idle_useless(self)) != NULL;)
+        evict(self, useless);
     for (;;) {
         uint64_t total = 0;
         struct entry *oldest = NULL;

@@ -149,6 +149,8 @@ struct env_store {
     struct event *kick;         /* tickets may have their answer */
     struct sweep *sweeps;
     struct renewal *renewals;
+    env_trial_fn *trial; /* or NULL */
+    void *trial_arg;
     bool is_trim_due;       /* byte code may be in no environment any more */
     bool is_cache_size_due; /* wheels were added to the installer's cache */
     unsigned building;
@@ -276,8 +278,8 @@ bool env_is_waited_for(const struct env_store *self, const struct entry *entry);
  * it is in use, or if its folder can serve the next build. */
 bool env_disk_retire(struct env_store *self, struct entry *entry);
 
-/* Removes damaged environments, and the least recently used while all are larger than the cap; none
- * that somebody has, or is about to be given. */
+/* Removes environments that are damaged or cannot start pytest, and the least recently used while
+ * all are larger than the cap; none that somebody has, or is about to be given. */
 void env_disk_evict(struct env_store *self);
 
 #endif

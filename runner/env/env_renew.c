@@ -1,8 +1,9 @@
 /* Resolves a list of packages again when the node's choice of versions has aged.
  *
  * A *renewal* is a request of the store itself, for the same lists under a new *generation*, which
- * is part of the key. It adds an environment, and changes none. If it brings other versions and
- * lacks no package, later requests get that generation. A small file remembers it:
+ * is part of the key. It adds an environment, and changes none. If it brings other versions,
+ * lacks no package and can start pytest, later requests get that generation. A small file remembers
+ * it:
  *
  *   data/envs/<key of generation 0>.choice
  *
@@ -24,6 +25,7 @@
 #define PATIENCE_S  3  /* that requests wait for the resolver */
 #define INSTALL_S   30 /* and then for the installation */
 #define PAUSE_MS    ((uint64_t)60 * 60 * 1000)
+#define EARLY_AGE_MS PAUSE_MS /* of a choice that is renewed in the background */
 #define CHOICE_MAX  8192
 #define EARLIER_MAX 256
 
@@ -42,7 +44,8 @@ struct renewal {
     char list[HASH_HEX]; /* as `env_ticket.renews` */
     struct choice choice;
     struct buf versions; /* of that choice */
-    struct env_ticket *ticket;
+    struct env_ticket *ticket; /* NULL after its answer */
+    const struct env *env;     /* held during its trial */
     uint64_t generation; /* of that ticket */
     char key[HASH_HEX];  /* of its first entry */
     struct event *patience;
@@ -165,23 +168,15 @@ static void put_versions(const struct env *env, struct buf *out)
     buf_puts(out, env->has_failed_build ? "after a failed build" : "");
 }
 
-static void on_renewed(void *arg, const struct env *env, const struct env_failure *failure)
+/* `failure` is a word for the log, or NULL if the renewal counts. Frees `self`. */
+static void end_renewal(struct renewal *self, const char *failure, bool is_changed)
 {
-    struct renewal *self = arg;
     struct env_store *store = self->store;
-    owned_buf versions = BUF_INIT;
-    bool is_complete = env && *env->missing == '\0';
-    if (env) {
-        put_versions(env, &versions);
-        env_release(store, env);
-    }
-    bool is_changed = is_complete && strcmp(buf_str(&versions), buf_str(&self->versions)) != 0;
     log_info("env_renewal", "key=%.12s result=%s", self->list,
-             failure       ? failure->reason
-             : is_changed  ? "changed"
-             : is_complete ? "unchanged"
-                           : "incomplete");
-    *(is_complete ? &self->choice.confirmed_ms : &self->choice.failed_ms) = clock_wall_ms();
+             failure      ? failure
+             : is_changed ? "changed"
+                          : "unchanged");
+    *(failure ? &self->choice.failed_ms : &self->choice.confirmed_ms) = clock_wall_ms();
     struct entry *entry = env_entry_find(store, self->key);
     if (is_changed) {
         uint64_t *earlier = self->choice.earlier;
@@ -197,7 +192,7 @@ static void on_renewed(void *arg, const struct env *env, const struct env_failur
         if (!ticket->entry || strcmp(ticket->renews, self->list) != 0)
             continue;
         *ticket->renews = '\0';
-        ticket->is_aged = !is_complete;
+        ticket->is_aged &= failure != NULL;
         ticket->wish.generation = self->choice.generation;
         ticket->entry = env_first_entry(store, ticket);
     }
@@ -205,12 +200,43 @@ static void on_renewed(void *arg, const struct env *env, const struct env_failur
     free_renewal(self);
 }
 
+static void on_tried(void *arg, bool is_sound)
+{
+    struct renewal *self = arg;
+    bool starts = is_sound && !self->env->cannot_start;
+    env_release(self->store, self->env);
+    end_renewal(self, starts ? NULL : "no-start", starts);
+}
+
+static void on_renewed(void *arg, const struct env *env, const struct env_failure *failure)
+{
+    struct renewal *self = arg;
+    struct env_store *store = self->store;
+    self->ticket = NULL;
+    self->env = env;
+    if (failure) {
+        end_renewal(self, failure->reason, false);
+        return;
+    }
+    owned_buf versions = BUF_INIT;
+    put_versions(env, &versions);
+    bool is_complete = *env->missing == '\0';
+    if (!is_complete || strcmp(buf_str(&versions), buf_str(&self->versions)) == 0) {
+        env_release(store, env);
+        end_renewal(self, is_complete ? NULL : "incomplete", false);
+    } else if (store->trial) {
+        store->trial(store->trial_arg, env, on_tried, self);
+    } else {
+        on_tried(self, true);
+    }
+}
+
 /* Once the versions are chosen, requests wait a while longer for them. */
 static void on_impatient(evutil_socket_t fd, short events, void *arg)
 {
     (void)fd, (void)events;
     struct renewal *self = arg;
-    const struct entry *entry = self->ticket->entry;
+    const struct entry *entry = self->ticket ? self->ticket->entry : NULL;
     self->is_in_background |=
         entry && (entry->build ? !build_has_chosen(entry->build) : entry->state == ENTRY_QUEUED);
     self->is_in_background |= self->is_installing;
@@ -262,10 +288,10 @@ static uint64_t find_built_ms(const struct entry *entry)
 }
 
 /* A time that lies far ahead comes from a clock that was wrong. */
-static bool is_within(uint64_t span_ms, uint64_t then_ms)
+static uint64_t measure_age_ms(uint64_t then_ms)
 {
     uint64_t now_ms = clock_wall_ms();
-    return u64_max(now_ms, then_ms) - u64_min(now_ms, then_ms) <= span_ms;
+    return u64_max(now_ms, then_ms) - u64_min(now_ms, then_ms);
 }
 
 /* An entry that lacks packages expires by itself (omitted.h). */
@@ -275,17 +301,21 @@ bool env_renew_holds(struct env_store *self, struct env_ticket *ticket)
     if (!*ticket->renews || ticket->waited || !entry || entry->state != ENTRY_READY ||
         *entry->env.missing)
         return false;
+    struct choice choice = read_choice(self, ticket->renews);
+    uint64_t age_ms = u64_min(measure_age_ms(choice.confirmed_ms), measure_age_ms(find_built_ms(entry)));
+    ticket->is_aged = age_ms > self->config.max_age_ms;
+    if (!ticket->is_aged && !(self->config.renews_early && self->uv && age_ms > EARLY_AGE_MS))
+        return false;
     struct renewal *renewal = self->renewals;
     while (renewal && strcmp(renewal->list, ticket->renews) != 0)
         renewal = renewal->next;
-    if (!renewal) {
-        struct choice choice = read_choice(self, ticket->renews);
-        if (is_within(self->config.max_age_ms, choice.confirmed_ms) ||
-            is_within(self->config.max_age_ms, find_built_ms(entry)))
-            return false;
-        renewal =
-            is_within(PAUSE_MS, choice.failed_ms) ? NULL : start_renewal(self, ticket, choice);
-    }
-    ticket->is_aged = true;
-    return renewal && !renewal->is_in_background;
+    if (!renewal && measure_age_ms(choice.failed_ms) > PAUSE_MS)
+        renewal = start_renewal(self, ticket, choice);
+    return ticket->is_aged && renewal && !renewal->is_in_background;
+}
+
+void env_store_set_trial(struct env_store *self, env_trial_fn *trial, void *arg)
+{
+    self->trial = trial;
+    self->trial_arg = arg;
 }

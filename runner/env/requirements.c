@@ -148,6 +148,14 @@ bool requirements_have(const char *text, const char *name)
     return false;
 }
 
+bool requirements_have_only(const char *text, const char *name)
+{
+    for (struct line line; next_line(&text, &line);)
+        if (line.text[0] != '-' && (line.name_len != strlen(name) || !begins(&line, 0, name)))
+            return false;
+    return true;
+}
+
 /* name[extras]==version, then " ; …" or " --hash…". */
 static bool is_pin(const struct line *line)
 {

@@ -36,6 +36,9 @@ bool requirements_is_name(const char *text);
 /* Whether a distribution is asked for; `name` as it stands there ("pytest"). */
 bool requirements_have(const char *text, const char *name);
 
+/* Whether no other distribution than `name` is asked for. */
+bool requirements_have_only(const char *text, const char *name);
+
 /* Whether each line is one exact version, `name==1.0`: then what a resolver would choose is known
  * before it runs. Extras, a marker and hashes are fine; an empty list is not. */
 bool requirements_are_pins(const char *text);
