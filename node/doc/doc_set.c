@@ -61,8 +61,9 @@ bool doc_has_room_for_set(const struct doc *doc, const struct doc_set *set)
     return strlen(set->versions) <= DOC_VERSIONS_MAX && bytes <= DOC_SETS_BYTES_MAX;
 }
 
-static bool has_failed_to_start(const struct doc *doc, uint32_t p, const struct doc_plan *plan)
+bool doc_has_failed_to_start(const struct doc *doc, uint32_t p)
 {
+    const struct doc_plan *plan = doc_plan(doc, p);
     const struct doc_rec *rec = plan && plan->module_count > 0 ? doc_counted(doc, p, 0) : NULL;
     owned_mem char *found = rec && rec->codes ? message_find(MESSAGE_NO_START, rec->codes, NULL) : NULL;
     return found != NULL;
@@ -73,7 +74,7 @@ static void list_broken_sets(const struct doc *doc, struct buf *ids)
 {
     for (uint32_t p = 0; p < doc->req->project_count; p++) {
         const struct doc_plan *plan = doc_plan(doc, p);
-        if (has_failed_to_start(doc, p, plan) && plan->use_count > 0)
+        if (doc_has_failed_to_start(doc, p) && plan->use_count > 0)
             buf_append(ids, &plan->uses[0].set, sizeof plan->uses[0].set);
     }
 }

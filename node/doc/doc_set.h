@@ -57,6 +57,9 @@ const struct doc_set *doc_find_set(const struct doc *doc, uint64_t list, bool *i
 /* Says whether a node may still propose this set. */
 bool doc_has_room_for_set(const struct doc *doc, const struct doc_set *set);
 
+/* Says whether pytest could not start with the versions that the project was given. */
+bool doc_has_failed_to_start(const struct doc *doc, uint32_t p);
+
 /* Lists the sets that a later request inherits: all but those with which pytest could not start.
  * `out` borrows from `doc` and from the returned array, which is owned. */
 struct doc_set *doc_bequeath_sets(const struct doc *doc, struct doc_sets *out);

@@ -292,10 +292,12 @@ void project_find_basis(const struct project *project, struct versions_basis *ou
     size_t count = !doc ? 0 : project->own ? 2 : 1;
     *out = (struct versions_basis){0};
     for (size_t i = 0; i < count; i++) {
-        struct doc_set outcome = halves[i]->installed;
-        outcome.chosen_ms = clock_wall_ms();
-        if (outcome.versions)
-            versions_add(out, doc, outcome);
+        struct doc_set outcomes[] = {halves[i]->installed, halves[i]->given};
+        for (size_t k = 0; k < countof(outcomes); k++) {
+            outcomes[k].chosen_ms = clock_wall_ms();
+            if (outcomes[k].versions)
+                versions_add(out, doc, outcomes[k]);
+        }
     }
     for (size_t i = 0; i < count; i++)
         prepare_add_failed_lists(halves[i], doc, out);

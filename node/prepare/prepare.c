@@ -216,7 +216,7 @@ static void forget_results(struct prepare_work *work)
     self->recipe = (struct recipe){0};
     work->python = NULL;
     self->list = LIST_NONE;
-    self->installed = (struct doc_set){0};
+    self->installed = self->given = (struct doc_set){0};
     describe_fini(&self->describe);
     buf_fini(&self->setup_log);
     buf_fini(&self->compared);

@@ -69,6 +69,14 @@ struct prepare_base {
     char *src;
 };
 
+/* What the instructor's list has got alone, while a student's list extends it; else zeroed. The
+ * texts are in the work's arena. */
+struct prepare_given {
+    const char *versions;
+    const char *left_out, *missing; /* as in struct env */
+    bool is_inherited;
+};
+
 struct prepare_work {
     struct prepared self;
     struct prepare_host *host;
@@ -153,6 +161,7 @@ struct prepare_work {
     struct env_ticket *early; /* for the build's packages, while those of the tests install; or NULL */
     struct doc_set bound; /* the versions that it installs, in `arena`; or zeroed */
     bool is_bound_inherited;
+    struct prepare_given extended;
     bool is_installed; /* the project itself */
     char *fault;       /* owns self.fault.text */
 };

@@ -2,7 +2,8 @@
  * store of environments builds and caches it.
  *
  * The first stage reports how the installation went. The second uses the environment, if the search
- * for a set-up (setup.h) has accepted it. */
+ * for a set-up (setup.h) has accepted it. Beside an instructor's list, the first stage installs that
+ * list alone, and then once more with the student's packages, if there are any (given_set.h). */
 #include "node/prepare/stage.h"
 
 #include "node/doc/arena.h"
@@ -12,6 +13,7 @@
 #include "proto/base/str.h"
 #include "runner/cache/cache_manifest.h"
 #include "runner/env/blame.h"
+#include "runner/env/given_set.h"
 #include "runner/env/packages.h"
 #include "runner/env/requirements.h"
 
@@ -109,12 +111,20 @@ static void report_project(struct prepare_work *work)
     report->source = stage_keep_text(work, project->lists[report->list].source);
     report->shorter_source = shorter ? stage_keep_text(work, shorter) : "no packages";
     report->is_installed = false;
-    report->shortfall = 0;
+}
+
+static enum list_kind find_wanted_list(const struct prepare_work *work)
+{
+    return describe_find_list(&work->self.describe, stage_get_setup(work)->list);
+}
+
+static bool is_strict(const struct prepare_work *work)
+{
+    return work->self.recipe.packages.is_strict || list_is_optional(work->self.list);
 }
 
 /* Looks up the evaluation's set of versions for the list, and copies it without the lost pins. */
-static void bind_versions(struct prepare_work *work, const struct describe_list *list,
-                          bool is_strict)
+static void bind_versions(struct prepare_work *work, const struct describe_list *list)
 {
     const struct doc *doc = work->get_doc ? work->get_doc(work->arg) : NULL;
     const char *lost = stage_get_setup(work)->lost_pins;
@@ -122,9 +132,10 @@ static void bind_versions(struct prepare_work *work, const struct describe_list 
     if (!doc || !work->python)
         return;
     uint64_t name = stage_report(work)->set_list =
-        work->plan.set_list ? work->plan.set_list
-                            : versions_name_list(list, doc_python_minor(work->python),
-                                                 work->self.recipe.packages.as_of, is_strict);
+        work->plan.set_list && work->self.list == find_wanted_list(work)
+            ? work->plan.set_list
+            : versions_name_list(list, work->extended.versions, doc_python_minor(work->python),
+                                 work->self.recipe.packages.as_of, is_strict(work));
     const struct doc_set *set = doc_find_set(doc, name, &work->is_bound_inherited);
     if (!set)
         return;
@@ -177,60 +188,138 @@ static void put_other_pythons(const struct prepare_work *work, struct buf *out)
     }
 }
 
-static enum stage_result start(struct prepare_work *work)
+static void choose_list(struct prepare_work *work, enum list_kind kind)
 {
-    const struct recipe_packages *packages = &work->self.recipe.packages;
-    struct env_store *envs = work->host->config.envs;
-    owned_list_texts wanted = {0};
-    struct err err = ERR_INIT;
+    const struct describe_list *list = &work->self.describe.lists[kind];
     stage_release_env(work);
-    buf_fini(&work->self.compared);
     work->self.installed = (struct doc_set){0};
-    if (work->order.attempt == 0)
-        write_job_file(work, "run.json", work->self.recipe.project_settings);
-    else
-        (void)stage_choose_python(work); /* The search has only versions of this node. */
-    work->self.list = describe_find_list(&work->self.describe, stage_get_setup(work)->list);
-    const struct describe_list *list = &work->self.describe.lists[work->self.list];
-    bool is_optional = list_is_optional(work->self.list);
+    work->self.list = kind;
     free(work->self.requirements);
     work->self.requirements = mem_printf("%s: %s", list->source, list->why);
     report_project(work);
-    bind_versions(work, list, packages->is_strict || is_optional);
-    int rc = env_store_read(envs, list, packages->is_strict, &wanted, &err);
+    bind_versions(work, list);
+}
+
+/* Applies the node's policy to a list, and adds the notes on that. */
+static int read_list(struct prepare_work *work, enum list_kind kind, struct list_texts *out,
+                     struct err *err)
+{
+    int rc = env_store_read(work->host->config.envs, &work->self.describe.lists[kind],
+                            work->self.recipe.packages.is_strict, out, err);
     stage_report(work)->lacks_source =
-        wanted.lacks_source && work->is_as_author && rules_have(work->rules, RULE_PACKAGE_ORIGINS);
+        out->lacks_source && work->is_as_author && rules_have(work->rules, RULE_PACKAGE_ORIGINS);
     work->self.is_over_limit =
-        rc && !is_optional && strcmp(err_name(&err), "requirement-limit") == 0;
-    if (rc)
-        return fail(work, SETUP_REFUSED, err.text);
-    note_lines(work, MESSAGE_NONE, buf_str(&wanted.notes));
-    note_lines(work, MESSAGE_CHANGED_REQUIREMENT, buf_str(&wanted.changes));
+        rc && !list_is_optional(kind) && strcmp(err_name(err), "requirement-limit") == 0;
+    if (rc == 0) {
+        note_lines(work, MESSAGE_NONE, buf_str(&out->notes));
+        note_lines(work, MESSAGE_CHANGED_REQUIREMENT, buf_str(&out->changes));
+    }
+    return rc;
+}
+
+/* Completes a request that has the lines of the chosen list, and starts it. */
+static enum stage_result acquire(struct prepare_work *work, struct env_request request)
+{
+    const struct recipe_packages *packages = &work->self.recipe.packages;
+    const struct describe_list *list = &work->self.describe.lists[work->self.list];
     owned_buf others = BUF_INIT;
-    if (wanted.requirements.len > 0 && setup_wants_wheels(&work->setups))
+    if (*request.requirements && setup_wants_wheels(&work->setups))
         put_other_pythons(work, &others);
-    struct env_request request = {.requirements = buf_str(&wanted.requirements),
-                                  .other_pythons = buf_str(&others),
-                                  .constraints = buf_str(&wanted.constraints),
-                                  .overrides = list->overrides,
-                                  .is_resolved = list->is_resolved,
-                                  .mirror = list->mirror,
-                                  .python = work->python,
-                                  .name = work->project,
-                                  .versions = packages->versions,
-                                  .is_strict = packages->is_strict || is_optional,
-                                  .as_of = packages->as_of,
-                                  .leave_out = packages->leave_out};
+    request.other_pythons = buf_str(&others);
+    request.is_resolved = list->is_resolved;
+    request.mirror = list->mirror;
+    request.python = work->python;
+    request.name = work->project;
+    request.is_strict = is_strict(work);
+    request.as_of = packages->as_of;
+    if (work->self.list == find_wanted_list(work)) {
+        request.versions = packages->versions;
+        request.leave_out = packages->leave_out;
+    }
     if (work->bound.versions)
         request.versions = work->bound.versions;
     if (work->bound.versions && !retries_omissions(work))
         request.leave_out = work->bound.left_out ? work->bound.left_out : "";
-    request.is_fresh = work->is_new && !work->self.describe.is_locked;
+    request.is_fresh = work->is_new && (list->is_given || !work->self.describe.is_locked);
     request.has_old_versions = !work->is_new;
-    operation_acquire(&work->operation, envs, &request);
+    operation_acquire(&work->operation, work->host->config.envs, &request);
     if (env_must_wait(work->operation.ticket))
         stage_expect_build(work);
     return STAGE_PENDING;
+}
+
+static enum stage_result start(struct prepare_work *work)
+{
+    const struct describe_list *lists = work->self.describe.lists;
+    owned_list_texts wanted = {0};
+    struct err err = ERR_INIT;
+    buf_fini(&work->self.compared);
+    work->self.given = (struct doc_set){0};
+    work->extended = (struct prepare_given){0};
+    stage_report(work)->shortfall = 0;
+    if (work->order.attempt == 0)
+        write_job_file(work, "run.json", work->self.recipe.project_settings);
+    else
+        (void)stage_choose_python(work); /* The search has only versions of this node. */
+    enum list_kind kind = find_wanted_list(work);
+    choose_list(work, lists[kind].extends_given ? LIST_BASIC : kind);
+    if (read_list(work, work->self.list, &wanted, &err))
+        return fail(work, SETUP_REFUSED, err.text);
+    return acquire(work, (struct env_request){.requirements = buf_str(&wanted.requirements),
+                                              .constraints = buf_str(&wanted.constraints),
+                                              .overrides = lists[work->self.list].overrides});
+}
+
+static struct given_lists as_given_lists(const struct list_texts *texts,
+                                         const struct describe_list *list)
+{
+    return (struct given_lists){buf_str(&texts->requirements), buf_str(&texts->constraints),
+                                list->overrides};
+}
+
+/* A node that follows a set of versions sees no failed build, so the set has the notes. */
+static const char *find_older(const struct prepare_work *work, const struct env *env)
+{
+    return work->bound.older ? work->bound.older : env->older;
+}
+
+/* After the instructor's list has got `env`: starts to install the student's list beside its
+ * packages, unless that adds nothing. */
+static enum stage_result extend(struct prepare_work *work, const struct env *env)
+{
+    const struct describe_list *lists = work->self.describe.lists;
+    const char *lost = stage_get_setup(work)->lost_pins;
+    enum list_kind kind = find_wanted_list(work);
+    owned_list_texts given = {0};
+    owned_list_texts student = {0};
+    owned_given_join joined = {0};
+    owned_buf versions = BUF_INIT;
+    struct err err = ERR_INIT;
+    packages_list_pins(env, &versions);
+    bool is_refused = read_list(work, LIST_BASIC, &given, &err) || read_list(work, kind, &student, &err);
+    const struct given_set set = {.lists = as_given_lists(&given, &lists[LIST_BASIC]),
+                                  .versions = buf_str(&versions),
+                                  .missing = env->missing,
+                                  .lost = lost ? lost : ""};
+    given_set_join(&set, as_given_lists(&student, &lists[kind]), &joined);
+    note_lines(work, MESSAGE_NONE, buf_str(&joined.notes));
+    if (!is_refused && !joined.adds)
+        return STAGE_DONE;
+    note_lines(work, MESSAGE_CHANGED_REQUIREMENT, find_older(work, env));
+    work->self.given = work->self.installed;
+    work->extended = (struct prepare_given){
+        .versions = arena_text(work->arena, buf_str(&versions), versions.len),
+        .left_out = arena_text(work->arena, env->left_out, strlen(env->left_out)),
+        .missing = arena_text(work->arena, env->missing, DOC_LEFT_OUT_MAX),
+        .is_inherited = work->bound.versions && work->is_bound_inherited};
+    choose_list(work, kind);
+    if (is_refused)
+        return fail(work, SETUP_REFUSED, err.text);
+    return acquire(work, (struct env_request){.requirements = buf_str(&joined.requirements),
+                                              .constraints = buf_str(&joined.constraints),
+                                              .overrides = buf_str(&joined.overrides),
+                                              .fixed = buf_str(&joined.fixed),
+                                              .preferred = buf_str(&joined.preferred)});
 }
 
 static enum setup_failure classify(const struct env_failure *failure)
@@ -240,12 +329,6 @@ static enum setup_failure classify(const struct env_failure *failure)
     if (strcmp(failure->reason, ENV_NO_DATES) == 0)
         return SETUP_NO_DATES;
     return failure->blame == BLAME_CLUSTER ? SETUP_MESH_FAULT : SETUP_UNINSTALLED;
-}
-
-/* A node that follows a set of versions sees no failed build, so the set has the notes. */
-static const char *find_older(const struct prepare_work *work, const struct env *env)
-{
-    return work->bound.older ? work->bound.older : env->older;
 }
 
 /* Conflicts of versions are the same on every node, and a set of versions leaves no choice. */
@@ -302,18 +385,21 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
     if (env ? env->has_failed_build : strcmp(failure->reason, ENV_FAILED_BUILD) == 0)
         stage_note_failed_build(work, work->python);
     stage_report(work)->shortfall += count_shortfall(work, end);
-    if (env)
-        return report_env(work, env);
-    bool may_lose_pin = work->bound.versions && work->is_bound_inherited &&
-                        !blame_is_transient(failure->reason) &&
-                        !blame_has_index_error(failure->log);
-    owned_mem char *pin =
-        may_lose_pin ? blame_find_absent_pin(failure->log, work->bound.versions) : NULL;
-    if (pin)
+    if (env) {
+        enum stage_result result = report_env(work, env);
+        bool is_half_done = result == STAGE_DONE && work->self.list != find_wanted_list(work);
+        return is_half_done ? extend(work, env) : result;
+    }
+    const char *pins = work->bound.versions ? work->bound.versions : work->extended.versions;
+    bool is_inherited = work->bound.versions ? work->is_bound_inherited : work->extended.is_inherited;
+    bool may_lack_pin =
+        pins && !blame_is_transient(failure->reason) && !blame_has_index_error(failure->log);
+    owned_mem char *pin = may_lack_pin ? blame_find_absent_pin(failure->log, pins) : NULL;
+    if (pin && is_inherited)
         return fail(work, SETUP_LOST_PIN, pin);
     if (failure->compared && failure->blame == BLAME_PROJECT)
         buf_puts(&work->self.compared, failure->compared);
-    enum stage_result result = fail(work, classify(failure), failure->message);
+    enum stage_result result = fail(work, pin ? SETUP_MESH_FAULT : classify(failure), failure->message);
     work->failure.log = str_dup_or_null(failure->log);
     return result;
 }
@@ -332,6 +418,15 @@ static enum stage_result read_mirror_comparison(struct prepare_work *work)
     return STAGE_DONE;
 }
 
+static void note_moves(struct prepare_work *work, const struct env *env)
+{
+    owned_buf versions = BUF_INIT;
+    owned_buf notes = BUF_INIT;
+    packages_list_pins(env, &versions);
+    given_set_note_moves(work->extended.versions, buf_str(&versions), &notes);
+    note_lines(work, MESSAGE_NONE, buf_str(&notes));
+}
+
 static enum stage_result use_env(struct prepare_work *work)
 {
     const char *unmet = work->self.recipe.python.unmet;
@@ -345,10 +440,15 @@ static enum stage_result use_env(struct prepare_work *work)
                       mem_printf("the project asks for Python %s, which %s; %s is used", unmet,
                                  work->self.python[0] ? "no node has" : "this node does not have",
                                  env->python_version));
-    note_lines(work, MESSAGE_CHANGED_REQUIREMENT, env->left_out);
+    const struct prepare_given *given = &work->extended;
+    owned_mem char *left_out = mem_printf("%s%s", given->versions ? given->left_out : "", env->left_out);
+    owned_mem char *missing = mem_printf("%s%s", given->versions ? given->missing : "", env->missing);
+    if (given->versions)
+        note_moves(work, env);
+    note_lines(work, MESSAGE_CHANGED_REQUIREMENT, left_out);
     note_lines(work, MESSAGE_CHANGED_REQUIREMENT, find_older(work, env));
-    write_job_file(work, "left-out", env->left_out);
-    write_job_file(work, "omitted", env->missing);
+    write_job_file(work, "left-out", left_out);
+    write_job_file(work, "omitted", missing);
     return work->req->options.is_mirror ? read_mirror_comparison(work) : STAGE_DONE;
 }
 

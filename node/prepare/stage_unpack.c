@@ -10,6 +10,7 @@
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/base/str.h"
+#include "runner/intake/given/given.h"
 
 #include <fcntl.h>
 #include <string.h>
@@ -51,7 +52,8 @@ static void read_clashes(struct prepare_work *work)
         size_t at = 0;
         while (file && at < work->given_count && strcmp(work->given[at], file) != 0)
             at++;
-        if (!file || at < work->given_count)
+        if (!file || at < work->given_count ||
+            (given_is_list(file) && rules_have(work->rules, RULE_INSTRUCTORS_SET)))
             continue;
         opt_list_add(&work->self.replacing, file);
         opt_list_add(&work->self.replaced,

@@ -26,6 +26,8 @@ static void add_grading(struct hash_state *state, const struct doc_grading *grad
         add_text(state, "scripts");
     if (rules_apply_to_tests(grading, RULE_HANDED_OUT_COPIES))
         add_text(state, "copies");
+    if (rules_apply_to_tests(grading, RULE_INSTRUCTORS_SET))
+        add_text(state, "replaced lists");
 }
 
 struct hash unit_name(const struct hash *tree, const struct hash *overlay,

@@ -6,8 +6,8 @@
 #include <assert.h>
 #include <string.h>
 
-uint64_t versions_name_list(const struct describe_list *list, unsigned python, const char *as_of,
-                            bool is_strict)
+uint64_t versions_name_list(const struct describe_list *list, const char *extended, unsigned python,
+                            const char *as_of, bool is_strict)
 {
     owned_buf text = BUF_INIT;
     owned_mem char *lines = mem_strdup(list->requirements);
@@ -21,6 +21,7 @@ uint64_t versions_name_list(const struct describe_list *list, unsigned python, c
     for (size_t i = 0; i < list->row_count; i++) /* indexes, and lines that a node may refuse */
         buf_printf(&text, "\n%u %s %s", list->rows[i].kind, list->rows[i].value,
                    list->rows[i].hashes);
+    buf_puts(&text, extended ? extended : "");
     return hash_u64(text.data, text.len) | 1;
 }
 

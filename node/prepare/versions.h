@@ -10,15 +10,16 @@
 struct versions_basis {
     struct doc_use uses[DOC_USES_MAX];
     size_t use_count;
-    struct doc_set proposed[2]; /* for an instructor's tests, and for the project's own */
+    struct doc_set proposed[3]; /* for an instructor's tests and list, and for the project's tests */
     size_t proposed_count;
     bool is_outdated; /* a set contradicts the preparation, which must begin again */
     bool lacks_room;  /* the document takes no further sets, so the plan stays unbound */
 };
 
-/* Returns `doc_set.list`, which is the same on all nodes. `as_of` may be NULL. */
-uint64_t versions_name_list(const struct describe_list *list, unsigned python, const char *as_of,
-                            bool is_strict);
+/* Returns `doc_set.list`, which is the same on all nodes. `extended` are the versions of the
+ * instructor's list, if `list` extends that. It and `as_of` may be NULL. */
+uint64_t versions_name_list(const struct describe_list *list, const char *extended, unsigned python,
+                            const char *as_of, bool is_strict);
 
 /* Says whether both lack the same packages, and have the same versions of their common ones. */
 bool versions_agree(const struct doc_set *a, const struct doc_set *b);

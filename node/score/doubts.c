@@ -139,12 +139,12 @@ static void check_controls_ran(struct doubts *self)
 }
 
 /* Returns whether setup failed for every project, as when the instructor's own requirements cannot
- * be installed. */
+ * be installed, or pytest cannot start with them. */
 static bool is_nothing_set_up(const struct summary *summary)
 {
     for (size_t p = 0; p < summary->project_count + summary->control_count; p++)
         if (summary->projects[p].outcome != OUTCOME_SETUP_FAILED &&
-            summary->projects[p].module_count > 0)
+            summary->projects[p].blame != BLAME_CLUSTER && summary->projects[p].module_count > 0)
             return false;
     return true;
 }

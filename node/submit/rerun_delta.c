@@ -475,7 +475,8 @@ static uint32_t keep_recipe(const struct rerun *self, const struct entry *entry,
     if (entry->is_changed || self->request->options || self->request->has_tests)
         return 0;
     const struct doc_plan *plan = doc_plan(self->earlier, (uint32_t)entry->earlier);
-    if (!rerun_can_keep(plan) || (kept_results > 0 && kept_results == plan->module_count))
+    if (!rerun_can_keep(plan) || doc_has_failed_to_start(self->earlier, (uint32_t)entry->earlier) ||
+        (kept_results > 0 && kept_results == plan->module_count))
         return 0;
     uint32_t row = rerun_kept_add(kept, &self->request->logs, plan);
     if (row == 0 && plan->module_count > 0)

@@ -9,7 +9,7 @@ from describe_build import choose_tag, find_build, name_versions
 from describe_ci import Ci, find_ci, note_options, note_paths
 from describe_date import find_date, is_locked, minor_of
 from describe_full import package_names
-from describe_given import drop_overruled, follows_given_list, put_given_first
+from describe_given import add_displaced, follows_given_list, let_given_decide, put_given_first
 from describe_lists import add_versions, choose_lists, choose_rules, in_plain_form, keep_own
 from describe_local import source_roots
 from describe_origins import find_unsupported
@@ -85,6 +85,7 @@ def describe_folder(project: Project, asked: Request, packages: List[str],
     lists = choose_lists(owner, rules, tox, ci)
     if asked.given and follows_given_list(project):
         lists = put_given_first(project, lists)
+        lists = add_displaced(project, lists) if "INSTRUCTORS_SET" in asked.rules else lists
     for each in lists.longest_first() if project.lender else ():
         each.source, each.why = project.lender + ": " + each.source, "the nearest list above the folder"
     own = own_dependencies(project)
@@ -113,8 +114,8 @@ def describe_folder(project: Project, asked: Request, packages: List[str],
                          None if find_file(project) else ci)
     in_use = python.version or "".join(date.pythons[:1])
     add_versions(project, rules, lists, testmesh, in_use)
-    if asked.given and follows_given_list(project):
-        drop_overruled(project, lists)
+    if asked.given:
+        lists = let_given_decide(project, lists)
     plain = in_plain_form(owner, lists)
     unsupported = "PACKAGE_ORIGINS" in asked.author_rules and find_unsupported(owner, plain.full or plain.basic)
     if unsupported:

@@ -1,15 +1,20 @@
 """Lets the instructor's list of packages decide in a class (the rule INSTRUCTORS_LIST).
 
 That list becomes the basic one, so it is installed even if the student's lists cannot be. Those may add packages, but
-have no say on a package that the instructor names.
+have no say on a package that the instructor names. Under INSTRUCTORS_SET they have none on its dependencies either. Only
+the node knows those, so it gets the two lists apart, and joins them (runner/env/given_set.h).
 """
+import os
 import re
+from dataclasses import replace
 from typing import Iterator, List, Set, Tuple
 
+from describe_full import package_names
+from describe_imported import select_imported
 from describe_lists import Lists
 from describe_project import Project, abbreviate_list
 from describe_request import ORIGINS
-from describe_requirements import TEST_FILES, ListBuilder, PackageList, find_given_list, is_given
+from describe_requirements import BASE_FILES, TEST_FILES, ListBuilder, PackageList, find_given_list, is_given, locate_given
 from describe_settings import NAME, nearest_files, read_settings
 from describe_sources import name_of
 
@@ -29,9 +34,13 @@ def follows_given_list(project: Project) -> bool:
         has_given_settings(project) and read_settings(project).names_requirements)
 
 
-def put_given_first(project: Project, lists: Lists) -> Lists:
+def find_given_lists(project: Project) -> List[str]:
     first = find_given_list(project)
-    names = list(filter(None, (first, find_given_list(project, [name for name in TEST_FILES if name != first]))))
+    return list(filter(None, (first, find_given_list(project, [name for name in TEST_FILES if name != first]))))
+
+
+def put_given_first(project: Project, lists: Lists) -> Lists:
+    names = find_given_lists(project)
     lines = ListBuilder(project)
     for name in names:
         lines.put_file(name)
@@ -46,6 +55,51 @@ def put_given_first(project: Project, lists: Lists) -> Lists:
     return Lists(given, full)
 
 
+def read_displaced(project: Project, read: List[str]) -> ListBuilder:
+    """Returns the lines of the student's files that the instructor's lists have taken the place of. The files `read`
+    are in a list already."""
+    lines = ListBuilder(project)
+    for name in find_given_lists(project):
+        text = project.read("%s%s.txt" % locate_given(project, name))
+        if text and text != project.read(name):
+            lines.files.append("the project's " + name)
+            lines.put_text(text, lines.files[-1], 0, False)
+    bases = [name for name in sorted(os.listdir(project.root)) if name.lower() == BASE_FILES[0]]
+    bases += filter(None, map(project.find, BASE_FILES[1:]))
+    for name in [name for name in bases if not is_given(project, name)][:0 if lines.files else 1]:
+        if name not in read and find_given_list(project):
+            lines.put_file(name)
+    return lines
+
+
+def make_constraint(line: str) -> str:
+    """Returns a constraint with the requirement's version, or else a comment. The lines keep their numbers."""
+    pin = VERSIONED.match(re.split(r"\s--|\\", line)[0])
+    first = re.sub(r"\[.*?\]", "", pin[0]).strip() if pin and pin[3] else "#"
+    return first + "\n#" * (line.count("\n") - 1) + "\n"
+
+
+def add_displaced(project: Project, lists: Lists) -> Lists:
+    """Adds the packages of those files that the student's code imports. The other lines only narrow versions, since
+    an old package may need its old dependencies."""
+    full = replace(lists.full or lists.basic)
+    lines = read_displaced(project, full.files or [])
+    if not lines.parts:
+        return lists
+    names, given = package_names(lines.text()), package_names(lists.basic.text)
+    used = select_imported(project, names, given)
+    for line in LINE.findall(lines.text()):
+        is_kept = used is None or name_of(line) in used
+        full.text += line if is_kept or MARK.match(line) else "#\n" * line.count("\n")
+        full.constraints += "" if is_kept else line if MARK.match(line) else make_constraint(line)
+    full.constraints += "".join(line + "\n" for line in lines.constraints)
+    full.source, full.files = full.source + " + " + lines.files[0], (full.files or []) + lines.files
+    if used is not None and names - used - given:
+        project.note("%s adds no package that the code does not import: %s" % (
+            lines.files[0], abbreviate_list(sorted(names - used - given))))
+    return Lists(lists.basic, full)
+
+
 def list_lines(project: Project, text: str) -> Iterator[Tuple[str, bool]]:
     """Yields each line with its end, and whether the instructor wrote it."""
     is_instructors = False
@@ -56,6 +110,28 @@ def list_lines(project: Project, text: str) -> Iterator[Tuple[str, bool]]:
             is_instructors = mark[1] in ORIGINS or is_given(project, mark[1]) or (
                 has_given_settings(project) if file == NAME else is_given(project, file))
         yield line, is_instructors
+
+
+def keep_given(project: Project, found: PackageList) -> PackageList:
+    """Returns the list without the student's lines."""
+    text, constraints = ("".join(line for line, is_instructors in list_lines(project, lines) if is_instructors)
+                         for lines in (found.text, found.constraints))
+    return replace(found, text=text, constraints=constraints,
+                   overrides=found.overrides if is_given(project, "pyproject.toml") else None)
+
+
+def let_given_decide(project: Project, lists: Lists) -> Lists:
+    """The last change to the complete lists of a student."""
+    has_sets = "INSTRUCTORS_SET" in project.rules
+    given = replace(keep_given(project, lists.basic), is_given=True)
+    is_all_given = replace(lists.basic, is_given=True) == given
+    if has_sets and follows_given_list(project) and find_given_lists(project):
+        full = lists.full or replace(lists.basic, source=given.source + " + the project's settings")
+        return Lists(given, None if is_all_given and not lists.full else replace(full, extends_given=True, is_resolved=None))
+    if follows_given_list(project):
+        drop_overruled(project, lists)
+    lists.basic.is_given = has_sets and is_all_given or None
+    return lists
 
 
 def drop_overruled(project: Project, lists: Lists) -> None:

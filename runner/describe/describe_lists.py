@@ -111,7 +111,8 @@ def in_plain_form(project: Project, lists: Lists) -> Lists:
     full = lists.full and check_longer(lists.full)
     if full:  # If not all of its lines go together, the first ones have the most weight.
         first = basic.text.splitlines(True)
-        full.text = "".join(first + [line for line in full.text.splitlines(True) if line not in first])
+        lines = first + [line for line in full.text.splitlines(True) if line not in first]
+        full.text = "".join(sorted(lines, key=lambda line: line != "--pre\n"))
     return Lists(basic, full, lists.grouped and check_longer(lists.grouped),
                  lists.extended and check_longer(lists.extended),
                  lists.of_job and check_longer(lists.of_job, ("offer", "index")))

@@ -25,7 +25,6 @@ from describe_tools import TEST_NAMES, Group
 
 INCLUDE_DEPTH = 8
 INCLUDE_FILES = 40
-GIVEN_PATHS = ".testmesh/given"  # the hashed paths of an instructor's files (runner/intake/given/reserved.h)
 
 TEST_GROUPS = TEST_NAMES + ("dev",)
 TEST_FILES = tuple(
@@ -97,6 +96,8 @@ class PackageList:
     overrides: Optional[str] = None    # these two come from describe_uv.py
     is_resolved: Optional[bool] = None
     has_torch_builds: Optional[bool] = None  # see describe_origins.py
+    is_given: Optional[bool] = None          # these two come from describe_given.py
+    extends_given: Optional[bool] = None
     rows: Optional[List[Dict[str, str]]] = None  # the rejected lines, see describe_reader.py
 
 
@@ -460,11 +461,18 @@ def from_pylock(project: Project, lines: ListBuilder) -> Found:
     return "pylock.toml", "pylock.toml lists every version"
 
 
-def is_given(project: Project, name: str) -> bool:
-    """Whether a file of code, settings or requirements is the instructor's."""
+def locate_given(project: Project, name: str) -> Tuple[str, str]:
+    """Returns the path of the folder .testmesh, and the hash under which it knows the file `name`
+    (runner/intake/given/reserved.h)."""
     up, folder = (project.ancestors[-1], project.folder) if "INSTRUCTORS_LIST" in project.rules else ("", "")
     path = os.fsencode(os.path.normpath(os.path.join(folder, name)))
-    return hashlib.blake2b(path, digest_size=32).hexdigest() in (project.read(up + GIVEN_PATHS) or "")
+    return up + ".testmesh/", hashlib.blake2b(path, digest_size=32).hexdigest()
+
+
+def is_given(project: Project, name: str) -> bool:
+    """Whether a file of code, settings or requirements is the instructor's."""
+    reserved, digest = locate_given(project, name)
+    return digest in (project.read(reserved + "given") or "")
 
 
 def title_of(project: Project, name: str) -> str:

@@ -1,5 +1,5 @@
 # The rules, without I/O: what may be installed, what a project says, whose fault a failure is.
-testmesh_room(env_core SOURCES pytest_bound.c requirements.c list_policy.c indexes.c describe.c settings.c blame.c omitted.c transcript.c USES base)
+testmesh_room(env_core SOURCES pytest_bound.c requirements.c list_policy.c indexes.c describe.c settings.c blame.c omitted.c given_set.c transcript.c USES base)
 
 # describe.zip: the modules that read a project, the formats of course tests, and the libraries that they use, so that
 # any Python can run it. One of the version that builds it finds all of it compiled.
@@ -81,6 +81,7 @@ testmesh_embed(env pip_hook_py pip_hook.py)
 testmesh_embed(env sift_py sift.py)
 testmesh_embed(env fit_py fit.py)
 testmesh_embed(env dated_py dated.py)
+testmesh_embed(env prefer_py prefer.py)
 testmesh_embed(env mirror_py mirror.py)
 testmesh_embed(env compare_py compare.py)
 testmesh_embed(env record_py ${PROJECT_SOURCE_DIR}/python/testmesh/plugin/mirror/record.py) # one digest on both sides

@@ -280,7 +280,8 @@ char *blame_find_building(const char *output)
  * before, so they have no real conflict. */
 char *blame_find_absent_pin(const char *output, const char *pins)
 {
-    static const char *const phrases[] = {"there is no version of ", "requested (constraint) "};
+    static const char *const phrases[] = {"there is no version of ", "requested (constraint) ",
+                                          "No matching distribution found for "};
     owned_buf words = BUF_INIT; /* uv wraps its lines */
     for (const char *at = output; *at != '\0'; at += strspn(at, " \n")) {
         size_t len = strcspn(at, " \n");

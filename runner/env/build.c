@@ -221,6 +221,7 @@ static void fail_by_words(struct build *self, const char *output)
     struct diagnosis blame = blame_read(output, &words);
     if (self->step == BUILD_PROBE && !blame.is_cluster) /* The project has no part in this step. */
         blame = (struct diagnosis){true, false, "index-unreachable"};
+    blame.is_cluster |= self->step == BUILD_SIFT && *self->spec.fixed != '\0'; /* these alone fail */
     if (self->step == BUILD_WHEELS && self->pins.len > 0 &&
         strcmp(blame.reason, ENV_NOT_FOUND) == 0) { /* The index has changed since the resolver ran. */
         forget_choice(self);
@@ -660,7 +661,8 @@ static enum build_step first_step(struct build *self)
     if (self->spec.mirror != NULL)
         return install_step(self);
     /* Peers know an environment by all its packages, and pins may lack some. */
-    self->is_direct = !has_hashes(self) && requirements_are_pins(wanted) && !has_peers(self);
+    self->is_direct = !has_hashes(self) && requirements_are_pins(wanted) && !has_peers(self) &&
+                      *self->spec.preferred == '\0';
     return self->is_direct || has_hashes(self) ? install_step(self) : BUILD_RESOLVE;
 }
 

@@ -26,6 +26,7 @@ extern const unsigned char fit_py[];
 extern const unsigned char mirror_py[];
 extern const unsigned char pip_hook_py[];
 extern const unsigned char plugins_py[];
+extern const unsigned char prefer_py[];
 extern const unsigned char record_py[];
 extern const unsigned char sift_py[];
 extern const unsigned char venv_pkg_resources_py[];
@@ -232,6 +233,16 @@ static void take_date(struct build_command *self, const struct build *build,
                                      list_path(self, build, seen, ""), seen->temp, NULL});
 }
 
+/* A dry run of pip only says whether the lists go together. */
+static void take_preferred(struct build_command *self, const struct build *build,
+                           const struct seen *seen)
+{
+    if (build->spec.uv != NULL ? !is_dry_run(build) : build->step != BUILD_PIP)
+        return;
+    args(self, (const char *const[]){build->spec.python->executable, "-I", "-S", "-c", (const char *)prefer_py,
+                                     keep(self, mem_printf("%s/preferred.txt", seen->in)), seen->temp, NULL});
+}
+
 static void take_mirror(struct build_command *self, const struct build *build,
                         const struct seen *seen)
 {
@@ -269,7 +280,8 @@ static void take_uv(struct build_command *self, const struct build *build, const
         args(self, (const char *const[]){"-q", "--no-header", "--no-annotate", NULL});
     if (build->step == BUILD_WHEELS)
         arg(self, "--no-build");
-    if (uses_shared_cache(build)) /* Its pages of the index may be older than the resolver's. */
+    /* The index may have changed since a cache got its pages. */
+    if (uses_shared_cache(build) || build->index_errors > 0)
         arg(self, "--refresh");
     /* The tree has no build backend. Unlike --no-build, this does not change the chosen versions. */
     if (build->step == BUILD_RESOLVE && build_may_fit(build))
@@ -406,6 +418,8 @@ int build_command_init(struct build_command *self, const struct build *build, st
         take_mirror(self, build, &seen);
     else if (build->spec.as_of != NULL && chooses)
         take_date(self, build, &seen);
+    if (*build->spec.preferred != '\0' && chooses)
+        take_preferred(self, build, &seen);
     if (build->spec.uv == NULL)
         take_pip(self, build, &seen);
     else
@@ -504,6 +518,10 @@ int build_settings_write(const struct build *build, struct err *err)
     int rc = build->spec.mirror != NULL ? write_mirror(build, err) : 0;
     if (rc == 0)
         rc = write_list(build, AUTHORITIES, buf_str(&build->spec.settings->authorities), "", err);
+    if (rc == 0)
+        rc = write_list(build, "fixed.txt", build->spec.fixed, "", err);
+    if (rc == 0)
+        rc = write_list(build, "preferred.txt", build->spec.preferred, "", err);
     if (rc != 0)
         return rc;
     if (build->spec.uv == NULL)

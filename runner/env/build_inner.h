@@ -100,7 +100,7 @@ static inline bool build_may_fit(const struct build *self)
 #define BUILD_EXIT_NO_DATES 99 /* UNABLE in dated.py */
 #define BUILD_EXIT_DIFFERS  98 /* DIFFERS in mirror.py */
 
-#define BUILD_ARGS_MAX  48
+#define BUILD_ARGS_MAX  64
 #define BUILD_VARS_MAX  (ENV_SETTINGS_MAX + 20)
 #define BUILD_BINDS_MAX (ENV_BINDINGS_MAX + PYTHON_BINDS_MAX + 8)
 

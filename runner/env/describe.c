@@ -83,6 +83,7 @@ static struct describe_list take_list(const json_t *from)
         .overrides = mem_strdup(json_in_str(from, "overrides", "")),
         .is_resolved = json_in_bool(from, "is_resolved", false),
         .is_given = json_in_bool(from, "is_given", false),
+        .extends_given = json_in_bool(from, "extends_given", false),
         .has_torch_builds = json_in_bool(from, "has_torch_builds", false),
         .mirror = take_json(json_object_get(from, "mirror"), JSON_OBJECT),
         .source = mem_strndup(json_in_str(from, "source", "none"), NOTE_MAX),

@@ -61,6 +61,7 @@ struct describe_list {
     char *overrides;    /* this and `is_resolved` are as in struct env_request */
     bool is_resolved;
     bool is_given;         /* all its lines are the instructor's */
+    bool extends_given;    /* it counts only as given_set.h joins it with LIST_BASIC */
     bool has_torch_builds; /* it has versions such as 2.5.1+cpu, which may lose that label */
     char *mirror;       /* likewise; or NULL */
     char *source;       /* "requirements.txt", "pyproject.toml [dependency-groups] test", "none" */

@@ -122,6 +122,8 @@ static void start_build(struct env_store *self, struct entry *entry)
         .leave_out = entry->wish.leave_out,
         .as_of = entry->wish.as_of,
         .overrides = entry->wish.overrides,
+        .fixed = entry->wish.fixed,
+        .preferred = entry->wish.preferred,
         .is_resolved = entry->wish.is_resolved,
         .mirror = entry->wish.mirror,
         .other_pythons = entry->wish.other_pythons,
@@ -320,6 +322,8 @@ void env_make_key(const struct env_store *self, const struct wish *wanted,
     buf_puts(&text, wanted->is_strict ? "strict\n" : "");
     if (wanted->leave_out != NULL)
         buf_printf(&text, "leave out:\n%s", wanted->leave_out);
+    if (*wanted->preferred != '\0')
+        buf_printf(&text, "fixed:\n%spreferred:\n%s", wanted->fixed, wanted->preferred);
     if (wanted->as_of != NULL)
         buf_printf(&text, "as of %s\n", wanted->as_of);
     if (wanted->generation > 0)
@@ -365,6 +369,10 @@ static int read_request(const struct env_store *self, const struct env_request *
     bool adds_pytest = request->mirror == NULL && !requirements_have(wanted, "pytest");
     out->requirements = mem_printf("%s%s", wanted, adds_pytest ? "pytest\n" : "");
     out->overrides = mem_strdup(request->overrides != NULL ? request->overrides : "");
+    out->fixed = mem_strdup(request->fixed != NULL ? request->fixed : "");
+    owned_buf preferred = BUF_INIT;
+    requirements_put_pins(request->preferred != NULL ? request->preferred : "", &preferred);
+    out->preferred = mem_strdup(buf_str(&preferred));
     int rc = requirements_check(out->requirements, err);
     out->is_resolved = rc == 0 && request->is_resolved && requirements_are_pins(out->requirements);
     if (rc == 0)

@@ -237,6 +237,10 @@ struct env_request {
     /* The requirements include all of their dependencies. If they are pins, pytest among them, they
      * are installed without a look at the dependencies that the packages declare. */
     bool is_resolved;
+    /* Lines of the lists that were installed together before, and are never left out; or NULL. */
+    const char *fixed;
+    /* Lines NAME==VERSION that hold unless a requirement needs another version; or NULL. */
+    const char *preferred;
     /* The tags and digests of a caller's wheels, as mirror.py reads them; or NULL. With them, pytest
      * is not added, no pin is resolved or left out, and nothing is built. */
     const char *mirror;

@@ -5,8 +5,9 @@
 The script runs the installer's resolver, drops or unpins a line that the error names, and repeats until the rest
 resolves. If an error names no line, it bisects the list. Only the installer decides whether lines are compatible.
 
-The folder IN has requirements.txt, constraints.txt, and the output of the failed build in failed.txt. COMMAND resolves
-lists of the same names in TEMP. The result is printed as JSON, for build_sift.c:
+The folder IN has requirements.txt, constraints.txt, those of their lines that must stay in fixed.txt, and the output of
+the failed build in failed.txt. COMMAND resolves lists of the first two names in TEMP. The result is printed as JSON, for
+build_sift.c:
 
     {"requirements": text, "constraints": text,
      "pins": text,           the versions that COMMAND chose for these lists, or ""
@@ -268,12 +269,14 @@ def sift(inputs: str, folder: str, command: List[str]) -> Dict[str, object]:
     if is_same_head and any(phrase in error for phrase in UNSOLVED):
         installer.errors[to_lists(lines)] = error  # The failed build has already tried these lists.
         installer.scripts[error] = scripts
-    search = Sift(installer.resolve)
+    must_stay = set(read(inputs, "fixed.txt").splitlines())
+    fixed, lines = [line for line in lines if line.text in must_stay], [line for line in lines if line.text not in must_stay]
+    search = Sift(lambda some: installer.resolve(fixed + some))
     # Drop pinned constraints on packages that failed to build. A resolver would evade them by choosing ancient versions
     # of the packages that depend on those.
     search.why.update((line, error) for line in lines
                       if line.is_constraint and "==" in line.text and line.name in failed_builds(error))
-    kept = search.fit([line for line in lines if line not in search.why])
+    kept = fixed + search.fit([line for line in lines if line not in search.why])
     dropped = [line for line in lines if line in search.why and line not in kept]
     from_index = any(NO_FILE.search(" ".join(search.why[line].split()))
                      for line in dropped if line.name not in no_build)

@@ -4,7 +4,6 @@
 #include "proto/base/mem.h"
 #include "runner/intake/archive/name.h"
 #include "runner/intake/bundle/patch.h"
-#include "runner/intake/given/reserved.h"
 #include "runner/intake/intake.h"
 #include "runner/intake/layout/layout_internal.h"
 
@@ -43,7 +42,7 @@ void extract_close(struct extract *self)
     for (size_t i = 0; i < self->folder_count; i++)
         free(self->folders[i]);
     free(self->folders);
-    buf_fini(&self->given);
+    reserved_fini(&self->reserved);
     opt_list_fini(&self->settings);
 }
 
@@ -236,6 +235,8 @@ static int add_item(struct extract *self, struct tar_item *item, struct bundle_r
         rc = place_item(self, item, err);
     if (!rc)
         rc = enter_folder(self, item->path, &base, err);
+    if (!rc && self->replace && item->kind != ARCHIVE_FOLDER)
+        reserved_add_given(&self->reserved, self->root, item->path);
     if (!rc)
         rc = make_way(self, item, base, err);
     if (rc)
@@ -244,8 +245,6 @@ static int add_item(struct extract *self, struct tar_item *item, struct bundle_r
         return make_folder(self, item->path, base, err);
     if (strcmp(base, "testmesh.ini") == 0)
         opt_list_add(&self->settings, item->path);
-    if (self->replace)
-        reserved_add_given(&self->given, item->path);
     if (item->kind == ARCHIVE_LINK)
         return make_link(self, item, base, err);
     return make_file(self, item, base, reader, err);

@@ -7,6 +7,7 @@
 #include "runner/intake/archive/archive.h"
 #include "runner/intake/bundle/bundle.h"
 #include "runner/intake/given/placement.h"
+#include "runner/intake/given/reserved.h"
 
 struct extract {
     const char *root; /* absolute; borrowed */
@@ -24,7 +25,7 @@ struct extract {
     size_t folder_count;
     size_t folder_capacity;
     struct opt_list settings; /* the paths of the last bundle's testmesh.ini files */
-    struct buf given;         /* the overlay's files that were written, as in reserved.h */
+    struct reserved reserved; /* of the overlay's files that were written */
 };
 
 /* Begins in an existing empty folder. Borrows `root`. */

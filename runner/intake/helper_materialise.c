@@ -154,7 +154,7 @@ static int write_tree(struct task *self, struct err *err)
             rc = ini_files_read(&json, self->temporary, &extract.settings, i > 0, err);
         if (!rc && self->reserves)
             rc = i == 0 ? reserved_clear(self->temporary, &self->notes, err)
-                        : reserved_write_given(self->temporary, &extract.given, err);
+                        : reserved_write(&extract.reserved, self->temporary, err);
     }
     json_out_close_array(&json);
     if (!rc)

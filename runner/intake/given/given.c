@@ -14,6 +14,7 @@
 #include "proto/base/str.h"
 #include "runner/intake/archive/name.h"
 #include "runner/intake/bundle/bundle_walk.h"
+#include "runner/intake/layout/layout_internal.h"
 
 #include <fnmatch.h>
 #include <string.h>
@@ -114,6 +115,12 @@ void given_patterns(const char *text, struct buf *out)
 static const char *find_pytest_section(const char *base)
 {
     return pytest_files_section(base, strlen(base));
+}
+
+bool given_is_list(const char *path)
+{
+    const char *slash = strrchr(path, '/'), *base = slash ? slash + 1 : path;
+    return layout_is_requirements(base, strlen(base));
 }
 
 bool given_is_settings(const char *path)

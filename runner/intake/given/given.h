@@ -82,6 +82,9 @@ bool given_is_module(const char *path, const char *patterns);
 /* Whether a file is named like a configuration of pytest, testmesh.ini or conftest.py. */
 bool given_is_settings(const char *path);
 
+/* Whether a file is named like a list of packages: requirements*.txt. */
+bool given_is_list(const char *path);
+
 /* Appends the patterns of `python_files` in an INI or TOML text, if any, separated by spaces. */
 void given_patterns(const char *text, struct buf *out);
 

@@ -4,7 +4,8 @@
  * When an instructor's tests are laid over a project, the student must not be able to fill these
  * folders. The file .testmesh/given lists the instructor's files, for
  * runner/harness/own_plugins.py. Each line is the hexadecimal hash of a path, so that the list does
- * not reveal hidden modules. */
+ * not reveal hidden modules. A student's list of packages that the instructor's has replaced is kept
+ * as .testmesh/HASH.txt, for runner/describe/describe_given.py. */
 #ifndef INTAKE_RESERVED_H
 #define INTAKE_RESERVED_H
 
@@ -16,11 +17,19 @@
  * `notes` for each that existed. Blocks. Errors: ERR_IO. */
 int reserved_clear(const char *root, struct opt_list *notes, struct err *err) ERR_CHECKED;
 
-/* Appends the line for a file of the instructor's, if it can be code, settings or requirements. */
-void reserved_add_given(struct buf *lines, const char *path);
+/* The future content of .testmesh. Zero it before use. */
+struct reserved {
+    struct buf given;
+    struct reserved_list *lists;
+};
 
-/* Replaces .testmesh by a folder with only the file "given", which gets `lines`. Blocks. Errors:
- * ERR_IO. */
-int reserved_write_given(const char *root, const struct buf *lines, struct err *err) ERR_CHECKED;
+/* Records a file of the instructor's, if it can be code, settings or requirements. Call it before
+ * the file is written to `path` below `root`; no folder of that path may be a link. Blocks. */
+void reserved_add_given(struct reserved *self, const char *root, const char *path);
+
+/* Replaces .testmesh by a folder with only the recorded files. Blocks. Errors: ERR_IO. */
+int reserved_write(const struct reserved *self, const char *root, struct err *err) ERR_CHECKED;
+
+void reserved_fini(struct reserved *self);
 
 #endif

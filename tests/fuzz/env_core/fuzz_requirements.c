@@ -1,6 +1,7 @@
 /* Text that is taken has no option but a hash, no control character and no place, whatever way
  * an installer splits its lines. */
 #include "proto/base/mem.h"
+#include "runner/env/given_set.h"
 #include "runner/env/omitted.h"
 #include "runner/env/pytest_bound.h"
 #include "runner/env/requirements.h"
@@ -41,12 +42,24 @@ static void leave_out(const char *text)
     assert(lines.len == 0 || notes.len > 0);
 }
 
+/* The second half is the instructor's list. The lists are checked only afterwards. */
+static void join_with_given(const char *text, const char *pins)
+{
+    const char *given = text + strlen(text) / 2;
+    owned_given_join joined = {0};
+    given_set_join(&(struct given_set){{given, given, given}, pins, given, given},
+                   (struct given_lists){text, text, text}, &joined);
+    given_set_note_moves(pins, pins, &joined.notes);
+    assert(requirements_pins_agree(buf_str(&joined.preferred), pins));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     owned_mem char *text = mem_strndup((const char *)data, size);
     struct err err = ERR_INIT;
     owned_buf pins = BUF_INIT;
     requirements_put_pins(text, &pins);
+    join_with_given(text, buf_str(&pins));
     (void)pytest_bound_is_exceeded(text);
     assert(requirements_check(buf_str(&pins), &err) != ERR_UNPROCESSABLE);
     int rc = requirements_check(text, &err);

@@ -1,0 +1,171 @@
+#include "runner/env/given_set.h"
+
+#include "proto/base/mem.h"
+#include "proto/base/opt.h"
+#include "proto/base/str.h"
+#include "runner/env/omitted.h"
+#include "runner/env/requirements.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define NAMES_SHOWN 10
+#define HASH        " --hash="
+
+struct joining {
+    const struct given_set *set;
+    struct opt_list ignored; /* the names of packages whose versions the student has chosen in vain */
+    bool frees_plugins;      /* A plugin that was pinned for another pytest may break every test. */
+    bool has_hashes;
+};
+
+static bool has_line(const char *text, const char *line)
+{
+    size_t len = strlen(line);
+    for (const char *at = text; (at = strstr(at, line)) != NULL; at += len)
+        if ((at == text || at[-1] == '\n') && at[len] == '\n')
+            return true;
+    return false;
+}
+
+/* Returns the package of a requirement, owned; "" for an option. */
+static char *copy_name(const char *line)
+{
+    return mem_strndup(line, *line == '-' ? 0 : strcspn(line, "[<>=!~ "));
+}
+
+static bool has_other_version(const struct given_set *set, const char *line)
+{
+    owned_mem char *bare = mem_strndup(line, strcspn(line, " "));
+    return strpbrk(bare, "<>=") && !has_line(set->versions, bare);
+}
+
+static bool has_other_pytest(const struct given_set *set, const char *lines, const char *given)
+{
+    owned_mem char *text = mem_strdup(lines);
+    for (char *rest = text; rest && *rest != '\0';) {
+        const char *line = strsep(&rest, "\n");
+        if (requirements_have(line, "pytest") && !has_line(given, line) && has_other_version(set, line))
+            return true;
+    }
+    return false;
+}
+
+/* Appends what remains of the student's `lines`. `given` are the instructor's of the same kind. */
+static void put_students(struct joining *self, const char *lines, const char *given,
+                         bool are_requirements, struct buf *out)
+{
+    owned_mem char *text = mem_strdup(lines);
+    for (char *rest = text; rest && *rest != '\0';) {
+        char *line = strsep(&rest, "\n"), *hashes = strstr(line, HASH);
+        if (*line == '\0' || has_line(given, line) || has_line(REQUIREMENTS_PRE, line))
+            continue;
+        if (hashes) /* pip accepts them only if all lines have some */
+            *hashes = '\0';
+        owned_mem char *name = copy_name(line);
+        bool is_in_set = *name != '\0' && requirements_have(self->set->versions, name);
+        if (!is_in_set && !(self->frees_plugins && str_starts_with(name, "pytest-"))) {
+            self->has_hashes |= hashes && are_requirements;
+            buf_printf(out, "%s\n", line);
+            continue;
+        }
+        if (has_other_version(self->set, line))
+            opt_list_add(&self->ignored, name);
+        const char *marker = strstr(line, " ; ");
+        if (are_requirements && (!is_in_set || line[strlen(name)] == '['))
+            buf_printf(out, "%.*s%s\n", (int)strcspn(line, "<>=!~ "), line, marker ? marker : "");
+    }
+}
+
+/* A list with hashes has its pins already, and pip would refuse further lines. */
+static void put_pins(const struct given_set *self, const char *requirements, struct buf *pins,
+                     struct buf *preferred)
+{
+    bool has_hashes = strstr(requirements, HASH) != NULL;
+    owned_mem char *text = mem_strdup(self->versions);
+    owned_mem char *lost = mem_printf(" %s,", self->lost);
+    for (char *rest = text; rest && *rest != '\0';) {
+        const char *pin = strsep(&rest, "\n");
+        owned_mem char *name = copy_name(pin);
+        owned_mem char *word = mem_printf(" %s,", pin);
+        if (strstr(lost, word))
+            continue;
+        buf_printf(preferred, "%s\n", pin);
+        if (!has_hashes && requirements_have(requirements, name) && !has_line(requirements, pin))
+            buf_printf(pins, "%s\n", pin);
+    }
+}
+
+/* Appends a line with `words` and the distinct `names`, unless there are none. Sorts them. */
+static void put_note(const char *words, struct opt_list *names, struct buf *out)
+{
+    size_t count = 0;
+    if (names->count == 0)
+        return;
+    qsort(names->items, names->count, sizeof *names->items, str_compare_items);
+    for (size_t i = 0; i < names->count; i++)
+        if ((i == 0 || strcmp(names->items[i - 1], names->items[i]) != 0) && ++count <= NAMES_SHOWN)
+            buf_printf(out, "%s%s", i == 0 ? words : ", ", names->items[i]);
+    if (count > NAMES_SHOWN)
+        buf_printf(out, " and %zu more", count - NAMES_SHOWN);
+    buf_putc(out, '\n');
+}
+
+static const char *skip_pre(const char *lines)
+{
+    return lines + (str_starts_with(lines, REQUIREMENTS_PRE) ? strlen(REQUIREMENTS_PRE) : 0);
+}
+
+/* The pins come first, so that pip names one that its index lacks, instead of a conflict. */
+void given_set_join(const struct given_set *self, struct given_lists student, struct given_join *out)
+{
+    const struct given_lists *given = &self->lists;
+    owned_buf pins = BUF_INIT;
+    owned_buf kept = BUF_INIT;
+    owned_buf added = BUF_INIT;
+    owned_buf reasons = BUF_INIT;
+    struct joining joining = {
+        .set = self,
+        .frees_plugins = has_other_pytest(self, student.requirements, given->requirements) ||
+                         has_other_pytest(self, student.constraints, given->constraints)};
+    omitted_apply((struct omitted_lists){skip_pre(given->requirements), given->constraints},
+                  self->missing, &kept, &out->constraints, &reasons);
+    put_pins(self, buf_str(&kept), &pins, &out->preferred);
+    buf_printf(&out->fixed, "%s%s%s", buf_str(&pins), buf_str(&kept), buf_str(&out->constraints));
+    buf_puts(&out->overrides, given->overrides);
+    put_students(&joining, student.requirements, given->requirements, true, &added);
+    put_students(&joining, student.constraints, given->constraints, false, &out->constraints);
+    put_students(&joining, student.overrides, given->overrides, false, &out->overrides);
+    bool has_pre = str_starts_with(student.requirements, REQUIREMENTS_PRE);
+    buf_printf(&out->requirements, "%s%s%s%s", has_pre ? REQUIREMENTS_PRE : "", buf_str(&pins),
+               buf_str(&kept), buf_str(&added));
+    out->adds = !requirements_have_only(buf_str(&added), "pytest");
+    put_note("the instructor's list comes first, so the project's own versions of these packages "
+             "are ignored: ", &joining.ignored, &out->notes);
+    if (joining.has_hashes)
+        buf_puts(&out->notes, "the hashes in the project's own list are not checked\n");
+    opt_list_fini(&joining.ignored);
+}
+
+void given_set_note_moves(const char *set_versions, const char *versions, struct buf *notes)
+{
+    struct opt_list moved = {0};
+    owned_mem char *text = mem_strdup(versions);
+    for (char *rest = text; rest && *rest != '\0';) {
+        const char *pin = strsep(&rest, "\n");
+        owned_mem char *name = copy_name(pin);
+        if (requirements_have(set_versions, name) && !has_line(set_versions, pin))
+            opt_list_add(&moved, pin);
+    }
+    put_note("beside the project's own packages, these have other versions than with the "
+             "instructor's list alone: ", &moved, notes);
+    opt_list_fini(&moved);
+}
+
+void given_join_fini(struct given_join *self)
+{
+    struct buf *const all[] = {&self->requirements, &self->constraints, &self->overrides, &self->fixed,
+                               &self->preferred, &self->notes};
+    for (size_t i = 0; i < countof(all); i++)
+        buf_fini(all[i]);
+}
