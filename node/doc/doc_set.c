@@ -65,7 +65,8 @@ bool doc_has_failed_to_start(const struct doc *doc, uint32_t p)
 {
     const struct doc_plan *plan = doc_plan(doc, p);
     const struct doc_rec *rec = plan && plan->module_count > 0 ? doc_counted(doc, p, 0) : NULL;
-    owned_mem char *found = rec && rec->codes ? message_find(MESSAGE_NO_START, rec->codes, NULL) : NULL;
+    owned_mem char *found =
+        rec && rec->codes ? message_find(MESSAGE_NO_START, rec->codes, NULL) : NULL;
     return found != NULL;
 }
 
@@ -92,6 +93,7 @@ struct doc_set *doc_bequeath_sets(const struct doc *doc, struct doc_sets *out)
             memmem(buf_str(&broken), broken.len, &set.id, sizeof set.id))
             continue;
         set.lost = NULL;
+        set.is_aged = false;
         bytes += count_bytes(&set);
         if (i < own.count || bytes <= DOC_SETS_BYTES_MAX)
             all[count++] = set;

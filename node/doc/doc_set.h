@@ -28,7 +28,9 @@ struct doc_set {
     const char *versions; /* NAME==VERSION on each line; at most DOC_VERSIONS_MAX bytes */
     const char *left_out; /* as in struct doc_plan */
     const char *lost;     /* the inherited versions that the index no longer has; or NULL */
-    const char *older;    /* notes on older wheels, a line each; or NULL. Needs RULE_OLDER_WHEELS */
+    /* These two need RULE_SET_NOTES. */
+    const char *older; /* notes on older wheels, a line each; or NULL */
+    bool is_aged;      /* as in struct env; it is not inherited */
 };
 
 struct doc_use {

@@ -83,6 +83,7 @@ static const struct field doc_set_rows[] = {
     {"left_out", FIELD_TEXT(left_out, DOC_LEFT_OUT_MAX)},
     {"lost", FIELD_TEXT(lost, DOC_TEXT_MAX)},
     {"older", FIELD_TEXT(older, DOC_TEXT_MAX)},
+    {"aged", FIELD_BOOL(is_aged)},
 };
 FIELD_TABLE(doc_set);
 #undef FIELD_STRUCT

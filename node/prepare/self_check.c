@@ -262,7 +262,8 @@ static void on_operation(void *arg, const struct operation_end *end)
     } else {
         const struct verdict_result *verdict = &end->job->verdict;
         if (verdict->may_be_node_fault && verdict->blame != BLAME_CLUSTER) {
-            env_store_note_no_start(self->host->config.envs, self->control ? self->control : self->env);
+            env_store_note_no_start(self->host->config.envs,
+                                    self->control ? self->control : self->env);
             self->no_start_count++;
         }
         release_control(self);

@@ -2,8 +2,9 @@
  * store of environments builds and caches it.
  *
  * The first stage reports how the installation went. The second uses the environment, if the search
- * for a set-up (setup.h) has accepted it. Beside an instructor's list, the first stage installs that
- * list alone, and then once more with the student's packages, if there are any (given_set.h). */
+ * for a set-up (setup.h) has accepted it. Beside an instructor's list, the first stage installs
+ * that list alone, and then once more with the student's packages, if there are any (given_set.h).
+ */
 #include "node/prepare/stage.h"
 
 #include "node/doc/arena.h"
@@ -153,6 +154,7 @@ static void bind_versions(struct prepare_work *work, const struct describe_list 
     work->bound.versions = arena_text(work->arena, buf_str(&kept), DOC_VERSIONS_MAX);
     work->bound.left_out = arena_text(work->arena, set->left_out, DOC_LEFT_OUT_MAX);
     work->bound.older = stage_keep_text(work, set->older);
+    work->bound.is_aged = set->is_aged;
 }
 
 /* The packages that an inherited set lacks may be available by now. */
@@ -293,13 +295,17 @@ static enum stage_result extend(struct prepare_work *work, const struct env *env
     owned_list_texts given = {0};
     owned_list_texts student = {0};
     owned_given_join joined = {0};
+    owned_buf needless = BUF_INIT;
     owned_buf versions = BUF_INIT;
     struct err err = ERR_INIT;
     packages_list_pins(env, &versions);
-    bool is_refused = read_list(work, LIST_BASIC, &given, &err) || read_list(work, kind, &student, &err);
+    packages_list_needless(env, lists[kind].supplies, &needless);
+    bool is_refused =
+        read_list(work, LIST_BASIC, &given, &err) || read_list(work, kind, &student, &err);
     const struct given_set set = {.lists = as_given_lists(&given, &lists[LIST_BASIC]),
                                   .versions = buf_str(&versions),
                                   .missing = env->missing,
+                                  .needless = buf_str(&needless),
                                   .lost = lost ? lost : ""};
     given_set_join(&set, as_given_lists(&student, &lists[kind]), &joined);
     note_lines(work, MESSAGE_NONE, buf_str(&joined.notes));
@@ -349,7 +355,8 @@ static enum stage_result report_env(struct prepare_work *work, const struct env 
     struct setup_report *report = stage_report(work);
     owned_buf pins = BUF_INIT;
     if (report->set_list) {
-        const char *older = rules_have(work->rules, RULE_OLDER_WHEELS) ? find_older(work, env) : "";
+        bool has_notes = rules_have(work->rules, RULE_SET_NOTES);
+        const char *older = find_older(work, env);
         packages_list_pins(env, &pins);
         work->self.installed = (struct doc_set){
             .list = report->set_list,
@@ -357,7 +364,8 @@ static enum stage_result report_env(struct prepare_work *work, const struct env 
             .left_out =
                 *env->missing ? arena_text(work->arena, env->missing, DOC_LEFT_OUT_MAX) : NULL,
             .lost = work->bound.lost,
-            .older = *older ? stage_keep_text(work, older) : NULL};
+            .older = has_notes && *older ? stage_keep_text(work, older) : NULL,
+            .is_aged = has_notes && env->is_aged};
     }
     struct doc_set expected = work->bound;
     if (retries_omissions(work)) {
@@ -370,7 +378,8 @@ static enum stage_result report_env(struct prepare_work *work, const struct env 
         return fail(work, SETUP_MESH_FAULT,
                     "this node's installer takes other versions of the packages than the "
                     "evaluation has chosen");
-    if (env->is_aged && *work->self.describe.lists[work->self.list].requirements)
+    if ((env->is_aged || work->bound.is_aged) &&
+        *work->self.describe.lists[work->self.list].requirements)
         stage_note(work, mem_strdup("the packages may have newer versions: the node's check for "
                                     "them has failed, or is still running"));
     report->is_installed = true;
@@ -391,7 +400,8 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
         return is_half_done ? extend(work, env) : result;
     }
     const char *pins = work->bound.versions ? work->bound.versions : work->extended.versions;
-    bool is_inherited = work->bound.versions ? work->is_bound_inherited : work->extended.is_inherited;
+    bool is_inherited =
+        work->bound.versions ? work->is_bound_inherited : work->extended.is_inherited;
     bool may_lack_pin =
         pins && !blame_is_transient(failure->reason) && !blame_has_index_error(failure->log);
     owned_mem char *pin = may_lack_pin ? blame_find_absent_pin(failure->log, pins) : NULL;
@@ -399,7 +409,8 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
         return fail(work, SETUP_LOST_PIN, pin);
     if (failure->compared && failure->blame == BLAME_PROJECT)
         buf_puts(&work->self.compared, failure->compared);
-    enum stage_result result = fail(work, pin ? SETUP_MESH_FAULT : classify(failure), failure->message);
+    enum stage_result result =
+        fail(work, pin ? SETUP_MESH_FAULT : classify(failure), failure->message);
     work->failure.log = str_dup_or_null(failure->log);
     return result;
 }
@@ -441,8 +452,10 @@ static enum stage_result use_env(struct prepare_work *work)
                                  work->self.python[0] ? "no node has" : "this node does not have",
                                  env->python_version));
     const struct prepare_given *given = &work->extended;
-    owned_mem char *left_out = mem_printf("%s%s", given->versions ? given->left_out : "", env->left_out);
-    owned_mem char *missing = mem_printf("%s%s", given->versions ? given->missing : "", env->missing);
+    owned_mem char *left_out =
+        mem_printf("%s%s", given->versions ? given->left_out : "", env->left_out);
+    owned_mem char *missing =
+        mem_printf("%s%s", given->versions ? given->missing : "", env->missing);
     if (given->versions)
         note_moves(work, env);
     note_lines(work, MESSAGE_CHANGED_REQUIREMENT, left_out);

@@ -13,7 +13,9 @@ from describe_developers import select_needed
 from describe_local import find_local_packages
 from describe_locks import read_lock_pins
 from describe_project import Project
-from describe_requirements import NOT_INSTALLED, TEST_FILES, ListBuilder, PackageList, own_dependencies, test_groups
+from describe_requirements import (
+    NOT_INSTALLED, TEST_FILES, ListBuilder, PackageList, is_given, own_dependencies, test_groups,
+)
 from describe_run import django_settings, django_version
 from describe_sources import name_of, valid_names
 from describe_tests import find_pytest_settings
@@ -52,6 +54,9 @@ class FullList:
         self.lines = ListBuilder(project)
         self.files = set(found.files or ())
         self.names = package_names(found.text)
+        # A student's lines for these must reach the node, which knows whether the instructor's apply.
+        self.given = {name for file in self.files if "INSTRUCTORS_SET" in project.rules and is_given(project, file)
+                      for name in package_names(project.read(file) or "")}
         self.used: List[str] = []
         self.for_developers: List[Group] = []
         self.has_test_list = any("test" in name.lower() for name in self.files)
@@ -100,7 +105,7 @@ class FullList:
 
     def unlisted(self, items: List[str]) -> List[str]:
         """Returns the items whose packages are not listed yet. An earlier line wins, because it may pin a version."""
-        return [item for item in items if (name_of(item) or item) not in self.names]
+        return [item for item in items if (name_of(item) or item) not in self.names or name_of(item) in self.given]
 
     def put(self, items: List[str], source: str) -> None:
         unlisted = self.unlisted(items)

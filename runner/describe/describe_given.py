@@ -1,8 +1,8 @@
 """Lets the instructor's list of packages decide in a class (the rule INSTRUCTORS_LIST).
 
 That list becomes the basic one, so it is installed even if the student's lists cannot be. Those may add packages, but
-have no say on a package that the instructor names. Under INSTRUCTORS_SET they have none on its dependencies either. Only
-the node knows those, so it gets the two lists apart, and joins them (runner/env/given_set.h).
+have no say on a package that the instructor names. Under INSTRUCTORS_SET they have none on its dependencies either.
+Only the node knows those, so it gets the two lists apart, and joins them (runner/env/given_set.h).
 """
 import os
 import re
@@ -14,7 +14,9 @@ from describe_imported import select_imported
 from describe_lists import Lists
 from describe_project import Project, abbreviate_list
 from describe_request import ORIGINS
-from describe_requirements import BASE_FILES, TEST_FILES, ListBuilder, PackageList, find_given_list, is_given, locate_given
+from describe_requirements import (
+    BASE_FILES, TEST_FILES, ListBuilder, PackageList, find_given_list, is_given, locate_given,
+)
 from describe_settings import NAME, nearest_files, read_settings
 from describe_sources import name_of
 
@@ -66,9 +68,9 @@ def read_displaced(project: Project, read: List[str]) -> ListBuilder:
             lines.put_text(text, lines.files[-1], 0, False)
     bases = [name for name in sorted(os.listdir(project.root)) if name.lower() == BASE_FILES[0]]
     bases += filter(None, map(project.find, BASE_FILES[1:]))
-    for name in [name for name in bases if not is_given(project, name)][:0 if lines.files else 1]:
-        if name not in read and find_given_list(project):
-            lines.put_file(name)
+    base = next((name for name in bases if not is_given(project, name)), None)
+    if base and base not in read and not lines.files and find_given_list(project):
+        lines.put_file(base)
     return lines
 
 
@@ -86,17 +88,21 @@ def add_displaced(project: Project, lists: Lists) -> Lists:
     lines = read_displaced(project, full.files or [])
     if not lines.parts:
         return lists
-    names, given = package_names(lines.text()), package_names(lists.basic.text)
-    used = select_imported(project, names, given)
+    names, listed = package_names(lines.text()), package_names(full.text)
+    used = select_imported(project, names)
+    adds = bool(used.keys() - listed)
     for line in LINE.findall(lines.text()):
-        is_kept = used is None or name_of(line) in used
-        full.text += line if is_kept or MARK.match(line) else "#\n" * line.count("\n")
-        full.constraints += "" if is_kept else line if MARK.match(line) else make_constraint(line)
+        blank = line if MARK.match(line) else "#\n" * line.count("\n")
+        is_kept = adds if line.startswith("-") else name_of(line) in used
+        full.text += line if is_kept else blank
+        full.constraints += blank if is_kept or MARK.match(line) else make_constraint(line)
     full.constraints += "".join(line + "\n" for line in lines.constraints)
+    full.supplies = "".join("%s %s\n" % (name, " ".join(sorted(modules)))
+                            for name, modules in sorted(used.items()) if modules and name not in listed)
     full.source, full.files = full.source + " + " + lines.files[0], (full.files or []) + lines.files
-    if used is not None and names - used - given:
-        project.note("%s adds no package that the code does not import: %s" % (
-            lines.files[0], abbreviate_list(sorted(names - used - given))))
+    if names - used.keys() - listed:
+        project.note("beside the instructor's list, %s adds only the packages that the code imports; a pyproject.toml "
+                     "can add others" % lines.files[0])
     return Lists(lists.basic, full)
 
 
@@ -127,7 +133,8 @@ def let_given_decide(project: Project, lists: Lists) -> Lists:
     is_all_given = replace(lists.basic, is_given=True) == given
     if has_sets and follows_given_list(project) and find_given_lists(project):
         full = lists.full or replace(lists.basic, source=given.source + " + the project's settings")
-        return Lists(given, None if is_all_given and not lists.full else replace(full, extends_given=True, is_resolved=None))
+        has_more = lists.full or not is_all_given
+        return Lists(given, replace(full, extends_given=True, is_resolved=None) if has_more else None)
     if follows_given_list(project):
         drop_overruled(project, lists)
     lists.basic.is_given = has_sets and is_all_given or None

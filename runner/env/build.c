@@ -221,7 +221,9 @@ static void fail_by_words(struct build *self, const char *output)
     struct diagnosis blame = blame_read(output, &words);
     if (self->step == BUILD_PROBE && !blame.is_cluster) /* The project has no part in this step. */
         blame = (struct diagnosis){true, false, "index-unreachable"};
-    blame.is_cluster |= self->step == BUILD_SIFT && *self->spec.fixed != '\0'; /* these alone fail */
+    /* Sifting fails only if pytest and the fixed lines do, and no project has a part in those. */
+    blame.is_cluster |=
+        self->step == BUILD_SIFT && (*self->spec.fixed != '\0' || *self->spec.overrides == '\0');
     if (self->step == BUILD_WHEELS && self->pins.len > 0 &&
         strcmp(blame.reason, ENV_NOT_FOUND) == 0) { /* The index has changed since the resolver ran. */
         forget_choice(self);

@@ -22,12 +22,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define PATIENCE_S  3  /* that requests wait for the resolver */
-#define INSTALL_S   30 /* and then for the installation */
-#define PAUSE_MS    ((uint64_t)60 * 60 * 1000)
+#define PATIENCE_S   3  /* that requests wait for the resolver */
+#define INSTALL_S    30 /* and then for the installation */
+#define PAUSE_MS     ((uint64_t)60 * 60 * 1000)
 #define EARLY_AGE_MS PAUSE_MS /* of a choice that is renewed in the background */
-#define CHOICE_MAX  8192
-#define EARLIER_MAX 256
+#define CHOICE_MAX   8192
+#define EARLIER_MAX  256
 
 /* The times are of the wall clock. */
 struct choice {
@@ -43,11 +43,11 @@ struct renewal {
     struct env_store *store;
     char list[HASH_HEX]; /* as `env_ticket.renews` */
     struct choice choice;
-    struct buf versions; /* of that choice */
+    struct buf versions;       /* of that choice */
     struct env_ticket *ticket; /* NULL after its answer */
     const struct env *env;     /* held during its trial */
-    uint64_t generation; /* of that ticket */
-    char key[HASH_HEX];  /* of its first entry */
+    uint64_t generation;       /* of that ticket */
+    char key[HASH_HEX];        /* of its first entry */
     struct event *patience;
     bool is_installing; /* the first patience is over */
     bool is_in_background;
@@ -302,7 +302,8 @@ bool env_renew_holds(struct env_store *self, struct env_ticket *ticket)
         *entry->env.missing)
         return false;
     struct choice choice = read_choice(self, ticket->renews);
-    uint64_t age_ms = u64_min(measure_age_ms(choice.confirmed_ms), measure_age_ms(find_built_ms(entry)));
+    uint64_t age_ms =
+        u64_min(measure_age_ms(choice.confirmed_ms), measure_age_ms(find_built_ms(entry)));
     ticket->is_aged = age_ms > self->config.max_age_ms;
     if (!ticket->is_aged && !(self->config.renews_early && self->uv && age_ms > EARLY_AGE_MS))
         return false;

@@ -14,9 +14,9 @@
 
 struct joining {
     const struct given_set *set;
-    struct opt_list ignored; /* the names of packages whose versions the student has chosen in vain */
-    bool frees_plugins;      /* A plugin that was pinned for another pytest may break every test. */
-    bool has_hashes;
+    struct opt_list ignored; /* the packages whose versions the student has chosen in vain */
+    struct opt_list needless;
+    bool frees_plugins; /* One that was pinned for another pytest may break every test. */
 };
 
 static bool has_line(const char *text, const char *line)
@@ -45,27 +45,46 @@ static bool has_other_pytest(const struct given_set *set, const char *lines, con
     owned_mem char *text = mem_strdup(lines);
     for (char *rest = text; rest && *rest != '\0';) {
         const char *line = strsep(&rest, "\n");
-        if (requirements_have(line, "pytest") && !has_line(given, line) && has_other_version(set, line))
+        if (requirements_have(line, "pytest") && !has_line(given, line) &&
+            has_other_version(set, line))
             return true;
     }
     return false;
+}
+
+static char *copy_without_hashes(const char *lines)
+{
+    owned_buf out = BUF_INIT;
+    for (const char *hashes; (hashes = strstr(lines, HASH)) != NULL;) {
+        buf_append(&out, lines, (size_t)(hashes - lines));
+        lines = hashes + strcspn(hashes, "\n");
+    }
+    buf_puts(&out, lines);
+    return mem_strdup(buf_str(&out));
+}
+
+static bool is_decided(const struct given_set *set, const char *name)
+{
+    return *name != '\0' &&
+           (requirements_have(set->versions, name) || requirements_have(set->missing, name));
 }
 
 /* Appends what remains of the student's `lines`. `given` are the instructor's of the same kind. */
 static void put_students(struct joining *self, const char *lines, const char *given,
                          bool are_requirements, struct buf *out)
 {
-    owned_mem char *text = mem_strdup(lines);
+    owned_mem char *text = copy_without_hashes(lines);
     for (char *rest = text; rest && *rest != '\0';) {
-        char *line = strsep(&rest, "\n"), *hashes = strstr(line, HASH);
+        const char *line = strsep(&rest, "\n");
         if (*line == '\0' || has_line(given, line) || has_line(REQUIREMENTS_PRE, line))
             continue;
-        if (hashes) /* pip accepts them only if all lines have some */
-            *hashes = '\0';
         owned_mem char *name = copy_name(line);
-        bool is_in_set = *name != '\0' && requirements_have(self->set->versions, name);
+        bool is_in_set = is_decided(self->set, name);
+        if (!is_in_set && *name != '\0' && has_line(self->set->needless, name)) {
+            opt_list_add(&self->needless, name);
+            continue;
+        }
         if (!is_in_set && !(self->frees_plugins && str_starts_with(name, "pytest-"))) {
-            self->has_hashes |= hashes && are_requirements;
             buf_printf(out, "%s\n", line);
             continue;
         }
@@ -77,11 +96,9 @@ static void put_students(struct joining *self, const char *lines, const char *gi
     }
 }
 
-/* A list with hashes has its pins already, and pip would refuse further lines. */
 static void put_pins(const struct given_set *self, const char *requirements, struct buf *pins,
                      struct buf *preferred)
 {
-    bool has_hashes = strstr(requirements, HASH) != NULL;
     owned_mem char *text = mem_strdup(self->versions);
     owned_mem char *lost = mem_printf(" %s,", self->lost);
     for (char *rest = text; rest && *rest != '\0';) {
@@ -91,7 +108,7 @@ static void put_pins(const struct given_set *self, const char *requirements, str
         if (strstr(lost, word))
             continue;
         buf_printf(preferred, "%s\n", pin);
-        if (!has_hashes && requirements_have(requirements, name) && !has_line(requirements, pin))
+        if (requirements_have(requirements, name) && !has_line(requirements, pin))
             buf_printf(pins, "%s\n", pin);
     }
 }
@@ -117,9 +134,13 @@ static const char *skip_pre(const char *lines)
 }
 
 /* The pins come first, so that pip names one that its index lacks, instead of a conflict. */
-void given_set_join(const struct given_set *self, struct given_lists student, struct given_join *out)
+void given_set_join(const struct given_set *self, struct given_lists student,
+                    struct given_join *out)
 {
-    const struct given_lists *given = &self->lists;
+    owned_mem char *requirements = copy_without_hashes(self->lists.requirements);
+    owned_mem char *constraints = copy_without_hashes(self->lists.constraints);
+    const struct given_lists *given =
+        &(struct given_lists){requirements, constraints, self->lists.overrides};
     owned_buf pins = BUF_INIT;
     owned_buf kept = BUF_INIT;
     owned_buf added = BUF_INIT;
@@ -141,10 +162,16 @@ void given_set_join(const struct given_set *self, struct given_lists student, st
                buf_str(&kept), buf_str(&added));
     out->adds = !requirements_have_only(buf_str(&added), "pytest");
     put_note("the instructor's list comes first, so the project's own versions of these packages "
-             "are ignored: ", &joining.ignored, &out->notes);
-    if (joining.has_hashes)
-        buf_puts(&out->notes, "the hashes in the project's own list are not checked\n");
+             "are ignored: ",
+             &joining.ignored, &out->notes);
+    if (out->adds && (strstr(student.requirements, HASH) || strstr(student.constraints, HASH)))
+        buf_puts(&out->notes, "no hashes are checked, because the project adds packages to the "
+                              "instructor's list\n");
+    put_note(
+        "beside the instructor's packages the code does not need these, so they are not added: ",
+        &joining.needless, &out->notes);
     opt_list_fini(&joining.ignored);
+    opt_list_fini(&joining.needless);
 }
 
 void given_set_note_moves(const char *set_versions, const char *versions, struct buf *notes)
@@ -158,14 +185,15 @@ void given_set_note_moves(const char *set_versions, const char *versions, struct
             opt_list_add(&moved, pin);
     }
     put_note("beside the project's own packages, these have other versions than with the "
-             "instructor's list alone: ", &moved, notes);
+             "instructor's list alone: ",
+             &moved, notes);
     opt_list_fini(&moved);
 }
 
 void given_join_fini(struct given_join *self)
 {
-    struct buf *const all[] = {&self->requirements, &self->constraints, &self->overrides, &self->fixed,
-                               &self->preferred, &self->notes};
+    struct buf *const all[] = {&self->requirements, &self->constraints, &self->overrides,
+                               &self->fixed,        &self->preferred,   &self->notes};
     for (size_t i = 0; i < countof(all); i++)
         buf_fini(all[i]);
 }

@@ -2,8 +2,10 @@
  * alone. Pure.
  *
  * The instructor's lines stay, and the packages that they name are pinned to the set. The student's
- * lines for any package of the set are dropped, apart from their extras. The set's other packages are
- * not pinned: a resolver would then search through all old releases of the student's packages. */
+ * lines are dropped, apart from their extras, if the set has their package or has had to leave it
+ * out. The set's other packages are not pinned: a resolver would then search through all old
+ * releases of the student's packages. No line keeps its hashes, since pip wants them on all or
+ * none. */
 #ifndef ENV_GIVEN_SET_H
 #define ENV_GIVEN_SET_H
 
@@ -21,20 +23,22 @@ struct given_set {
     struct given_lists lists; /* the instructor's */
     const char *versions;     /* NAME==VERSION on each line */
     const char *missing;      /* as in struct env */
+    const char *needless;     /* a line for each other package whose modules the set supplies */
     const char *lost;         /* versions that the index no longer has, with ", " between them */
 };
 
 /* Zero it before use. */
 struct given_join {
     struct buf requirements, constraints, overrides;
-    struct buf fixed; /* the lines among them that come from the instructor's list */
+    struct buf fixed;     /* the lines among them that come from the instructor's list */
     struct buf preferred; /* the set without the lost versions */
-    struct buf notes; /* for the student, a line each */
-    bool adds;        /* the student asks for something that the set may lack */
+    struct buf notes;     /* for the student, a line each */
+    bool adds;            /* the student asks for something that the set may lack */
 };
 
 /* `student` may also have the instructor's lines. */
-void given_set_join(const struct given_set *self, struct given_lists student, struct given_join *out);
+void given_set_join(const struct given_set *self, struct given_lists student,
+                    struct given_join *out);
 
 /* Appends a note if `versions` has other versions of the set's packages. */
 void given_set_note_moves(const char *set_versions, const char *versions, struct buf *notes);

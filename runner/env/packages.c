@@ -1,6 +1,7 @@
 /* Lists an environment's packages from the names of its .dist-info folders. */
 #include "runner/env/packages.h"
 
+#include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "runner/env/requirements.h"
 
@@ -53,4 +54,27 @@ void packages_list_pins(const struct env *env, struct buf *out)
     owned_buf list = BUF_INIT;
     packages_list(env, &list);
     requirements_put_pins(buf_str(&list), out);
+}
+
+/* A namespace package has no __init__.py, and other packages add to it. */
+static bool has_module(const struct env *env, const char *name)
+{
+    const char *site = env->site_packages + strlen(env->root);
+    owned_mem char *file = mem_printf("%s%s/%s.py", env->dir, site, name);
+    owned_mem char *package = mem_printf("%s%s/%s/__init__.py", env->dir, site, name);
+    return !strpbrk(name, "./") && (file_exists(file) || file_exists(package));
+}
+
+void packages_list_needless(const struct env *env, const char *supplies, struct buf *out)
+{
+    owned_mem char *text = mem_strdup(supplies);
+    for (char *rest = text; rest && *rest != '\0';) {
+        char *modules = strsep(&rest, "\n");
+        const char *package = strsep(&modules, " ");
+        bool has_all = true;
+        while (modules && has_all)
+            has_all = has_module(env, strsep(&modules, " "));
+        if (has_all)
+            buf_printf(out, "%s\n", package);
+    }
 }

@@ -17,4 +17,8 @@ void packages_list_pins(const struct env *env, struct buf *out);
  * other name. No I/O. */
 void packages_put(const char *folder, struct buf *out);
 
+/* Appends a line with each PACKAGE of the lines "PACKAGE MODULE…" whose modules `env` has already.
+ * Accepts any text. Blocks for some calls of stat(). */
+void packages_list_needless(const struct env *env, const char *supplies, struct buf *out);
+
 #endif

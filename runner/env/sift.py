@@ -6,8 +6,8 @@ The script runs the installer's resolver, drops or unpins a line that the error 
 resolves. If an error names no line, it bisects the list. Only the installer decides whether lines are compatible.
 
 The folder IN has requirements.txt, constraints.txt, those of their lines that must stay in fixed.txt, and the output of
-the failed build in failed.txt. COMMAND resolves lists of the first two names in TEMP. The result is printed as JSON, for
-build_sift.c:
+the failed build in failed.txt. COMMAND resolves lists of the first two names in TEMP. The result is printed as JSON,
+for build_sift.c:
 
     {"requirements": text, "constraints": text,
      "pins": text,           the versions that COMMAND chose for these lists, or ""
@@ -34,6 +34,7 @@ UNSOLVED = ("No solution found when resolving", "ERROR: No matching distribution
             "Preparing metadata (pyproject.toml): finished with status 'error'",
             "Preparing metadata (setup.py): finished with status 'error'")
 PIP_BUILD_FAILED = "finished with status 'error'"
+PIP_SOURCE = re.compile(r"(?m)^ *(?:Downloading|Using cached|Processing) (?:\S*/)?([\w.-]+?)-\d\S*\.(?:tar\.gz|zip)\b")
 NOT_IN_INDEX = "was not found in the package registry"
 # The index has no fitting file, in the words of uv and of pip.
 NO_FILE = re.compile(r"was not found in the|there (is|are) no versions? of|only \S+ is available"
@@ -135,8 +136,8 @@ def script_reason(block: str) -> str:
 
 
 def without_scripts(error: str) -> Tuple[str, Dict[str, str]]:
-    """Returns the installer's own output, and a map from package to the error of its failed build script. pip does not
-    name a package whose metadata fails; its key is ""."""
+    """Returns the installer's own output, and a map from package to the error of its failed build script. The key is ""
+    if pip names no package."""
     reasons = {}
 
     def cut_quote(found: "re.Match[str]") -> str:
@@ -190,6 +191,9 @@ def reason(error: str) -> str:
 def failed_builds(error: str) -> List[str]:
     found = re.findall(r"(?:Failed to (?:download and )?build|Failed building wheel for|Could not build wheels for)"
                        r"[ `(]+([A-Za-z0-9][\w.-]*)", error)
+    until, has_failed, _ = error.partition(PIP_BUILD_FAILED)
+    if has_failed and not found:  # If the metadata fails, pip names only the file that it has fetched last.
+        found = PIP_SOURCE.findall(until)[-1:]
     return sorted(set(map(normalised, found)))
 
 
@@ -269,8 +273,9 @@ def sift(inputs: str, folder: str, command: List[str]) -> Dict[str, object]:
     if is_same_head and any(phrase in error for phrase in UNSOLVED):
         installer.errors[to_lists(lines)] = error  # The failed build has already tried these lists.
         installer.scripts[error] = scripts
-    must_stay = set(read(inputs, "fixed.txt").splitlines())
-    fixed, lines = [line for line in lines if line.text in must_stay], [line for line in lines if line.text not in must_stay]
+    must_stay = {"pytest", *read(inputs, "fixed.txt").splitlines()}
+    fixed = [line for line in lines if line.text in must_stay]
+    lines = [line for line in lines if line.text not in must_stay]
     search = Sift(lambda some: installer.resolve(fixed + some))
     # Drop pinned constraints on packages that failed to build. A resolver would evade them by choosing ancient versions
     # of the packages that depend on those.
@@ -299,7 +304,8 @@ def sift(inputs: str, folder: str, command: List[str]) -> Dict[str, object]:
     if ":all:" in no_build:
         older.append("after several failed builds only wheels are used, so packages may have older versions")
     return {"requirements": requirements, "constraints": constraints, "no_build": no_build, "from_index": from_index,
-            "pins": "" if " --hash=" in requirements + constraints else chosen, "left_out": sorted(notes), "older": older}
+            "pins": "" if " --hash=" in requirements + constraints else chosen, "left_out": sorted(notes),
+            "older": older}
 
 
 def main() -> int:

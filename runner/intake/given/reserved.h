@@ -4,8 +4,8 @@
  * When an instructor's tests are laid over a project, the student must not be able to fill these
  * folders. The file .testmesh/given lists the instructor's files, for
  * runner/harness/own_plugins.py. Each line is the hexadecimal hash of a path, so that the list does
- * not reveal hidden modules. A student's list of packages that the instructor's has replaced is kept
- * as .testmesh/HASH.txt, for runner/describe/describe_given.py. */
+ * not reveal hidden modules. A student's list of packages that the instructor's has replaced is
+ * kept as .testmesh/HASH.txt, for runner/describe/describe_given.py. */
 #ifndef INTAKE_RESERVED_H
 #define INTAKE_RESERVED_H
 

@@ -47,7 +47,7 @@ static void join_with_given(const char *text, const char *pins)
 {
     const char *given = text + strlen(text) / 2;
     owned_given_join joined = {0};
-    given_set_join(&(struct given_set){{given, given, given}, pins, given, given},
+    given_set_join(&(struct given_set){{given, given, given}, pins, given, given, given},
                    (struct given_lists){text, text, text}, &joined);
     given_set_note_moves(pins, pins, &joined.notes);
     assert(requirements_pins_agree(buf_str(&joined.preferred), pins));

@@ -112,6 +112,15 @@ def test_a_script_that_gives_pip_no_metadata_has_its_reason_too(sift: Run) -> No
         "gone is left out: gone do not go together"]
 
 
+@pytest.mark.parametrize("fetched", ["  Downloading http://x.test/a_b-1.0.tar.gz (1 kB)", "Processing /w/a_b-1.0.zip"])
+def test_pip_takes_an_older_wheel_after_failed_metadata(sift: Run, fetched: str) -> None:
+    words = quoted_by_pip("python setup.py egg_info", "no model") + "  Downloading c-1.tar.gz\n" + fetched + \
+        "\n  Preparing metadata (setup.py): finished with status 'error'\n"
+    found = sift("a-b==0.9\nc\n", [], failed=words)
+    assert (found["no_build"], found["left_out"]) == (["a-b"], [])
+    assert found["older"] == ["a-b 0.9 is used, because a newer release cannot be built here: no model" + CURE]
+
+
 def test_a_build_is_known_by_all_of_an_installers_words(sift: Run) -> None:
     words = "error: Failed to download and build `pandas==1.0.0`\n cause: Failed to build `numpy==1.14.5`"
     assert sift("pandas==1.0.0\n", [], failed=words)["no_build"] == ["numpy", "pandas"]

@@ -253,6 +253,7 @@ static inline void random_step(struct rand *rand, struct doc *doc)
     struct doc_base base = {0};
     owned_delta seal = {0};
     struct doc_seal settled;
+    struct doc_set set = {.versions = "a==1\n", .older = "a 1 is used\n", .is_aged = true};
     switch (rand_below(rand, 14)) {
     case 0:
         delta.req = &random_req;
@@ -287,6 +288,10 @@ static inline void random_step(struct rand *rand, struct doc *doc)
     case 6:
         if (rand_below(rand, 3) == 0)
             delta.com = random_ballot(rand);
+        set.list = 1 + rand_below(rand, 2);
+        set.id = doc_set_id(&set);
+        set.chosen_ms = rand_below(rand, 3);
+        delta.sets = (struct doc_sets){&set, rand_below(rand, 2)};
         break;
     case 7:
     case 8:

@@ -187,6 +187,7 @@ static const struct {
     {"sources", "test_files", 9},
     {"", "sets", 9},
     {"sets", "older", 10},
+    {"sets", "aged", 10},
 };
 
 static unsigned version_of(const char *under, const char *key)
@@ -219,7 +220,9 @@ static unsigned highest(const char *under, const json_t *json)
     json_object_foreach((json_t *)(uintptr_t)json, key, value)
     {
         unsigned own = version_of(under, key);
-        unsigned inner = own > 1 ? own : highest(strcmp(key, "vec") == 0 ? "res" : key, value);
+        bool has_later_keys = own == 1 || strcmp(key, "sets") == 0;
+        unsigned inner =
+            has_later_keys ? highest(strcmp(key, "vec") == 0 ? "res" : key, value) : own;
         version = inner > version ? inner : version;
     }
     return version;
@@ -246,7 +249,7 @@ static void every_key_has_a_version(void **unused)
         most = version > most ? version : most;
         assert_true(version <= DOC_VERSION);
     }
-    assert_int_equal(most, DOC_VERSION - 1); /* The newest version has no key yet. */
+    assert_int_equal(most, DOC_VERSION);
 }
 
 static void expect_version(const struct doc_req *req, unsigned version)

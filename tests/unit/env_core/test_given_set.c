@@ -12,6 +12,7 @@ static const struct given_set set = {
     .lists = {"gone\nloom>=1\nold==1\n", "yarn<9\n", ""},
     .versions = "loom==2\nold==3\npytest==9\nyarn==3\n",
     .missing = "gone\nold==1 # version\n",
+    .needless = "twin\n",
     .lost = "",
 };
 
@@ -26,23 +27,38 @@ static void only_packages_outside_of_the_set_are_added(void **unused)
         bool adds;
     } cases[] = {
         {{"gone\nloom>=1\nold==1\n", "yarn<9\n", ""}, GIVEN, "", "", "", false},
+        {{"twin==1\n", "", ""}, GIVEN, "", "", "not added: twin\n", false},
+        {{"gone==2\n", "", ""}, GIVEN, "", "", ": gone\n", false},
         {{"loom==2\nyarn\n", "dye==1\n", ""}, GIVEN, "dye==1\n", "", "", false},
         {{"loom==1\n", "loom==1\nyarn<2\n", "yarn==1\n"}, GIVEN, "", "", ": loom, yarn\n", false},
         {{"--pre\nloom-extra==1\n", "", "dye==2\n"},
-         "--pre\n" GIVEN "loom-extra==1\n", "", "dye==2\n", "", true},
+         "--pre\n" GIVEN "loom-extra==1\n",
+         "",
+         "dye==2\n",
+         "",
+         true},
         {{"yarn[silk]==1 ; os_name == \"posix\"\n", "", ""},
-         GIVEN "yarn[silk] ; os_name == \"posix\"\n", "", "", ": yarn\n", true},
+         GIVEN "yarn[silk] ; os_name == \"posix\"\n",
+         "",
+         "",
+         ": yarn\n",
+         true},
         {{"pytest-a==1\n", "pytest==7\npytest-b==1\n", ""},
-         GIVEN "pytest-a\n", "", "", ": pytest, pytest-a, pytest-b\n", true},
+         GIVEN "pytest-a\n",
+         "",
+         "",
+         ": pytest, pytest-a, pytest-b\n",
+         true},
         {{"pytest==9\npytest-a==1\n", "", ""}, GIVEN "pytest-a==1\n", "", "", "", true},
-        {{"dye==1 --hash=sha256:00\n", "", ""}, GIVEN "dye==1\n", "", "", "not checked\n", true},
+        {{"dye==1 --hash=sha256:00\n", "", ""}, GIVEN "dye==1\n", "", "", "no hashes", true},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         owned_given_join joined = {0};
         given_set_join(&set, cases[i].student, &joined);
         assert_string_equal(buf_str(&joined.fixed), GIVEN "yarn<9\n");
         assert_string_equal(buf_str(&joined.requirements), cases[i].requirements);
-        assert_string_equal(buf_str(&joined.constraints) + strlen("yarn<9\n"), cases[i].constraints);
+        assert_string_equal(buf_str(&joined.constraints) + strlen("yarn<9\n"),
+                            cases[i].constraints);
         assert_string_equal(buf_str(&joined.overrides), cases[i].overrides);
         assert_non_null(strstr(buf_str(&joined.notes), cases[i].note));
         assert_int_equal(joined.notes.len > 0, *cases[i].note != '\0');
