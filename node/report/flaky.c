@@ -35,8 +35,14 @@ static int by_path(const void *path, const void *module)
     return strcmp(path, ((const struct summary_module *)module)->path);
 }
 
-/* Returns the module's run in the earlier evaluation if the project had the same files there, and
- * otherwise NULL. Projects are sorted by name, and modules by path. */
+static bool has_other_versions(const struct doc_plan *now, const struct doc_plan *before)
+{
+    return now && before && now->use_count > 0 && before->use_count > 0 &&
+           now->uses[0].set != before->uses[0].set;
+}
+
+/* Returns the module's run in the earlier evaluation if the project had the same files and packages
+ * there, and otherwise NULL. Projects are sorted by name, and modules by path. */
 static const struct summary_module *find_earlier(const struct comparison *self,
                                                  const struct summary_module *module)
 {
@@ -47,7 +53,8 @@ static const struct summary_module *find_earlier(const struct comparison *self,
     doc_project(self->reader.view.doc, module->p, &now);
     const struct summary_project *project =
         bsearch(now.name, earlier->projects, earlier->project_count, sizeof *project, by_name);
-    if (!project)
+    if (!project || has_other_versions(doc_plan(self->reader.view.doc, module->p),
+                                       doc_plan(self->earlier_doc, project->p)))
         return NULL;
     doc_project(self->earlier_doc, project->p, &before);
     const struct summary_module *found =
