@@ -20,6 +20,7 @@ TOPICS = {
     "differential": r"differential",
     "suites": r"plugin.*|editable|index_errors|environments|services|pythons",
     "stress": r"stress.*|pages.*|git.*",
+    "installs": r"random_installs",
     "rest": r".*",
 }
 NAMES = list(dict.fromkeys([*WHOLE.values(), *(name + build for build in ("", "-asan") for name in (*TOPICS, "alone")),

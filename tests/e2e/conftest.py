@@ -10,6 +10,7 @@ import released  # noqa: E402
 import wrong  # noqa: E402
 import zips  # noqa: E402
 from browser import Browser  # noqa: E402
+from installs.index import download_tools  # noqa: E402
 from node import Node, Process  # noqa: E402
 
 
@@ -21,6 +22,11 @@ def pytest_configure(config: pytest.Config) -> None:
 def no_node_ends_unexpectedly():
     yield
     Process.check_all()
+
+
+@pytest.fixture(scope="session")
+def tool_wheels(tmp_path_factory: pytest.TempPathFactory) -> "dict[str, bytes]":
+    return download_tools(tmp_path_factory.mktemp("wheels"))
 
 
 @pytest.fixture(scope="session")

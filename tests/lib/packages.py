@@ -73,12 +73,36 @@ def source_package(name, code, requires=()):
     files = {"pyproject.toml": PROJECT.format(name=name, requires=list(requires)),
              "PKG-INFO": f"Metadata-Version: 2.1\nName: {name}\nVersion: 1.0\n",
              "backend.py": BACKEND.format(name=name, code=indented)}
+    return tar_of(f"{name}-1.0", {path: text.encode() for path, text in files.items()})
+
+
+def tar_of(folder, files):
     out = io.BytesIO()
     with tarfile.open(fileobj=out, mode="w:gz") as archive:
+        for path, data in files.items():
+            info = tarfile.TarInfo(f"{folder}/{path}")
+            info.size = len(data)
+            archive.addfile(info, io.BytesIO(data))
+    return out.getvalue()
+
+
+def metadata(name, version, requires):
+    return (f"Metadata-Version: 2.1\nName: {name}\nVersion: {version}\n"
+            + "".join(f"Requires-Dist: {line}\n" for line in requires))
+
+
+def wheel_package(name, version, requires=(), more=(), tag="py3-none-any"):
+    """The bytes of a wheel with a module and a command of that name. `more` adds or replaces files."""
+    info = f"{name}-{version}.dist-info/"
+    files = {f"{name}.py": "def main():\n    print(__name__)\n",
+             info + "METADATA": metadata(name, version, requires),
+             info + "WHEEL": f"Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: {tag}\n",
+             info + "entry_points.txt": f"[console_scripts]\n{name} = {name}:main\n", **dict(more)}
+    out = io.BytesIO()
+    with zipfile.ZipFile(out, "w") as wheel:
         for path, text in files.items():
-            info = tarfile.TarInfo(f"{name}-1.0/{path}")
-            info.size = len(text.encode())
-            archive.addfile(info, io.BytesIO(text.encode()))
+            wheel.writestr(path, text)
+        wheel.writestr(info + "RECORD", "".join(path + ",,\n" for path in [*files, info + "RECORD"]))
     return out.getvalue()
 
 
@@ -89,6 +113,7 @@ class Index:
         self.asked = []  # request lines
         self.faults = {}  # path: an iterator of statuses that come before the real response; 0: no response
         self.absent = 404  # the status for an unknown path
+        self.is_cacheable = False  # responses have the caching headers of the public index
         self.closed = threading.Event()
         outer = self
 
@@ -97,12 +122,18 @@ class Index:
 
             def do_GET(self):
                 outer.asked.append(self.requestline)
-                fault = next(outer.faults.get(self.path, iter(())), None)
+                fault = outer.fault(self.path)
                 if fault == 0:
                     outer.closed.wait()
                     return
                 body = None if fault else outer.page(self.path)
-                self.send_response(fault or (outer.absent if body is None else 200))
+                tag = outer.is_cacheable and body is not None and f'"{hashlib.sha256(body).hexdigest()}"'
+                is_unchanged = tag and self.headers["If-None-Match"] == tag
+                self.send_response(fault or (outer.absent if body is None else 304 if is_unchanged else 200))
+                if tag:
+                    self.send_header("ETag", tag)
+                    self.send_header("Cache-Control", "max-age=600, public" if self.path.endswith("/")
+                                     else "max-age=365000000, immutable, public")
                 body = body or b"no\n"
                 self.send_header("Content-Type", "text/html" if self.path.endswith("/")
                                  else "application/octet-stream")
@@ -110,7 +141,7 @@ class Index:
                 if self.close_connection:  # The node's proxy asks for that, and uv would use the connection again.
                     self.send_header("Connection", "close")
                 self.end_headers()
-                if self.command != "HEAD":
+                if self.command != "HEAD" and not is_unchanged:
                     self.wfile.write(body)
 
             do_HEAD = do_GET
@@ -145,23 +176,15 @@ class Index:
     def add_wheel(self, name, version="1.0", requires=(), more=(), day=None, tag="py3-none-any"):
         """With a command of that name. Its metadata is served by itself, as on PyPI: a resolver needs no more.
         `day` is that of its upload; without it, the index does not tell."""
-        info = f"{name}-{version}.dist-info/"
-        files = {f"{name}.py": "def main():\n    print(__name__)\n",
-                 info + "METADATA": f"Metadata-Version: 2.1\nName: {name}\nVersion: {version}\n"
-                                    + "".join(f"Requires-Dist: {line}\n" for line in requires),
-                 info + "WHEEL": f"Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: {tag}\n",
-                 info + "entry_points.txt": f"[console_scripts]\n{name} = {name}:main\n", **dict(more)}
-        out = io.BytesIO()
-        with zipfile.ZipFile(out, "w") as wheel:
-            for path, text in files.items():
-                wheel.writestr(path, text)
-            wheel.writestr(info + "RECORD", "".join(path + ",,\n" for path in [*files, info + "RECORD"]))
         file = f"{name}-{version}-{tag}.whl"
-        self.files[f"/files/{file}"] = out.getvalue()
-        self.files[f"/files/{file}.metadata"] = files[info + "METADATA"].encode()
+        self.files[f"/files/{file}"] = wheel_package(name, version, requires, more, tag)
+        self.files[f"/files/{file}.metadata"] = metadata(name, version, requires).encode()
         uploaded = f' data-upload-time="{day}T12:00:00Z"' if day else ""
         link = f'<a href="/files/{file}" data-core-metadata="true"{uploaded}>{file}</a>\n'.encode()
         self.files[f"/simple/{name}/"] = self.files.get(f"/simple/{name}/", b"") + link
+
+    def fault(self, path):
+        return next(self.faults.get(path, iter(())), None)
 
     def page(self, path):
         if path in self.files:

@@ -1,0 +1,153 @@
+"""Decides whether the results of a scenario are right. No I/O."""
+from __future__ import annotations
+
+import copy
+import re
+from typing import Iterator, NamedTuple
+
+from .files import mark_for
+from .model import Installation, Line, Lines, Releases, closure, install, may_fail_to_build, versions_of, visible
+from .scenario import BAD_FOR_PYTEST, Event, Project, Run, Scenario
+
+MAX_AGE_H = 24
+AGED = "may have newer versions"  # the note after a slow or failed renewal
+
+
+class Result(NamedTuple):
+    mark: float | None
+    versions: dict[str, int]  # as the tests have seen them
+    notes: str = ""
+
+
+class Moment(NamedTuple):
+    hour: int
+    index: Releases
+    cause: str = ""
+
+
+def own_lists(project: Project, given: Lines, base: Releases, index: Releases) -> set[Lines]:
+    """Returns the right readings of a project's list, beside the instructor's list and its resolved set."""
+    decided = {*versions_of(base), *(line.name for line in given)}
+    lines = tuple(line for line in project.lines if line.name not in decided)
+    if not given or project.form != "requirements.txt":
+        return {lines}
+    imported = {line.name for line in lines} & set(project.imports)
+    return {tuple(line for line in lines if line.name in names) for names in (imported, closure(index, imported))}
+
+
+class Judge:
+    """Takes the steps of a scenario in order."""
+
+    def __init__(self, scenario: Scenario) -> None:
+        self.kind, self.given, self.unfit = scenario.kind, scenario.given, scenario.unfit
+        self.is_alone = len(scenario.installers) == 1
+        self.moments = [Moment(0, scenario.first)]
+        self.first_use: dict[frozenset[Line], int] = {frozenset(): 0}  # no node has a choice from an earlier moment
+        self.begin = 0  # the first moment of this run, or of the assignment
+        self.checked = 0  # the last moment at which the instructor's list can have been resolved
+        self.working: set[Project] = set()  # these have had a mark, and needed no note
+        self.results: dict[str, tuple[Project, Result]] = {}  # of this evaluation or assignment
+
+    def note(self, event: Event) -> None:
+        hour, index, _ = self.moments[-1]
+        self.moments.append(Moment(hour + event.count * (event.kind == "hours"), event.apply(index), event.kind))
+
+    def window(self, lines: Lines, is_aged: bool) -> range:
+        """Returns the moments at which a node may have chosen the versions for a list."""
+        first = self.first_use.setdefault(frozenset(lines), self.begin)
+        oldest = next(at for at, each in enumerate(self.moments)
+                      if is_aged or each.hour + MAX_AGE_H >= self.moments[self.begin].hour)
+        return range(max(first, oldest), len(self.moments))
+
+    def installations(self, at: int, lines: Lines, fixed: Lines = (),
+                      earlier: Releases = frozenset()) -> set[Installation]:
+        """An unfit node counts if it is alone, or if a build fails on the other nodes too."""
+        index, unfit, is_alone = self.moments[at].index, self.unfit, self.is_alone
+        views = [unfit.view(index)] if unfit and (is_alone or may_fail_to_build(index, fixed + lines)) else []
+        views += [] if unfit and is_alone else [index]
+        is_recent = self.moments[at].hour >= self.moments[self.begin].hour  # omissions expire within the hour
+        return {each for view in views for each in install(view, lines, fixed, earlier)
+                if each.is_complete or is_recent}
+
+    def bases(self, window: range) -> set[Releases]:
+        """Returns the right sets for the instructor's list, including those that follow a loss of versions."""
+        found = {each for at in window if at <= self.checked for each in self.installations(at, self.given)}
+        for at in window:
+            for base in list(found):
+                if not base.is_complete or self.moments[at].cause == "deletion":
+                    found |= {each for later in range(at, window.stop)
+                              for each in self.installations(later, self.given, (), base.releases)}
+        return {each.releases for each in found}
+
+    def expected(self, project: Project, base: Releases, window: range) -> Iterator[dict[str, int]]:
+        fixed = tuple(Line(each.name, "==", each.version) for each in sorted(base)
+                      if each.name in {line.name for line in self.given})
+        for at in window:
+            for lines in own_lists(project, self.given, base, self.moments[at].index):
+                found = [each.releases for each in self.installations(at, lines, fixed, base)] if lines else [base]
+                yield from (visible(releases, project.imports) for releases in found)
+
+    def check(self, run: Run, results: dict[str, Result]) -> Iterator[str]:
+        """Yields the faults of a run. Each begins with its kind."""
+        is_attempt = self.kind == "assignment" and bool(run.projects)
+        if not is_attempt:
+            self.begin, self.results = len(self.moments) - 1, {}
+        if run.event:
+            self.note(run.event)
+        if not is_attempt:
+            self.checked = len(self.moments) - 1
+        is_aged = any(AGED in result.notes for result in results.values())
+        window = self.window(self.given, is_aged)
+        if any(BAD_FOR_PYTEST in self.moments[at].index for at in window):
+            is_aged, self.checked = True, len(self.moments) - 1  # such a choice does not count
+            window = self.window(self.given, is_aged)
+        self.results.update({name: (project, results[name]) for name, project in run.projects.items()})
+        bases = self.bases(window)
+        shared = set(bases)
+        for name, (project, result) in self.results.items():
+            own = window if self.given else self.window(project.lines, is_aged)
+            fitting = {base for base in bases if result.versions in self.expected(project, base, own)}
+            shared &= fitting or shared
+            fault = name in run.projects and self.check_project(run, project, result, own, bool(fitting))
+            if fault:
+                right = {str(each) for base in bases for each in self.expected(project, base, own)}
+                yield f"{fault}: {name} has {result}; right: {' or '.join(sorted(right))}"
+        self.working |= {project for project, result in self.results.values() if result.mark and not result.notes}
+        yield from self.check_equality(bool(shared))
+
+    def check_project(self, run: Run, project: Project, result: Result, window: range, is_fitting: bool) -> str:
+        unfit = self.unfit
+        moments = [self.moments[at] for at in window]
+        breaks_pytest = any(BAD_FOR_PYTEST in each.index for each in moments)
+        if result.mark is None:
+            shares_versions = not self.is_alone or self.kind != "lone"
+            has_lost = "deletion" in [each.cause for each in moments[1:]]
+            has_fault = run.event and run.event.kind in ("outage", "deletion") or has_lost and shares_versions
+            return "" if has_fault or unfit or breaks_pytest else "no mark without a fault"
+        if result.mark == 0:
+            has_added = any(any(own_lists(project, self.given, base, moments[-1].index)) for base in self.bases(window))
+            has_earlier_choice = self.is_alone and project in self.working and self.kind != "assignment"
+            return "" if breaks_pytest and has_added and not has_earlier_choice else "zero"
+        if not is_fitting:
+            return "wrong versions"
+        if abs(result.mark - mark_for(result.versions, project.imports)) > 0.01:
+            return "wrong mark"
+        if unfit and self.is_alone and not re.search(f"{unfit.name}|left out|another version", result.notes):
+            fit = copy.copy(self)
+            fit.unfit = None
+            if not any(result.versions in fit.expected(project, base, window) for base in fit.bases(window)):
+                return "no note"
+        return ""
+
+    def check_equality(self, has_shared_base: bool) -> Iterator[str]:
+        """The index can force attempts apart: by losing a version, or by gaining one that was missing."""
+        later = self.moments[self.begin + 1:] if self.kind == "assignment" else []
+        if any(each.cause == "deletion" for each in later):
+            return
+        marked = {name: row for name, row in self.results.items() if row[1].mark}
+        if not has_shared_base:
+            yield f"unequal instructor's packages: { {name: row[1].versions for name, row in marked.items()} }"
+        for name, (project, result) in marked.items():
+            for other, (same, its) in marked.items():
+                if name < other and project == same and result.versions != its.versions:
+                    yield f"unequal marks: {name} has {result}, but {other} has {its}"
