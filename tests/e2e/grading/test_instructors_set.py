@@ -1,0 +1,172 @@
+"""The instructor's list of packages is resolved alone, and students' lists can only add to the result."""
+from __future__ import annotations
+
+import hashlib
+import json
+import shutil
+from pathlib import Path
+from typing import Any, Iterator
+
+import pytest
+from course import STAFF, Course, token_options
+from desk import Desk
+from installs.index import node_variables, start_index
+from mesh import Mesh
+from node import Node
+from packages import Index
+
+pytestmark = pytest.mark.ci
+
+INSTALLERS: list[Any] = ["uv"] * bool(shutil.which("uv")) + [pytest.param("pip", marks=pytest.mark.soak)]
+# `loom` needs `yarn`. The other packages are those of students.
+RELEASES = {"loom": {1: ["yarn"], 2: ["yarn>=2"]}, "yarn": {1: [], 2: [], 3: []},
+            "dye": {1: ["mordant"], 2: ["mordant"]}, "mordant": {1: [], 2: []}, "scarf": {1: ["yarn"]},
+            "darn": {1: ["yarn"], 2: ["yarn<3"]}, "relic": {1: ["loom<2"]}, "fancy-name": {1: []}}
+TELLS = """import glob, os, work, sys
+def test_it():
+    found = [os.path.basename(path).split(".")[0] for folder in sys.path
+             for path in glob.glob(folder + "/*-?.0.dist-info")]
+    print(*sorted(name for name in set(found) if name.split("-")[0] in %r))
+""" % [name.split("-")[0] for name in RELEASES]
+TESTS = {"requirements.txt": "loom\nscarf ; os_name == 'nt'\n", "test_it.py": TELLS}
+SET = "loom-2 yarn-3"
+FROZEN = "loom==1.0\nyarn==1.0\ndye==1.0\nmordant==1.0\nscarf==1.0\nno-such-package==1.0\n"
+# The files of each student, the versions that the tests see, and words of the project's notes.
+CASES = {
+    "plain": ({}, SET, ""),
+    "same": ({"requirements.txt": "loom\n"}, SET, ""),
+    "indirect": ({"requirements-dev.txt": "loom==1.0\nyarn==1.0\n"}, SET, "are ignored: loom, yarn"),
+    "constraint": ({"requirements-dev.txt": "-c old.txt\n", "old.txt": "yarn<2\n"}, SET, "are ignored: yarn"),
+    "metadata": ({"pyproject.toml": '[project]\nname = "a"\ndependencies = ["loom==1.0", "scarf"]\n'},
+                 "loom-2 scarf-1 yarn-3", "are ignored: loom"),
+    "moves": ({"requirements-dev.txt": "darn\n"}, "darn-2 loom-2 yarn-2", "yarn==2.0"),
+    "conflict": ({"requirements-dev.txt": "relic\n"}, SET, "relic is left out"),
+    "frozen": ({"requirements.txt": FROZEN}, SET, "only the packages that the code imports"),
+    "scraps": ({"requirements.txt": FROZEN, "old.py": 'print "hi"\n', "scarf.py": "", "work.py": "import scarf\n",
+                "try.ipynb": json.dumps({"cells": [{"source": ["%time 1\n", "import dye"]}]})},
+               "dye-1 loom-2 mordant-1 yarn-3", "only the packages that the code imports"),
+    "twin": ({"requirements.txt": "pyyarn\n", "work.py": "import yarn\n"}, SET, "not added: pyyarn"),
+    "imports": ({"requirements.txt": FROZEN, "work.py": "import dye, yarn\n"}, "dye-1 loom-2 mordant-1 yarn-3",
+                "are ignored: loom, yarn"),
+    "doubt": ({"requirements.txt": "fancy-name\ndye\npytest-old\n", "work.py": "import another\n"},
+              "dye-2 loom-2 mordant-2 yarn-3", "only the packages that the code imports"),
+    "no-doubt": ({"requirements.txt": "dye\n", "work.py": "import yarn\n"}, SET, "not added: dye"),
+}
+
+
+def publish(index: Index, name: str, version: int, requires: list[str]) -> None:
+    file = name.replace("-", "_")
+    index.add_wheel(file, f"{version}.0", requires, more={"another.py": ""} if file != name else {})
+    index.files[f"/simple/{name}/"] = index.files[f"/simple/{file}/"]
+
+
+@pytest.fixture
+def index(tool_wheels: dict[str, bytes]) -> Iterator[Index]:
+    with start_index(tool_wheels) as index:
+        for name, versions in RELEASES.items():
+            for version, requires in versions.items():
+                publish(index, name, version, requires)
+        yield index
+
+
+def start(folder: Path, index: Index, installer: str, *options: str) -> Node:
+    return Node(folder / "node", *options, env=node_variables(index, installer))
+
+
+def seen(desk: Desk) -> dict[str, str]:
+    return {test["project"]: test["stdout"].strip() for test in desk.node.tests(desk.id, detail=1)}
+
+
+@pytest.mark.parametrize("installer", INSTALLERS)
+def test_students_lists_only_add_to_the_instructors_set(tmp_path: Path, index: Index, installer: str) -> None:
+    with start(tmp_path, index, installer) as node:
+        desk = Desk(node, tmp_path)
+        desk.write({f"given/{path}": text for path, text in TESTS.items()})
+        desk.write({f"all/{name}/{path}": text for name, (files, *_) in CASES.items()
+                    for path, text in {"work.py": f"# {name}", **files}.items()})
+        for command in "run all --tests given", "rerun ID":
+            desk.type(command)
+            assert desk.marks == [20] * len(CASES) and not desk.document.get("warnings")
+            assert seen(desk) == {name: versions for name, (_, versions, _) in CASES.items()}
+            for name, (*_, words) in CASES.items():
+                notes = " ".join(desk.document["projects"][name].get("notes", ()))
+                assert words in notes and bool(words) == bool(notes), name
+            publish(index, "yarn", 4, [])
+
+
+@pytest.mark.parametrize("installer", INSTALLERS)
+def test_a_students_package_keeps_the_versions_of_the_assignment(tmp_path: Path, index: Index, installer: str) -> None:
+    tests = {**TESTS, "test_it.py": TELLS + "    assert {'loom-2', 'yarn-3'} <= set(found)\n"}
+    with start(tmp_path, index, installer, *token_options(tmp_path)) as node:
+        course = Course.create(node, STAFF, tests, "name\nana\nrui\n")
+        course.hand_in("ana", {"work.py": ""})
+        course.wait_marked()
+        publish(index, "loom", 3, ["yarn"])
+        publish(index, "yarn", 4, [])
+        course.hand_in("rui", {"work.py": "import scarf\n", "requirements.txt": "scarf\n"})
+        assert course.wait_marked() == {"ana": 20, "rui": 20}
+
+
+@pytest.mark.parametrize("installer", INSTALLERS)
+def test_a_deleted_version_of_the_instructors_costs_no_student_a_package(tmp_path: Path, index: Index,
+                                                                         installer: str) -> None:
+    with start(tmp_path, index, installer, *token_options(tmp_path)) as node:
+        course = Course.create(node, STAFF, TESTS, "name\nana\nrui\n")
+        course.hand_in("ana", {"work.py": ""})
+        course.wait_marked()
+        del index.files["/simple/loom/"]
+        publish(index, "loom", 3, ["yarn"])
+        course.hand_in("rui", {"work.py": "import scarf\n", "requirements.txt": "scarf\n"})
+        assert course.wait_marked() == {"ana": 20, "rui": 20}
+
+
+@pytest.mark.parametrize("installer", INSTALLERS)
+def test_the_instructors_hashes_block_no_students_package(tmp_path: Path, index: Index, installer: str) -> None:
+    wheels = [(path.split("/")[2].split("-"), data) for path, data in index.files.items() if path.endswith(".whl")]
+    hashed = "".join(f"{name}=={version} --hash=sha256:{hashlib.sha256(data).hexdigest()}\n"
+                     for (name, version, *_), data in wheels if f"{name}-{version[0]}" in SET or version[1:] != ".0")
+    with start(tmp_path, index, installer) as node:
+        desk = Desk(node, tmp_path)
+        desk.write({"given/test_it.py": TELLS, "given/requirements.txt": hashed, "all/ana/work.py": "",
+                    "all/rui/work.py": "import scarf\n", "all/rui/requirements.txt": "scarf\n"})
+        assert "no hashes are checked" in desk.type("run all --tests given")
+        assert seen(desk) == {"ana": SET, "rui": "loom-2 scarf-1 yarn-3"}
+
+
+@pytest.mark.parametrize("tests, folder", [("tests", ""), ("given", ""), ("given", "week2/")])
+def test_frozen_lists_share_one_environment(tmp_path: Path, index: Index, tests: str, folder: str) -> None:
+    with start(tmp_path, index, "uv") as node:
+        desk = Desk(node, tmp_path)
+        desk.write({f"{tests}/{path}": text for path, text in TESTS.items()})
+        desk.write({f"{tests}/testmesh.ini": f"folder = {folder}\n"} if folder else {})
+        desk.write({f"all/s{n}/{folder}{path}": text for n in range(4) for path, text in
+                    {"work.py": "import os, yarn\n" + "import scarf\n" * (n == 3),
+                     "requirements.txt": f"{FROZEN}pillow=={n}.0\n"}.items()})
+        desk.type(f"run all --tests {tests}")
+        assert desk.marks == [20] * 4 and not desk.document.get("warnings")
+        assert node.tail(1 << 20).count("env_built") == 3  # pytest alone, the instructor's, and that with scarf
+
+
+@pytest.mark.soak
+def test_a_class_of_300_on_three_nodes(tmp_path: Path, index: Index) -> None:
+    def count_built() -> list[int]:
+        return [node.tail(1 << 26).count("env_built") for node in mesh.nodes]
+
+    cases = list(CASES.values())
+    with Mesh(tmp_path, 3, ["--slots", "1"], start=False) as mesh:
+        for node in mesh.nodes:
+            node.env, node.is_warm = node_variables(index), False
+        desk = Desk(mesh.start()[0], tmp_path)
+        desk.write({f"given/{path}": text for path, text in TESTS.items()})
+        desk.write({f"frozen/s{n:03}/{path}": text for n in range(300) for path, text in
+                    {"work.py": f"import yarn # {n}", "requirements.txt": f"{FROZEN}unused-{n}==1.0\n"}.items()})
+        desk.type("run frozen --tests given")
+        assert desk.marks == [20] * 300 and set(seen(desk).values()) == {SET}
+        assert count_built() == [2] * 3  # pytest alone, and the instructor's set
+        for n in range(300):
+            files = {"work.py": "", **cases[n % len(cases)][0]}
+            desk.write({f"varied/s{n:03}/{path}": text + (f"# {n}\n" if path == "work.py" else f"mordant<{n + 3}\n"
+                                                          if "dye" in text else "") for path, text in files.items()})
+        desk.type("run varied --tests given")
+        assert desk.marks == [20] * 300
+        assert seen(desk) == {f"s{n:03}": cases[n % len(cases)][1] for n in range(300)}
