@@ -304,7 +304,8 @@ bool env_store_is_checking(const struct env_store *self, const char *key);
 void env_store_distrust(struct env_store *self);
 
 /* Records that pytest cannot start in `env`, even without a project's files. The environment then
- * serves only requests that name its versions, and is removed when nobody uses it. */
+ * serves only requests that name its versions, and is removed when nobody uses it. One without
+ * pytest stays as it is. */
 void env_store_note_no_start(struct env_store *self, const struct env *env);
 
 /* Runs pytest without tests in `env`, and calls env_store_note_no_start() if that fails. Then it

@@ -111,6 +111,8 @@ void env_store_distrust(struct env_store *self)
 
 void env_store_note_no_start(struct env_store *self, const struct env *env)
 {
+    if (*env->pytest_version == '\0') /* a mirror, whose project may bring its own pytest */
+        return;
     log_warn("env_cannot_start", "key=%.12s", env->key);
     for (size_t i = 0; i < self->entry_count; i++)
         if (strcmp(env_entry_home(self->entries[i])->key, env->key) == 0)
