@@ -184,7 +184,7 @@ bool prepare_is_damaged(const struct prepared *self);
 
 #define PREPARE_NO_START "pytest cannot start with the installed packages, even without the project's files"
 
-/* After a self-check: says whether that is so, although the project has added no package. */
+/* After a self-check: says whether pytest cannot start, and the project has added no package. */
 bool prepare_cannot_start(const struct prepared *self);
 
 /* Fills what a job of this project needs in `spec`: environment, layers, project. Borrows from

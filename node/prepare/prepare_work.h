@@ -69,8 +69,8 @@ struct prepare_base {
     char *src;
 };
 
-/* What the instructor's list has got alone, while a student's list extends it; else zeroed. The
- * texts are in the work's arena. */
+/* The versions and omissions of the instructor's list, resolved alone. Zeroed unless a student's
+ * list adds packages. The texts are in the work's arena. */
 struct prepare_given {
     const char *versions;
     const char *left_out, *missing; /* as in struct env */

@@ -10,8 +10,8 @@
 struct versions_basis {
     struct doc_use uses[DOC_USES_MAX];
     size_t use_count;
-    struct doc_set
-        proposed[3]; /* for an instructor's tests and list, and for the project's tests */
+    /* for the instructor's tests, the instructor's list alone, and the project's own tests */
+    struct doc_set proposed[3];
     size_t proposed_count;
     bool is_outdated; /* a set contradicts the preparation, which must begin again */
     bool lacks_room;  /* the document takes no further sets, so the plan stays unbound */

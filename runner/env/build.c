@@ -221,7 +221,8 @@ static void fail_by_words(struct build *self, const char *output)
     struct diagnosis blame = blame_read(output, &words);
     if (self->step == BUILD_PROBE && !blame.is_cluster) /* The project has no part in this step. */
         blame = (struct diagnosis){true, false, "index-unreachable"};
-    /* Sifting fails only if pytest and the fixed lines do, and no project has a part in those. */
+    /* Sifting fails if even pytest and the fixed lines cannot be installed. That may be the
+     * project's fault only if it has overrides and no instructor's list. */
     blame.is_cluster |=
         self->step == BUILD_SIFT && (*self->spec.fixed != '\0' || *self->spec.overrides == '\0');
     if (self->step == BUILD_WHEELS && self->pins.len > 0 &&

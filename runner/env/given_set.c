@@ -16,7 +16,7 @@ struct joining {
     const struct given_set *set;
     struct opt_list ignored; /* the packages whose versions the student has chosen in vain */
     struct opt_list needless;
-    bool frees_plugins; /* One that was pinned for another pytest may break every test. */
+    bool frees_plugins; /* A plugin that was pinned for another pytest may break every test. */
 };
 
 static bool has_line(const char *text, const char *line)
