@@ -166,7 +166,7 @@ def test_a_class_of_300_on_three_nodes(tmp_path: Path, index: Index) -> None:
         for n in range(300):
             files = {"work.py": "", **cases[n % len(cases)][0]}
             desk.write({f"varied/s{n:03}/{path}": text + (f"# {n}\n" if path == "work.py" else f"mordant<{n + 3}\n"
-                                                          if "dye" in text else "") for path, text in files.items()})
+                                                          if text == FROZEN else "") for path, text in files.items()})
         desk.type("run varied --tests given")
         assert desk.marks == [20] * 300
         assert seen(desk) == {f"s{n:03}": cases[n % len(cases)][1] for n in range(300)}

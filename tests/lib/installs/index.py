@@ -75,7 +75,7 @@ class ModelIndex(Index):
         self.tools, self.on_request, self.is_cacheable = tools, on_request, True
 
     def fault(self, path: str) -> int | None:
-        return None if self.on_request() else 503
+        return super().fault(path) if self.on_request() else 503
 
     def publish(self, releases: Releases) -> None:
         files, yanked = dict(self.tools), set()

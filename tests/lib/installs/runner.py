@@ -20,7 +20,7 @@ from node import UID_BASE, Node
 from .files import TESTS, code, list_files
 from .index import ModelIndex, node_variables
 from .judge import Judge, Result
-from .scenario import Event, Project, Run, Scenario
+from .scenario import BAD_FOR_PYTEST, Event, Project, Run, Scenario
 
 NODE_UIDS = 1024
 BUSY = rb'testmesh_environments\{state="(building|waiting)"\} [1-9]'
@@ -106,8 +106,13 @@ class Play:
         return any(re.search(BUSY, ask(node, STAFF, "GET", "/metrics").body)
                    for node in self.mesh.nodes)
 
+    def is_healthy(self) -> bool:
+        return all(row["state"] != "sick" for node in self.mesh.nodes for row in get(node, "/stats")["nodes"])
+
     def run(self, run: Run) -> dict[str, Result]:
         """Also waits for installations in the background, so that none of them sees more than one event."""
+        if self.scenario.unfit and BAD_FOR_PYTEST not in self.releases:  # beside a sick node, the unfit one is alone
+            self.mesh.wait(self.is_healthy, "the recovery of all nodes", 300)
         with self.lock:
             self.pending, self.countdown = run.event, run.after_requests
         results = (self.hand_in if self.scenario.kind == "assignment" else self.evaluate)(self.mesh[run.node], run)
