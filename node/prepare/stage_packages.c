@@ -119,9 +119,15 @@ static enum list_kind find_wanted_list(const struct prepare_work *work)
     return describe_find_list(&work->self.describe, stage_get_setup(work)->list);
 }
 
+/* Nobody has asked for the lines that were guessed, so they must not fail a strict request. */
+static bool is_asked_strictly(const struct prepare_work *work, enum list_kind kind)
+{
+    return work->self.recipe.packages.is_strict && !work->self.describe.lists[kind].is_guessed;
+}
+
 static bool is_strict(const struct prepare_work *work)
 {
-    return work->self.recipe.packages.is_strict || list_is_optional(work->self.list);
+    return is_asked_strictly(work, work->self.list) || list_is_optional(work->self.list);
 }
 
 /* Looks up the evaluation's set of versions for the list, and copies it without the lost pins. */
@@ -207,7 +213,7 @@ static int read_list(struct prepare_work *work, enum list_kind kind, struct list
                      struct err *err)
 {
     int rc = env_store_read(work->host->config.envs, &work->self.describe.lists[kind],
-                            work->self.recipe.packages.is_strict, out, err);
+                            is_asked_strictly(work, kind), out, err);
     stage_report(work)->lacks_source =
         out->lacks_source && work->is_as_author && rules_have(work->rules, RULE_PACKAGE_ORIGINS);
     work->self.is_over_limit =
@@ -460,6 +466,8 @@ static enum stage_result use_env(struct prepare_work *work)
         note_moves(work, env);
     note_lines(work, MESSAGE_CHANGED_REQUIREMENT, left_out);
     note_lines(work, MESSAGE_CHANGED_REQUIREMENT, find_older(work, env));
+    if (work->self.describe.lists[work->self.list].is_guessed)
+        write_job_file(work, "given-set", given->versions); /* for own_plugins.py */
     write_job_file(work, "left-out", left_out);
     write_job_file(work, "omitted", missing);
     return work->req->options.is_mirror ? read_mirror_comparison(work) : STAGE_DONE;

@@ -18,7 +18,7 @@
                       "text": str, "constraints": str,   plain lines for an installer, and
                       "rows": [{…}],                     the others: see describe_reader.py
                       "overrides": str, "is_resolved": bool},   optional, see describe_uv.py
-                                  and "is_given", "extends_given" and "supplies", see describe_given.py
+                                  and "is_given", "extends_given", "is_guessed" and "supplies", see describe_given.py
      "full": the same with what else the project says; null for no more
      "grouped": the same with all groups for tests, see describe_groups.py; null for no more
      "extended": the same with the extras of a workflow; null for no more

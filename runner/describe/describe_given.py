@@ -82,8 +82,8 @@ def make_constraint(line: str) -> str:
 
 
 def add_displaced(project: Project, lists: Lists) -> Lists:
-    """Adds the packages of those files that the student's code imports. The other lines only narrow versions, since
-    an old package may need its old dependencies."""
+    """Adds the packages of those files that the student's code imports. The other lines then narrow versions, since
+    an old package may need its old dependencies. The files may be stale, so the student's other lists come first."""
     full = replace(lists.full or lists.basic)
     lines = read_displaced(project, full.files or [])
     if not lines.parts:
@@ -91,16 +91,20 @@ def add_displaced(project: Project, lists: Lists) -> Lists:
     names, listed = package_names(lines.text()), package_names(full.text)
     used = select_imported(project, names)
     adds = bool(used.keys() - listed)
+    given = keep_given(project, lists.basic)
+    decided = listed - package_names(given.text)
     for line in LINE.findall(lines.text()):
         blank = line if MARK.match(line) else "#\n" * line.count("\n")
-        is_kept = adds if line.startswith("-") else name_of(line) in used
+        is_kept = adds if line.startswith("-") else name_of(line) in used and name_of(line) not in decided
+        narrows = (adds or not decided) and not is_kept and not MARK.match(line) and name_of(line) not in decided
         full.text += line if is_kept else blank
-        full.constraints += blank if is_kept or MARK.match(line) else make_constraint(line)
-    full.constraints += "".join(line + "\n" for line in lines.constraints)
+        full.constraints += make_constraint(line) if narrows else blank
+    full.constraints += "".join(line + "\n" for line in lines.constraints if adds or not decided)
+    full.is_guessed = not decided or None
     full.supplies = "".join("%s %s\n" % (name, " ".join(sorted(modules)))
                             for name, modules in sorted(used.items()) if modules and name not in listed)
     full.source, full.files = full.source + " + " + lines.files[0], (full.files or []) + lines.files
-    if names - used.keys() - listed:
+    if names - used.keys() - listed or names & decided:
         project.note("beside the instructor's list, %s adds only the packages that the code imports; a pyproject.toml "
                      "can add others" % lines.files[0])
     return Lists(lists.basic, full)

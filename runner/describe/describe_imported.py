@@ -6,7 +6,7 @@ import re
 from typing import Dict, List, Set, Tuple
 
 from describe_developers import EXTRA_MODULES, list_imports, modules_of, standard_modules
-from describe_project import INPUT_ERRORS, Project, strings
+from describe_project import INPUT_ERRORS, Project, abbreviate_list, strings
 from describe_requirements import is_given
 from describe_tests import SOURCES_MAX, list_sources
 
@@ -56,9 +56,10 @@ def select_imported(project: Project, names: Set[str]) -> Dict[str, Set[str]]:
     found = list(map(read_names, texts))
     own_paths = [os.path.splitext(re.sub(r"^src/", "", path))[0].split("/") for path in paths]
     imported = set().union(*(modules for modules, _ in found)) - standard_modules() - {path[0] for path in own_paths}
-    named = imported.union(*(quoted for _, quoted in found))
+    quoted = set().union(*(words for _, words in found)) - standard_modules()
 
-    used = {name: {module for module in named if module.lower() in modules_of(name)} for name in names}
+    used = {name: {module for module in imported if module.lower() in modules_of(name)} or quoted & modules_of(name)
+            for name in names}
     unknown = imported.difference(*used.values(), *own_paths)
     for module in sorted(unknown):
         for name in names:
@@ -75,4 +76,7 @@ def select_imported(project: Project, names: Set[str]) -> Dict[str, Set[str]]:
             used[name] = unknown
         else:
             del used[name]
+    if unknown and unknown in used.values():
+        project.note("it is unclear which package supplies %s, so any in the project's list may be added"
+                     % abbreviate_list(sorted(unknown)))
     return used

@@ -96,8 +96,9 @@ class PackageList:
     overrides: Optional[str] = None    # these two come from describe_uv.py
     is_resolved: Optional[bool] = None
     has_torch_builds: Optional[bool] = None  # see describe_origins.py
-    is_given: Optional[bool] = None          # these three come from describe_given.py, for runner/env/describe.h
+    is_given: Optional[bool] = None          # these four come from describe_given.py, for runner/env/describe.h
     extends_given: Optional[bool] = None
+    is_guessed: Optional[bool] = None
     supplies: Optional[str] = None
     rows: Optional[List[Dict[str, str]]] = None  # the rejected lines, see describe_reader.py
 

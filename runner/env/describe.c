@@ -84,6 +84,7 @@ static struct describe_list take_list(const json_t *from)
         .is_resolved = json_in_bool(from, "is_resolved", false),
         .is_given = json_in_bool(from, "is_given", false),
         .extends_given = json_in_bool(from, "extends_given", false),
+        .is_guessed = json_in_bool(from, "is_guessed", false),
         .supplies = mem_strdup(json_in_str(from, "supplies", "")),
         .has_torch_builds = json_in_bool(from, "has_torch_builds", false),
         .mirror = take_json(json_object_get(from, "mirror"), JSON_OBJECT),

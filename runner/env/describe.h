@@ -62,6 +62,7 @@ struct describe_list {
     bool is_resolved;
     bool is_given;         /* all its lines are the instructor's */
     bool extends_given;    /* it counts only as given_set.h joins it with LIST_BASIC */
+    bool is_guessed;       /* then all that it adds was picked from a student's replaced file */
     char *supplies;        /* then lines "PACKAGE MODULE…": it is wanted only for these modules */
     bool has_torch_builds; /* it has versions such as 2.5.1+cpu, which may lose that label */
     char *mirror;       /* likewise; or NULL */

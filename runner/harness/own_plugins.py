@@ -1,8 +1,8 @@
 """Keeps a project's conftest.py files and plugins out of the pytest that runs an instructor's tests.
 
 Only this run of pytest is affected. The files stay, so a test that starts pytest on the project's own tests gets them.
-Plugins of installed packages are loaded, except those in DISTURBING. describe.zip has a copy of this file, for
-`testmesh repro`.
+Plugins of installed packages are loaded, except those in DISTURBING and those that come from a student's `pip freeze`.
+describe.zip has a copy of this file, for `testmesh repro`.
 """
 from __future__ import annotations
 
@@ -13,6 +13,7 @@ import importlib.metadata
 import importlib.util
 import os
 import re
+import site
 import sys
 import types
 from _blake2 import blake2b
@@ -34,6 +35,8 @@ DISTURBING = {"pytest-randomly": r"--randomly-|-p\W*randomly", "pytest-random-or
               "pytest-repeat": r"--count\b|mark\.repeat\b", "pytest-flakefinder": r"--flake-finder\b",
               "pytest-rerunfailures": r"\breruns\b|mark\.flaky\b", "pytest-retry": r"--retries\b|mark\.flaky\b"}
 BLOCKED = "%s is not loaded for the instructor's tests, which do not name it: it shuffles, selects or repeats tests"
+GIVEN_SET = ".testmesh/given-set"  # the instructor's pins, if all other packages come from a student's replaced list
+ADDED = "the plugin of %s is not loaded for the instructor's tests, because only the project's list names that package"
 SEARCHED_BYTES = 1 << 20  # of one file
 
 
@@ -152,8 +155,29 @@ def read_instructor_texts(origins: Origins) -> str:
     return "\n".join(texts)
 
 
+def list_added_plugins(root: str) -> dict[str, importlib.metadata.Distribution]:
+    """Maps names to the environment's packages with plugins that are not in GIVEN_SET. Returns {} without that file."""
+    try:
+        with open(os.path.join(root, GIVEN_SET), encoding="utf-8") as file:
+            given = {line.partition("==")[0] for line in file}
+    except FileNotFoundError:
+        return {}
+    packages = {re.sub(r"[-_.]+", "-", package.metadata["Name"] or "").lower(): package
+                for package in importlib.metadata.distributions(path=site.getsitepackages())
+                if any(point.group == "pytest11" for point in package.entry_points)}
+    return {name: package for name, package in packages.items() if name not in given}
+
+
+def block(pluginmanager: Any, package: importlib.metadata.Distribution) -> None:
+    for point in package.entry_points:
+        if point.group == "pytest11":
+            pluginmanager.set_blocked(point.name)
+            pluginmanager.set_blocked(point.value)
+
+
 class Blocker:
-    """A pytest plugin that does `-p no:NAME` for the installed DISTURBING plugins that the instructor does not name."""
+    """A pytest plugin that does `-p no:NAME` for the installed DISTURBING plugins that the instructor does not name,
+    and for those of a student's `pip freeze`, which may be too old for the instructor's pytest."""
 
     def __init__(self, origins: Origins, note: Callable[[str], None]) -> None:
         self.origins, self.note = origins, note
@@ -165,10 +189,10 @@ class Blocker:
             if re.search(name.replace("-", "[-_.]") + r"\b|" + DISTURBING[name], text, re.I):
                 continue
             self.note(BLOCKED % name)
-            for point in package.entry_points:
-                if point.group == "pytest11":
-                    pluginmanager.set_blocked(point.name)
-                    pluginmanager.set_blocked(point.value)
+            block(pluginmanager, package)
+        for name, package in list_added_plugins(self.origins.root).items():
+            self.note(ADDED % name)
+            block(pluginmanager, package)
 
 
 class Filter:

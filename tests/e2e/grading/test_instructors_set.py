@@ -49,7 +49,13 @@ CASES = {
     "imports": ({"requirements.txt": FROZEN, "work.py": "import dye, yarn\n"}, "dye-1 loom-2 mordant-1 yarn-3",
                 "are ignored: loom, yarn"),
     "doubt": ({"requirements.txt": "fancy-name\ndye\npytest-old\n", "work.py": "import another\n"},
+              "dye-2 loom-2 mordant-2 yarn-3", "unclear which package supplies another"),
+    "word": ({"requirements.txt": "pyyarn\n", "work.py": "import yarn\nKIND = 'Yarn'\n"}, SET, "not added: pyyarn"),
+    "stale": ({"requirements.txt": "dye==1.0\nmordant==1.0\n", "work.py": "import dye\n",
+               "pyproject.toml": '[project]\nname = "a"\ndependencies = ["dye"]\n'},
               "dye-2 loom-2 mordant-2 yarn-3", "only the packages that the code imports"),
+    "plugin": ({"requirements.txt": "moth\n", "work.py": "def never(): import google.colab\n"}, SET,
+               "plugin of moth is not loaded"),
     "no-doubt": ({"requirements.txt": "dye\n", "work.py": "import yarn\n"}, SET, "not added: dye"),
 }
 
@@ -66,6 +72,8 @@ def index(tool_wheels: dict[str, bytes]) -> Iterator[Index]:
         for name, versions in RELEASES.items():
             for version, requires in versions.items():
                 publish(index, name, version, requires)
+        index.add_wheel("moth", more={"moth.py": "raise SystemExit('an old plugin')\n",
+                                      "moth-1.0.dist-info/entry_points.txt": "[pytest11]\nmoth = moth\n"})
         yield index
 
 
@@ -92,6 +100,18 @@ def test_students_lists_only_add_to_the_instructors_set(tmp_path: Path, index: I
                 notes = " ".join(desk.document["projects"][name].get("notes", ()))
                 assert words in notes and bool(words) == bool(notes), name
             publish(index, "yarn", 4, [])
+
+
+def test_a_students_replaced_list_cannot_fail_a_strict_class(tmp_path: Path, index: Index) -> None:
+    students = {"prose": ("pip install loom\n", ""), "typo": ("yarn==latest\n", "import yarn"),
+                "windows": (FROZEN, "def never(): import win32api"), "standard": ("time\n", "KEY = 'time'")}
+    with start(tmp_path, index, "uv") as node:
+        desk = Desk(node, tmp_path)
+        desk.write({f"given/{path}": text for path, text in TESTS.items()})
+        desk.write({f"all/{name}/{path}": text for name, texts in students.items()
+                    for path, text in zip(("requirements.txt", "work.py"), texts, strict=True)})
+        desk.type("run all --tests given --strict")
+        assert desk.marks == [20] * len(students)
 
 
 @pytest.mark.parametrize("installer", INSTALLERS)
