@@ -28,7 +28,9 @@
  *   session has resumed for AGENT_YIELD_TURNS times the last turn of the next one, that goes first.
  *   One that is no hand-in also goes first when each other submitter has had a session.
  *
- * A CHORE is prepared without a slot until it asks for one (AGENT_WANTS_SLOT).
+ * A CHORE is prepared without a slot until it asks for one (AGENT_WANTS_SLOT). Chores may wait for
+ * minutes, so an evaluation that has none here may begin one beyond `agent_config.chores`, up to
+ * AGENT_CHORES_MAX in all. The submitter with the fewest chores goes first.
  *
  * Give it an OFFER, or the WORK that is rumored of one, only when this node's store has the
  * evaluation's request; else read it from the leader first.
@@ -43,6 +45,7 @@
 #include "proto/wire/outbox.h"
 
 #define AGENT_SLOTS_MAX     512
+#define AGENT_CHORES_MAX    16
 #define AGENT_BEAT_MS       2000
 #define AGENT_RESEND_MS     1000
 #define AGENT_CLAIM_MS      250 /* before a claim that had no answer, or got nothing, is repeated … */

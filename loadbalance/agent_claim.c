@@ -264,14 +264,24 @@ static struct agent_eval *fairest(const struct agent *self, uint64_t now_ms)
     return best;
 }
 
-static struct agent_eval *fairest_for_chores(const struct agent *self, uint64_t now_ms)
+/* Whether `eval` may claim a further chore while the node has `used` ones, begun or claimed. */
+static bool has_room_for_chore(const struct agent *self, const struct agent_eval *eval,
+                               uint32_t used)
+{
+    return used < self->config.chores ||
+           (used < AGENT_CHORES_MAX && eval->chores + eval->wanted_chores == 0 &&
+            !BALANCE_BREAKS(self, BALANCE_NO_EXTRA_CHORE));
+}
+
+static struct agent_eval *fairest_for_chores(const struct agent *self, uint32_t used,
+                                             uint64_t now_ms)
 {
     struct agent_eval *best = NULL;
     for (size_t i = 0; i < self->eval_count; i++) {
         struct agent_eval *eval = self->evals[i];
         bool may_ask = eval->wanted > 0 || eval->chore_ms <= now_ms;
         if (is_open(eval) && may_ask && eval->claim_ms <= now_ms &&
-            (!best || is_fairer_for_chores(eval, best)))
+            has_room_for_chore(self, eval, used) && (!best || is_fairer_for_chores(eval, best)))
             best = eval;
     }
     return best;
@@ -368,7 +378,7 @@ void agent_claim_more(struct agent *self, uint64_t now_ms, struct agent_out *out
     bool wants = false;
     self->kept_ms = 0;
     uint32_t left = free_slots(self);
-    if (left == 0 && self->chores + self->claimed_chores >= self->config.chores)
+    if (left == 0 && !fairest_for_chores(self, self->chores + self->claimed_chores, now_ms))
         return;
     agent_sum_up(self);
     for (; left > 0; left--) {
@@ -379,8 +389,8 @@ void agent_claim_more(struct agent *self, uint64_t now_ms, struct agent_out *out
         eval->party->here++;
         wants = true;
     }
-    for (uint32_t used = self->chores + self->claimed_chores; used < self->config.chores; used++) {
-        struct agent_eval *eval = fairest_for_chores(self, now_ms);
+    for (uint32_t used = self->chores + self->claimed_chores;; used++) {
+        struct agent_eval *eval = fairest_for_chores(self, used, now_ms);
         if (!eval)
             break;
         eval->wanted_chores++;
@@ -401,11 +411,10 @@ uint64_t agent_claim_deadline(const struct agent *self)
     if (self->is_draining || self->slot_count == 0)
         return next;
     bool has_slot = free_slots(self) > 0;
-    bool has_chore = self->chores + self->claimed_chores < self->config.chores;
-    for (size_t i = 0; i < self->eval_count && (has_slot || has_chore); i++) {
+    for (size_t i = 0; i < self->eval_count; i++) {
         const struct agent_eval *eval = self->evals[i];
         uint64_t at = UINT64_MAX;
-        if (has_chore && is_open(eval))
+        if (is_open(eval) && has_room_for_chore(self, eval, self->chores + self->claimed_chores))
             at = eval->chore_ms > eval->claim_ms ? eval->chore_ms : eval->claim_ms;
         uint64_t slot_ms = eval->claim_ms > self->kept_ms ? eval->claim_ms : self->kept_ms;
         if (has_slot && has_more(eval) && slot_ms < at)

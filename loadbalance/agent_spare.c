@@ -86,21 +86,10 @@ static bool has_slot(const struct agent *self, const struct agent_eval *eval)
     return eval->here > eval->claimed;
 }
 
-static bool may_claim(const struct agent *self, const struct agent_eval *eval)
-{
-    return eval->has_offer && eval->claim_ms <= self->now_ms && eval->yielded == 0;
-}
-
 static bool may_claim_modules(const struct agent *self, const struct agent_eval *eval)
 {
-    return may_claim(self, eval) && eval->ready_count > 0;
-}
-
-/* The chores of others may wait for slots in such numbers that no further one would be claimed. */
-static bool lacks_chore(const struct agent *self, const struct agent_eval *eval)
-{
-    return may_claim(self, eval) && eval->chores == 0 && eval->chore_ms <= self->now_ms &&
-           self->chores >= self->config.chores;
+    return eval->has_offer && eval->claim_ms <= self->now_ms && eval->yielded == 0 &&
+           eval->ready_count > 0;
 }
 
 static struct agent_entry *find_assigned(const struct agent *self, const struct agent_eval *eval)
@@ -117,7 +106,7 @@ static bool could_use(const struct agent *self, const struct agent_eval *eval, b
 {
     const struct agent_entry *chore = agent_find_wanting(self, eval);
     return (chore && chore->work.turn != WORK_VOLUNTEER) || may_claim_modules(self, eval) ||
-           (is_spare && (eval->yielded > 0 || lacks_chore(self, eval)));
+           (is_spare && eval->yielded > 0);
 }
 
 static bool is_needed(const struct agent *self, const struct agent_lease *lease)
@@ -183,11 +172,9 @@ static void use_lease(struct agent *self, struct agent_lease *lease, struct agen
     } else if (eval->yielded > 0) {
         lease->slot = agent_slot_find(self);
         agent_resume_in(self, eval, lease->slot, out);
-    } else {
-        eval->wanted = may_claim_modules(self, eval);
-        eval->wanted_chores = lacks_chore(self, eval);
-        if (eval->wanted + eval->wanted_chores > 0)
-            agent_send_claim(self, eval, self->now_ms, out);
+    } else if (may_claim_modules(self, eval)) {
+        eval->wanted = 1;
+        agent_send_claim(self, eval, self->now_ms, out);
     }
 }
 

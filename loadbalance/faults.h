@@ -14,6 +14,8 @@ enum balance_fault {
     BALANCE_STAY_GIVEN_UP,
     /* Deferred modules are forgotten when the last other module gets its result. */
     BALANCE_STAY_DEFERRED,
+    /* An evaluation without a chore on a node waits for the chores of others to end. */
+    BALANCE_NO_EXTRA_CHORE,
 };
 
 /* True if `self`, a queue or an agent, has the bug `which` switched on. Always false in a

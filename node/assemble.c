@@ -30,7 +30,7 @@
 
 #define PREPARE_AT_ONCE 4
 #define PREPARE_SLOTS   (PREPARE_AT_ONCE + 1)
-#define PREPARE_BEGUN   8 /* those that wait for an environment hold up no other */
+#define PREPARE_BEGUN   8 /* see AGENT_CHORES_MAX for further ones */
 
 /* ---- what the machine has -------------------------------------------------------------------- */
 

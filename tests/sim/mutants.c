@@ -77,6 +77,7 @@ static const struct mutant {
     {"stay-given-up", .balance_fault = BALANCE_STAY_GIVEN_UP, .scenario = "late-plan"},
     {"stay-deferred", .balance_fault = BALANCE_STAY_DEFERRED, .mode = SIM_CRASH, .budget = 40},
     {"ask-in-vain", .balance_fault = BALANCE_ASK_IN_VAIN, .scenario = "vain"},
+    {"no-extra-chore", .balance_fault = BALANCE_NO_EXTRA_CHORE, .scenario = "slow-installation"},
     {"lose-part", .parts_fault = PARTS_LOSE_LAST, .mode = SIM_CRASH, .budget = 40},
     {"part-twice", .parts_fault = PARTS_COUNT_TWICE, .mode = SIM_CRASH, .budget = 40},
 };

@@ -155,7 +155,9 @@ void runner_prepare(struct sim *self, struct sim_node *node, const struct mesh_e
     check_started(self, node, job);
     uint64_t usual =
         50 * SIM_MS + sim_hash3(self->options.seed, effect->work.eval, effect->work.p, 1) % SIM_S;
-    job_schedule(self, node, job, SIM_WORKED, usual + rand_below(&node->rand, usual));
+    const struct sim_eval *eval = load_find(self, effect->work.eval);
+    job_schedule(self, node, job, SIM_WORKED,
+                 (eval ? eval->install_ms * SIM_MS : 0) + usual + rand_below(&node->rand, usual));
 }
 
 void runner_give_slot(struct sim *self, struct sim_node *node, const struct mesh_effect *effect)

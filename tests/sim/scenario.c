@@ -59,6 +59,7 @@ const struct scenario scenarios[] = {
     {"stopped", 3, play_stopped},
     {"retired", 4, play_retired},
     {"hanging-suite", 2, play_hanging_suite},
+    {"slow-installation", 2, play_slow_installation},
     {"replicas-missing", 4, play_replicas_missing},
     {"replicas-retired", 4, play_replicas_retired},
     {"cancelled-without-replicas", 4, play_cancelled_without_replicas},

@@ -124,6 +124,7 @@ void play_only_helpers(struct sim *sim);
 void play_slow_preparation(struct sim *sim);
 void play_first_upload(struct sim *sim);
 void play_hanging_suite(struct sim *sim);
+void play_slow_installation(struct sim *sim);
 void play_replicas_missing(struct sim *sim);
 void play_replicas_retired(struct sim *sim);
 void play_cancelled_without_replicas(struct sim *sim);

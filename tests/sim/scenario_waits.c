@@ -1,4 +1,5 @@
-/* Simulator scenarios for long waits: beside hanging suites (L11), and for lost replicas (L2). */
+/* Simulator scenarios for long waits: beside hanging suites and slow installations (L11), and for
+ * lost replicas (L2). */
 #include "loadbalance/agent.h"
 #include "tests/sim/scenario.h"
 
@@ -21,18 +22,21 @@ static void expect_step(struct sim *sim, unsigned node, const struct sim_eval *e
         check_violation(sim, "L11", "n%u does not report the step %d", node, (int)step);
 }
 
-/* ---- a hanging suite ------------------------------------------------------------------------- */
+/* ---- a hanging suite, a slow installation ---------------------------------------------------- */
 
-static struct sim_eval *submit_as(struct sim *sim, uint64_t who, bool hangs)
+enum pace { QUICK, HANGS, INSTALLS_SLOWLY };
+
+static struct sim_eval *submit_as(struct sim *sim, uint64_t who, enum pace pace)
 {
-    unsigned count = hangs ? 4 : 1;
+    unsigned count = pace == QUICK ? 1 : 4;
     struct sim_eval *eval = load_make(sim, count);
     while (eval->req.projects[0].failure)
         eval = load_make(sim, count);
     eval->req.who = who;
     eval->req.pythons.count = 0;
     eval->req.options.timeout_s = 0;
-    eval->hang_ms = hangs ? LIMIT_US / SIM_MS : 0;
+    eval->hang_ms = pace == HANGS ? LIMIT_US / SIM_MS : 0;
+    eval->install_ms = pace == INSTALLS_SLOWLY ? LIMIT_US / SIM_MS : 0;
     load_submit(sim, eval, 0);
     return eval;
 }
@@ -51,21 +55,39 @@ void play_hanging_suite(struct sim *sim)
     for (unsigned n = 0; n < sim->node_count; n++)
         sim->nodes[n].slots = sim->nodes[n].chores = 1;
     scenario_wait(sim, 3 * SIM_S);
-    struct sim_eval *stuck = submit_as(sim, ANA, true);
+    struct sim_eval *stuck = submit_as(sim, ANA, HANGS);
     scenario_wait(sim, 40 * SIM_S);
-    const struct sim_eval *quick[] = {submit_as(sim, BOB, false), NULL, NULL};
+    const struct sim_eval *quick[] = {submit_as(sim, BOB, QUICK), NULL, NULL};
     scenario_wait(sim, 30 * SIM_S);
     if (!is_final(sim, 0, quick[0])) /* a preparation may fail before it needs a slot */
         expect_step(sim, 0, quick[0], WORK_AWAITING_SLOT);
     expect_step(sim, 0, stuck, WORK_NO_STEP);
     set_spares(sim, AGENT_SPARES);
-    quick[1] = submit_as(sim, CARL, false);
-    quick[2] = submit_as(sim, ANA, false);
+    quick[1] = submit_as(sim, CARL, QUICK);
+    quick[2] = submit_as(sim, ANA, QUICK);
     scenario_wait(sim, PROMPT_US);
     for (size_t i = 0; i < sizeof quick / sizeof quick[0]; i++)
         if (!is_final(sim, 0, quick[i]))
             check_violation(sim, "L11", "evaluation %zu starves beside a hanging suite", i);
     load_cancel(sim, stuck);
+    scenario_end(sim);
+}
+
+/* Ana's class takes all ordinary preparations of both nodes, and no slot. Bob's run finishes all
+ * the same, and so does another one of Ana, who may be anybody on an open mesh. */
+void play_slow_installation(struct sim *sim)
+{
+    for (unsigned n = 0; n < sim->node_count; n++)
+        sim->nodes[n].chores = 1;
+    scenario_wait(sim, 3 * SIM_S);
+    struct sim_eval *slow = submit_as(sim, ANA, INSTALLS_SLOWLY);
+    scenario_wait(sim, 10 * SIM_S);
+    const struct sim_eval *quick[] = {submit_as(sim, BOB, QUICK), submit_as(sim, ANA, QUICK)};
+    scenario_wait(sim, PROMPT_US);
+    for (size_t i = 0; i < sizeof quick / sizeof quick[0]; i++)
+        if (!is_final(sim, 0, quick[i]))
+            check_violation(sim, "L11", "evaluation %zu starves beside a slow installation", i);
+    load_cancel(sim, slow);
     scenario_end(sim);
 }
 

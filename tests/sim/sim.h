@@ -302,6 +302,7 @@ struct sim_eval {
     struct ballot fence;
     struct doc_req req; /* owned, by `arena` */
     uint32_t hang_ms; /* in a scenario: the time that each of its modules takes; or 0 */
+    uint32_t install_ms; /* in a scenario: the time that each of its preparations takes longer */
     struct delta kept;  /* of an earlier run: its plans and results; likewise */
     struct arena *arena;
     uint32_t losses; /* runs of its modules that left no record */

@@ -52,7 +52,7 @@ def test_replacing_nodes_loses_nothing(scenario, workers):
     assert seeds("--scenario", scenario, "--workers", workers, "--seed", 2, "--count", count)[0] == count
 
 
-@pytest.mark.parametrize("scenario", ("hanging-suite", "replicas-missing", "replicas-retired",
+@pytest.mark.parametrize("scenario", ("hanging-suite", "slow-installation", "replicas-missing", "replicas-retired",
                                       "cancelled-without-replicas"))
 def test_every_wait_has_a_reason_and_an_end(scenario):
     count = 100 if FULL else 3

@@ -240,10 +240,14 @@ static void one_slot_takes_turns(void **unused)
     slots(1);
     size_t turns[3] = {0};
     for (uint32_t i = 0; i < 8; i++) {
-        assert_int_equal(claims(0)->slots, 1);
-        uint64_t eval = claims(0)->eid;
+        const struct wire_claim *claim = claims(claims(0)->slots == 0);
+        uint64_t eval = claim->eid;
+        bool has_other = count_claims() > 1; /* for a chore alone */
+        assert_int_equal(claim->slots, 1);
         turns[eval]++;
         assign(eval, i, 1);
+        if (has_other)
+            nowork(3 - eval, 10);
         while (claims(0)) /* for chores alone */
             nowork(claims(0)->eid, 10);
         tell(AGENT_ENDED, work_of(eval, i), WORK_DONE);
@@ -721,6 +725,7 @@ static void a_slot_is_wanted_when_it_is_the_turn_of_another(void **unused)
     offer(1, 9);
     assert_false(agent_is_slot_wanted(agent, 0)); /* not by its own evaluation */
     offer(2, 9);
+    nowork(2, 9); /* to its claim for a chore */
     assert_true(agent_is_slot_wanted(agent, 0));
     tell(AGENT_ENDED, work_of(1, 2), WORK_DONE);
     tell(AGENT_ENDED, work_of(1, 3), WORK_LEFT);
@@ -923,6 +928,30 @@ static void offer_as(uint64_t submitter, uint64_t eval)
     step((struct agent_event){.kind = AGENT_MESSAGE, .submitter = submitter, .msg = &msg});
 }
 
+/* The last of these chores ends when a further evaluation of its submitter waits, and a later one
+ * of somebody else. */
+static void each_evaluation_gets_one_chore_up_to_the_limit(void **unused)
+{
+    (void)unused;
+    slots(1);
+    offer_as(1, 99);
+    assign(99, 0, 1);
+    nowork(99, 0);
+    for (uint64_t eval = 1; eval <= AGENT_CHORES_MAX; eval++) {
+        offer_as(1, eval);
+        assert_int_equal(claims(0)->chores, 1);
+        assign(eval, WORK_CHORE, 1);
+        assert_false(claimed());
+    }
+    offer_as(1, 50);
+    assert_false(claimed());
+    offer_as(2, 51);
+    assert_false(claimed());
+    tell(AGENT_ENDED, work_of(AGENT_CHORES_MAX, WORK_CHORE), WORK_DONE);
+    assert_int_equal(count_claims(), 1);
+    assert_int_equal(claims(0)->eid, 51);
+}
+
 /* Evaluation 1 of submitter 1 takes the only slot. */
 static void hang_with_capacity(uint32_t capacity)
 {
@@ -1044,6 +1073,7 @@ int main(void)
         TOLD(another_evaluation_of_the_owner_is_an_answer),
         TOLD(a_chore_takes_a_slot_when_it_asks_before_what_waits),
         TOLD(chores_are_asked_for_while_the_slots_are_busy),
+        TOLD(each_evaluation_gets_one_chore_up_to_the_limit),
         TOLD(what_could_not_start_is_given_back_and_not_ready),
         TOLD(a_session_has_one_slot_until_all_of_it_has_ended),
         TOLD(a_session_waits_for_a_slot_as_a_whole),
