@@ -47,6 +47,7 @@ struct follow {
     struct buf body;
     char etag[HTTP_ETAG_MAX];
     uint64_t start_ms, told_ms;
+    uint64_t logged_ms; /* when a log last got a line on a slow step; or 0 */
     uint64_t heard_ms;    /* when the node last answered */
     uint64_t answered_ms; /* the same, plus the pauses that it has asked for since */
     uint64_t check_ms;    /* when the result first had "order_check"; or 0 */
@@ -80,16 +81,28 @@ static bool is_over(const struct follow *self)
     return limit_ms != 0 && clock_mono_ms() - self->start_ms >= limit_ms;
 }
 
-/* A log has no status line, so it gets one line for each step that takes long, and for a wait. */
+/* A log has no status line, so it gets one line for each step that takes long, and for each kind of
+ * wait. A slow step gets a further one when it has something new to say, but not too often. */
 static void log_long_step(struct follow *self)
 {
-    const char *step = self->result.step, *wait = self->result.wait;
-    if (step == NULL || (wait == NULL && clock_mono_ms() - self->told_ms < STEP_QUIET_MS) ||
-        !seen_add(&self->seen, "/step", step))
-        return;
+    const struct result *result = &self->result;
+    const json_t *slow = result->is_slow ? json_object_get(result->json, "preparation") : NULL;
+    const char *import = json_in_str(slow, "importing", NULL);
+    uint64_t now_ms = clock_mono_ms();
+    uint64_t quiet_since_ms = slow != NULL ? self->logged_ms : self->told_ms;
     owned_buf words = BUF_INIT;
-    text_safe(wait != NULL ? wait : step, TEXT_SHOWN, &words);
-    terminal_printf(&self->terminal, "%s%s\n", wait != NULL ? "" : "preparing: ", buf_str(&words));
+    if ((result->wait == NULL && import == NULL && now_ms - quiet_since_ms < STEP_QUIET_MS) ||
+        !report_step(result, &words))
+        return;
+    owned_mem char *key = result->wait != NULL
+                              ? mem_strndup(result->wait, strcspn(result->wait, ":"))
+                              : mem_printf("%s: %s", result->step ? result->step : "",
+                                           import ? import : json_in_str(slow, "line", ""));
+    if (!seen_add(&self->seen, "/step", key))
+        return;
+    self->logged_ms = slow != NULL ? now_ms : self->logged_ms;
+    terminal_printf(&self->terminal, "%s%s\n",
+                    result->wait || import ? "" : "preparing: ", buf_str(&words));
 }
 
 static bool is_quiet(const struct follow *self) { return self->options->json && !self->terminal.live; }

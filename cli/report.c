@@ -12,6 +12,7 @@
 #define MESSAGE_SHOWN 300
 #define NOTE_SHOWN    200
 #define NOTE_SHORT    60 /* a first line that leaves room for another */
+#define STEP_SHOWN    400
 #define BAR_WIDTH     20
 #define TOTAL_MANY    "all together"
 
@@ -290,19 +291,23 @@ static void put_pythons(const struct result *result, struct buf *out)
     }
 }
 
-static void put_step(const struct result *result, struct buf *out)
+bool report_step(const struct result *result, struct buf *out)
 {
-    text_safe(result->wait != NULL ? result->wait : result->step, 80, out);
+    const char *text = result->wait          ? result->wait
+                       : result->preparation ? result->preparation
+                                             : result->step;
+    if (text != NULL)
+        text_safe(text, STEP_SHOWN, out);
+    return text != NULL;
 }
 
 /* Appends "running", or with a step "preparing: installing". */
 static void put_status(const struct result *result, struct buf *out)
 {
+    owned_buf step = BUF_INIT;
     text_safe(result->status, 20, out);
-    if (result->step == NULL)
-        return;
-    buf_puts(out, result->wait != NULL ? ", " : ": ");
-    put_step(result, out);
+    if (report_step(result, &step))
+        buf_printf(out, "%s %s", result->wait || result->preparation ? "," : ":", buf_str(&step));
 }
 
 /* A long table pushes the warnings out of view, so its last row points to them. Scripts look for
@@ -445,16 +450,20 @@ void report_status(const struct result *result, double elapsed_s, double left_s,
     owned_buf line = BUF_INIT;
     size_t total = (size_t)(result->executed + result->executing + result->pending);
     size_t filled = total > 0 ? (size_t)result->executed * BAR_WIDTH / total : 0;
-    buf_printf(&line, "%s [", spinner[tick % countof(spinner)]);
+    buf_printf(&line, "%s ", spinner[tick % countof(spinner)]);
+    if (result->is_slow && report_step(result, &line)) { /* it needs the whole width */
+        text_cell(buf_str(&line), width, false, out);
+        return;
+    }
+    buf_putc(&line, '[');
     for (size_t i = 0; i < BAR_WIDTH; i++)
         buf_putc(&line, i < filled ? '#' : '.');
     buf_puts(&line, "] ");
     size_t bar_len = line.len;
     put_fetches(result, &line);
-    if (result->step != NULL && line.len == bar_len) {
-        put_step(result, &line);
-        buf_puts(&line, ", ");
-    }
+    bool has_step = line.len == bar_len && report_step(result, &line);
+    if (has_step)
+        buf_puts(&line, result->preparation != NULL ? "; " : ", ");
     buf_printf(&line, "%llu/%zu modules, ", (unsigned long long)result->executed, total);
     put_counts(&result->counts, &line);
     buf_printf(&line, ", %llu running, ", (unsigned long long)result->executing);
@@ -472,7 +481,7 @@ void report_status(const struct result *result, double elapsed_s, double left_s,
         text_safe(result->modules[i].path, NAME_SHOWN, &line);
         break;
     }
-    if (result->module_count == 0 && result->step == NULL) {
+    if (result->module_count == 0 && result->step == NULL && !has_step) {
         buf_puts(&line, "  ");
         text_safe(result->status, 20, &line);
     }

@@ -24,6 +24,10 @@ void report_module(const struct result *result, const struct result_module *modu
 /* Appends one line about how the fetch of a project's repository goes. */
 void report_fetch(const struct result_project *project, bool colour, struct buf *out);
 
+/* Appends what an unfinished evaluation waits for, or else what its preparation is doing. Returns
+ * false if the node tells neither. */
+bool report_step(const struct result *result, struct buf *out);
+
 /* Appends the line that says how it goes, at most `width` columns, without a line break. `tick`
  * turns the spinner. `left_s` below 0: not known. */
 void report_status(const struct result *result, double elapsed_s, double left_s, unsigned tick,

@@ -325,6 +325,9 @@ static int read_root(struct result *self, const json_t *root, struct err *err)
     self->withheld = warnings_withheld(root);
     self->step = json_in_str(root, "step", NULL);
     self->wait = json_in_str(json_object_get(root, "wait"), "message", NULL);
+    self->preparation = json_in_str(json_object_get(root, "preparation"), "message", NULL);
+    self->is_slow =
+        self->preparation && json_object_get(json_object_get(root, "preparation"), "node");
     self->id = mem_strdup(id);
     self->status = mem_strdup(status);
     self->final = result_is_final(status);

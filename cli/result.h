@@ -82,11 +82,13 @@ struct result {
     char *status;
     bool final; /* done, cancelled or failed: nothing changes any more */
     bool incomplete;
-    json_t *json;         /* the parsed response, which also has the warnings */
-    json_t *labels;       /* maps project names to the names to display */
-    const char *withheld; /* why nobody has a mark, or NULL; part of `json` */
-    const char *wait;     /* a line that says why nothing runs, or NULL; part of `json` */
-    const char *step;     /* of a preparation, such as "installing", or NULL; part of `json` */
+    json_t *json;            /* the parsed response, which also has the warnings */
+    json_t *labels;          /* maps project names to the names to display */
+    const char *withheld;    /* why nobody has a mark, or NULL; part of `json` */
+    const char *wait;        /* a line that says why nothing runs, or NULL; part of `json` */
+    const char *step;        /* of a preparation, such as "installing", or NULL; part of `json` */
+    const char *preparation; /* a line that says more than `step`, or NULL; part of `json` */
+    bool is_slow;            /* `preparation` tells of a slow step or import */
     bool has_mean_nota;
     double nota; /* the mark of all tests together, ignoring their points */
     double mean_nota, percent_passed, eval_time_s;

@@ -453,15 +453,4 @@ size_t queue_attempts(const struct queue *self, uint64_t eval, struct queue_atte
     return count;
 }
 
-enum work_step queue_preparation_step(const struct queue *self, uint64_t eval)
-{
-    enum work_step earliest = WORK_STEPS;
-    for (size_t i = 0; i < self->peer_count; i++)
-        for (const struct queue_run *run = self->peers[i]->first; run; run = run->next)
-            if (run->step != WORK_NO_STEP && run->step < earliest && run->work.eval == eval &&
-                run->eval->projects[run->work.p].ready == 0)
-                earliest = run->step;
-    return earliest == WORK_STEPS ? WORK_NO_STEP : earliest;
-}
-
 struct queue_stats queue_stats(const struct queue *self) { return self->stats; }

@@ -287,12 +287,18 @@ size_t queue_attempts(const struct queue *self, uint64_t eval, struct queue_atte
 /* Returns the earliest step among the chores of projects that no node has ready yet. */
 enum work_step queue_preparation_step(const struct queue *self, uint64_t eval);
 
+/* Fills `work_preparation.counts` for the first `project_count` projects. Those that are being
+ * cloned are not in the queue yet. */
+void queue_count_steps(const struct queue *self, uint64_t eval, size_t project_count,
+                       uint32_t counts[static WORK_COLLECTING + 1]);
+
 /* Returns the pending run in order of project `p`. Its `failed` counts only deferred modules. */
 struct order_check queue_order_check(const struct queue *self, uint64_t eval, uint32_t p);
 
-/* Whether nothing of the evaluation has run for this time, because no slot was free. */
+/* If nothing of the evaluation has run for this time because of other work, returns the reason:
+ * WORK_AWAITING_SLOT, WORK_AWAITING_INSTALLER or WORK_AWAITING_CHORE. Else WORK_NO_STEP. */
 #define QUEUE_NOTABLE_WAIT_MS 2000
-bool queue_waits_for_slot(const struct queue *self, uint64_t eval);
+enum work_step queue_awaited(const struct queue *self, uint64_t eval);
 
 /* By the loads that the nodes have announced. */
 struct work_slots queue_slots(const struct queue *self);

@@ -544,6 +544,7 @@ void queue_claim(struct queue *self, const struct queue_event *event, struct que
     }
     struct grant grant = grant_of(self, eval, peer, event, out);
     grant.link->claimed_ms = event->now_ms ? event->now_ms : 1;
+    grant.link->lacks_room = claim->chores == 0;
     queue_link_take_ready(eval, grant.link, claim);
     if (peer->load.is_draining || peer->load.is_sick || event->now_ms < eval->adopt_until_ms) {
         grant.link->is_hungry = true;

@@ -3,7 +3,7 @@
  * projects in their order; queue_peer.c: nodes, what is ready on them, attempts; queue_rest.c: what
  * running sessions have not begun; queue_part.c: the last project; queue_offer.c: whom to tell;
  * queue_loss.c: whose fault; queue_idle.c: work on full nodes while others are idle;
- * queue_order.c: runs in order; queue_wait.c: waits for a slot.
+ * queue_order.c: runs in order; queue_wait.c: steps and waits.
  */
 #ifndef LOADBALANCE_QUEUE_INNER_H
 #define LOADBALANCE_QUEUE_INNER_H
@@ -129,6 +129,7 @@ struct queue_link {
     uint64_t claimed_ms; /* the last claim; 0: none yet */
     uint64_t offered_ms;
     bool is_hungry; /* its last claim was not met in full */
+    bool lacks_room; /* its last claim was for no chore */
 };
 
 struct queue_eval {
@@ -141,7 +142,8 @@ struct queue_eval {
     bool is_link;
     uint32_t timeout_ms;
     uint64_t adopt_until_ms;
-    uint64_t active_ms; /* when it last did not wait for a slot */
+    uint64_t active_ms; /* when it last did not wait for others */
+    enum work_step awaited; /* the reason of the wait since then */
     uint64_t served; /* predicted ms per weight, from the queue's `turn` when it came */
     struct queue_project *projects; /* by p */
     size_t project_count;

@@ -42,8 +42,8 @@ struct executor_events {
     /* The start of the module's session has cost so much by now. May be NULL. */
     void (*starts)(void *arg, const struct work *work, uint32_t start_ms);
 
-    /* A chore has reached another step. May be NULL. */
-    void (*prepares)(void *arg, const struct work *work, enum work_step step);
+    /* A chore has reached another step, or a step or an import is slow. May be NULL. */
+    void (*activity)(void *arg, const struct work *work, const struct work_activity *activity);
 
     /* Do others wait for this slot? May be NULL: never. */
     bool (*is_wanted)(void *arg, unsigned slot);

@@ -564,12 +564,12 @@ void project_cancel(struct project *project)
         prepare_cancel(project->busy);
 }
 
-static void on_step(void *arg, enum work_step step)
+static void on_activity(void *arg, const struct work_activity *activity)
 {
     const struct project *project = arg;
     const struct executor_config *config = &project->owner->config;
-    if (config->events->prepares)
-        config->events->prepares(config->arg, &project->chore, step);
+    if (config->events->activity)
+        config->events->activity(config->arg, &project->chore, activity);
 }
 
 static const struct doc *get_doc(void *arg)
@@ -608,7 +608,7 @@ static void start(struct project *project, const struct doc *doc, bool is_own)
                                .is_of_plan = !is_own,
                                .kept = source.kept ? &doc->req->kept[source.kept - 1] : NULL,
                                .secrets = &project->secrets,
-                               .on_step = on_step,
+                               .on_activity = on_activity,
                                .get_doc = get_doc,
                                .search = doc->req->search,
                                .given = has_overlay && grading ? grading->modules : NULL,

@@ -17,6 +17,7 @@
 #include "node/eval/divide.h"
 #include "node/eval/early_failures.h"
 #include "node/eval/suite.h"
+#include "node/prepare/activity.h"
 #include "proto/base/array.h"
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
@@ -111,14 +112,29 @@ static void poll_session(struct slot_run *self)
     events->starts(config->arg, &attempt->work, start_ms);
 }
 
+/* The attempt only names the project: the import may be that of any module of the session. */
+static void report_slow_import(const struct slot_run *self)
+{
+    const struct executor_config *config = &self->project->owner->config;
+    struct work_activity activity;
+    size_t at = 0;
+    while (at < self->count && !self->modules[at])
+        at++;
+    if (at < self->count && config->events->activity &&
+        activity_find_import(session_job(self->session), &self->project->secrets, &activity))
+        config->events->activity(config->arg, &self->modules[at]->work, &activity);
+}
+
 static void on_timer(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
     struct slot_run *self = arg;
     extend_deadlines(self);
-    if (self->session && !self->has_yielded)
-        poll_session(self);
+    if (!self->session || self->has_yielded)
+        return;
+    report_slow_import(self);
+    poll_session(self);
 }
 
 /* Returns the job settings that the project's modules share. `is_given` selects the files for the

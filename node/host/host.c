@@ -180,9 +180,10 @@ static void on_starts(void *arg, const struct work *work, uint32_t start_ms)
                     (struct mesh_event){.kind = MESH_STARTS, .work = *work, .start_ms = start_ms});
 }
 
-static void on_prepares(void *arg, const struct work *work, enum work_step step)
+static void on_activity(void *arg, const struct work *work, const struct work_activity *activity)
 {
-    host_feed_later(arg, (struct mesh_event){.kind = MESH_PREPARES, .work = *work, .step = step});
+    host_feed_later(
+        arg, (struct mesh_event){.kind = MESH_ACTIVITY, .work = *work, .activity = *activity});
 }
 
 static void on_health(void *arg, bool is_sound)
@@ -221,7 +222,7 @@ static const struct executor_events executor_events = {.wants_slot = on_wants_sl
                                                        .waits = on_waits,
                                                        .progress = on_progress,
                                                        .extended = on_extended,
-                                                       .prepares = on_prepares,
+                                                       .activity = on_activity,
                                                        .starts = on_starts,
                                                        .is_wanted = is_slot_wanted,
                                                        .health = on_health,
@@ -640,6 +641,11 @@ void host_live(const struct host *self, uint64_t id, struct host_live *out)
     out->live.preparing = mesh_is_preparing(self->mesh, id);
     out->step = mesh_preparation_step(self->mesh, id);
     out->slots = mesh_awaited_slots(self->mesh, id);
+    out->preparation = mesh_preparation(self->mesh, id);
+    struct swim_view view;
+    if (out->preparation.node &&
+        swim_member(mesh_members(self->mesh), out->preparation.node, &view))
+        out->slow_node = mem_strdup(view.member.name);
     out->order_check = mesh_order_check(self->mesh, id);
     out->clone_count = mesh_cloning(self->mesh, id, &out->clones);
 }
@@ -650,4 +656,5 @@ void host_live_fini(struct host_live *self)
         free((char *)(uintptr_t)self->running[i].addr);
     free(self->running);
     free(self->clones);
+    free(self->slow_node);
 }

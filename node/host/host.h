@@ -162,6 +162,8 @@ struct host_live {
     size_t clone_count;
     enum work_step step; /* see mesh_preparation_step() */
     struct work_slots slots; /* see mesh_awaited_slots() */
+    struct work_preparation preparation;
+    char *slow_node; /* the name of `preparation.node`; or NULL */
     struct order_check order_check;
     uint64_t revision; /* changes with every progress of this one: for ETags */
 };

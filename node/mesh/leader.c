@@ -6,6 +6,7 @@
 #include "node/mesh/give_up.h"
 #include "node/mesh/led.h"
 #include "node/mesh/progress.h"
+#include "node/mesh/running.h"
 #include "node/mesh/step.h"
 #include "proto/base/mem.h"
 
@@ -117,8 +118,12 @@ void leader_on_progress(struct mesh *self, uint64_t peer, const struct wire_prog
         step_queue(self, (struct queue_event){.kind = QUEUE_PREPARES,
                                               .peer = peer,
                                               .work = progress->work,
-                                              .step = (enum work_step)progress->step});
-        step_effect(self, MESH_RUNNING)->eval = progress->work.eval;
+                                              .step = (enum work_step)progress->activity.step});
+        if (progress->activity.seconds == 0)
+            step_effect(self, MESH_RUNNING)->eval = progress->work.eval;
+    }
+    if (progress->work.m == WORK_CHORE || progress->activity.is_import) {
+        running_take_activity(self, peer, &progress->work, &progress->activity);
         return;
     }
     if (!can_progress(self, &progress->work))

@@ -21,6 +21,9 @@ struct led {
     bool was_stranded;      /* It has waited for its replicas before this node took the lead. */
     enum work_step wait;    /* As running_review_waits() last saw it, like the next. */
     struct work_slots slots;
+    struct work_preparation slow; /* The activity that users are shown. It has no counts. */
+    struct work slow_work;        /* The attempt that has reported it. */
+    uint64_t slow_until_ms;       /* It is forgotten then, unless its node reports again. */
 };
 
 /* Returns the entry (borrowed), or NULL if this node does not lead the evaluation. */

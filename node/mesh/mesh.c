@@ -336,8 +336,8 @@ static void take(struct mesh *self, const struct mesh_event *event)
     case MESH_EXTENDED:
         progress_extend(self, &event->work, event->extra_ms);
         break;
-    case MESH_PREPARES:
-        progress_report_step(self, &event->work, event->step);
+    case MESH_ACTIVITY:
+        progress_report_activity(self, &event->work, &event->activity);
         break;
     case MESH_STARTS:
         progress_report_startup(self, &event->work, event->start_ms);

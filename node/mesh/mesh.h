@@ -131,7 +131,7 @@ enum mesh_event_kind {
     MESH_PROGRESS,   /* work, tally */
     MESH_EXTENDED,   /* work, extra_ms: in total, by which a module may outlast its deadline */
     MESH_STARTS,     /* work, start_ms: what the start of a module's session has cost so far */
-    MESH_PREPARES,   /* work, step: a chore has reached this step */
+    MESH_ACTIVITY,   /* work, activity: what a chore is doing, or a session whose start hangs */
 
     MESH_SLOTS, /* slots: so many modules may run here from now on; capacity: as in AGENT_SLOTS */
     MESH_ROOM,  /* is_ok: the disk has room for new work; else it takes none until it has */
@@ -195,7 +195,7 @@ struct mesh_event {
     uint32_t extra_ms;
     uint32_t start_ms;
     uint32_t ran_ms;
-    enum work_step step;
+    struct work_activity activity;
     struct mesh_clone clone;
     unsigned slots, capacity;
     uint32_t free_mib, losses;
@@ -362,6 +362,10 @@ bool mesh_is_preparing(const struct mesh *self, uint64_t eval);
 
 /* Returns the earliest step that one of its projects is in; known as mesh_running() is. */
 enum work_step mesh_preparation_step(const struct mesh *self, uint64_t eval);
+
+/* Counts its projects in each step, and has a slow step of a lone project or a slow import of any;
+ * known as mesh_running() is. */
+struct work_preparation mesh_preparation(const struct mesh *self, uint64_t eval);
 
 /* Returns the pending run in order of a lone project, as its leader knows it. */
 struct order_check mesh_order_check(const struct mesh *self, uint64_t eval);

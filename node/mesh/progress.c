@@ -115,12 +115,17 @@ void progress_report_run(struct mesh *self, const struct work *work, uint32_t ra
         step_send(self, ballot.owner, &msg);
 }
 
-/* A leader of an earlier release ignores the PROGRESS of a preparation. */
-void progress_report_step(struct mesh *self, const struct work *work, enum work_step step)
+/* A leader of an earlier release reads only the step, or ignores the PROGRESS of a preparation. */
+void progress_report_activity(struct mesh *self, const struct work *work,
+                              const struct work_activity *activity)
 {
     struct wire_msg msg = {.kind = WIRE_PROGRESS,
-                           .progress = {.work = *work, .step = (uint8_t)step}};
-    step_send(self, work->ballot.owner, &msg);
+                           .progress = {.work = *work, .activity = *activity}};
+    struct ballot ballot = agent_ballot(self->agent, work->eval); /* the leader may have changed */
+    uint64_t leader = ballot.epoch > 0 ? ballot.owner : work->ballot.owner;
+    if (activity->seconds == 0 || leader == self->self ||
+        mesh_speaks(self, leader, WIRE_VERSION_ACTIVITY))
+        step_send(self, leader, &msg);
 }
 
 void progress_report_slot(struct mesh *self, const struct work *work)

@@ -30,8 +30,9 @@ void progress_report_startup(struct mesh *self, const struct work *work, uint32_
  * not sent yet. Does nothing without RULE_ORDER_BY_LENGTH, or if `ran_ms` is 0. */
 void progress_report_run(struct mesh *self, const struct work *work, uint32_t ran_ms);
 
-/* Informs the leader that a local preparation has reached `step`. */
-void progress_report_step(struct mesh *self, const struct work *work, enum work_step step);
+/* Informs the leader what a local preparation or session is doing. */
+void progress_report_activity(struct mesh *self, const struct work *work,
+                              const struct work_activity *activity);
 
 /* Informs the leader that a local preparation has got a slot, and so waits for no other work. */
 void progress_report_slot(struct mesh *self, const struct work *work);

@@ -10,6 +10,8 @@
 #include "node/mesh/view.h"
 #include "proto/base/mem.h"
 
+#define SLOW_LIFETIME_MS (5 * WORK_ACTIVITY_MS / 2)
+
 static size_t list_assigned_modules(const struct mesh *self, uint64_t eval,
                                     struct mesh_running **out_owned)
 {
@@ -83,7 +85,7 @@ static enum work_step find_wait(const struct mesh *self, const struct led *led)
 {
     if (led->hold == LED_HOLDING || clone_awaits_secret(self, led->eval))
         return WORK_AWAITING_MAJORITY;
-    return queue_waits_for_slot(self->queue, led->eval) ? WORK_AWAITING_SLOT : WORK_NO_STEP;
+    return queue_awaited(self->queue, led->eval);
 }
 
 enum work_step mesh_preparation_step(const struct mesh *self, uint64_t eval)
@@ -102,10 +104,51 @@ enum work_step mesh_preparation_step(const struct mesh *self, uint64_t eval)
 
 struct work_slots mesh_awaited_slots(const struct mesh *self, uint64_t eval)
 {
-    if (queue_waits_for_slot(self->queue, eval))
+    if (queue_awaited(self->queue, eval) == WORK_AWAITING_SLOT)
         return queue_slots(self->queue);
     const struct view *view = led_find(self, eval) ? NULL : view_find(self, eval);
     return view ? view->slots : (struct work_slots){0};
+}
+
+static size_t count_projects(const struct mesh *self, uint64_t eval)
+{
+    const struct doc *doc = mesh_doc(self, eval);
+    return doc_student_count(doc ? doc->req : NULL);
+}
+
+/* Several nodes or sessions may report. The first stays until it falls silent or goes on. */
+void running_take_activity(struct mesh *self, uint64_t peer, const struct work *work,
+                           const struct work_activity *activity)
+{
+    struct led *led = led_find(self, work->eval);
+    if (!led ||
+        (led->slow.node && (led->slow.node != peer || !work_is_same(&led->slow_work, work))))
+        return;
+    size_t count = count_projects(self, work->eval);
+    bool is_lone_step =
+        count == 1 && activity->step == queue_preparation_step(self->queue, work->eval);
+    bool is_shown =
+        activity->seconds > 0 && work->p < count && (activity->is_import || is_lone_step);
+    if (is_shown || led->slow.node)
+        step_effect(self, MESH_RUNNING)->eval = work->eval;
+    led->slow = is_shown
+                    ? (struct work_preparation){.node = peer, .p = work->p, .activity = *activity}
+                    : (struct work_preparation){0};
+    led->slow_work = *work;
+    led->slow_until_ms = self->now_ms + SLOW_LIFETIME_MS;
+}
+
+struct work_preparation mesh_preparation(const struct mesh *self, uint64_t eval)
+{
+    const struct led *led = led_find(self, eval);
+    if (!led) {
+        const struct view *view = view_find(self, eval);
+        return view ? view->preparation : (struct work_preparation){0};
+    }
+    struct work_preparation preparation = led->slow;
+    queue_count_steps(self->queue, eval, count_projects(self, eval), preparation.counts);
+    preparation.counts[WORK_CLONING] = (uint32_t)clone_list(self, eval, NULL, 0);
+    return preparation;
 }
 
 void running_review_waits(struct mesh *self)
@@ -114,7 +157,10 @@ void running_review_waits(struct mesh *self)
         struct led *led = self->leds[i];
         enum work_step wait = find_wait(self, led);
         struct work_slots slots = mesh_awaited_slots(self, led->eval);
-        if (wait != led->wait || memcmp(&slots, &led->slots, sizeof slots) != 0)
+        bool has_expired = led->slow.node && led->slow_until_ms <= self->now_ms;
+        if (has_expired)
+            led->slow = (struct work_preparation){0};
+        if (has_expired || wait != led->wait || memcmp(&slots, &led->slots, sizeof slots) != 0)
             step_effect(self, MESH_RUNNING)->eval = led->eval;
         led->wait = wait;
         led->slots = slots;
@@ -189,6 +235,7 @@ void running_send(struct mesh *self, uint64_t peer, uint64_t eval)
                                     .step = (uint8_t)mesh_preparation_step(self, eval),
                                     .order_check = mesh_order_check(self, eval),
                                     .slots = mesh_awaited_slots(self, eval),
+                                    .preparation = mesh_preparation(self, eval),
                                     .attempts = attempts,
                                     .attempt_count = count,
                                     .clones = clones,

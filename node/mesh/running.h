@@ -8,8 +8,13 @@
 /* Sends LIVE to `peer`, which is reading the evaluation. Does nothing unless this node leads it. */
 void running_send(struct mesh *self, uint64_t peer, uint64_t eval);
 
-/* Wakes the clients of each led evaluation whose wait has begun, changed or ended. Call regularly.
- */
+/* Takes a report of `peer`, and keeps it if users are to see it. Does nothing unless this node
+ * leads the evaluation. */
+void running_take_activity(struct mesh *self, uint64_t peer, const struct work *work,
+                           const struct work_activity *activity);
+
+/* Wakes the clients of each led evaluation whose wait has begun, changed or ended, or whose slow
+ * activity has ended. Call regularly. */
 void running_review_waits(struct mesh *self);
 
 #endif

@@ -88,12 +88,20 @@ static bool are_same_clones(const struct view *a, const struct view *b)
     return true;
 }
 
-/* Compares all members except the times. */
+/* An activity's line changes only together with its seconds. */
+static bool is_same_preparation(const struct work_preparation *a, const struct work_preparation *b)
+{
+    return memcmp(a->counts, b->counts, sizeof a->counts) == 0 && a->node == b->node &&
+           a->activity.seconds == b->activity.seconds;
+}
+
+/* Compares all members except the times of the modules. */
 static bool is_same_view(const struct view *a, const struct view *b)
 {
     if (a->count != b->count || !are_same_clones(a, b) || a->is_preparing != b->is_preparing ||
         a->step != b->step || memcmp(&a->slots, &b->slots, sizeof a->slots) != 0 ||
         a->order_check.ms != b->order_check.ms || a->order_check.failed != b->order_check.failed ||
+        !is_same_preparation(&a->preparation, &b->preparation) ||
         ballot_compare(a->ballot, b->ballot) != 0)
         return false;
     for (size_t i = 0; i < a->count; i++)
@@ -129,6 +137,7 @@ void view_on_live(struct mesh *self, uint64_t peer, const struct wire_live *live
                           .is_preparing = live->preparing,
                           .order_check = live->order_check,
                           .slots = live->slots,
+                          .preparation = live->preparation,
                           .step = live->step < WORK_STEPS ? live->step : WORK_NO_STEP,
                           .running = mem_new_array(live->attempt_count + 1, sizeof *view->running),
                           .clones = mem_new_array(live->clone_count + 1, sizeof *view->clones)};

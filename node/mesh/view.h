@@ -12,6 +12,7 @@ struct view {
     uint64_t received_ms;
     struct order_check order_check;
     struct work_slots slots;
+    struct work_preparation preparation;
     bool is_preparing;
     enum work_step step;
     struct mesh_running *running;

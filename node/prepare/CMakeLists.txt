@@ -2,7 +2,7 @@
 file(GLOB stages CONFIGURE_DEPENDS stage_*.c)
 testmesh_room(prepare
     SOURCES prepare.c prepare_host.c stage.c operation.c bytecode_cache.c units.c self_check.c
-            command_job.c ${stages}
+            activity.c command_job.c ${stages}
     USES loadbalance store wire_core pool cache env job intake languages services search_core prepare_core)
 
 # Pure: the order of the stages, the steps of a self-check, the set-up, the recipe, and the names of trees.

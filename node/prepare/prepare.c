@@ -13,9 +13,11 @@
 
 #include "node/doc/arena.h"
 #include "node/doc/doc_copy.h"
+#include "node/prepare/activity.h"
 #include "node/prepare/stage.h"
 #include "node/prepare/unit_name.h"
 #include "node/prepare/units.h"
+#include "proto/base/clock.h"
 #include "proto/base/file.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
@@ -59,9 +61,36 @@ static struct order_items count_items(const struct prepare_work *work)
 
 static void report_step(struct prepare_work *work, enum work_step step)
 {
-    if (work->on_step && step != work->reported_step)
-        work->on_step(work->arg, step);
+    if (!work->on_activity || step == work->reported_step)
+        return;
+    struct timeval interval = after_ms(WORK_ACTIVITY_MS);
     work->reported_step = step;
+    work->step_ms = clock_mono_ms();
+    if (step == WORK_NO_STEP)
+        event_del(work->watch);
+    else
+        event_add(work->watch, &interval);
+    work->on_activity(work->arg, &(struct work_activity){.step = (uint8_t)step});
+}
+
+/* The step of the pending operation. */
+static enum work_step find_step(const struct prepare_work *work)
+{
+    const struct env_ticket *ticket = work->operation.ticket;
+    return ticket && env_awaits_installer(ticket) ? WORK_AWAITING_INSTALLER
+                                                  : order_step(&work->order);
+}
+
+static void on_watch(evutil_socket_t fd, short what, void *arg)
+{
+    (void)fd;
+    (void)what;
+    struct prepare_work *work = arg;
+    struct work_activity activity;
+    if (work->state == PREPARE_PENDING)
+        report_step(work, find_step(work));
+    if (activity_find_slow_step(work, stages[work->order.row]->activity, &activity))
+        work->on_activity(work->arg, &activity);
 }
 
 /* ---- one item -------------------------------------------------------------------------------- */
@@ -279,7 +308,7 @@ static bool take_result(struct prepare_work *work, enum stage_result result)
     assert((result == STAGE_PENDING) == operation_is_pending(&work->operation));
     if (result == STAGE_PENDING) {
         work->state = PREPARE_PENDING;
-        report_step(work, order_step(&work->order));
+        report_step(work, find_step(work));
         return false;
     }
     close_item(work);
@@ -440,7 +469,8 @@ struct prepared *prepare_start(struct prepare_host *host, const struct prepare_s
     work->self.work = work;
     work->host = host;
     work->describe_slot = -1;
-    work->on_step = spec->on_step;
+    work->on_activity = spec->on_activity;
+    work->submitter = spec->req ? spec->req->who : 0;
     work->group = spec->group;
     keep_request(work, spec);
     work->is_search = spec->search != NULL;
@@ -464,6 +494,7 @@ struct prepared *prepare_start(struct prepare_host *host, const struct prepare_s
     work->arg = arg;
     work->state = PREPARE_DUE;
     work->wake = event_new(host->config.base, -1, 0, on_wake, work);
+    work->watch = event_new(host->config.base, -1, EV_PERSIST, on_watch, work);
     work->operation = (struct operation){.done = on_operation, .arg = work};
     if (!work->req->options.is_mirror)
         env_store_expect(host->config.envs);
@@ -574,6 +605,7 @@ void prepare_free(struct prepared *self_owned)
     prepare_drop_work(work);
     operation_fini(&work->operation);
     event_free(work->wake);
+    event_free(work->watch);
     prepare_give_slot_back(work);
     forget_results(work);
     units_release(work);

@@ -109,9 +109,9 @@ struct prepare_spec {
     bool is_of_plan;                 /* and it binds the packages, too */
     const struct doc_kept *kept;     /* of a rerun: binds like a plan, and the versions; or NULL */
     const struct doc_search *search; /* the project is a search's programs; or NULL */
-    /* Called from the loop, with the `arg` of `done`, when the step changes. It must not call into
-     * the preparation. May be NULL. */
-    void (*on_step)(void *arg, enum work_step step);
+    /* Called from the loop, with the `arg` of `done`, when the step changes or is slow. It must not
+     * call into the preparation. May be NULL. */
+    void (*on_activity)(void *arg, const struct work_activity *activity);
     /* Likewise: returns the evaluation as it is now, for its sets of versions; or NULL. */
     const struct doc *(*get_doc)(void *arg);
 };

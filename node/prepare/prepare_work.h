@@ -88,6 +88,7 @@ struct prepare_work {
     struct variables secrets;
     struct doc_search search;
     uint64_t group;
+    uint64_t submitter; /* `doc_req.who` */
     const char *owner; /* as in struct prepare_spec; in `arena` */
     char *project;
     char *bundle_path;
@@ -134,8 +135,10 @@ struct prepare_work {
     char *tree;                   /* the output that has replaced `src`; or NULL */
     struct opt_list below, above; /* the layers around the tree, bottom first */
     prepare_done_fn *done;
-    void (*on_step)(void *arg, enum work_step step); /* as in struct prepare_spec */
+    void (*on_activity)(void *arg, const struct work_activity *activity); /* of prepare_spec */
     enum work_step reported_step;
+    uint64_t step_ms;    /* when that began */
+    struct event *watch; /* reports it while it is slow */
     void *arg;
 
     /* Written by the driver and by stages. It outlasts the results of the stages. */

@@ -186,7 +186,8 @@ const struct stage stage_ask = {.count = count_open_questions,
                                 .key = key,
                                 .load = load,
                                 .start = start_tool,
-                                .finish = finish_tool};
+                                .finish = finish_tool,
+                                .activity = "asking a tool for the list of packages"};
 
 /* ---- restarting with the answer -------------------------------------------------------------- */
 

@@ -150,4 +150,5 @@ const struct stage stage_compile = {.count = count,
                                     .load = load,
                                     .start = start,
                                     .finish = finish,
-                                    .layer = STAGE_ABOVE_TREE};
+                                    .layer = STAGE_ABOVE_TREE,
+                                    .activity = "compiling the project to byte code"};

@@ -180,4 +180,5 @@ const struct stage stage_install = {.count = count_ready,
                                     .load = load,
                                     .start = start_build,
                                     .finish = finish_build,
-                                    .layer = STAGE_BELOW_TREE};
+                                    .layer = STAGE_BELOW_TREE,
+                                    .activity = "building the project"};

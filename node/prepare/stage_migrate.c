@@ -257,4 +257,5 @@ const struct stage stage_migrate = {.count = count,
                                     .load = load,
                                     .start = start,
                                     .finish = finish,
-                                    .layer = STAGE_ABOVE_TREE};
+                                    .layer = STAGE_ABOVE_TREE,
+                                    .activity = "migrating the database"};

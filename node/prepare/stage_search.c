@@ -167,7 +167,8 @@ const struct stage stage_programs = {.count = count_programs,
                                      .load = load,
                                      .start = start,
                                      .finish = finish,
-                                     .layer = STAGE_ABOVE_TREE};
+                                     .layer = STAGE_ABOVE_TREE,
+                                     .activity = "compiling the programs"};
 
 /* ---- batches --------------------------------------------------------------------------------- */
 

@@ -153,5 +153,8 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
                       error ? error : err.text);
 }
 
-const struct stage stage_service_data = {
-    .count = count_services, .key = key, .start = start, .finish = finish};
+const struct stage stage_service_data = {.count = count_services,
+                                         .key = key,
+                                         .start = start,
+                                         .finish = finish,
+                                         .activity = "creating a service's data"};

@@ -102,5 +102,9 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
     return work->base.src ? link_unchanged_files(work) : command_job_keep(work);
 }
 
-const struct stage stage_setup = {
-    .count = count, .key = key, .start = start, .finish = finish, .layer = STAGE_AS_TREE};
+const struct stage stage_setup = {.count = count,
+                                  .key = key,
+                                  .start = start,
+                                  .finish = finish,
+                                  .layer = STAGE_AS_TREE,
+                                  .activity = "running the set-up command"};

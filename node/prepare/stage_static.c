@@ -40,5 +40,9 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
     return stage_keep_output(work, &err) ? skip_with_note(work, err.text) : STAGE_DONE;
 }
 
-const struct stage stage_static = {
-    .count = count, .key = key, .start = start, .finish = finish, .layer = STAGE_BELOW_TREE};
+const struct stage stage_static = {.count = count,
+                                   .key = key,
+                                   .start = start,
+                                   .finish = finish,
+                                   .layer = STAGE_BELOW_TREE,
+                                   .activity = "collecting the static files"};

@@ -10,6 +10,7 @@
 #include "node/marks/mark.h"
 #include "node/report/project_notes.h"
 #include "node/report/repository.h"
+#include "node/report/steps.h"
 #include "node/score/as_of.h"
 #include "node/score/attention.h"
 #include "node/score/caveats.h"
@@ -562,53 +563,17 @@ static void put_order_check(struct json_out *out, const struct doc_req *req,
     json_out_close_object(out);
 }
 
-/* Returns owned, or NULL if the evaluation does not wait. */
-static char *explain_wait(const struct host_live *live)
-{
-    if (live->step == WORK_AWAITING_MAJORITY)
-        return mem_strdup("waiting for replicas: nodes that keep this evaluation are missing");
-    if (live->step != WORK_AWAITING_SLOT)
-        return NULL;
-    if (live->slots.total == 0)
-        return mem_strdup("waiting for a slot: no node of the mesh has any");
-    return mem_printf("waiting for a slot: %u of %u %s busy", live->slots.busy, live->slots.total,
-                      live->slots.busy == 1 ? "is" : "are");
-}
-
-static void put_wait(struct json_out *out, const struct host_live *live)
-{
-    owned_mem char *message = explain_wait(live);
-    if (!message)
-        return;
-    json_out_key_object(out, "wait");
-    if (live->step == WORK_AWAITING_SLOT) {
-        json_out_key_uint(out, "busy", live->slots.busy);
-        json_out_key_uint(out, "slots", live->slots.total);
-    }
-    json_out_key_str(out, "message", message);
-    json_out_close_object(out);
-}
-
 /* Writes the fields that students do not see, each only where it applies. */
 static void put_overview(struct json_out *out, const struct view *view,
                          const struct host_live *live)
 {
-    static const char *const steps[WORK_STEPS] = {
-        [WORK_CLONING] = "cloning",
-        [WORK_INSTALLING] = "installing",
-        [WORK_BUILDING] = "building",
-        [WORK_COLLECTING] = "collecting",
-        [WORK_AWAITING_MAJORITY] = "waiting for replicas",
-        [WORK_AWAITING_SLOT] = "waiting for a slot",
-    };
     const struct doc_seal *seal = view->doc->seal;
     suite_verdict_put(out, suite_verdict_of(view->doc->req, &view->summary));
     attention_put(attention_of(&view->summary), out);
     put_optional(out, "repository", view->summary.repository);
     put_lost_work(out, &view->summary);
     if (!seal) {
-        put_optional(out, "step", steps[live->step]);
-        put_wait(out, live);
+        steps_put(out, &view->summary, live);
         put_order_check(out, view->doc->req, live->order_check);
     } else if (doc_is_final(view->doc) && seal->taken_from && seal->taken_by) {
         json_out_key_object(out, "takeover");

@@ -34,6 +34,7 @@ struct wire_versions {
 #define WIRE_VERSION_RUNNING  8 /* the first with `wire_load.running` and `wire_progress.has_slot` */
 #define WIRE_VERSION_FLUSH    8 /* the first that responds to FLUSH */
 #define WIRE_VERSION_ABSENT   8 /* the first that reads ABSENT */
+#define WIRE_VERSION_ACTIVITY 10 /* the first that reads all of `wire_progress.activity` */
 #define WIRE_WORKER_VERSIONS  ((struct wire_versions){WIRE_VERSION_WORKERS, WIRE_VERSION_MAX})
 
 /* Returns the version that two sides speak with each other: the smaller of the two largest, or 0

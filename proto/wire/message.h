@@ -356,8 +356,8 @@ struct wire_progress {
     uint32_t extra_ms; /* by which it may outlast its deadline; if not 0, the counts are not said */
     uint32_t start_ms; /* that the start of its session has cost so far; likewise */
     uint32_t ran_ms;   /* of a run that has ended and whose result is not sent yet; likewise */
-    uint8_t step;      /* of a chore, which has no counts: enum work_step or a later one */
-    bool has_slot;     /* a chore has got its slot; then `step` is not said */
+    struct work_activity activity; /* of a chore, or an import; then the counts are not said */
+    bool has_slot;     /* a chore has got its slot; then `activity` is not said */
     uint32_t passed;
     uint32_t failed;
     uint32_t errors;
@@ -382,6 +382,7 @@ struct wire_live {
     uint8_t step;   /* enum work_step or a later one */
     struct order_check order_check;
     struct work_slots slots; /* with WORK_AWAITING_SLOT */
+    struct work_preparation preparation;
     const struct wire_attempt *attempts;
     size_t attempt_count;
     const struct wire_clone *clones;

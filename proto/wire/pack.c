@@ -178,6 +178,9 @@ static void put_field(msgpack_packer *packer, const struct shape_field *field, c
     case SHAPE_TEXT:
         put_text(packer, *(const char *const *)at, field->max);
         break;
+    case SHAPE_CHARS:
+        put_text(packer, (const char *)at, field->max);
+        break;
     case SHAPE_BYTES:
         put_bytes(packer, at, field->max);
         break;

@@ -21,6 +21,7 @@ enum shape_type {
     SHAPE_HASH,      /* struct hash: bin 32 */
     SHAPE_ADDR,      /* bin 6 or 18: address, port */
     SHAPE_TEXT,      /* str, at most `max` bytes, see wire_text_ok() */
+    SHAPE_CHARS,     /* likewise, but in place: an array of `max` + 1 bytes */
     SHAPE_BYTES,     /* bin, at most `max` bytes; nil for none */
     SHAPE_STRUCT,    /* array: `item`, in place */
     SHAPE_GONE,      /* a number that nobody uses any more: 0, and skipped */

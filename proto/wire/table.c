@@ -63,6 +63,10 @@
     {                                                                                              \
         .type = SHAPE_TEXT, AT(s, f), .max = (most)                                                \
     }
+#define CHARS(s, f)                                                                                \
+    {                                                                                              \
+        .type = SHAPE_CHARS, AT(s, f), .max = sizeof((struct s *)0)->f - 1                         \
+    }
 #define BYTES(s, f, most)                                                                          \
     {                                                                                              \
         .type = SHAPE_BYTES, AT(s, f), .max = (most)                                               \
@@ -186,11 +190,12 @@ FIELDS(cancel, EVAL(wire_cancel), FENCE(wire_cancel), BOOL(wire_cancel, all),
        LIST(wire_cancel, work, work_count, WIRE_WORK_MAX, ref));
 FIELDS(progress, WORK(wire_progress, work), U32(wire_progress, passed), U32(wire_progress, failed),
        U32(wire_progress, errors), U32(wire_progress, skipped), U32(wire_progress, extra_ms),
-       U32(wire_progress, start_ms), U8(wire_progress, step), BOOL(wire_progress, has_slot),
-       U32(wire_progress, ran_ms), U32(wire_progress, work.repeats.kinds),
-       U32(wire_progress, work.repeats.failures), U32(wire_progress, work.repeats.failed_count),
-       U32(wire_progress, work.repeats.startup_ms),
-       U32(wire_progress, work.repeats.alike));
+       U32(wire_progress, start_ms), U8(wire_progress, activity.step),
+       BOOL(wire_progress, has_slot), U32(wire_progress, ran_ms),
+       U32(wire_progress, work.repeats.kinds), U32(wire_progress, work.repeats.failures),
+       U32(wire_progress, work.repeats.failed_count), U32(wire_progress, work.repeats.startup_ms),
+       U32(wire_progress, work.repeats.alike), U32(wire_progress, activity.seconds),
+       BOOL(wire_progress, activity.is_import), CHARS(wire_progress, activity.line));
 FIELDS(stands, EVAL(wire_stands), FENCE(wire_stands), PART(wire_stands, work, ref));
 
 FIELDS(read, U32(wire_read, rid), EVAL(wire_read), BYTES(wire_read, sketch, WIRE_SKETCH_MAX),
@@ -199,7 +204,16 @@ FIELDS(live, EVAL(wire_live), FENCE(wire_live), BOOL(wire_live, preparing),
        LIST(wire_live, attempts, attempt_count, WIRE_RUNNING_MAX, attempt),
        LIST(wire_live, clones, clone_count, WIRE_CLONES_MAX, clone), U8(wire_live, step),
        U32(wire_live, order_check.ms), U32(wire_live, order_check.failed),
-       U32(wire_live, slots.busy), U32(wire_live, slots.total));
+       U32(wire_live, slots.busy), U32(wire_live, slots.total),
+       U32(wire_live, preparation.counts[WORK_NO_STEP]),
+       U32(wire_live, preparation.counts[WORK_CLONING]),
+       U32(wire_live, preparation.counts[WORK_INSTALLING]),
+       U32(wire_live, preparation.counts[WORK_BUILDING]),
+       U32(wire_live, preparation.counts[WORK_COLLECTING]), TARGET(wire_live, preparation.node),
+       U32(wire_live, preparation.p), U8(wire_live, preparation.activity.step),
+       U32(wire_live, preparation.activity.seconds),
+       BOOL(wire_live, preparation.activity.is_import),
+       CHARS(wire_live, preparation.activity.line));
 FIELDS(doc, U32(wire_doc, rid), EVAL(wire_doc), U32(wire_doc, seq), BOOL(wire_doc, more),
        BYTES(wire_doc, delta, WIRE_DELTA_MAX));
 FIELDS(put, U32(wire_put, rid), EVAL(wire_put), U8(wire_put, kind),

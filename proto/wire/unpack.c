@@ -91,6 +91,17 @@ static bool take_text(struct unpack *self, uint32_t max, const char **out)
     return strlen(copy) == text.len && wire_text_ok(copy, max);
 }
 
+static bool take_chars(struct unpack *self, uint32_t max, char *out)
+{
+    struct cursor_text text;
+    if (!cursor_str(&self->in, max, &text))
+        return false;
+    if (text.len > 0)
+        memcpy(out, text.data, text.len);
+    out[text.len] = '\0';
+    return strlen(out) == text.len && wire_text_ok(out, max);
+}
+
 static bool take_bytes(struct unpack *self, uint32_t max, struct wire_bytes *out)
 {
     struct cursor_text bin;
@@ -213,6 +224,8 @@ static bool take_field(struct unpack *self, const struct shape_field *field, cha
         return take_addr(self, at);
     case SHAPE_TEXT:
         return take_text(self, field->max, at);
+    case SHAPE_CHARS:
+        return take_chars(self, field->max, at);
     case SHAPE_BYTES:
         return take_bytes(self, field->max, at);
     case SHAPE_STRUCT:

@@ -56,9 +56,33 @@ enum work_step {
     WORK_INSTALLING,
     WORK_BUILDING,
     WORK_COLLECTING,
-    WORK_AWAITING_MAJORITY, /* of a whole evaluation: it cannot go on without missing replicas */
-    WORK_AWAITING_SLOT,     /* of a whole evaluation: nothing of it runs */
+    WORK_AWAITING_MAJORITY,  /* of a whole evaluation: it cannot go on without missing replicas */
+    WORK_AWAITING_SLOT,      /* of a whole evaluation: nothing of it runs */
+    WORK_AWAITING_INSTALLER, /* of a chore, or likewise of a whole evaluation */
+    WORK_AWAITING_CHORE,     /* of a whole evaluation: the nodes prepare too many other projects */
     WORK_STEPS
+};
+
+#define WORK_LINE_MAX 200 /* bytes */
+
+/* What a chore is doing, or a session whose start hangs. A node reports each new step at once, and
+ * a slow step or import every WORK_ACTIVITY_MS. */
+#define WORK_ACTIVITY_MS 1000
+struct work_activity {
+    uint8_t step;   /* of a chore: enum work_step or a later one */
+    bool is_import; /* `line` is the path of a test module or conftest.py that is being imported */
+    uint32_t seconds;             /* of the step or the import so far; 0 while it is not slow */
+    char line[WORK_LINE_MAX + 1]; /* fit for wire_text_ok(), without secrets; may be empty */
+};
+
+/* The preparations of an evaluation, as its leader knows them. */
+struct work_preparation {
+    /* The number of projects in each step, without the controls. WORK_NO_STEP counts the other
+     * projects that are not ready yet. */
+    uint32_t counts[WORK_COLLECTING + 1];
+    uint64_t node; /* of `activity`; 0 if nothing is slow */
+    uint32_t p;
+    struct work_activity activity;
 };
 
 /* The slots of all nodes that take work. */

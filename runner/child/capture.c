@@ -70,6 +70,42 @@ void capture_text(const struct capture *self, struct buf *out)
     buf_append(out, self->tail, self->tail_len - first);
 }
 
+/* Appends a line without control characters, a terminal's control sequences and indentation. */
+static void put_plain(const char *at, const char *end, struct buf *out)
+{
+    size_t before = out->len;
+    for (; at < end; at++) {
+        if (at[0] == '\033' && at + 1 < end && at[1] == '[') {
+            at += 2;
+            while (at < end - 1 && (unsigned char)*at < '@')
+                at++;
+        } else if ((unsigned char)*at > ' ') {
+            buf_putc(out, *at);
+        } else if (out->len > before) {
+            buf_putc(out, ' ');
+        }
+    }
+}
+
+void capture_last_line(const struct capture *self, struct buf *out)
+{
+    owned_buf text = BUF_INIT;
+    capture_text(self, &text);
+    bool is_cut = capture_dropped(self) > 0;
+    const char *first = buf_str(&text) + (is_cut ? text.len - self->tail_len : 0);
+    const char *end = NULL; /* of the line that is being passed, backwards */
+    size_t before = out->len;
+    for (const char *at = buf_str(&text) + text.len; at > first && out->len == before; at--) {
+        if (at[-1] != '\n' && at[-1] != '\r')
+            continue;
+        if (end)
+            put_plain(at, end, out);
+        end = at - 1;
+    }
+    if (end && !is_cut && out->len == before)
+        put_plain(first, end, out);
+}
+
 /* The first and the last part of a text, and what was dropped between them. */
 struct halves {
     size_t head_len;

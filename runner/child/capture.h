@@ -34,6 +34,11 @@ uint64_t capture_dropped(const struct capture *self);
  * "[... N bytes left out ...]", then the tail. */
 void capture_text(const struct capture *self, struct buf *out);
 
+/* Appends the last line that is not empty, without its end, indentation and colours; or nothing.
+ * A carriage return ends a line too. Only whole lines count, because a part of one could hide a
+ * secret from a mask. */
+void capture_last_line(const struct capture *self, struct buf *out);
+
 /* A part of a stream. Places count all of its bytes, those that were dropped among them. */
 struct capture_piece {
     uint64_t from;     /* 0 where another stream has begun since: it is shorter than what was asked */

@@ -22,6 +22,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+struct capture;
 struct child;
 struct event_base;
 
@@ -112,5 +113,9 @@ void child_limit(struct child *self, enum supervise_limit limit, uint64_t used, 
 void child_drop(struct child *self);
 
 pid_t child_pid(const struct child *self);
+
+/* What it has written so far to a stream of the kind CHILD_COLLECT; borrowed. */
+const struct capture *child_output(const struct child *self);
+const struct capture *child_errors(const struct child *self);
 
 #endif

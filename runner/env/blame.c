@@ -260,6 +260,22 @@ struct diagnosis blame_read(const char *output, struct buf *message)
     return blame;
 }
 
+/* Whether the output, from the `len` bytes of a package's name on, tells of the end of its build.
+ */
+static bool has_built(const char *package, int len)
+{
+    static const char *const ends[][2] = {{" Built ", "\n"},
+                                          {" Built `", "`"},
+                                          {"Prepared metadata for: ", "\n"},
+                                          {"Created wheel for ", ":"}};
+    for (size_t i = 0; i < countof(ends); i++) {
+        owned_mem char *words = mem_printf("%s%.*s%s", ends[i][0], len, package, ends[i][1]);
+        if (strstr(package, words) != NULL)
+            return true;
+    }
+    return false;
+}
+
 char *blame_find_building(const char *output)
 {
     static const char *const starts[] = {"Building wheel for ", " Building ", "Preparing metadata for: "};
@@ -267,9 +283,7 @@ char *blame_find_building(const char *output)
         for (const char *at = output; (at = strstr(at, starts[i])) != NULL;) {
             at += strlen(starts[i]);
             int len = (int)strcspn(at, " \n");
-            owned_mem char *by_uv = mem_printf(" Built %.*s\n", len, at);
-            owned_mem char *by_pip = mem_printf("Created wheel for %.*s:", len, at);
-            if (len > 0 && len < 200 && !strstr(at, by_uv) && !strstr(at, by_pip) && strncmp(at, "wheel", 5) != 0)
+            if (len > 0 && len < 200 && !has_built(at, len) && strncmp(at, "wheel", 5) != 0)
                 return mem_strndup(at, (size_t)len);
         }
     }

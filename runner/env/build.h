@@ -78,6 +78,9 @@ bool build_is_portable(const struct build *self);
 /* Whether its resolver has ended. That of pip installs, too. */
 bool build_has_chosen(const struct build *self);
 
+/* As env_put_activity(). */
+void build_put_activity(const struct build *self, struct buf *out);
+
 /* Kills it and forgets it; `done` is not called. */
 void build_drop(struct build *self_owned);
 

@@ -35,6 +35,8 @@ extern const unsigned char venv_pkg_resources_py[];
 /* Without this log uv is silent about a 401 or 403 that it can avoid by choosing other versions,
  * and about requests that it repeats. */
 #define UV_LOG "RUST_LOG=uv_client::registry_client=debug,uv_client::retry=trace,uv_resolver=warn"
+/* Only this log names a package whose code runs to tell its dependencies. */
+#define UV_LOG_SOURCES ",uv_distribution::source=debug"
 
 #define AUTHORITIES "authorities.pem"
 
@@ -272,7 +274,8 @@ static void take_uv(struct build_command *self, const struct build *build, const
                                      "--no-config", "--no-progress", "--python",
                                      keep(self, mem_printf("%s/bin/python", seen->tree)),
                                      "--cache-dir", seen->cache, "--link-mode", "copy", NULL});
-    var(self, UV_LOG);
+    var(self, build->step == BUILD_RESOLVE || build->step == BUILD_BUILDS ? UV_LOG UV_LOG_SOURCES
+                                                                          : UV_LOG);
     take_timeout(self, build, "UV_HTTP_TIMEOUT");
     if (has_uv_config(build))
         arg(self, keep(self, mem_printf("--config-file=%s/" UV_CONFIG, seen->in)));

@@ -145,20 +145,43 @@ static void start_build(struct env_store *self, struct entry *entry)
                                                .log = ""});
 }
 
+static bool waits_in(const struct env_ticket *ticket, enum entry_state state)
+{
+    return ticket->entry != NULL && env_entry_home(ticket->entry)->state == state;
+}
+
+static bool has_installer(const struct env_store *self, uint64_t submitter)
+{
+    for (const struct env_ticket *at = self->tickets; at != NULL; at = at->next) {
+        if (at->submitter == submitter && waits_in(at, ENTRY_BUILDING))
+            return true;
+    }
+    return false;
+}
+
+/* Returns the entry to build now, or NULL. A submitter without an installer goes first, and may use
+ * one more than `builds_max`. So one user's slow builds do not stop the others. */
+static struct entry *choose_queued(const struct env_store *self)
+{
+    if (self->building > self->config.builds_max)
+        return NULL;
+    for (const struct env_ticket *at = self->tickets; at != NULL; at = at->next) {
+        if (at->submitter != 0 && waits_in(at, ENTRY_QUEUED) && !has_installer(self, at->submitter))
+            return env_entry_home(at->entry);
+    }
+    struct entry *first = NULL;
+    for (size_t i = 0; i < self->entry_count && self->building < self->config.builds_max; i++) {
+        struct entry *entry = self->entries[i];
+        if (entry->state == ENTRY_QUEUED && (first == NULL || entry->queued_ms < first->queued_ms))
+            first = entry;
+    }
+    return first;
+}
+
 static void start_queued(struct env_store *self)
 {
-    while (self->building < self->config.builds_max) {
-        struct entry *first = NULL;
-        for (size_t i = 0; i < self->entry_count; i++) {
-            struct entry *entry = self->entries[i];
-            if (entry->state == ENTRY_QUEUED &&
-                (first == NULL || entry->queued_ms < first->queued_ms))
-                first = entry;
-        }
-        if (first == NULL)
-            return;
-        start_build(self, first);
-    }
+    for (struct entry *entry; (entry = choose_queued(self)) != NULL;)
+        start_build(self, entry);
 }
 
 /* ---- requests ---- */
@@ -511,6 +534,7 @@ struct env_ticket *env_acquire(struct env_store *self, const struct env_request 
     while (*end != NULL)
         end = &(*end)->next;
     *end = ticket;
+    ticket->submitter = request->submitter;
     ticket->python = python_find(self->pythons, self->python_count, request->python);
     if (check_date(self, request->as_of, &ticket->refusal) != 0) {
         ticket->blame = BLAME_CLUSTER;
@@ -532,6 +556,26 @@ struct env_ticket *env_acquire(struct env_store *self, const struct env_request 
 bool env_store_has_jails(const struct env_store *self) { return self->config.runtime_dir != NULL; }
 
 bool env_must_wait(const struct env_ticket *ticket) { return ticket->waited; }
+
+bool env_awaits_installer(const struct env_ticket *ticket)
+{
+    return waits_in(ticket, ENTRY_QUEUED);
+}
+
+void env_put_activity(const struct env_ticket *ticket, struct buf *out)
+{
+    if (waits_in(ticket, ENTRY_BUILDING))
+        build_put_activity(env_entry_home(ticket->entry)->build, out);
+    else if (needs_check(ticket))
+        buf_puts(out, "checking the installed files");
+    else if (waits_in(ticket, ENTRY_READY)) /* env_renew_holds() */
+        buf_puts(out, "looking for newer versions of the packages");
+}
+
+void env_store_redact(const struct env_store *self, const char *text, struct buf *out)
+{
+    env_settings_redact(&self->settings, text, strlen(text), out);
+}
 
 void env_store_expect(struct env_store *self)
 {

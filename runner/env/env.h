@@ -149,7 +149,7 @@ struct env_config {
     bool renews_early;           /* with uv, also after an hour, in the background */
     uint64_t cap_bytes;          /* finished environments in all, 0: 8 GiB */
     uint64_t build_max_bytes;    /* all that one build writes; 0: half of cap_bytes */
-    unsigned builds_max;         /* at once, 0: 4; they wait for the network */
+    unsigned builds_max;         /* at once, 0: 4; one more for a submitter who has none of them */
     const char *shared;          /* a folder in which nodes of this user share what they installed
                                     (lend.h); NULL: none. Not without jails */
     const struct env_peers *peers; /* borrowed; NULL: none. See env_store_set_peers() */
@@ -222,6 +222,7 @@ struct env_request {
      * the request fails with ENV_OTHER_PYTHON. A store without uv ignores them. */
     const char *other_pythons;
     const char *name;         /* who asks, for the log ("course/alice"); may be NULL */
+    uint64_t submitter;       /* on whose behalf; 0 is the node, which gets no further installer */
     bool is_strict;           /* all of it or nothing; else what cannot be installed is left out */
     /* NULL: this node decides. Else the `missing` of an environment for the same lists, maybe "":
      * the result has the same `missing`, or the request fails with BLAME_CLUSTER. */
@@ -274,6 +275,16 @@ void env_store_expect(struct env_store *self);
 
 /* Says whether the request needs a build, as opposed to finding its environment. */
 bool env_must_wait(const struct env_ticket *ticket);
+
+/* Says whether the request's build has not begun, because all installers are busy. */
+bool env_awaits_installer(const struct env_ticket *ticket);
+
+/* Appends one line, without its end, on what the request waits for now. It may quote an installer,
+ * so it needs env_store_redact(). */
+void env_put_activity(const struct env_ticket *ticket, struct buf *out);
+
+/* env_settings_redact() with the store's settings. */
+void env_store_redact(const struct env_store *self, const char *text, struct buf *out);
 
 /* Forgets a request: `done` will not be called. The last one to leave stops the build. */
 void env_cancel(struct env_ticket *ticket_owned);

@@ -10,6 +10,7 @@ import os
 import struct
 import sys
 from _blake2 import blake2b
+from typing import Any, Iterator
 
 import pytest
 from _pytest.config import Config
@@ -211,12 +212,14 @@ class _Ids:
 
 class Watcher:
     """What keeps pytest from starting, or ends it before its time: told once, by its cause. Registered
-    beside one of those below, which have hooks of the same names."""
+    beside one of those below, which have hooks of the same names. It also tells which file is being
+    imported, since that may never end."""
 
     def __init__(self, stream, root, causes_, hints):
         self.stream = stream
         self.hints = hints  # warnings that have not been sent, and may name the cause
         self.causes = causes_
+        self.top = os.path.join(root, "")
         self.outside = (os.path.join(root, OUTSIDE), os.path.join(root, MIRROR))
         self.told = False
         self.error = None
@@ -272,8 +275,37 @@ class Watcher:
         if report.outcome == "failed":
             self.has_failures = True
 
+    def tell_import(self, path: str) -> None:
+        """"An empty path means that the import has ended."""
+        self.stream.send(r.IMPORTING, r.cut(path[len(self.top):] if path.startswith(self.top) else path, r.PATH_MAX))
+        self.stream.flush()
+
+    def watch_conftests(self, manager: Any) -> None:
+        """pytest has no hook before the import of a conftest.py."""
+        import_conftest = manager._importconftest
+
+        def watched(conftestpath: Any, *arguments: Any, **keywords: Any) -> Any:
+            __tracebackhide__ = True
+            self.tell_import(str(conftestpath))
+            try:
+                return import_conftest(conftestpath, *arguments, **keywords)
+            finally:
+                self.tell_import("")
+
+        manager._importconftest = watched
+
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_make_collect_report(self, collector: Any) -> Iterator[None]:
+        is_module = isinstance(collector, pytest.Module)
+        if is_module:
+            self.tell_import(path_of(collector))
+        yield
+        if is_module:
+            self.tell_import("")
+
     def pytest_load_initial_conftests(self, early_config):
         """The keys mesh_* belong to the plugin of `pytest --mesh`, which is not installed here."""
+        self.watch_conftests(early_config.pluginmanager)
         unknown = getattr(early_config, "_get_unknown_ini_keys", list)
         early_config._get_unknown_ini_keys = lambda: [key for key in unknown() if not key.startswith("mesh_")]
 

@@ -404,6 +404,10 @@ uint32_t job_startup_ms(const struct job *self);
 /* What it has printed so far; of modules that share its process, what one of them has. */
 const struct capture *job_printed(const struct job *self, size_t module);
 
+/* Returns the test module or conftest.py that the job's process is importing, borrowed, and sets
+ * the time so far; or returns NULL. The path comes from the sandbox, so it may be any text. */
+const char *job_find_import(const struct job *self, uint64_t *took_ms);
+
 /* Together: `modules` run elsewhere. The process leaves them out, but for one that has begun by
  * then. Each call names all of them. */
 void job_leave_out(struct job *self, const size_t *modules, size_t count);

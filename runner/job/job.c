@@ -151,8 +151,11 @@ static void take_packet(struct job *self, const void *packet, size_t len, pid_t 
     if (job_preload_take(self, packet, len))
         return;
     size_t now = self->together.now;
+    unsigned imports = self->verdict.imports;
     if (verdict_take(&self->verdict, packet, len))
         self->progress_due = true;
+    if (self->verdict.imports != imports)
+        self->importing_ms = clock_mono_ms();
     job_tell_early(self, now, packet, len);
     job_follow_turn(self);
 }
@@ -185,6 +188,12 @@ static bool drain_records(struct job *self, unsigned packets)
 }
 
 void job_read_records(struct job *self) { (void)drain_records(self, 4096); }
+
+const char *job_find_import(const struct job *self, uint64_t *took_ms)
+{
+    *took_ms = clock_mono_ms() - self->importing_ms;
+    return self->verdict.importing.len > 0 ? buf_str(&self->verdict.importing) : NULL;
+}
 
 static void show_progress(struct job *self, uint64_t now_ms)
 {

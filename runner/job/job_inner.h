@@ -120,6 +120,7 @@ struct job {
     struct own_span process_mark; /* when the current one was */
     struct own_span import_mark;  /* when that sent its first record */
     struct own_span suspend_mark; /* when it was suspended; zeros once a process is sent */
+    uint64_t importing_ms; /* when `verdict.importing` last changed */
     uint64_t progress_ms;
     bool progress_due;
     bool begun;

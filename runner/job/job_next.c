@@ -64,6 +64,7 @@ static void reset_process(struct job *self)
     self->sent = false;
     self->pid = 0;
     self->payload = 0;
+    buf_clear(&self->verdict.importing);
     self->owed_signal = 0;
     self->wait_status = 0;
     self->confined = (struct confine_end){0};

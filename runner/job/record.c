@@ -138,6 +138,9 @@ static size_t read_fields(struct cursor *in, struct record *out)
     case RECORD_NEIGHBOUR:
         out->neighbour.begins = read_choice(in, 2) == 1;
         return 1;
+    case RECORD_IMPORTING:
+        cursor_str(in, RECORD_PATH_MAX, &out->importing);
+        return 1;
     case RECORD_STAGE:
         read_index(in, &out->stage.module);
         out->stage.what = (enum record_stage)read_choice(in, RECORD_STAGES);

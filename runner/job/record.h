@@ -43,6 +43,8 @@
  *  25 sought      index + 1 or 0, text       a test, or the module's import, failed for a file that
  *                                            lies elsewhere: `doc_function.sought`
  *  26 neighbour   1 or 0                     the import of another process's module begins, or ends
+ *  27 importing   path                       the import of a test module or conftest.py begins;
+ *                                            "": it has ended
  */
 #ifndef RUNNER_JOB_RECORD_H
 #define RUNNER_JOB_RECORD_H
@@ -102,6 +104,7 @@ enum record_kind {
     RECORD_CODED,
     RECORD_SOUGHT,
     RECORD_NEIGHBOUR,
+    RECORD_IMPORTING,
     RECORD_KINDS,
 };
 
@@ -250,6 +253,7 @@ struct record {
         } checked;
         struct cursor_text missing;
         struct cursor_text coded;
+        struct cursor_text importing;
         struct {
             uint64_t test;
             struct cursor_text text;

@@ -1026,6 +1026,8 @@ void session_free(struct session *self)
 }
 
 /* In a shared process, a module's output is available only during its turn. */
+const struct job *session_job(const struct session *self) { return self->job; }
+
 const struct capture *session_printed(const struct session *self, size_t module)
 {
     size_t at = 0;

@@ -107,6 +107,9 @@ uint32_t session_poll(struct session *self, bool is_wanted);
  * longer extends the session's time. */
 void session_hurry(struct session *self);
 
+/* Returns its current job, borrowed; or NULL. */
+const struct job *session_job(const struct session *self);
+
 /* Returns a running module's output so far, borrowed, or NULL if it is not running. */
 const struct capture *session_printed(const struct session *self, size_t module);
 

@@ -189,6 +189,7 @@ bool together_take(struct together *self, struct verdict *process, const struct 
     case RECORD_CHECKED:
     case RECORD_TIMEOUT:
     case RECORD_NEIGHBOUR:
+    case RECORD_IMPORTING:
     case RECORD_KINDS:
         break;
     }

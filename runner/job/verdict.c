@@ -39,6 +39,7 @@ void verdict_fini(struct verdict *self)
     verdict_drop_functions(self);
     buf_fini(&self->warned);
     buf_fini(&self->internal);
+    buf_fini(&self->importing);
     buf_fini(&self->blob);
 }
 
@@ -360,6 +361,11 @@ bool verdict_take_record(struct verdict *self, const struct record *record)
     switch (record->kind) {
     case RECORD_BEGIN:
         self->begun = true;
+        return false;
+    case RECORD_IMPORTING:
+        buf_clear(&self->importing);
+        buf_append(&self->importing, record->importing.data, record->importing.len);
+        self->imports++;
         return false;
     case RECORD_COLLECTED:
         return take_collected(self, record);

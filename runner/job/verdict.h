@@ -162,6 +162,8 @@ struct verdict {
     bool says_full;      /* a test was told that there is no space left: its own word */
     struct buf warned;   /* a line for each warning, as verdict_conclude() writes it */
     struct buf internal; /* what kept pytest from starting or ended it: a line, then all of it */
+    struct buf importing; /* the file that its process is importing; or empty */
+    unsigned imports;     /* counts the changes of `importing` */
     struct verdict_module *modules;
     size_t module_count;
     size_t module_capacity;

@@ -14,6 +14,7 @@ import fnmatch
 import functools
 import http.client
 import json
+import shutil
 import time
 import unicodedata
 import urllib.parse
@@ -59,17 +60,18 @@ class Progress:
         self.has_shown_wait = False
 
     def show_wait(self, text: str) -> None:
-        """A log gets the first wait at once, because no further event may come for minutes."""
+        """A log gets the first wait at once, because no further event may come for minutes. So does a slow step."""
         if self.is_live or self.has_shown_wait:
             self.show(text)
         else:
             self.alert(text, False)
+            self.printed_at = time.monotonic()
         self.has_shown_wait = True
 
     def show(self, text: str) -> None:
         now = time.monotonic()
         if self.is_live:
-            self.reporter.rewrite("mesh: " + text, erase=True)
+            self.reporter.rewrite(("mesh: " + text)[:shutil.get_terminal_size().columns - 1], erase=True)
         elif self.reporter and not self.is_quiet and now - self.printed_at >= PROGRESS_INTERVAL_S:
             self.printed_at = now
             self.reporter.write_line("mesh: " + text)
@@ -281,6 +283,8 @@ class Evaluation:
                         early.show_repeats(data)
                         if "wait" in data:
                             self.progress.show_wait(data["wait"]["message"])
+                        elif "node" in data.get("preparation", {}):
+                            self.progress.show_wait(data["preparation"]["message"])
                         else:
                             self.progress.show(describe_progress({**data, "projects": projects}))
                     excused = count_failures(done.get(path, {}) for path in early.excused)

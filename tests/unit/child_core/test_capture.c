@@ -130,6 +130,33 @@ static void a_long_output_is_read_around_its_gap(void **unused)
     capture_fini(&kept);
 }
 
+static void the_last_line_is_whole_and_plain(void **unused)
+{
+    (void)unused;
+    static const struct {
+        const char *output, *line;
+    } rows[] = {
+        {"", ""},
+        {"one\n", "one"},
+        {"one\ntwo", "one"},
+        {"one\r\n \n\n", "one"},
+        {"1%\r2%\r3", "2%"},
+        {" \033[1;3ma\tb\033[0m\n", "a b"},
+        {"a\033[\n", "a"},
+        {"head is kept\nthe middle is not\nend\n", "end"},
+        {"head is kept\nthis line is cut at its start\n", ""},
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct capture kept;
+        owned_buf line = BUF_INIT;
+        capture_init(&kept, 16, 8);
+        capture_add(&kept, rows[i].output, strlen(rows[i].output));
+        capture_last_line(&kept, &line);
+        assert_string_equal(buf_str(&line), rows[i].line);
+        capture_fini(&kept);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -137,6 +164,7 @@ int main(void)
         cmocka_unit_test(the_middle_is_left_out_and_counted),
         cmocka_unit_test(a_head_alone_needs_no_tail),
         cmocka_unit_test(pieces_do_not_matter),
+        cmocka_unit_test(the_last_line_is_whole_and_plain),
         cmocka_unit_test(a_short_output_is_read_from_any_place),
         cmocka_unit_test(a_long_output_is_read_around_its_gap),
     };

@@ -327,6 +327,31 @@ static void the_step_of_a_preparation_ends_with_its_node(void **unused)
     assert_int_equal(queue_preparation_step(queue, 1), WORK_NO_STEP);
 }
 
+static void a_wait_for_a_preparation_or_an_installer_has_its_reason(void **unused)
+{
+    (void)unused;
+    uint32_t counts[WORK_COLLECTING + 1] = {0};
+    peer_with(A, 11);
+    given_a_project(11);
+    claim_with(A, (struct wire_claim){.eid = 1, .slots = 1});
+    passes(2 * QUEUE_NOTABLE_WAIT_MS);
+    assert_int_equal(queue_awaited(queue, 1), WORK_AWAITING_CHORE);
+    claim_chore(A, 1, NULL, 0);
+    struct queue_event report = {
+        .kind = QUEUE_PREPARES, .peer = A, .work = assigned(0), .step = WORK_AWAITING_INSTALLER};
+    step(report);
+    passes(2 * QUEUE_NOTABLE_WAIT_MS);
+    assert_int_equal(queue_awaited(queue, 1), WORK_AWAITING_INSTALLER);
+    assert_int_equal(queue_preparation_step(queue, 1), WORK_INSTALLING);
+    report.step = WORK_INSTALLING;
+    step(report);
+    project(1, 1);
+    passes(QUEUE_NOTABLE_WAIT_MS);
+    assert_int_equal(queue_awaited(queue, 1), WORK_NO_STEP);
+    queue_count_steps(queue, 1, 2, counts);
+    assert_true(counts[WORK_INSTALLING] == 1 && counts[WORK_NO_STEP] == 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -343,6 +368,7 @@ int main(void)
         TOLD(a_chore_goes_back_once_from_a_node_that_lacks_more),
         TOLD(only_a_module_that_had_begun_follows_a_loss),
         TOLD(the_step_of_a_preparation_ends_with_its_node),
+        TOLD(a_wait_for_a_preparation_or_an_installer_has_its_reason),
         TOLD(forgiven_time_moves_the_deadline),
         TOLD(a_lost_module_goes_to_another_node_while_there_is_one),
         TOLD(a_lost_undivided_suite_moves_as_one_session),

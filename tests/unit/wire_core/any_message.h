@@ -145,6 +145,9 @@ static inline void any_field(struct pool *self, const struct shape_field *field,
     case SHAPE_TEXT:
         *(const char **)at = any_text(self, field->max);
         break;
+    case SHAPE_CHARS:
+        snprintf((char *)at, field->max + 1, "%s", any_text(self, field->max));
+        break;
     case SHAPE_BYTES:
         number = any_number(self, field->max < 70000 ? field->max : 70000);
         *(struct wire_bytes *)at = (struct wire_bytes){pool_room(self, number, 1), number};
@@ -232,6 +235,8 @@ static inline bool same_field(const struct shape_field *field, const char *a, co
         return wire_addr_compare(at_a, at_b) == 0;
     case SHAPE_TEXT:
         return strcmp(*(const char *const *)at_a, *(const char *const *)at_b) == 0;
+    case SHAPE_CHARS:
+        return strcmp((const char *)at_a, (const char *)at_b) == 0;
     case SHAPE_BYTES:
         return bytes_a->len == bytes_b->len &&
                (bytes_a->len == 0 || memcmp(bytes_a->data, bytes_b->data, bytes_a->len) == 0);
