@@ -47,6 +47,7 @@
 #include "proto/base/hash.h"
 #include "proto/base/id.h"
 #include "proto/base/outcome.h"
+#include "proto/base/periods.h"
 #include "proto/base/repeats.h"
 #include "proto/base/slices.h"
 #include "proto/base/student_facts.h"
@@ -449,6 +450,8 @@ struct doc_seal {
     /* The first leader, and the one that first proposed this content. Both are NULL if they are the
      * same node, or without `doc_fence.first`. */
     const struct doc_leader *taken_from, *taken_by;
+    const struct period *periods; /* as the first proposer has recorded them. Needs RULE_PERIODS */
+    size_t period_count;
     uint64_t dig; /* computed */
 };
 

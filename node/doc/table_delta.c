@@ -82,6 +82,14 @@ static void finish_seal(void *self)
     seal->dig = 0; /* doc_apply() computes the digest */
 }
 
+#define FIELD_STRUCT struct period
+static const struct field period_rows[] = {
+    {"from_ms", FIELD_UINT(from_ms, UINT32_MAX)},
+    {"kind", FIELD_UINT(kind, UINT8_MAX)},
+};
+static FIELD_TABLE(period);
+#undef FIELD_STRUCT
+
 #define FIELD_STRUCT struct doc_seal
 static const struct field doc_seal_rows[] = {
     {"state", FIELD_UINT(state, DOC_COMMITTED)},
@@ -91,6 +99,7 @@ static const struct field doc_seal_rows[] = {
     {"cancelled", FIELD_BOOL(cancelled)},
     {"taken_from", FIELD_POINTER(taken_from, doc_leader)},
     {"taken_by", FIELD_POINTER(taken_by, doc_leader)},
+    {"periods", FIELD_ARRAY(periods, period_count, period, PERIODS_MAX)},
     {"sources", FIELD_ARRAY(sources, source_count, doc_source, DOC_PROJECTS_MAX)},
     {"sets", FIELD_ARRAY(sets.items, sets.count, doc_set, DOC_SETS_MAX)},
     {"plans", FIELD_ARRAY(plans, plan_count, doc_plan, DOC_PROJECTS_MAX)},

@@ -2,6 +2,7 @@
 #include "node/own/own_inner.h"
 
 #include "proto/base/mem.h"
+#include "proto/base/u64.h"
 
 void round_begin(struct own *self, struct eval *eval, enum wire_put_kind kind)
 {
@@ -199,6 +200,17 @@ void lead_put_low(struct own *self, uint64_t peer, const struct wire_put_low *lo
 
 /* ---- leading --------------------------------------------------------------------------------- */
 
+/* The time before the first leader begins, in which the replicas store the request, counts as
+ * preparing. A later leader does not know what has happened before it. */
+static void begin_periods(const struct own *self, struct eval *eval, const struct doc *doc)
+{
+    if (eval->periods.count > 0 || !rules_apply(doc->req, RULE_PERIODS))
+        return;
+    uint64_t age_ms = self->wall_ms - u64_min(doc->req->created_ms, self->wall_ms);
+    eval->submitted_ms = self->now_ms - age_ms;
+    periods_note(&eval->periods, eval->mine.epoch == 1 ? PERIOD_PREPARING : PERIOD_UNKNOWN, 0);
+}
+
 void lead_activate(struct own *self, struct eval *eval)
 {
     const struct doc *doc = own_doc(self, eval->id);
@@ -210,13 +222,29 @@ void lead_activate(struct own *self, struct eval *eval)
         if (!doc->seal && !doc->cancel && !doc_is_complete(doc)) {
             own_emit(self, OWN_ACTIVE, eval->id)->fence = eval->mine;
             eval->is_told = true;
+            begin_periods(self, eval, doc);
         }
     }
     eval_look(self, eval);
 }
 
+void own_note_period(struct own *self, uint64_t id, enum period_kind kind, uint64_t now_ms)
+{
+    struct eval *eval = evals_find(self, id);
+    if (eval && eval->is_told && eval->periods.count > 0)
+        periods_note(&eval->periods, kind, now_ms - eval->submitted_ms);
+}
+
+const struct periods *own_periods(const struct own *self, uint64_t id)
+{
+    static const struct periods none;
+    const struct eval *eval = evals_find(self, id);
+    return eval ? &eval->periods : &none;
+}
+
 void lead_end(struct own *self, struct eval *eval)
 {
+    own_note_period(self, eval->id, PERIOD_UNKNOWN, self->now_ms);
     if (eval->is_told)
         own_emit(self, OWN_STEPPED_DOWN, eval->id)->fence = eval->mine;
     eval->is_told = false;

@@ -272,6 +272,13 @@ bool own_reaches_majority(const struct own *self, uint64_t id);
  * lacks its files or its secret. That stays true when this node takes the lead to end it. */
 bool own_is_stranded(const struct own *self, uint64_t id);
 
+/* Records what an evaluation is doing from `now_ms` on, for its final result. Does nothing unless
+ * this node leads it, and its request has RULE_PERIODS. */
+void own_note_period(struct own *self, uint64_t id, enum period_kind kind, uint64_t now_ms);
+
+/* Returns the periods that this node has recorded, borrowed until the next call that changes `self`. */
+const struct periods *own_periods(const struct own *self, uint64_t id);
+
 /* The numbers of questions (rid) that own asks have this bit clear, those of sync have it set. */
 #define OWN_RID_SYNC UINT32_C(0x80000000)
 

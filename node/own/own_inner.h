@@ -112,6 +112,8 @@ struct eval {
     uint64_t fresh_ms;  /* something was last heard from the owner */
     uint64_t withdraw_ms; /* 0 unless another request blocks it */
     uint64_t handed_ms; /* HANDING: since */
+    struct periods periods;
+    uint64_t submitted_ms; /* with `periods`: on the monotonic clock, modulo 2^64 */
 };
 
 /* What an append was for. */

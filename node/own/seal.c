@@ -41,16 +41,24 @@ static void settle(struct own *self, struct eval *eval, const struct doc *doc,
         eval->mine;
 }
 
-/* Names both leaders in a new proposal, unless this node was the first. An adopted proposal keeps
- * its names, because clients may have seen it as the result. */
-static void name_takeover(const struct own *self, const struct doc *doc, struct delta *proposal)
+/* Adds the periods to a new proposal, and names both leaders unless this node was the first. An
+ * adopted proposal keeps its own, because clients may have seen it as the result. */
+static void add_history(const struct own *self, const struct eval *eval, const struct doc *doc,
+                        struct delta *proposal)
 {
     const struct doc_leader *first = doc->fence->first;
-    if (doc->seal || !first || first->id == self->self)
+    if (doc->seal)
         return;
     struct doc_seal seal = *proposal->seal;
-    seal.taken_from = first;
-    seal.taken_by = &(struct doc_leader){self->self, self->config.name, self->config.addr};
+    const struct doc_leader leader = {self->self, self->config.name, self->config.addr};
+    struct periods periods = eval->periods;
+    periods_end(&periods, self->now_ms - eval->submitted_ms);
+    seal.periods = periods.items;
+    seal.period_count = periods.count;
+    if (first && first->id != self->self) {
+        seal.taken_from = first;
+        seal.taken_by = &leader;
+    }
     proposal->seal = doc_copy_seal(proposal->arena, &seal);
 }
 
@@ -59,7 +67,7 @@ static void begin(struct own *self, struct eval *eval, const struct doc *doc)
     owned_delta delta;
     self->stats.adopted += doc->seal != NULL;
     doc_make_seal(doc, eval->mine, self->config.gen, self->wall_ms, &delta);
-    name_takeover(self, doc, &delta);
+    add_history(self, eval, doc, &delta);
     if (eval->is_solo) /* its fence has no majority: its seal can get none either */
         settle(self, eval, doc, delta.seal, DOC_PROVISIONAL);
     else

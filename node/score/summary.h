@@ -97,6 +97,7 @@ struct summary_live {
     bool preparing;  /* somebody fetches, unpacks or builds for this evaluation */
     const struct summary_running *running;
     size_t running_count;
+    struct periods periods;
 };
 
 /* One file, also if it runs in parts (parts.h). */

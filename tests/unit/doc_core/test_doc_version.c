@@ -188,6 +188,9 @@ static const struct {
     {"", "sets", 9},
     {"sets", "older", 10},
     {"sets", "aged", 10},
+    {"seal", "periods", 10},
+    {"periods", "from_ms", 10},
+    {"periods", "kind", 10},
 };
 
 static unsigned version_of(const char *under, const char *key)
