@@ -109,6 +109,19 @@ enum work_step queue_awaited(const struct queue *self, uint64_t eval)
     return is_notable ? found->awaited : WORK_NO_STEP;
 }
 
+enum period_kind queue_period(const struct queue *self, uint64_t eval)
+{
+    const struct queue_eval *found = queue_eval_find(self, eval);
+    if (!found)
+        return PERIOD_PREPARING;
+    if (found->active_ms < self->tick_ms)
+        return found->awaited == WORK_AWAITING_SLOT ? PERIOD_AWAITING_SLOT : PERIOD_PREPARING;
+    if (found->running > found->chores)
+        return PERIOD_RUNNING;
+    bool is_ready = found->chores + found->unready == 0;
+    return is_ready && found->waiting > 0 ? PERIOD_AWAITING_SLOT : PERIOD_PREPARING;
+}
+
 struct work_slots queue_slots(const struct queue *self)
 {
     struct work_slots slots = {0};

@@ -638,6 +638,7 @@ void host_live(const struct host *self, uint64_t id, struct host_live *out)
                                      .start_ms = out->live.now_ms - (now_ms - running[i].since_ms),
                                      .tally = running[i].tally};
     out->live.running = out->running;
+    out->live.periods = mesh_periods(self->mesh, id);
     out->live.preparing = mesh_is_preparing(self->mesh, id);
     out->step = mesh_preparation_step(self->mesh, id);
     out->slots = mesh_awaited_slots(self->mesh, id);

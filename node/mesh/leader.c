@@ -77,6 +77,13 @@ void leader_step(struct mesh *self, const struct queue_event *event)
     }
     for (size_t i = 0; i < out->gave_up_count; i++)
         give_up(self, &out->gave_up[i].work, out->gave_up[i].blame);
+    for (size_t i = 0; i < self->led_count; i++) {
+        const struct led *led = self->leds[i];
+        enum period_kind kind = led->wait == WORK_AWAITING_MAJORITY
+                                    ? PERIOD_AWAITING_REPLICAS
+                                    : queue_period(self->queue, led->eval);
+        own_note_period(self->own, led->eval, kind, self->now_ms);
+    }
 }
 
 void leader_on_ballot(struct mesh *self, uint64_t eval, struct ballot ballot)

@@ -373,6 +373,9 @@ struct order_check mesh_order_check(const struct mesh *self, uint64_t eval);
 /* The mesh's slots while the step is WORK_AWAITING_SLOT; zeros if no slot is awaited. */
 struct work_slots mesh_awaited_slots(const struct mesh *self, uint64_t eval);
 
+/* The periods so far, as the leader has last reported them; none without such a report. */
+struct periods mesh_periods(const struct mesh *self, uint64_t eval);
+
 /* How busy this node is, as leader and as executor. */
 struct mesh_load {
     unsigned slots;

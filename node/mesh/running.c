@@ -186,6 +186,12 @@ struct order_check mesh_order_check(const struct mesh *self, uint64_t eval)
     return check;
 }
 
+struct periods mesh_periods(const struct mesh *self, uint64_t eval)
+{
+    const struct view *view = led_find(self, eval) ? NULL : view_find(self, eval);
+    return view ? view->periods : *own_periods(self->own, eval);
+}
+
 /* ---- reports to other nodes ------------------------------------------------------------------ */
 
 /* Returns the progress of the clones as an owned array for a LIVE message. */
@@ -228,6 +234,7 @@ void running_send(struct mesh *self, uint64_t peer, uint64_t eval)
                                   .skipped = running[i].tally.skipped};
     size_t clone_count;
     owned_mem struct wire_clone *clones = encode_clones(self, eval, &clone_count);
+    const struct periods *periods = own_periods(self->own, eval);
     struct wire_msg msg = {.kind = WIRE_LIVE,
                            .live = {.eid = eval,
                                     .fence = led->ballot,
@@ -239,6 +246,8 @@ void running_send(struct mesh *self, uint64_t peer, uint64_t eval)
                                     .attempts = attempts,
                                     .attempt_count = count,
                                     .clones = clones,
-                                    .clone_count = clone_count}};
+                                    .clone_count = clone_count,
+                                    .periods = periods->items,
+                                    .period_count = periods->count}};
     step_send(self, peer, &msg);
 }

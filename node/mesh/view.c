@@ -139,6 +139,7 @@ void view_on_live(struct mesh *self, uint64_t peer, const struct wire_live *live
                           .slots = live->slots,
                           .preparation = live->preparation,
                           .step = live->step < WORK_STEPS ? live->step : WORK_NO_STEP,
+                          .periods = periods_of(live->periods, live->period_count),
                           .running = mem_new_array(live->attempt_count + 1, sizeof *view->running),
                           .clones = mem_new_array(live->clone_count + 1, sizeof *view->clones)};
     for (size_t i = 0; i < live->attempt_count; i++)

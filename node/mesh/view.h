@@ -15,6 +15,7 @@ struct view {
     struct work_preparation preparation;
     bool is_preparing;
     enum work_step step;
+    struct periods periods;
     struct mesh_running *running;
     size_t count;
     struct mesh_clone *clones;

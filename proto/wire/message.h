@@ -12,6 +12,7 @@
 #define WIRE_MESSAGE_H
 
 #include "proto/base/hash.h"
+#include "proto/base/periods.h"
 #include "proto/wire/member.h"
 #include "proto/wire/work.h"
 
@@ -387,6 +388,8 @@ struct wire_live {
     size_t attempt_count;
     const struct wire_clone *clones;
     size_t clone_count;
+    const struct period *periods;
+    size_t period_count;
 };
 
 /* One piece of the answer to a READ: a document comes in as many as it needs. */

@@ -143,6 +143,7 @@ GROWN_SHAPE(attempt, wire_attempt, 1, WORK_IDS(wire_attempt), ID(wire_attempt, n
            U32(wire_attempt, errors), U32(wire_attempt, skipped), U8(wire_attempt, repeats));
 PART_SHAPE(clone, wire_clone, U32(wire_clone, p), U8(wire_clone, phase), U64(wire_clone, bytes),
            U32(wire_clone, objects), U16(wire_clone, tries));
+PART_SHAPE(period, period, U32(period, from_ms), U8(period, kind));
 
 FIELDS(to, ID(wire_to, node));
 FIELDS(ping, U32(wire_ping, seq), TARGET(wire_ping, target));
@@ -213,7 +214,8 @@ FIELDS(live, EVAL(wire_live), FENCE(wire_live), BOOL(wire_live, preparing),
        U32(wire_live, preparation.p), U8(wire_live, preparation.activity.step),
        U32(wire_live, preparation.activity.seconds),
        BOOL(wire_live, preparation.activity.is_import),
-       CHARS(wire_live, preparation.activity.line));
+       CHARS(wire_live, preparation.activity.line),
+       LIST(wire_live, periods, period_count, PERIODS_MAX, period));
 FIELDS(doc, U32(wire_doc, rid), EVAL(wire_doc), U32(wire_doc, seq), BOOL(wire_doc, more),
        BYTES(wire_doc, delta, WIRE_DELTA_MAX));
 FIELDS(put, U32(wire_put, rid), EVAL(wire_put), U8(wire_put, kind),
