@@ -133,17 +133,29 @@ function idleSpans(bars, total, isOpen) {
   return isOpen ? [...spans, [busyUntil, total]] : spans.slice(0, count);
 }
 
-function band(spans, total) {
+function band([title, spans], total) {
   const outline = spans.map(([from, to]) => `M${from} 0H${to}V1H${from}z`).join('');
-  const idle = duration(spans.reduce((sum, [from, to]) => sum + to - from, 0) / 1000);
+  const time = duration(spans.reduce((sum, [from, to]) => sum + to - from, 0) / 1000);
   return [
-    make('span', {}, 'preparing and waiting'),
+    make('span', {}, title, ' ', make('span', { className: 'time' }, time)),
     shape(
       'svg',
-      { viewBox: `0 0 ${total || 1} 1`, preserveAspectRatio: 'none', height: 18, role: 'img', 'aria-label': idle },
-      shape('path', { class: 'idle', d: outline }),
+      { viewBox: `0 0 ${total || 1} 1`, preserveAspectRatio: 'none', height: 18, 'aria-hidden': true },
+      shape('path', { class: 'period', d: outline }),
     ),
   ];
+}
+
+/** Returns a title and its spans for each band. Earlier releases recorded no periods, so only the gaps are known. */
+function bands({ periods, total_ms }, bars, doc) {
+  if (periods?.length)
+    return [...Map.groupBy(periods, period => period.state)].map(([state, some]) => [
+      state,
+      some.map(period => [period.from_ms, period.to_ms]),
+    ]);
+  const begun = new Set(bars.map(bar => bar.project));
+  const isOpen = Object.entries(doc.projects).some(([name, project]) => !finished(project) && !begun.has(name));
+  return [['preparing and waiting', idleSpans(bars, total_ms, isOpen)]];
 }
 
 /** Returns a function from a node's address to its name. Namesakes and unknown nodes show their addresses. */
@@ -152,11 +164,10 @@ function nodeLabels(names = {}) {
   return node => (uses.get(names[node])?.length > 1 ? `${names[node]} (${node})` : names[node] || node);
 }
 
-function chart({ nodes, names, knows_redone, total_ms: total, untimed, clocks_differ, bottleneck }, doc) {
+function chart(data, doc) {
+  const { nodes, names, knows_redone, total_ms: total, untimed, clocks_differ, bottleneck } = data;
   const label = labels(doc.projects);
   const all = Object.values(nodes).flat().flatMap(withRepeats);
-  const begun = new Set(all.map(bar => bar.project));
-  const isOpen = Object.entries(doc.projects).some(([name, project]) => !finished(project) && !begun.has(name));
   const lost = new Set(all.map(bar => bar.lost_on).filter(name => name && !Object.values(names).includes(name)));
   const nameOf = nodeLabels(names);
   const rows = Object.entries(nodes)
@@ -173,7 +184,7 @@ function chart({ nodes, names, knows_redone, total_ms: total, untimed, clocks_di
     make(
       'div',
       { className: 'lanes quiet' },
-      band(idleSpans(all, total, isOpen), total),
+      bands(data, all, doc).map(one => band(one, total)),
       rows.map(([node, bars]) => [
         make('bdi', { title: node }, nameOf(node)),
         drawing(bars, { looks, total, laneHeight, point }),

@@ -76,6 +76,27 @@ static void put_names(struct json_out *out, const struct timing *self,
     json_out_close_object(out);
 }
 
+static void put_periods(struct json_out *out, const struct timeline *timeline)
+{
+    static const char *const states[PERIOD_KINDS] = {
+        [PERIOD_UNKNOWN] = "not recorded",
+        [PERIOD_PREPARING] = "preparing",
+        [PERIOD_AWAITING_SLOT] = "waiting for a slot",
+        [PERIOD_AWAITING_REPLICAS] = "waiting for replicas",
+        [PERIOD_RUNNING] = "running",
+    };
+    const struct period *first = timeline->periods.items, *end = first + timeline->periods.count;
+    json_out_key_array(out, "periods");
+    for (const struct period *at = first; at < end; at++) {
+        json_out_open_object(out);
+        json_out_key_str(out, "state", states[at->kind]);
+        json_out_key_uint(out, "from_ms", at->from_ms);
+        json_out_key_uint(out, "to_ms", at + 1 < end ? at[1].from_ms : timeline->total_ms);
+        json_out_close_object(out);
+    }
+    json_out_close_array(out);
+}
+
 static void put_timeline(struct json_out *out, const struct timing *self,
                          const struct timeline *timeline)
 {
@@ -85,6 +106,7 @@ static void put_timeline(struct json_out *out, const struct timing *self,
     json_out_key_bool(out, "clocks_differ", timeline->is_skewed);
     json_out_key_bool(out, "knows_redone", rules_apply(self->doc->req, RULE_REDONE_RUNS));
     put_names(out, self, timeline);
+    put_periods(out, timeline);
     json_out_key(out, "bottleneck");
     put_bottleneck(out, timeline);
     json_out_key_object(out, "nodes");

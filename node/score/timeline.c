@@ -119,6 +119,24 @@ static void assign_lanes(struct timeline_bar *bars, size_t count)
     }
 }
 
+/* The periods are measured by the leader's clock, and `total_ms` may be by another one. */
+static void collect_periods(struct timeline *self, const struct summary_live *live)
+{
+    const struct doc_seal *seal = self->doc->seal;
+    struct periods *periods = &self->periods;
+    if (seal) {
+        *periods = periods_of(seal->periods, seal->period_count);
+    } else if (live) {
+        *periods = live->periods;
+        periods_end(periods, self->total_ms);
+    }
+    while (periods->count > 0 && periods->items[periods->count - 1].from_ms >= self->total_ms)
+        periods->count--;
+    for (size_t i = 0; i < periods->count; i++)
+        if (periods->items[i].kind >= PERIOD_KINDS)
+            periods->items[i].kind = PERIOD_UNKNOWN;
+}
+
 void timeline_init(struct timeline *out, const struct doc *doc, const struct summary_live *live)
 {
     *out = (struct timeline){.doc = doc};
@@ -137,6 +155,7 @@ void timeline_init(struct timeline *out, const struct doc *doc, const struct sum
         set_bar_times(out, out->bars + first, count, end_ms);
         assign_lanes(out->bars + first, count);
     }
+    collect_periods(out, live);
 }
 
 void timeline_fini(struct timeline *self)

@@ -25,6 +25,7 @@ struct timeline {
     size_t untimed;          /* results without a start time, which earlier releases stored */
     /* The time until the evaluation's end; before that, until now or the last bar's end. */
     uint64_t total_ms;
+    struct periods periods; /* each begins before `total_ms`, and has a known kind; may be empty */
     bool is_skewed; /* a node's clock put bars outside of the evaluation, and they were moved */
 };
 

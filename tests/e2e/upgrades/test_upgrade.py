@@ -86,6 +86,7 @@ def test_a_data_folder_opens_whole(release: str, past: Past) -> None:
         assert [row["verdict"] for row in node.get_json("/evaluation")["items"] if row["id"] == past.done] == ["failed"]
         timeline = node.get_json(f"/evaluation/{past.done}/timeline")
         assert timeline["knows_redone"] == (release in SINCE_0_3)
+        assert timeline["periods"] == []
         assert sum(map(len, timeline["nodes"].values())) + timeline["untimed"] == 4
         assert node.submit(past.body, headers={"Idempotency-Key": "half"}) == past.half
         document = node.wait_done(past.half)

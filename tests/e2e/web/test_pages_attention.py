@@ -127,8 +127,14 @@ def test_the_wait_for_a_later_project_is_drawn(chromium: Browser, node: Node) ->
     id = node.submit(zips.of_files({"quick/test_a.py": zips.sleeping(0.5), "slow/test_a.py": zips.sleeping(0.5),
                                     "slow/testmesh.ini": "setup = sleep 6\n"}))
     node.wait_done(id)
-    bars = [bar for row in node.get_json(f"/evaluation/{id}/timeline")["nodes"].values() for bar in row]
-    quick, slow = sorted(bars, key=lambda bar: bar["project"])
+    timeline = node.get_json(f"/evaluation/{id}/timeline")
+    quick, slow = sorted((bar for row in timeline["nodes"].values() for bar in row), key=lambda bar: bar["project"])
+    assert [period["state"] for period in timeline["periods"]][-3:] == ["running", "preparing", "running"]
     page = chromium.open(f"http://{node.address}/run/{id}")
-    assert f"M{quick['to_ms']} 0H{slow['from_ms']}V" in page.locator(".lanes .idle").get_attribute("d")
+    assert page.locator(".lanes > span:has-text('preparing') + svg path").get_attribute("d").count("M") >= 2
     look(page, "gaps")
+
+    page.route("**/timeline", lambda route: route.fulfill(json={**timeline, "periods": []}))  # of an earlier release
+    page.reload()
+    band = page.locator(".lanes > span:has-text('preparing and waiting') + svg path")
+    assert f"M{quick['to_ms']} 0H{slow['from_ms']}V" in band.get_attribute("d")

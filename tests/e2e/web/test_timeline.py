@@ -10,8 +10,10 @@ from typing import Any
 import pytest
 import zips
 from browser import Browser, check_accessible, log_in
+from gate import Gate
 from mesh import Mesh
 from node import PROGRAM, Node, environment
+from red_runs import submit
 
 HOSTILE = "test_<img src=x onerror=alert(1)>.py"
 PAINTED = """
@@ -29,6 +31,62 @@ new MutationObserver((changes, self) => {
 
 def count_bars(page: Any, look: str) -> int:
     return sum(path.get_attribute("d").count("M") for path in page.locator(f".lanes .{look}").all())
+
+
+def list_states(node: Node, id: str, least_ms: int = 0) -> list[str]:
+    periods = node.get_json(f"/evaluation/{id}/timeline")["periods"]
+    return [period["state"] for period in periods if period["to_ms"] - period["from_ms"] >= least_ms]
+
+
+@pytest.mark.ci
+def test_all_nodes_tell_preparing_from_waiting_and_running(chromium: Browser, tmp_path: pathlib.Path) -> None:
+    """Gates hold an evaluation in each state in turn: behind another one, in `setup`, and at an import."""
+    other, setup, start = Gate(), Gate(), Gate()
+    with Mesh(tmp_path, 2, start=False) as mesh:
+        mesh[0].options += ["--no-tests"]
+        mesh[1].options += ["--slots", "1"]
+        reader, runner = mesh.start().nodes
+
+        def wait_for_state(state: str) -> None:
+            for node in mesh.nodes:
+                node.wait_until(lambda node=node: list_states(node, id, 500)[-1:] == [state], state, 60)
+            page.locator(".lanes > span", has_text=state).wait_for()
+
+        first = submit(reader, "first", {"test_a.py": other.module})
+        reader.wait_until(lambda: reader.evaluation(first)["executing"], "the slot is taken")
+        id = submit(reader, "held", {"testmesh.ini": "setup = python hold.py\n", "hold.py": setup.script,
+                                     "test_a.py": start.script + "def test(): pass\n"})
+        page = chromium.open(f"http://{reader.address}/run/{id}/held")
+        for state, gate in (("waiting for a slot", other), ("preparing", setup), ("running", start)):
+            wait_for_state(state)
+            gate.open(runner)
+        mesh.wait_same(id)
+        timeline = reader.get_json(f"/evaluation/{id}/timeline")
+        periods = timeline["periods"]
+        assert periods == runner.get_json(f"/evaluation/{id}/timeline")["periods"]
+        assert [0] + [one["to_ms"] for one in periods] == [one["from_ms"] for one in periods] + [timeline["total_ms"]]
+        states = list_states(reader, id, 500)
+        assert "preparing" in states[states.index("waiting for a slot"):] and states[-1] == "running"
+        chromium.check_quiet()
+
+
+@pytest.mark.ci
+def test_a_lost_run_counts_as_running(tmp_path: pathlib.Path) -> None:
+    gate = Gate()
+    with Mesh(tmp_path, 3, start=False) as mesh:
+        leader, victim, rescuer = mesh.nodes
+        leader.options += ["--no-tests"]
+        mesh.start(leader, victim)
+        id = submit(leader, "lost", {"test_a.py": gate.module})
+        leader.wait_until(lambda: "running" in list_states(leader, id, 500), "the first run")
+        held_ms = leader.get_json(f"/evaluation/{id}/timeline")["total_ms"]
+        victim.kill()
+        mesh.start(rescuer)
+        gate.open(rescuer)
+        leader.wait_done(id)
+        timeline = leader.get_json(f"/evaluation/{id}/timeline")
+        assert list(timeline["nodes"]) == [rescuer.address]
+        assert [one["state"] for one in timeline["periods"] if one["from_ms"] < held_ms <= one["to_ms"]] == ["running"]
 
 
 @pytest.mark.ci
@@ -80,7 +138,7 @@ def test_faults_are_visible_and_only_faults(chromium: Browser, tmp_path: pathlib
         id = first.submit(zips.of_files(files))
         page = watch(id)
         page.get_by_text("building ·").wait_for()
-        page.get_by_text("preparing and waiting").wait_for()
+        page.locator(".lanes").get_by_text("preparing").wait_for()
         wait_for_two_nodes(page)
         page.get_by_text("of 24 modules ·").wait_for()
         assert set() < set(page.locator(".lanes > bdi").all_inner_texts()) <= set(names.values())
@@ -101,6 +159,7 @@ def test_faults_are_visible_and_only_faults(chromium: Browser, tmp_path: pathlib
         first.kill()
         reader, other = mesh.alive()
         new = reader.wait_done(id)["takeover"]["to"]["address"]
+        assert list_states(other, id)[0] == "not recorded"
         sentence = f"{names[new]} ({new}) took over as leader from {names[first.address]} ({first.address})."
         page = watch(id)
         assert page.locator(".takeover").inner_text() == sentence

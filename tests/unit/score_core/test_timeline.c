@@ -347,6 +347,23 @@ static void running_modules_have_bars_until_now(void **unused)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, forget)
 
+static void periods_end_with_the_timeline(void **unused)
+{
+    (void)unused;
+    const struct summary_live live = {
+        .now_ms = CREATED_MS + 5000,
+        .periods = {{{0, PERIOD_PREPARING}, {2000, PERIOD_KINDS}, {7000, PERIOD_RUNNING}}, 3}};
+    end_at(0);
+    timeline_fini(&timeline);
+    timeline_init(&timeline, doc, &live);
+    assert_int_equal(timeline.periods.count, 2);
+    assert_int_equal(timeline.periods.items[1].kind, PERIOD_UNKNOWN);
+    end_at(9); /* a final result without periods, as earlier releases store it */
+    timeline_fini(&timeline);
+    timeline_init(&timeline, doc, &live);
+    assert_int_equal(timeline.periods.count, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -362,6 +379,7 @@ int main(void)
         TEST(small_differences_of_time_are_tolerated),
         TEST(bars_that_start_together_keep_the_order_of_the_plan),
         TEST(running_modules_have_bars_until_now),
+        TEST(periods_end_with_the_timeline),
         TEST(lost_work_is_blamed_neither_on_a_module_nor_on_too_few_nodes),
         TEST(time_without_modules_gets_a_cause_if_repeats_are_timed),
     };
