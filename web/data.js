@@ -24,6 +24,19 @@ export const useToken = token => {
   bearer = { Authorization: 'Bearer ' + token };
 };
 
+const loaded = new Set(); // the paths to which the node has responded
+let loadingCount = 0;
+
+/** Says "Loading" until the promise has settled, and passes its outcome on. */
+export async function loading(promise) {
+  byId('loading').hidden = !++loadingCount;
+  try {
+    return await promise;
+  } finally {
+    byId('loading').hidden = !--loadingCount;
+  }
+}
+
 let mayBeStale = false; // as the last response said
 
 /** A node that is catching up has done nothing, so any request may be repeated. */
@@ -42,19 +55,28 @@ function noteStale(answer) {
 }
 
 // Returns the response as JSON or text, or with `asFile` as a Blob. Throws a Refusal. After a 401 it offers to log in,
-// unless `once`.
-export async function ask(path, { method = 'GET', json, body, headers = {}, asFile, once } = {}) {
+// unless `once`. The page says "Loading" during the first GET of each path, except with `isLongPoll`.
+export async function ask(path, options = {}) {
+  if (options.method || options.isLongPoll || loaded.has(path)) return exchange(path, options);
+  const value = await loading(exchange(path, options));
+  loaded.add(path);
+  return value;
+}
+
+async function exchange(path, { method = 'GET', json, body, headers = {}, asFile, once }) {
   const last = method === 'GET' ? known.get(path) : undefined;
   if (json !== undefined) [body, headers] = [JSON.stringify(json), { 'Content-Type': 'application/json', ...headers }];
   if (last) headers = { 'If-None-Match': last.tag, ...headers };
   const answer = await fetch(path, { method, body, headers: { ...bearer, ...headers }, cache: 'no-store' });
   noteStale(answer);
   if (answer.status === 304) return last.value;
-  if (answer.status === 401 && !once && !bearer && (await logIn())) return ask(path, { method, body, headers, asFile });
+  if (answer.status === 401 && !once && !bearer && (await logIn()))
+    return exchange(path, { method, body, headers, asFile });
   if (answer.ok && asFile) return answer.blob();
   const isJson = /json/.test(answer.headers.get('Content-Type') ?? '');
   const value = isJson ? await answer.json() : await answer.text();
-  if (value?.code === 'catching-up') return afterCatchingUp(() => ask(path, { method, body, headers, asFile, once }));
+  if (value?.code === 'catching-up')
+    return afterCatchingUp(() => exchange(path, { method, body, headers, asFile, once }));
   if (!answer.ok) throw new Refusal(answer.status, isJson ? value : {});
   const tag = answer.headers.get('ETag');
   if (tag && method === 'GET') known.set(path, { tag, value });
@@ -131,11 +153,11 @@ export const live = (word, look = 'running') =>
   );
 
 // Calls `show` with the response of `path` whenever it has changed, while the page is visible and `goesOn` holds for
-// it.
+// it. A page that is opened in the background gets the first response too.
 export function repeat(path, show, every = 3000, goesOn = () => true) {
   let last;
   const step = async () => {
-    if (!document.hidden) {
+    if (!document.hidden || !last) {
       try {
         const value = await ask(path);
         if (value !== last) await show(value);

@@ -198,6 +198,7 @@ export function handin(main) {
       await newest(ask('/attempts')).catch(() => {}); // the hand-in has succeeded, and the page asks again by itself
     },
   );
+  again.hidden = form.element.hidden = true; // until the page knows whether hand-ins are open
   main.className = 'personal';
   fill(
     main,

@@ -2,7 +2,7 @@
 // the URL, asks the user to log in if necessary, and calls the function that is named after the module. It also sets
 // the theme, and shows the errors that no page handles.
 import { byId, fill, link, make, quiet } from './text.js';
-import { Refusal } from './data.js';
+import { loading, Refusal } from './data.js';
 import { logIn, readSession, session } from './account.js';
 
 const [name, ...rest] = location.pathname.slice(1).split('/').map(decodeURIComponent);
@@ -45,7 +45,7 @@ function fail(error) {
 }
 
 async function start() {
-  const [module] = await Promise.all([import(`./${page}.js`), isPersonal || readSession()]);
+  const [module] = await loading(Promise.all([import(`./${page}.js`), isPersonal || readSession()]));
   if (!isPersonal && !session.user && !session.scopes.length && !(await logIn())) throw new Refusal(401, {});
   await module[page](byId('main'), ...rest);
 }

@@ -18,6 +18,9 @@ export function verdict({ attention, status, verdict: word = status, caveats, ca
   );
 }
 
+/** Takes the place of the failures that a page has counted, until their details have arrived. */
+export const awaitedFailures = () => make('p', {}, 'Loading the failures …');
+
 /** The node calls a run of repositories "repositories" if the user gave it no name. */
 export const isUnnamed = run => run.name === 'repositories';
 export const runName = run =>

@@ -19,7 +19,7 @@ import {
 import { ask, latest } from './data.js';
 import { may } from './account.js';
 import { explain } from './form.js';
-import { isSuite } from './overview.js';
+import { awaitedFailures, isSuite } from './overview.js';
 import { Code } from './code.js';
 import { askTests, card, factsOf, grouped, marksOf, outputOf, TESTS_MAX, titleOf } from './failures.js';
 
@@ -40,9 +40,9 @@ function log(path, isOpen) {
   const text = make('pre', { className: 'log', tabIndex: 0 }, 'Waiting for output …');
   const read = async () => {
     let from = 0;
-    text.textContent = '';
     while (isOpen() && from < OUTPUT_MAX) {
-      const piece = await ask(`${path}?from=${from}&wait=20`);
+      const piece = await ask(`${path}?from=${from}&wait=20`, { isLongPoll: true });
+      if (!from && (piece.text || !piece.running)) text.textContent = '';
       const follows = text.scrollTop + text.clientHeight >= text.scrollHeight - 8;
       if (typeof piece === 'string') return void text.replaceChildren(...coloured(piece));
       if (piece.left_out) text.append(make('i', {}, `… ${piece.left_out} bytes are left out …\n`));
@@ -251,6 +251,7 @@ export function results(id, name, { chosen, isStudent } = {}) {
       if (shown !== (shown = JSON.stringify([own.passed, own.status, own.mark, own.adjustment])))
         [passed, feedback].forEach(part => part.ontoggle());
       if (seen === (seen = [own.failed, own.errors, own.failed_skips, own.nota, own.status].join())) return;
+      if (own.failed + own.errors > 0 && !failures.hasChildNodes()) fill(failures, awaitedFailures());
       const counted = { failed: own.failed, error: own.errors, skipped: own.failed_skips, xfailed: own.failed_skips };
       show(
         askShown(Object.keys(counted).filter(outcome => mayHaveMore || counted[outcome])).catch(error => ({ error })),

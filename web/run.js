@@ -29,12 +29,12 @@ import {
   warningBox,
   withFields,
 } from './text.js';
-import { ask, earlier, latest, watch } from './data.js';
+import { ask, earlier, latest, loading, watch } from './data.js';
 import { doubted, finished, hasNoTests, reasons } from './attention.js';
 import { compared } from './compare.js';
 import { commands, pointToLatest } from './manage.js';
 import { isBad, markCell, Matrix, nameCell, shareTests, whoFails } from './matrix.js';
-import { caveatNotes, elapsed, isSuite, progressBar, runName, faultNotes, verdict } from './overview.js';
+import { awaitedFailures, caveatNotes, elapsed, isSuite, progressBar, runName, faultNotes, verdict } from './overview.js';
 import { timeline } from './timeline.js';
 
 const FAILURES_SHOWN = 5; // in a row of the list
@@ -45,6 +45,8 @@ const kinds = {
   look: ['Need attention', ([name]) => unusual.has(name)],
   open: ['Unfinished', ([, project]) => !finished(project)],
 };
+
+const isRed = doc => Object.values(doc.projects).some(project => project.failed + project.errors > 0);
 
 const bar = (side, share) => {
   const element = make('i');
@@ -210,6 +212,7 @@ export function run(main, id) {
     { className: 'quiet', hidden: true },
     'The details of some tests are missing: no reachable node has them.',
   );
+  const awaited = Object.assign(awaitedFailures(), { hidden: true });
   fill(
     main,
     make('div', { className: 'head' }, make('div', {}, title, headline, about), actions),
@@ -235,6 +238,7 @@ export function run(main, id) {
       make('label', {}, 'Order ', order),
       make('label', { className: 'find' }, 'Find ', find),
     ),
+    awaited,
     lacking,
     grid,
     plainList,
@@ -248,6 +252,7 @@ export function run(main, id) {
   let told = 0;
   let isAnswered = false;
   let hasLetters = false;
+  let hasFailures = false; // the letters are those of a document with failures
   let isShared = false;
   function draw() {
     const kind = kinds[view.get('show')] ? view.get('show') : 'all';
@@ -271,6 +276,8 @@ export function run(main, id) {
         ),
       ),
     );
+    most.hidden = isRed(doc) && !hasFailures;
+    awaited.hidden = !most.hidden;
     if (!isAnswered) return; // rows without their letters would all be made twice
     grid.hidden = !isShared;
     most.parentNode.hidden = !isShared && matrix.letters.tests.length > 0;
@@ -316,9 +323,10 @@ export function run(main, id) {
       if (!letters || letters.waiting || doc !== asked) askTests();
     }, 1000);
     lacking.hidden = !(letters?.waiting && finished(doc));
-    const isFirst = !isAnswered;
+    const mustDraw = !isAnswered || !awaited.hidden;
     isAnswered = true;
-    if (!letters || letters === matrix.letters) return isFirst && draw();
+    if (letters) hasFailures = isRed(asked);
+    if (!letters || letters === matrix.letters) return mustDraw && draw();
     matrix.learn(letters);
     [hasLetters, isShared] = [true, shareTests(letters)];
     compare();
@@ -342,8 +350,10 @@ export function run(main, id) {
   return watch('evaluation', id, news => {
     const rows = Object.values(news.projects);
     const name = runName(news);
-    if (!doc && rows.length === 1 && news.assignment !== id && !view.size)
+    if (!doc && rows.length === 1 && news.assignment !== id && !view.size) {
+      loading(new Promise(() => {})); // until the project's page replaces this one
       return location.replace(address('run', id, Object.keys(news.projects)[0]));
+    }
     const isFirst = !doc;
     doc = news;
     scale = doc._run_info.scale;

@@ -79,9 +79,10 @@ export function runs(main) {
   const find = make('input', { type: 'search', placeholder: 'name or person' });
   const kind = choice(Object.fromEntries(Object.entries(kinds).map(([key, [text]]) => [key, text])), view.get('show'));
   const running = make('section', { className: 'current', hidden: true });
-  let items = [];
+  let items;
   let assignments = [];
   const draw = () => {
+    if (!items) return;
     const wanted = plain(find.value);
     const shown = items.filter(
       item =>
