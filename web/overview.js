@@ -79,6 +79,12 @@ export function elapsed(doc) {
   return element;
 }
 
+/** What an unfinished run waits for or is doing, if the node says so. The text may quote a project's output. */
+export function activity(doc) {
+  const text = doc.wait?.message ?? doc.preparation?.message ?? doc.step;
+  return text && make('bdi', { className: 'activity' }, text);
+}
+
 /** The progress of a run of one project, in modules. */
 export function moduleProgress(doc) {
   const modules = Object.values(doc.module_results).flatMap(Object.values);
@@ -90,6 +96,6 @@ export function moduleProgress(doc) {
   const text = `${doc.executed} of ${plural(modules.length, 'module')}`;
   return [
     progressBar(shares, modules.length, text),
-    make('p', {}, joined([doc.wait?.message ?? doc.step, modules.length && text, elapsed(doc)])),
+    make('p', {}, joined([activity(doc), modules.length && text, elapsed(doc)])),
   ];
 }

@@ -34,7 +34,17 @@ import { doubted, finished, hasNoTests, reasons } from './attention.js';
 import { compared } from './compare.js';
 import { commands, pointToLatest } from './manage.js';
 import { isBad, markCell, Matrix, nameCell, shareTests, whoFails } from './matrix.js';
-import { awaitedFailures, caveatNotes, elapsed, isSuite, progressBar, runName, faultNotes, verdict } from './overview.js';
+import {
+  activity,
+  awaitedFailures,
+  caveatNotes,
+  elapsed,
+  isSuite,
+  progressBar,
+  runName,
+  faultNotes,
+  verdict,
+} from './overview.js';
 import { timeline } from './timeline.js';
 
 const FAILURES_SHOWN = 5; // in a row of the list
@@ -77,7 +87,7 @@ function progress(doc, rows) {
     progressBar({ passed, failed, error: done - passed - failed }, rows.length, text),
     quiet(
       joined([
-        doc.wait?.message ?? doc.step,
+        activity(doc),
         `${full} with full marks`,
         elapsed(doc),
         !isOver && doc.left_s && `about ${duration(doc.left_s)} left`,
@@ -374,7 +384,7 @@ export function run(main, id) {
       about,
       joined([
         !isSuite(doc) && (hasNoTests(doc) && !doc.attention ? state('no_tests') : verdict(doc)),
-        doc.wait?.message ?? doc.step,
+        activity(doc),
         [`started ${moment(doc.submitted_at)}`, doc.by && [' by ', isolated(doc.by)]],
         doc.by_staff === false && isolated(doc.owner),
         doc.formats?.join(', '),

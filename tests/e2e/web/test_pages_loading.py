@@ -14,6 +14,7 @@ from node import Node
 pytestmark = pytest.mark.ci
 
 FAILING = "def test_sum():\n    assert 1 + 1 == 3\n"
+END = "event: end\ndata:\n\n"
 AS_STAFF = {"Authorization": f"Bearer {STAFF}"}
 
 
@@ -22,7 +23,8 @@ def course(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Course]:
     """An assignment in which Ana has a failure."""
     folder = tmp_path_factory.mktemp("loading")
     with Node(folder, *token_options(folder), is_warm=True) as node:
-        made = Course.create(node, STAFF, {"test_calc.py": "import calc\ndef test_two(): assert calc.TWO == 2\n"}, "Ana\nRui\n")
+        tests = {"test_calc.py": "import calc\ndef test_two(): assert calc.TWO == 2\n"}
+        made = Course.create(node, STAFF, tests, "Ana\nRui\n")
         made.hand_in("Ana", {"calc.py": "TWO = 3\n"})
         made.wait_marked()
         yield made
@@ -53,7 +55,7 @@ def test_each_page_says_that_it_is_loading(chromium: Browser, course: Course) ->
         ("/assignment", "/assignments$", "New assignment", "Week 1"),
         (f"/assignment/{course.id}", "/check", "1 of 2 handed in", "Your tests have"),
         (f"/run/{id}", f"/evaluation/{id}$", "Progress", "2 of 2"),
-        (f"/run/{id}", "/matrix", failures, "test_sum"),
+        (f"/run/{id}", r"/matrix\?", failures, "test_sum"),
         (f"/run/{id}/ana", r"/tests\?", failures, "What failed"),
         (f"/hand-in#{course.links['Ana']}", r"/tests\?", failures, "What failed"),
     ]:
@@ -69,5 +71,24 @@ def test_each_page_says_that_it_is_loading(chromium: Browser, course: Course) ->
             route.continue_()
         page.unroute(re.compile(slow))
         page.get_by_text(afterwards).first.wait_for()
-        page.locator(":text('Loading'):visible").first.wait_for(state="detached")
+        page.locator(":text-matches('^Loading'):visible").first.wait_for(state="detached")
+    chromium.check_quiet()
+
+
+@pytest.mark.parametrize("names", [["lone"], ["ana", "rui"]])
+def test_a_preparation_is_shown_as_text(chromium: Browser, course: Course, names: list[str]) -> None:
+    id, page = run(course, *names), open_as_staff(chromium, course)
+    message = "installing on node-2 for 12 s: <img src=x onerror=alert(1)> \u202e" + "granite" * 35
+    document = {**course.get(f"/evaluation/{id}"), "status": "preparing", "step": "installing",
+                "preparation": {"message": message}}
+    page.route(f"**/evaluation/{id}", lambda route: route.fulfill(json=document))
+    page.route("**/events?*", lambda route: route.fulfill(content_type="text/event-stream", body=END))
+    page.goto(f"http://{course.node.address}/run/{id}")
+    page.locator("bdi", has_text=message).first.wait_for()
+    page.set_viewport_size({"width": 380, "height": 900})
+    assert page.evaluate("document.documentElement.scrollWidth") <= 380
+    document["wait"] = {"message": "waiting for a slot: 1 of 1 is busy"}
+    page.reload()
+    page.get_by_text("1 of 1 is busy").first.wait_for()
+    assert "granite" not in page.inner_text("main")
     chromium.check_quiet()
