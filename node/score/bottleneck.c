@@ -95,6 +95,17 @@ static void measure_overlap(const struct timeline *timeline, struct stats *stats
         held_ms += ms_by_running[--stats->concurrency];
 }
 
+static uint64_t sum_periods_ms(const struct timeline *timeline, enum period_kind kind)
+{
+    uint64_t sum_ms = 0, to_ms = timeline->total_ms;
+    for (size_t i = timeline->periods.count; i-- > 0;) {
+        const struct period *period = &timeline->periods.items[i];
+        sum_ms += period->kind == kind ? to_ms - period->from_ms : 0;
+        to_ms = period->from_ms;
+    }
+    return sum_ms;
+}
+
 static void put_share(const struct timeline *timeline, const char *before, uint64_t ms,
                       const char *after, struct buf *text)
 {
@@ -148,12 +159,17 @@ static struct bottleneck diagnose_run(const struct timeline *timeline, struct bu
     bool knows_gaps = is_timed && !stats.has_loss && doc_own_tests_have(req, RULE_TIMED_REPEATS);
     /* Repeats delay the end only while no other module runs. */
     uint64_t repeats_ms = u64_min(stats.repeats_ms, stats.idle_ms - stats.prepared_ms);
+    uint64_t preparing_ms = sum_periods_ms(timeline, PERIOD_PREPARING);
+    uint64_t awaiting_ms = sum_periods_ms(timeline, PERIOD_AWAITING_SLOT);
     if (3 * length_ms(stats.longest) >= 2 * total_ms)
         return blame_module(timeline, stats.longest, text);
     if (3 * stats.serial_ms >= 2 * total_ms) {
         put_share(timeline, "A suite that runs in one process took",
                   u64_min(stats.serial_ms, total_ms), "; more nodes would not shorten that.", text);
-    } else if (knows_gaps && 2 * stats.prepared_ms >= total_ms) {
+    } else if (knows_gaps && 2 * (preparing_ms + awaiting_ms) >= total_ms) {
+        buf_printf(text, "Preparing took %.0f s,", (double)preparing_ms / 1e3);
+        put_share(timeline, " and waiting for a slot", awaiting_ms, ".", text);
+    } else if (knows_gaps && timeline->periods.count == 0 && 2 * stats.prepared_ms >= total_ms) {
         put_share(timeline, "Preparing, or waiting for a slot, took", stats.prepared_ms, ".", text);
     } else if (knows_gaps && 5 * repeats_ms >= 2 * total_ms) {
         put_share(timeline, "Repeats took", repeats_ms, "; more nodes would not shorten that.",

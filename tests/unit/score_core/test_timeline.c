@@ -19,6 +19,7 @@
 static struct doc_req req;
 static struct doc_plan plan;
 static struct doc_rec recs[MODULES];
+static struct periods periods;
 static struct doc *doc;
 static struct timeline timeline;
 
@@ -35,6 +36,7 @@ static int begin(void **unused)
                            .projects = &project,
                            .project_count = 1};
     plan = (struct doc_plan){.ballot = {1, 1}, .modules = modules};
+    periods.count = 0;
     return 0;
 }
 
@@ -81,6 +83,10 @@ static void end_at(uint64_t seconds)
     if (seconds > 0) {
         owned_delta seal;
         doc_make_seal(doc, plan.ballot, 1, CREATED_MS + seconds * 1000, &seal);
+        struct doc_seal timed = *seal.seal;
+        timed.periods = periods.items;
+        timed.period_count = periods.count;
+        seal.seal = &timed;
         seal.com = plan.ballot;
         hear(seal);
     }
@@ -213,6 +219,13 @@ static void time_without_modules_gets_a_cause_if_repeats_are_timed(void **unused
     expect(40, BOTTLENECK_NOTHING, "");
     req.switches.rules = DOC_RULES_CAVEATS;
     expect(40, BOTTLENECK_NOTHING, "Preparing, or waiting for a slot, took 30 s");
+    periods = (struct periods){
+        {{0, PERIOD_AWAITING_SLOT}, {21000, PERIOD_PREPARING}, {29000, PERIOD_RUNNING}}, 3};
+    expect(40, BOTTLENECK_NOTHING,
+           "Preparing took 8 s, and waiting for a slot 21 s of the run's 40 s.");
+    periods = (struct periods){{{0, PERIOD_PREPARING}, {1000, PERIOD_RUNNING}},
+                               2}; /* a slow start of pytest */
+    expect(40, BOTTLENECK_NOTHING, "");
     first->repeat_ms = 28000;
     expect(40, BOTTLENECK_NOTHING, "Repeats took 28 s");
 }
