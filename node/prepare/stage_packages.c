@@ -344,6 +344,18 @@ static enum setup_failure classify(const struct env_failure *failure)
     return failure->blame == BLAME_CLUSTER ? SETUP_MESH_FAULT : SETUP_UNINSTALLED;
 }
 
+/* A package that is left out counts for more than one in another version and from an older wheel.
+ */
+static size_t weigh_missing(const char *lines)
+{
+    size_t weight = 0;
+    for (size_t len; *lines != '\0'; lines += len + (lines[len] == '\n')) {
+        len = strcspn(lines, "\n");
+        weight += memmem(lines, len, " # ", 3) ? 1 : 3;
+    }
+    return weight;
+}
+
 /* Conflicts of versions are the same on every node, and a set of versions leaves no choice. */
 static size_t count_shortfall(struct prepare_work *work, const struct operation_end *end)
 {
@@ -354,7 +366,7 @@ static size_t count_shortfall(struct prepare_work *work, const struct operation_
         return strcmp(end->env_failure->reason, ENV_FAILED_BUILD) == 0 ||
                strcmp(end->env_failure->reason, ENV_NOT_FOUND) == 0;
     bool is_short = env->has_missing_from_index || env->has_failed_build;
-    return is_short ? count_lines(env->missing) + count_lines(env->older) : 0;
+    return is_short ? weigh_missing(env->missing) + count_lines(env->older) : 0;
 }
 
 static enum stage_result report_env(struct prepare_work *work, const struct env *env)

@@ -27,7 +27,7 @@
 /* A node that doubts its own result may pass the work on to another node, once. For example, its
  * machine has disturbed the module, or it could not find or build a package.
  *
- * A chore's *shortfall* counts the packages that its node could not get. If the second node has a
+ * A chore's *shortfall* weighs the packages that its node could not get. If the second node has a
  * greater one than the first, it passes the chore on once more, and the third result counts. */
 enum work_turn {
     WORK_ONLY,   /* no other node could take it: this result counts */

@@ -60,6 +60,10 @@ def test_another_node_tries_after_a_failed_build(tmp_path: Path, index: Index, i
                     {"requirements.txt": f"basalt\nbasalt-typo{n}\n", "plot.py": "", "test_rock.py": ROCK}.items()})
         desk.type("run lone")
         assert desk.marks == [20] * 6
+        # One node replaces the version that does not exist, and the other one leaves the package out.
+        desk.write({f"lone/p{n}/requirements.txt": f"basalt=={n + 2}.0\n" for n in range(6)})
+        desk.type("run lone")
+        assert desk.marks == [20] * 6
         desk.write({f"lone/p{n}/requirements.txt": f"basalt>=1.0,<{n + 2}\n" for n in range(6)})
         desk.type("run lone --strict-requirements")
         assert desk.marks == [20] * 6
