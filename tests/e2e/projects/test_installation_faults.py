@@ -43,7 +43,8 @@ def publish_unbuildable(index: Index, has_older_wheel: bool) -> None:
 
 
 @pytest.mark.parametrize("installer", INSTALLERS)
-@pytest.mark.parametrize("has_older_wheel", [False, True], ids=["alone", "older-wheel"])
+@pytest.mark.parametrize("has_older_wheel", [pytest.param(False, marks=pytest.mark.soak), True],
+                         ids=["alone", "older-wheel"])
 def test_another_node_tries_after_a_failed_build(tmp_path: Path, index: Index, installer: str,
                                                  has_older_wheel: bool, tool_wheels: dict[str, bytes]) -> None:
     index.add("basalt")
