@@ -82,7 +82,8 @@ static bool is_over(const struct follow *self)
 }
 
 /* A log has no status line, so it gets one line for each step that takes long, and for each kind of
- * wait. A slow step gets a further one when it has something new to say, but not too often. */
+ * wait. A slow step gets a further one when it has something new to say, but not too often. A slow
+ * import gets its line on a terminal too, because the final report may not name the file. */
 static void log_long_step(struct follow *self)
 {
     const struct result *result = &self->result;
@@ -91,8 +92,8 @@ static void log_long_step(struct follow *self)
     uint64_t now_ms = clock_mono_ms();
     uint64_t quiet_since_ms = slow != NULL ? self->logged_ms : self->told_ms;
     owned_buf words = BUF_INIT;
-    if ((result->wait == NULL && import == NULL && now_ms - quiet_since_ms < STEP_QUIET_MS) ||
-        !report_step(result, &words))
+    bool is_due = result->wait != NULL || now_ms - quiet_since_ms >= STEP_QUIET_MS;
+    if ((import == NULL && (self->terminal.live || !is_due)) || !report_step(result, &words))
         return;
     owned_mem char *key = result->wait != NULL
                               ? mem_strndup(result->wait, strcspn(result->wait, ":"))
@@ -146,10 +147,10 @@ static void show_order_check(struct follow *self)
 static void show_status(struct follow *self)
 {
     show_order_check(self);
-    if (!self->terminal.live && !self->options->json) {
+    if (!self->options->json)
         log_long_step(self);
+    if (!self->terminal.live && !self->options->json)
         log_long_tests(self);
-    }
     const char *long_test = NULL;
     for (size_t i = 0; long_test == NULL && i < json_array_size(self->long_turns); i++)
         long_test = find_long_test(self, i);

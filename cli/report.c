@@ -451,7 +451,8 @@ void report_status(const struct result *result, double elapsed_s, double left_s,
     size_t total = (size_t)(result->executed + result->executing + result->pending);
     size_t filled = total > 0 ? (size_t)result->executed * BAR_WIDTH / total : 0;
     buf_printf(&line, "%s ", spinner[tick % countof(spinner)]);
-    if (result->is_slow && report_step(result, &line)) { /* it needs the whole width */
+    /* A slow step needs the whole width, but must not hide the progress of other projects. */
+    if (result->is_slow && result->project_count == 1 && report_step(result, &line)) {
         text_cell(buf_str(&line), width, false, out);
         return;
     }
@@ -461,9 +462,11 @@ void report_status(const struct result *result, double elapsed_s, double left_s,
     buf_puts(&line, "] ");
     size_t bar_len = line.len;
     put_fetches(result, &line);
-    bool has_step = line.len == bar_len && report_step(result, &line);
+    bool counts_projects = result->preparation != NULL && result->wait == NULL;
+    bool has_step =
+        line.len == bar_len && !(counts_projects && total > 0) && report_step(result, &line);
     if (has_step)
-        buf_puts(&line, result->preparation != NULL ? "; " : ", ");
+        buf_puts(&line, counts_projects ? "; " : ", ");
     buf_printf(&line, "%llu/%zu modules, ", (unsigned long long)result->executed, total);
     put_counts(&result->counts, &line);
     buf_printf(&line, ", %llu running, ", (unsigned long long)result->executing);
@@ -473,6 +476,10 @@ void report_status(const struct result *result, double elapsed_s, double left_s,
             buf_printf(&line, ", about %.0f s left", left_s);
         else
             buf_printf(&line, ", about %.0f min left", left_s / 60);
+    }
+    if (counts_projects && !has_step) {
+        buf_puts(&line, "; ");
+        has_step = report_step(result, &line);
     }
     for (size_t i = 0; i < result->module_count; i++) {
         if (result->modules[i].state != RESULT_RUNNING)

@@ -39,9 +39,9 @@ static void put_line(const struct prepare_work *work, const char *title, struct 
     if (work->operation.ticket) {
         env_put_activity(work->operation.ticket, out);
     } else if (work->operation.job && title) {
-        owned_buf output = BUF_INIT;
-        capture_last_line(job_printed(work->operation.job, 0), &output);
-        buf_printf(out, "%s%s%s", title, output.len > 0 ? ": " : "", buf_str(&output));
+        capture_last_line(job_printed(work->operation.job, 0), out);
+        if (out->len == 0)
+            buf_puts(out, title);
     } else if (work->state == PREPARE_DUE && !work->is_waiting && work->failure.message) {
         buf_printf(out, "waiting to try again: %s", work->failure.message);
     }

@@ -38,7 +38,7 @@ struct stage {
     enum stage_result (*start)(struct prepare_work *work);
     enum stage_result (*finish)(struct prepare_work *work, const struct operation_end *end);
     enum stage_layer layer;
-    /* Optional. What users are told while its job is slow, before the job's last line of output. */
+    /* Optional. What users are told of its slow job, until that has printed a line. */
     const char *activity;
     bool is_judged; /* setup_next() decides after its success, too */
 };

@@ -166,6 +166,8 @@ static struct bottleneck diagnose_run(const struct timeline *timeline, struct bu
     if (3 * stats.serial_ms >= 2 * total_ms) {
         put_share(timeline, "A suite that runs in one process took",
                   u64_min(stats.serial_ms, total_ms), "; more nodes would not shorten that.", text);
+    } else if (knows_gaps && 2 * preparing_ms >= total_ms && awaiting_ms < 1000) {
+        put_share(timeline, "Preparing took", preparing_ms, ".", text);
     } else if (knows_gaps && 2 * (preparing_ms + awaiting_ms) >= total_ms) {
         buf_printf(text, "Preparing took %.0f s,", (double)preparing_ms / 1e3);
         put_share(timeline, " and waiting for a slot", awaiting_ms, ".", text);

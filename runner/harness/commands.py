@@ -143,9 +143,9 @@ def run_in_child(root: str, task: dict[str, Any], private_fds: tuple[int, int]) 
 def run_commands(folder: str, task: dict[str, Any]) -> str:
     os.makedirs(folder, exist_ok=True)  # an empty folder is not sent
     for command in task["commands"]:
-        # In a session of its own, `kill 0` ends only the command.
+        # In a session of its own, `kill 0` ends only the command. A waiting user is shown its last line of output.
         status = subprocess.call(["/bin/sh", "-ec", command], cwd=folder, stdin=subprocess.DEVNULL,
-                                 start_new_session=True)
+                                 start_new_session=True, env={"PYTHONUNBUFFERED": "1", **os.environ})
         if status != 0:
             return "%s `%.300s` ended with %s %d" % (
                 task["title"], command, "status" if status > 0 else "signal", abs(status))

@@ -40,11 +40,11 @@ def in_a_pipe(node: Node, *words: str) -> subprocess.CompletedProcess[str]:
                           capture_output=True, check=False, timeout=300)
 
 
-def on_a_terminal(node: Node, *words: str) -> str:
+def on_a_terminal(node: Node, *words: str, kind: str = "dumb") -> str:
     ours, theirs = pty.openpty()
     printed = b""
     with subprocess.Popen([PROGRAM, *words, "--node", str(node.address)], stdout=theirs,
-                          env={**environment(), "TERM": "dumb"}):
+                          env={**environment(), "TERM": kind}):
         os.close(theirs)
         with open(ours, "rb", buffering=0) as screen, contextlib.suppress(OSError):  # EIO once the client has exited
             while chunk := screen.read(4096):

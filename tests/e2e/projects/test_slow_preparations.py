@@ -20,7 +20,7 @@ from installs.index import BUILD_SYSTEM, node_variables, start_index
 from mesh import Mesh
 from node import Node
 from packages import Index, tar_of
-from red_runs import Watcher, in_a_pipe, submit
+from red_runs import Watcher, in_a_pipe, on_a_terminal, submit
 
 pytestmark = pytest.mark.ci
 
@@ -156,7 +156,7 @@ def test_a_slow_installation_is_named(tmp_path: Path, index: Index, installer: s
 
 def test_a_slow_command_and_a_hanging_import_are_named(tmp_path: Path, index: Index) -> None:
     gate = Gate()
-    prints = "print('\\x1b[1mget http://me:' + 'hunter2' * 40 + '@example.test/\\x1b[0m', 'é' * 200, flush=True)\n"
+    prints = "print('\\x1b[1mget http://me:' + 'hunter2' * 40 + '@example.test/\\x1b[0m', 'é' * 200)\n"
     command = {**QUICK, "testmesh.ini": "[testmesh]\nsetup = python slow.py\n", "slow.py": prints + gate.script}
     secret = [("env", None, None, b'{"KEY": "a secret value"}')]
     with distant_runner(tmp_path, index, "uv") as (front, runner):
@@ -172,7 +172,7 @@ def test_a_slow_command_and_a_hanging_import_are_named(tmp_path: Path, index: In
         in_a_class = front.submit(zips.of_files({"nora/test_a.py": zips.passing(1), "piet/test_b.py": gate.script}))
 
         line = wait_for_field(front, slow, "preparation", "line", "get")["line"]
-        assert line.startswith("running the set-up command: get http://***@example.test/ éé")
+        assert line.startswith("get http://***@example.test/ éé")
         assert len(line.encode()) in (199, 200)
         assert "line" not in wait_for_field(front, hidden, "preparation", "node")
         for path, watcher in watchers.items():
@@ -180,8 +180,10 @@ def test_a_slow_command_and_a_hanging_import_are_named(tmp_path: Path, index: In
             found = wait_for_field(front, imports[path], "preparation", "importing", path)
             assert found["seconds"] >= 10
         assert wait_for_field(front, in_a_class, "preparation", "importing", "test_b.py")["project"] == "piet"
+        screen = on_a_terminal(front, "watch", in_a_class, "--timeout", "3s", kind="xterm")
+        assert re.search(r"piet: importing test_b.py on node-1 for \d+ s\r\n", screen) and "1/2 modules" in screen
         with plugin:
-            assert plugin.stdout and any("running the set-up command: get" in each for each in plugin.stdout)
+            assert plugin.stdout and any(" s: get http" in each for each in plugin.stdout)
             gate.open(runner)
             plugin.stdout.read()
         assert [plugin.returncode, *(watcher.finish() for watcher in watchers.values())] == [0, 0, 0]
