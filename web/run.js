@@ -384,7 +384,6 @@ export function run(main, id) {
       about,
       joined([
         !isSuite(doc) && (hasNoTests(doc) && !doc.attention ? state('no_tests') : verdict(doc)),
-        activity(doc),
         [`started ${moment(doc.submitted_at)}`, doc.by && [' by ', isolated(doc.by)]],
         doc.by_staff === false && isolated(doc.owner),
         doc.formats?.join(', '),
@@ -392,7 +391,7 @@ export function run(main, id) {
       ]),
     );
     const caveats = doc.caveats?.length > 0 && folded('Caveats', caveatNotes(doc, matrix.label));
-    if (caveats) caveats.open = doc.caveats.length <= CAVEATS_OPEN;
+    if (caveats) caveats.open = headline.querySelector('details')?.open ?? doc.caveats.length <= CAVEATS_OPEN;
     fill(headline, isSuite(doc) && totals(doc, rows), caveats, faultNotes(doc));
     now.replaceChildren(...progress(doc, rows));
     marked.replaceChildren(...marks(doc, rows));
