@@ -24,7 +24,7 @@ static void short_pauses_are_left_out_and_short_runs_are_not(void **unused)
     const struct period expected[] = {
         {0, PERIOD_PREPARING}, {20, PERIOD_RUNNING}, {50, PERIOD_AWAITING_SLOT}};
     assert_int_equal(periods.count, 3);
-    for (size_t i = 0; i < periods.count; i++) {
+    for (size_t i = 0; i < sizeof expected / sizeof expected[0]; i++) {
         assert_int_equal(periods.items[i].from_ms, expected[i].from_ms);
         assert_int_equal(periods.items[i].kind, expected[i].kind);
     }

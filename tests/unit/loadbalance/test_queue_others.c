@@ -334,13 +334,13 @@ static void a_wait_for_a_preparation_or_an_installer_has_its_reason(void **unuse
     peer_with(A, 11);
     given_a_project(11);
     claim_with(A, (struct wire_claim){.eid = 1, .slots = 1});
-    passes(2 * QUEUE_NOTABLE_WAIT_MS);
+    passes(UINT64_C(2) * QUEUE_NOTABLE_WAIT_MS);
     assert_int_equal(queue_awaited(queue, 1), WORK_AWAITING_CHORE);
     claim_chore(A, 1, NULL, 0);
     struct queue_event report = {
         .kind = QUEUE_PREPARES, .peer = A, .work = assigned(0), .step = WORK_AWAITING_INSTALLER};
     step(report);
-    passes(2 * QUEUE_NOTABLE_WAIT_MS);
+    passes(UINT64_C(2) * QUEUE_NOTABLE_WAIT_MS);
     assert_int_equal(queue_awaited(queue, 1), WORK_AWAITING_INSTALLER);
     assert_int_equal(queue_preparation_step(queue, 1), WORK_INSTALLING);
     report.step = WORK_INSTALLING;

@@ -153,6 +153,42 @@ bool env_must_wait(const struct env_ticket *ticket)
     return false;
 }
 
+bool env_awaits_installer(const struct env_ticket *ticket)
+{
+    (void)ticket;
+    return false;
+}
+
+/* The tests set no `on_activity`, so the next four are only linked. */
+void env_put_activity(const struct env_ticket *ticket, struct buf *out)
+{
+    (void)ticket;
+    (void)out;
+    abort();
+}
+
+void env_store_redact(const struct env_store *self, const char *text, struct buf *out)
+{
+    (void)self;
+    (void)text;
+    (void)out;
+    abort();
+}
+
+const char *job_find_import(const struct job *self, uint64_t *took_ms)
+{
+    (void)self;
+    *took_ms = 0;
+    abort();
+}
+
+const struct capture *job_printed(const struct job *self, size_t module)
+{
+    (void)self;
+    (void)module;
+    abort();
+}
+
 void env_cancel(struct env_ticket *ticket_owned)
 {
     assert(ticket_owned && fake.env_done);
