@@ -73,10 +73,10 @@ def two_users(folder: Path, index: Index, node_count: int, has_tokens: bool) -> 
     with Mesh(folder / "mesh", node_count, options, start=False) as mesh:
         for node in mesh.nodes:
             node.env = node_variables(index)
-            node.start()
-        with Front(folder / "front", [node.home for node in mesh.nodes]) as front:
-            ana, bob, staff = (User(front, token if has_tokens else None) for token in (*TOKENS.values(), STAFF))
-            mesh.wait(lambda: len(staff.get_json("/network")) == node_count, "all see each other", 90)
+            if has_tokens:
+                node.members = lambda node=node: set(User(node, STAFF).get_json("/network"))
+        with Front(folder / "front", [node.home for node in mesh.start().nodes]) as front:
+            ana, bob = (User(front, token if has_tokens else None) for token in TOKENS.values())
             yield ana, bob
 
 

@@ -8,6 +8,7 @@
 #include "proto/wire/shape.h"
 #include "proto/wire/wire.h"
 
+#include <stdio.h>
 #include <string.h>
 
 enum size { SMALLEST, LARGEST, RANDOM };
