@@ -300,7 +300,7 @@ struct order_check queue_order_check(const struct queue *self, uint64_t eval, ui
 #define QUEUE_NOTABLE_WAIT_MS 2000
 enum work_step queue_awaited(const struct queue *self, uint64_t eval);
 
-/* What the evaluation is doing now. One that has no work in the queue is still being cloned. */
+/* Returns the current period. An evaluation without work in the queue is still being cloned. */
 enum period_kind queue_period(const struct queue *self, uint64_t eval);
 
 /* By the loads that the nodes have announced. */

@@ -38,7 +38,7 @@ struct stage {
     enum stage_result (*start)(struct prepare_work *work);
     enum stage_result (*finish)(struct prepare_work *work, const struct operation_end *end);
     enum stage_layer layer;
-    /* Optional. What users are told of its slow job, until that has printed a line. */
+    /* Optional. The line that users see while the stage's job is slow and has printed nothing. */
     const char *activity;
     bool is_judged; /* setup_next() decides after its success, too */
 };

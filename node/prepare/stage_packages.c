@@ -344,8 +344,7 @@ static enum setup_failure classify(const struct env_failure *failure)
     return failure->blame == BLAME_CLUSTER ? SETUP_MESH_FAULT : SETUP_UNINSTALLED;
 }
 
-/* A package that is left out counts for more than one in another version and from an older wheel.
- */
+/* A package that is left out weighs more than a replaced version and an older wheel together. */
 static size_t weigh_missing(const char *lines)
 {
     size_t weight = 0;

@@ -65,8 +65,8 @@ enum work_step {
 
 #define WORK_LINE_MAX 200 /* bytes */
 
-/* What a chore is doing, or a session whose start hangs. A node reports each new step at once, and
- * a slow step or import every WORK_ACTIVITY_MS. */
+/* The current step of a chore, or the import at which a session hangs. A node reports each new step
+ * at once, and a slow step or import every WORK_ACTIVITY_MS. */
 #define WORK_ACTIVITY_MS 1000
 struct work_activity {
     uint8_t step;   /* of a chore: enum work_step or a later one */

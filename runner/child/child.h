@@ -114,7 +114,7 @@ void child_drop(struct child *self);
 
 pid_t child_pid(const struct child *self);
 
-/* What it has written so far to a stream of the kind CHILD_COLLECT; borrowed. */
+/* Return the child's stdout and stderr so far, borrowed. The stream must be CHILD_COLLECT. */
 const struct capture *child_output(const struct child *self);
 const struct capture *child_errors(const struct child *self);
 

@@ -276,7 +276,7 @@ class Watcher:
             self.has_failures = True
 
     def tell_import(self, path: str) -> None:
-        """"An empty path means that the import has ended."""
+        """An empty path means that the import has ended."""
         self.stream.send(r.IMPORTING, r.cut(path[len(self.top):] if path.startswith(self.top) else path, r.PATH_MAX))
         self.stream.flush()
 
