@@ -72,7 +72,9 @@ char *supervise_describe(const struct supervise_verdict *verdict, char *out, siz
         snprintf(out, size, "ended by signal %d (%s)", verdict->signal, strsignal(verdict->signal));
         break;
     case SUPERVISE_LIMITED:
-        snprintf(out, size, "%s limit: used %s of %s", supervise_limit_name(verdict->limit),
+        snprintf(out, size, "%s limit: used %s of %s",
+                 verdict->limit == SUPERVISE_LIMIT_WALL ? "time"
+                                                        : supervise_limit_name(verdict->limit),
                  amount(verdict->limit, verdict->used, used),
                  amount(verdict->limit, verdict->allowed, allowed));
         break;

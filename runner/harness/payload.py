@@ -47,6 +47,8 @@ def run(job, fds, root):
             locales.adopt(job, root)
         if job["kind"] in NEED_PYTEST and not is_isolated(job):
             fresh.begin_anew(dict(job, sent=stream.number), fds, root, first_on_path(root))
+        if job["kind"] in NEED_PYTEST and not job["given"]:
+            offer_stacks()
         options = read_run(root).get("advice") if job["kind"] in NEED_PYTEST and not job["given"] else None
         if options:
             cause.adviser = advice.Adviser(options, stream)
@@ -86,6 +88,17 @@ def run(job, fds, root):
 
         ending.leave(int(status) & 255, job["asked"]["is_strict"], loaded, job.get("is_worker", False))
     os._exit(int(status) & 255)
+
+
+def offer_stacks() -> None:
+    """Makes JOB_STACKS_SIGNAL (runner/job/job_inner.h) print the stacks of all threads and then end the process.
+    They go to a copy of stderr, which pytest does not capture."""
+    import faulthandler
+    import signal
+
+    from .server import high
+
+    faulthandler.register(signal.SIGRTMAX - 3, high(2), chain=True)
 
 
 def prepare_retreat(job, fds, root, stream):

@@ -64,7 +64,7 @@ struct confine_spec {
     uint32_t filter_count;
     /* 0: no limit */
     uint64_t memory_bytes;
-    uint64_t cpu_seconds; /* a process; SIGXCPU, then SIGKILL a second later */
+    uint64_t cpu_seconds; /* a process; then SIGKILL, as SIGXCPU would call a crash handler */
     uint64_t file_bytes;
     uint64_t processes;   /* of this job alone: counted in its user namespace */
     uint64_t descriptors; /* a process */

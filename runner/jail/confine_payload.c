@@ -66,7 +66,7 @@ static int set_limits(const struct confine_spec *spec, const struct confine_erro
     struct address_space space = address_space_for(memory, spec->processes);
     struct rlimit none = {0, 0};
     if (setrlimit(RLIMIT_CORE, &none) != 0 ||
-        set_limit(RLIMIT_CPU, spec->cpu_seconds, spec->cpu_seconds + 1) != 0 ||
+        set_limit(RLIMIT_CPU, spec->cpu_seconds, spec->cpu_seconds) != 0 ||
         set_limit(RLIMIT_FSIZE, spec->file_bytes, spec->file_bytes) != 0 ||
         set_limit(RLIMIT_NPROC, spec->processes, spec->processes) != 0 ||
         set_limit(RLIMIT_NOFILE, spec->descriptors, spec->descriptors) != 0 ||

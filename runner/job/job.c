@@ -34,7 +34,7 @@ static void close_theirs(struct job *self)
 
 static void send_signal(struct job *self, int number)
 {
-    if (number == SIGABRT) /* for pytest's process, not for its init (job_stacks.c) */
+    if (number == JOB_STACKS_SIGNAL) /* for pytest's process, not for its init */
         (void)kill(self->payload, number);
     else if (self->pidfd >= 0)
         (void)pidfd_send_signal(self->pidfd, number, NULL, 0);

@@ -275,6 +275,11 @@ void job_strike(struct job *self, enum supervise_limit limit, uint64_t used, uin
 /* Whether a stop for `limit` only makes a slow module begin again alone. */
 bool job_only_moves_module(const struct job *self, enum supervise_limit limit);
 
+/* Makes a job's process print its stacks and end (offer_stacks() in harness/payload.py). Unlike
+ * SIGABRT, it dumps no core, which a piped core_pattern would take despite the core limit. It counts
+ * from the top, because C libraries reserve different numbers of the lowest real-time signals. */
+#define JOB_STACKS_SIGNAL (SIGRTMAX - 3)
+
 /* Call the first just before `limit` strikes. It returns the signal that makes the process print
  * its stacks, or zeros if none are wanted. Call the second when the process has ended. It adds the
  * stacks to the running test and to the output, which also says if a test was stopped. */

@@ -154,9 +154,8 @@ static int build_sandbox(const struct job *self, struct buf *out, struct err *er
     const struct job_limits *limits = &self->limits;
     wanted.flags = self->has_cgroup ? 0 : CONFINE_RLIMIT_AS;
     wanted.memory_bytes = limits->memory_bytes;
-    wanted.cpu_seconds = (limits->cpu_ms + 999) / 1000;
-    if (wanted.cpu_seconds && self->spec.asked.wants_stacks)
-        wanted.cpu_seconds++; /* the node must come before the kernel, whose signal leaves no stack */
+    /* One second more, so that the node comes before the kernel, whose signal leaves no stack. */
+    wanted.cpu_seconds = limits->cpu_ms ? (limits->cpu_ms + 999) / 1000 + 1 : 0;
     wanted.file_bytes = limits->file_bytes;
     /* The group's limit says when it was met; the other one, a little further, holds as well. */
     wanted.processes = limits->processes;

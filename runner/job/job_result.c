@@ -36,10 +36,11 @@ static void add_kernel_limits(const struct job *self, struct job_end *end)
     bool is_good_script = self->spec.kind == JOB_SCRIPT && self->wait_status == 0;
     if (self->verdict.ended || is_good_script)
         return;
-    if (number != SIGXCPU && self->has_cgroup && cgroup_oom_kills(&self->slot->cgroup) > 0) {
+    if (self->has_cgroup && cgroup_oom_kills(&self->slot->cgroup) > 0) {
         strike(end, JOB_LIMIT_MEMORY, peak, self->limits.memory_bytes);
         end->lost = false;
-    } else if (number == SIGXCPU) {
+    } else if (number == SIGKILL && self->limits.cpu_ms &&
+               self->cpu_us / 1000 >= self->limits.cpu_ms) {
         strike(end, JOB_LIMIT_CPU, self->cpu_us / 1000, self->limits.cpu_ms);
     }
 }

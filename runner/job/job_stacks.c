@@ -1,8 +1,8 @@
 /* Finds out where a job's process was when a time limit ended it.
  *
- * The limit is recorded first. The process then gets SIGABRT, on which pytest's faulthandler prints
- * the stacks of all threads. From that moment its records are ignored and its output goes to
- * `dump`, so a test that handles the signal cannot change its result. */
+ * The limit is recorded first. The process then gets JOB_STACKS_SIGNAL, on which Python's
+ * faulthandler prints the stacks of all threads. From that moment its records are ignored and its
+ * output goes to `dump`, so a test that handles the signal cannot change its result. */
 #include "runner/job/job_inner.h"
 #include "runner/job/stacks.h"
 #include "runner/job/verdict_case.h"
@@ -32,7 +32,7 @@ struct supervise_rung job_begin_dump(struct job *self, enum supervise_limit limi
         test->duration_us = job_since(self, &self->turn_mark).wall_us;
     self->is_dumping = true;
     capture_init(&self->dump, 0, DUMP_BYTES);
-    return (struct supervise_rung){SIGABRT, KILL_AFTER_MS - ENGINE_TICK_MS};
+    return (struct supervise_rung){JOB_STACKS_SIGNAL, KILL_AFTER_MS - ENGINE_TICK_MS};
 }
 
 static void put_stacks(struct job *self, const char *dump, struct buf *out)
@@ -69,8 +69,8 @@ static void take_dump(struct job *self, struct buf *stacks)
     self->is_dumping = false;
     struct verdict_case *test = job_running_test(self);
     if (test)
-        verdict_case_set_stacks(test, stacks->len > 0 ? buf_str(stacks)
-                                                      : "pytest's faulthandler gave no stack.\n");
+        verdict_case_set_stacks(test,
+                                stacks->len > 0 ? buf_str(stacks) : "Python gave no stack.\n");
 }
 
 void job_end_dump(struct job *self, const struct job_end *end)

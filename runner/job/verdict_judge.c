@@ -2,6 +2,7 @@
 
 #include "proto/base/json.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 #include "runner/job/verdict_case.h"
 #include "runner/job/verdict_function.h"
 #include "runner/job/verdict_problem.h"
@@ -80,7 +81,12 @@ static void describe_limit(const struct verdict *self, enum job_limit limit,
                            const struct job_end *end, char *text, size_t size)
 {
     const char *option = option_of(self->kind, limit);
-    snprintf(text, size, "%s limit reached: %llu of %llu%s%s%s%s", job_limit_name(limit),
+    /* The result belongs to a module, which may be innocent. Students get no names of files. */
+    const char *file = buf_str(&self->importing);
+    bool names_file = limit == end->struck && !self->given && str_ends_with(file, "conftest.py");
+    snprintf(text, size, "%s limit reached%s%s: %llu of %llu%s%s%s%s",
+             limit == JOB_LIMIT_WALL ? "time" : job_limit_name(limit),
+             names_file ? " while importing " : "", names_file ? file : "",
              (unsigned long long)end->used, (unsigned long long)end->allowed, unit_of(limit),
              option ? " (" : "", option ? option : "", option ? ")" : "");
 }
@@ -88,7 +94,7 @@ static void describe_limit(const struct verdict *self, enum job_limit limit,
 static void say_limit(const struct verdict *self, const struct job_end *end,
                       struct verdict_result *out)
 {
-    char text[160];
+    char text[VERDICT_MESSAGE];
     describe_limit(self, end->struck, end, text, sizeof(text));
     say(out, outcome_of_limit(end->struck), BLAME_TESTS, text);
 }

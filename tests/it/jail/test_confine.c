@@ -314,7 +314,7 @@ static void codes_and_signals_are_told_apart(void **unused)
     job_with("import os; os.kill(os.getpid(), 11)", &confine, "signal", 11, "");
     job_with("import os; os.kill(os.getpid(), 9)", &confine, "signal", 9, "");
     confine.cpu_seconds = 1;
-    job_with("while True: pass", &confine, "signal", SIGXCPU, "");
+    job_with("while True: pass", &confine, "signal", SIGKILL, "");
 }
 
 static void a_fork_bomb_is_bounded_and_ends_with_its_init(void **unused)

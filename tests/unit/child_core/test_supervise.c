@@ -232,7 +232,7 @@ static void a_verdict_is_said_in_words(void **unused)
     verdict.used = 1250;
     verdict.allowed = 900;
     assert_string_equal(supervise_describe(&verdict, text, sizeof text),
-                        "wall limit: used 1.2 s of 900 ms");
+                        "time limit: used 1.2 s of 900 ms");
     verdict = (struct supervise_verdict){.kind = SUPERVISE_SIGNALLED, .signal = SIGSEGV};
     assert_string_equal(supervise_describe(&verdict, text, sizeof text),
                         "ended by signal 11 (Segmentation fault)");
