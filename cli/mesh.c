@@ -302,9 +302,9 @@ static void put_tools(const json_t *tools, struct buf *out)
 {
     if (tools == NULL)
         return;
+    char tier = *json_in_str(tools, "tier", "");
     text_safe(json_in_str(tools, "architecture", "?"), FIELD_SHOWN, out);
-    buf_puts(out, ", tier ");
-    text_safe(json_in_str(tools, "tier", "none"), FIELD_SHOWN, out);
+    buf_printf(out, ", %s sandbox", tier == 'A' ? "full" : tier == 'B' ? "reduced" : "no");
     put_words(", Python ", json_object_get(tools, "pythons"), out);
     put_words(", ", json_object_get(tools, "compilers"), out);
     put_words(", ", json_object_get(tools, "services"), out);

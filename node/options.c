@@ -107,7 +107,7 @@ static const struct opt_row rows[] = {
      .section = "Isolation",
      .help = "Run tests without a sandbox if none can be created; only for code that you trust"},
     {ROW("require-isolation", "REQUIRE_ISOLATION", OPT_CHOICE, require_isolation),
-     .choices = "none B A", .fallback = "none", .metavar = "TIER",
+     .choices = "none B A", .fallback = "none", .metavar = "LEVEL",
      .help = "Refuse to start below this level of isolation"},
     {ROW("uid-base", "UID_BASE", OPT_INT, uid_base), .min = 1000, .max = 2000000000,
      .fallback = "700000",

@@ -225,7 +225,7 @@ static char *add_disturbance(const struct attempt *attempt, const struct doc_req
     if (rules_apply(req, RULE_REPEAT_REASONS)) {
         bool is_second = attempt->work.turn == WORK_SECOND;
         rec->repeated = result->repeated[0] ? result->repeated
-                        : is_second         ? "another node's machine disturbed them"
+                        : is_second         ? "their first node was overloaded or paused"
                                             : NULL;
         bool is_plain = result->verdict.disturbance.kind == DISTURBANCE_PLAIN;
         rec->disturbed = result->disturbed[0] && !is_plain ? result->disturbed : NULL;

@@ -123,7 +123,7 @@ def note_paths(project: Project, request: Request, ci: Ci, listed: Set[str], mod
     """`listed` are the names of the installed packages, and `modules` the test modules that will run."""
     extras = list_extras(project, ci, listed)
     options = ["--extra " + name for name in extras]
-    facts = ["installs the extra " + ", ".join(extras)] * bool(extras)
+    facts = ["installs the optional dependencies " + ", ".join(extras)] * bool(extras)
     calls = [] if request.paths or request.has_arguments else list(filter(find_invocation, ci.commands))
     paths = list(dict.fromkeys(path for each in calls for path in list_paths(each) or [each.locate(".")]))
     if not all(any(is_within(os.path.join(project.root, module), path) for path in paths) for module in modules):

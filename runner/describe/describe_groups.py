@@ -16,7 +16,7 @@ from describe_request import groups_of
 from describe_requirements import ListBuilder, PackageList, dependency_groups, expand_group, own_dependencies
 from describe_sources import name_of, uv_settings, valid_names, with_sources
 from describe_tests import find_pytest_settings
-from describe_tools import TEST_NAMES, Group, poetry_extras
+from describe_tools import TEST_NAMES, Group, label_extra, poetry_extras
 from packaging.requirements import Requirement
 
 
@@ -39,7 +39,7 @@ def read_group(project: Project, name: str) -> Group:
 
 def read_extra(project: Project, name: str) -> Group:
     is_poetry_extra = name in table(project.pyproject, "tool", "poetry", "extras")
-    return Group("extra " + name,
+    return Group(label_extra(project, name),
                  poetry_extras(project)[name] if is_poetry_extra else own_dependencies(project).expand(name), name)
 
 
@@ -128,7 +128,7 @@ def find_extended(project: Project, fullest: PackageList, ci: Ci) -> Optional[Pa
     """Returns `fullest` with the extras that the job installs, or None if they add nothing."""
     lines = ListBuilder(project)
     for name in list_extras(project, ci, package_names(fullest.text)):
-        lines.put_list(read_extra(project, name).lines, "extra " + name)
+        lines.put_list(read_extra(project, name).lines, label_extra(project, name))
     return extend(project, fullest, lines)
 
 

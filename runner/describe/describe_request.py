@@ -126,7 +126,8 @@ def add_requested(project: Project, request: Request, lists: List[PackageList],
         lines.put_list(request.packages, OF_OPTION)
     owners = [project] + [part.inner for part in find_local_packages(project, lists[0].text)] \
         if request.extras or request.groups else []
-    for kind, names, find in (("extra", request.extras, extras_of), ("dependency group", request.groups, groups_of)):
+    for kind, names, find in (("optional dependencies", request.extras, extras_of),
+                              ("dependency group", request.groups, groups_of)):
         known = [find(owner) for owner in owners]
         for name in names:
             found = [rows[normalise(name)] for rows in known if normalise(name) in rows]

@@ -21,7 +21,7 @@ from describe_reader import INDEX_MARK, is_requirement, parse_self_install
 from describe_settings import read_settings
 from describe_sources import NAME, general_indexes, name_of, uv_settings, with_sources
 from describe_tests_require import add_tests_require
-from describe_tools import TEST_NAMES, Group
+from describe_tools import TEST_NAMES, Group, label_extra
 
 INCLUDE_DEPTH = 8
 INCLUDE_FILES = 40
@@ -212,7 +212,7 @@ class ListBuilder:
         own = own_dependencies(self.project)
         self.put_list(own.base, own.source)
         for extra in extras:
-            self.put_list(own.expand(extra), "%s extra %s" % (own.source, extra))
+            self.put_list(own.expand(extra), "%s %s" % (own.source, label_extra(self.project, extra)))
 
     def put_settings(self) -> None:
         """Adds the indexes and constraints from the settings of the project's tools."""
@@ -392,7 +392,7 @@ def test_groups(project: Project, own: Dependencies) -> Iterator[Tuple[str, Grou
     for name in TEST_GROUPS:
         found = own.expand(name)
         if found:
-            yield own.source, Group("extra " + name, found, name)
+            yield own.source, Group(label_extra(project, name), found, name)
 
 
 def put_dependencies(project: Project, lines: ListBuilder) -> List[str]:

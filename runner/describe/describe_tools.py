@@ -48,6 +48,11 @@ def convert_table(project: Project, found: Dict[str, Any], optional: bool = Fals
             if optional or entry.get("optional") is not True for line in convert_entry(project, name, entry)]
 
 
+def label_extra(project: Project, name: str) -> str:
+    """Names an extra as a source of packages. Without the rule, a plan identifies its list by the earlier words."""
+    return ('optional dependencies "%s"' if "LIST_KINDS" in project.rules else "extra %s") % name
+
+
 @read_once
 def poetry_extras(project: Project) -> Dict[str, List[str]]:
     poetry = table(project.pyproject, "tool", "poetry")

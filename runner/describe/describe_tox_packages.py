@@ -42,13 +42,13 @@ def put_project_lists(project: Project, tox: Tox, lines: ListBuilder) -> None:
             if normalise(name) in known:
                 lines.put_list(known[normalise(name)], "%s %s" % (kind, name))
             else:
-                project.note("%s names the %s %s, which was not found" % (tox.file, kind, name))
+                project.note("%s names the %s %s, which the project does not have" % (tox.file, kind, name))
 
     values, groups = tox.values, groups_of(project)
     if values.get("installs_project") or values.get("is_synced"):
         own = own_dependencies(project)
         lines.put_list(own.base or next(from_poetry(project)).lines, own.source or "pyproject.toml")
-        put("extra", strings(values.get("extras")), extras_of(project))
+        put("optional dependencies", strings(values.get("extras")), extras_of(project))
     names = strings(values.get("groups"))
     if values.get("is_synced") and not names:
         names = uv_default_groups(project)

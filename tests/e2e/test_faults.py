@@ -14,6 +14,7 @@ from disks import SmallDisk
 from gate import Gate
 from node import FULL, HANG_S, PROGRAM, Node, environment
 from processes import describe, wait_gone
+from red_runs import in_a_pipe
 
 pytestmark = pytest.mark.ci
 
@@ -387,6 +388,7 @@ def test_the_tier_is_said(node):
     assert facts["sandbox"].startswith("A: "), facts
     document = check_done(node, node.submit(SMALL))
     assert document["module_results"]["small"]["tests/test_one.py"]["tier"] == "A"
+    assert ", full sandbox" in in_a_pipe(node, "mesh").stdout
 
 
 @pytest.mark.parametrize("address", ["0.0.0.0:0", "[::]:0", "127.example.org:0", "localhost.example.org:0"])

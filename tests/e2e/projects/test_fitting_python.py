@@ -126,7 +126,7 @@ def test_the_extras_of_a_workflow_are_tried_beside_the_groups(node: Node, packag
              "test_it.py": f"def test_groups(): import six, idna\ndef test_extra(): import {package}\n"}
     project = run(node, "", files, strict=True)
     assert project["passed"] == 1 + (package == "sourcelib")
-    assert ("extra fast could not be installed" in str(project["notes"])) == (package == "absentlib")
+    assert ('dependencies "fast" could not be installed' in str(project["notes"])) == (package == "absentlib")
 
 
 def test_a_rerun_keeps_the_python(node: Node) -> None:

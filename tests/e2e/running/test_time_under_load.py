@@ -265,6 +265,19 @@ def test_a_plain_failure_is_repeated_without_a_word_about_load(tmp_path: Path) -
         assert "paused" in read_repeats(node) and "paused" not in str(document)
 
 
+def test_the_kernel_ends_a_test_at_the_cpu_limit_if_the_node_is_late(tmp_path: Path) -> None:
+    with Node(tmp_path, "--module-cpu", "4s", is_warm=True) as node:
+        id = submit(node, {"loop": "doze(1); compute(1e9)"}, 200)
+        [pid] = node.wait_until(lambda: find_dozers(node), "the test runs", pause=0.02)
+        os.kill(node.pid, signal.SIGSTOP)
+        try:
+            node.wait_until(lambda: not os.path.exists(f"/proc/{pid}"), "the kernel ends the test")
+        finally:
+            os.kill(node.pid, signal.SIGCONT)
+        module = node.wait_done(id)["module_results"]["loop"]["tests/test_it.py"]
+        assert (module["outcome"], module["limit"]["name"]) == ("timeout", "cpu")
+
+
 @pytest.mark.soak
 def test_a_module_that_was_disturbed_twice_runs_on_another_node(tmp_path: Path) -> None:
     with Mesh(tmp_path, 2, start=False) as mesh:
@@ -278,4 +291,4 @@ def test_a_module_that_was_disturbed_twice_runs_on_another_node(tmp_path: Path) 
         document = mesh[0].wait_done(id)
         module = document["module_results"]["timed"]["tests/test_it.py"]
         assert (document["projects"]["timed"]["nota"], module["node"]) == (20, other.address)
-        assert "another node" in module["repeated"] and document["warnings"] == []
+        assert "first node was overloaded" in module["repeated"] and document["warnings"] == []

@@ -206,7 +206,7 @@ def test_extras_and_groups(node: Node, tmp_path: pathlib.Path) -> None:
     ran = run(node, project, "--strict", "--extra", "fast", "--group", "bench")
     assert (ran.code, ran.counts) == (0, (2, 0, 0)), ran.text
     unknown = run(node, project, "--extra", "slow")
-    assert unknown.code == 7 and 'no extra "slow"; it has: fast' in unknown.text, unknown.text
+    assert unknown.code == 7 and 'no optional dependencies "slow"; it has: fast' in unknown.text, unknown.text
 
 
 def test_a_suite_of_expected_failures_passes_as_in_pytest(node: Node, tmp_path: pathlib.Path) -> None:
