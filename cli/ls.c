@@ -121,6 +121,7 @@ static void add_item(struct tabular *list, const json_t *item, size_t width)
         tabular_add(list, TEXT_PLAIN, "%s", name);
     else
         tabular_add(list, TEXT_PLAIN, "[%s] %s", json_in_str(item, "owner", "?"), name);
+    tabular_add(list, TEXT_DIM, "%s", json_in_str(item, "message", ""));
 }
 
 static void put_table(const json_t *items, struct buf *out)
@@ -140,6 +141,7 @@ static void put_table(const json_t *items, struct buf *out)
         {.title = "modules", .kind = TABULAR_NUMBER, .drop_rank = 1},
         {.title = "mark/20", .kind = TABULAR_NUMBER},
         {.title = "name", .kind = TABULAR_NAME},
+        {.title = "", .kind = TABULAR_NOTE, .is_omitted = omits},
     };
     owned_tabular list = {.columns = columns, .column_count = countof(columns)};
     for (size_t i = 0; i < json_array_size(items); i++)

@@ -21,8 +21,10 @@ char *tested_repository(const json_t *subject)
 char *tested_run_name(const json_t *item)
 {
     const char *name = json_in_str(item, "name", "");
-    char *repository = strcmp(name, UNNAMED) == 0 ? tested_repository(item) : NULL;
-    return repository != NULL ? repository : mem_strdup(name);
+    if (strcmp(name, UNNAMED) != 0)
+        return mem_strdup(name);
+    char *repository = tested_repository(item);
+    return repository != NULL ? repository : mem_strdup(json_in_str(item, "first_names", name));
 }
 
 static void put_version(const json_t *git, struct buf *out)

@@ -5,7 +5,7 @@
 #include "cli/result.h"
 
 /* Returns the owned name under which lists show an item of GET /evaluation. It is OWNER/NAME for
- * a repository that was sent without a name. */
+ * a repository that was sent without a name, and the first names for several. */
 char *tested_run_name(const json_t *item);
 
 /* Returns the owned OWNER/NAME of a project or of an item, or NULL if it is no repository. */

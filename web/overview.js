@@ -24,7 +24,7 @@ export const awaitedFailures = () => make('p', {}, 'Loading the failures …');
 /** The node calls a run of repositories "repositories" if the user gave it no name. */
 export const isUnnamed = run => run.name === 'repositories';
 export const runName = run =>
-  (isUnnamed(run) && (gitOf(run) ? fullName(gitOf(run)) : run.repository)) || run.name || run.id;
+  (isUnnamed(run) && (gitOf(run) ? fullName(gitOf(run)) : (run.repository ?? run.first_names))) || run.name || run.id;
 
 const leader = ({ name, address }) => [make('b', {}, isolated(name)), ' (', isolated(address), ')'];
 

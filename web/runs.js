@@ -41,7 +41,7 @@ const row = item =>
     {},
     make('td', {}, verdict(item)),
     make('th', { scope: 'row' }, link(address('run', item.id), isolated(runName(item)))),
-    make('td', { className: 'counts' }, counts(item)),
+    make('td', { className: 'counts' }, item.message ? isolated(item.message) : counts(item)),
     make('td', {}, plural(item.projects, 'project')),
     make('td', {}, item.status === 'done' ? mark(item.mean_nota, item.scale) : ''),
     make('td', {}, duration(item.eval_time)),
@@ -73,7 +73,7 @@ function welcome(main) {
 export function runs(main) {
   if (!may('evaluate', 'submit', 'read')) return welcome(main);
   document.title = 'Evaluations · testmesh';
-  const body = make('tbody');
+  const body = make('tbody', { className: 'runs' });
   const count = quiet();
   const maySend = may('evaluate', 'submit');
   const find = make('input', { type: 'search', placeholder: 'name or person' });

@@ -53,6 +53,8 @@ static void put_entry(struct json_out *out, const struct store_entry *entry, siz
         json_out_key_uint(out, "adjusted", adjusted);
     put_optional(out, "repository", entry->repository);
     repository_put_source(out, entry->url);
+    put_optional(out, "first_names", entry->first_names);
+    put_optional(out, "message", entry->message);
     if (document_has_mean(entry->status))
         json_out_key_real(out, "eval_time", (double)entry->eval_ms / 1e3, 3);
     document_put_time(out, "submitted_at", entry->created_ms);

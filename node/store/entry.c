@@ -7,12 +7,16 @@
 #include "proto/base/mem.h"
 #include "proto/base/str.h"
 #include "proto/base/u64.h"
+#include "proto/base/utf8.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+
+#define FIRST_NAMES   3
+#define MESSAGE_BYTES 200
 
 struct entry *entry_new(uint64_t id)
 {
@@ -34,6 +38,8 @@ void entry_free(struct entry *self)
     free(self->user_name);
     free(self->repository);
     free(self->url);
+    free(self->first_names);
+    free(self->message);
     free(self->unmarked);
     free(self->file);
     free(self->stale);
@@ -48,6 +54,49 @@ static void list_unmarked(struct entry *self, const struct summary *summary)
             id_set_add(&found, review_project_id(summary->projects[p].name));
     free(self->unmarked);
     self->shown.unmarked = self->unmarked = found.ids;
+}
+
+static bool lacks_name(const struct store_entry *shown)
+{
+    return shown->projects > 1 && strcmp(shown->name, STORE_UNNAMED_URLS) == 0;
+}
+
+static bool lacks_tests(const struct store_entry *shown)
+{
+    const struct summary_tally *tally = &shown->tally;
+    return shown->verdict > SUITE_PASSED &&
+           summary_good(tally) + summary_bad(tally) + tally->skipped + tally->xfailed == 0;
+}
+
+/* Returns owned. */
+static char *join_first_names(const struct summary *summary)
+{
+    struct buf out = BUF_INIT;
+    for (size_t p = 0; p < summary->project_count && p < FIRST_NAMES; p++)
+        buf_printf(&out, "%s%s", p > 0 ? ", " : "", summary->projects[p].name);
+    if (summary->project_count > FIRST_NAMES)
+        buf_printf(&out, " and %zu more", summary->project_count - FIRST_NAMES);
+    return buf_steal(&out);
+}
+
+/* Returns the start of the first project's message that there is, owned; or NULL. All viewers get
+ * the same list, so an evaluation with hidden tests has none. */
+static char *find_message(const struct summary *summary)
+{
+    if (summary->grading && summary->grading->hidden_count > 0)
+        return NULL;
+    for (size_t p = 0; p < summary->project_count; p++) {
+        const struct summary_project *project = &summary->projects[p];
+        const char *text = project->message;
+        struct buf out = BUF_INIT;
+        if (!text)
+            continue;
+        if (summary->project_count > 1)
+            buf_printf(&out, "%s: ", project->name);
+        utf8_repair(text, strcspn(text, "\n"), MESSAGE_BYTES, &out);
+        return buf_steal(&out);
+    }
+    return NULL;
 }
 
 static void show(struct entry *self, const struct summary *summary)
@@ -86,6 +135,11 @@ static void show(struct entry *self, const struct summary *summary)
     self->shown.repository = self->repository = str_dup_or_null(summary->repository);
     self->shown.url = self->url = self->repository ? mem_strdup(summary->projects[0].source) : NULL;
     self->shown.verdict = suite_verdict_of(self->doc->req, summary);
+    free(self->first_names);
+    free(self->message);
+    self->shown.first_names = self->first_names =
+        lacks_name(&self->shown) ? join_first_names(summary) : NULL;
+    self->shown.message = self->message = lacks_tests(&self->shown) ? find_message(summary) : NULL;
     self->shown.knows_caveats = summary->knows_caveats;
     self->shown.caveat_count = summary->caveat_count;
     list_unmarked(self, summary);
@@ -144,6 +198,8 @@ static void derive_past(struct entry *self)
     mem_free_at(&self->user_name);
     mem_free_at(&self->repository);
     mem_free_at(&self->url);
+    mem_free_at(&self->first_names);
+    mem_free_at(&self->message);
     self->shown = (struct store_entry){.id = self->doc->id,
                                        .name = "",
                                        .created_ms = created_ms,
@@ -284,6 +340,9 @@ void entry_encode(const struct entry *self, struct buf *out)
         json_out_key_uint(&json, "caveat_count", shown.caveat_count);
     put_optional(&json, "repository", shown.repository);
     put_optional(&json, "url", shown.url);
+    put_optional(&json, "first_names", shown.first_names);
+    if (lacks_tests(&shown))
+        json_out_key_str(&json, "message", shown.message);
     json_out_key_bool(&json, "incomplete", shown.incomplete);
     put_ids(&json, "unmarked", shown.unmarked, shown.attention.unmarked);
     put_flag(&json, "withheld", shown.attention.is_withheld);
@@ -362,11 +421,16 @@ static void take_shown(struct entry *self, const json_t *json)
     self->is_purged = strcmp(json_in_str(json, "gone", ""), "purged") == 0;
     shown->repository = self->repository = str_dup_or_null(json_in_str(json, "repository", NULL));
     shown->url = self->url = str_dup_or_null(json_in_str(json, "url", NULL));
+    shown->first_names = self->first_names =
+        str_dup_or_null(json_in_str(json, "first_names", NULL));
+    shown->message = self->message = str_dup_or_null(json_in_str(json, "message", NULL));
     uint64_t verdict = take(json, "verdict");
     shown->verdict = verdict < SUITE_VERDICTS ? (enum suite_verdict)verdict : SUITE_NO_VERDICT;
     shown->knows_caveats = json_object_get(json, "caveat_count") != NULL;
     shown->caveat_count = take(json, "caveat_count");
-    bool lacks_keys = !json_is_array(unmarked) || (self->repository && !self->url);
+    bool lacks_keys = !json_is_array(unmarked) || (self->repository && !self->url) ||
+                      (lacks_name(shown) && !self->first_names) ||
+                      (lacks_tests(shown) && !json_object_get(json, "message"));
     self->is_outdated = lacks_keys && !self->is_gone &&
                         !shown->is_search && !shown->marking.hand_in.assignment;
 }

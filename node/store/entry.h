@@ -17,6 +17,7 @@ struct entry {
     char *by;                 /* owned, as shown.by */
     char *user_name;          /* owned, as shown.user.name */
     char *repository, *url;   /* owned, as in `shown` */
+    char *first_names, *message; /* likewise */
     uint64_t *unmarked;       /* owned, as shown.unmarked */
     bool is_outdated;         /* an earlier release wrote its line of the index */
     struct doc *doc;          /* owned; NULL: only in its file */

@@ -109,6 +109,8 @@ void store_repaired(struct store *self);
 
 /* ---- evaluations ----------------------------------------------------------------------------- */
 
+#define STORE_UNNAMED_URLS "repositories" /* the name of a run of URLs if its user gave none */
+
 /* One evaluation as lists show it. */
 struct store_entry {
     uint64_t id;
@@ -132,6 +134,8 @@ struct store_entry {
     size_t caveat_count;
     const char *repository; /* as in struct summary */
     const char *url;        /* of that repository, with the commit once it is known; or NULL */
+    const char *first_names; /* "a, b, c and 2 more" for an unnamed run of several URLs; or NULL */
+    const char *message;     /* why a project's own tests have no results, in a line; or NULL */
     bool incomplete;
     struct attention attention; /* without regard to adjustments */
     const uint64_t *unmarked;   /* review_project_id() of each of `attention.unmarked` */

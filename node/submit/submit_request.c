@@ -3,6 +3,7 @@
 #include "node/submit/stages.h"
 
 #include "node/doc/doc_copy.h"
+#include "node/store/store.h"
 #include "node/submit/submit_run.h"
 #include "proto/base/mem.h"
 
@@ -167,7 +168,7 @@ static void remark_on_older(struct draft *self)
 
 static const char *name_of(const struct submit_input *input)
 {
-    static const char *const defaults[SUBMIT_KINDS] = {[SUBMIT_REPOSITORIES] = "repositories",
+    static const char *const defaults[SUBMIT_KINDS] = {[SUBMIT_REPOSITORIES] = STORE_UNNAMED_URLS,
                                                        [SUBMIT_SEARCH] = "search",
                                                        [SUBMIT_CHECK] = "check"};
     if (input->name || input->filename)
