@@ -3,6 +3,7 @@ testmesh_room(cli_core
     SOURCES
         address.c
         advice.c
+        captured.c
         compare.c
         controls.c
         events.c

@@ -13,6 +13,11 @@ struct place {
     const char *location, *code;
 };
 
+struct exception {
+    struct place first, last; /* of its frames in the project; `last` only if there are several */
+    const char *message;      /* borrowed, and ends with its line; or NULL */
+};
+
 static const char *next_line(const char *line)
 {
     const char *end = strchrnul(line, '\n');
@@ -36,48 +41,69 @@ static bool is_in_project(const char *line)
            !memmem(line, len, "/lib/python", strlen("/lib/python"));
 }
 
-/* Returns whether the line is whole. */
-static bool put_line(const char *line, struct buf *out)
+bool failure_text_put_line(const char *text, struct buf *out)
 {
-    owned_mem char *text = mem_strndup(line, strcspn(line, "\n"));
+    owned_mem char *line = mem_strndup(text, strcspn(text, "\n"));
     buf_puts(out, FAILURE_TEXT_INDENT);
-    text_safe(text, LINE_SHOWN, out);
+    text_safe(line, LINE_SHOWN, out);
     buf_putc(out, '\n');
-    return strlen(text) <= LINE_SHOWN;
+    return strlen(line) <= LINE_SHOWN;
 }
 
 static void put_place(struct place place, struct buf *out)
 {
-    const char *code = place.code + strspn(place.code, " ");
+    if (!place.location)
+        return;
     owned_mem char *line = mem_printf("%.*s %.*s", (int)measure_location(place.location),
-                                      place.location, (int)strcspn(code, "\n"), code);
-    (void)put_line(line, out);
+                                      place.location, (int)strcspn(place.code, "\n"), place.code);
+    (void)failure_text_put_line(line, out);
 }
 
-/* Appends the first and the last frame in the project, as "tests/test_a.py:24: withdraw(3)".
+/* Reads the traceback of one exception, and returns that of the next in a chain, or NULL.
+ *
  * pytest's long style has the code above the location, marked with ">". Its short style has the
- * code below, and the stack of an import that hangs has only the function. */
-static void put_places(const char *traceback, struct buf *out)
+ * code below, and the stack of an import that hangs has only the function. A frame without source,
+ * as of a compiled library, has "???" for its code and a path that looks like the project's. */
+static const char *read_exception(const char *traceback, struct exception *out)
 {
-    struct place first = {0}, last = {0};
     const char *marked = NULL;
+    *out = (struct exception){0};
     for (const char *line = traceback; *line; line = next_line(line)) {
+        if (str_starts_with(line, "The above exception was the direct cause of") ||
+            str_starts_with(line, "During handling of the above exception"))
+            return next_line(line);
+        if (!out->message && str_starts_with(line, "E "))
+            out->message = line + 1 + strspn(line + 1, " ");
         size_t len = measure_location(line);
         marked = *line == '>' ? line + 1 : marked;
         if (len == 0)
             continue;
-        bool is_short = str_starts_with(line + len, " in ");
-        if (is_in_project(line) && (is_short || marked))
-            *(first.location ? &last : &first) =
-                (struct place){line, !is_short                 ? marked
-                                     : *next_line(line) == ' ' ? next_line(line)
-                                                               : line + len};
+        const char *code = !str_starts_with(line + len, " in ") ? marked
+                           : *next_line(line) == ' '            ? next_line(line)
+                                                                : line + len;
+        code = code ? code + strspn(code, " ") : NULL;
+        if (is_in_project(line) && code && !str_starts_with(code, "???"))
+            *(out->first.location ? &out->last : &out->first) = (struct place){line, code};
         marked = NULL;
     }
-    if (first.location)
-        put_place(first, out);
-    if (last.location)
-        put_place(last, out);
+    return NULL;
+}
+
+/* Appends "raised after KeyError: 'km' at table.py:5: return FACTORS[unit]", unless `message` has
+ * that exception's words. */
+static void put_origin(const struct exception *origin, const char *message, struct buf *out)
+{
+    struct place place = origin->last.location ? origin->last : origin->first;
+    if (!origin->message)
+        return;
+    owned_mem char *words = mem_strndup(origin->message, strcspn(origin->message, "\n"));
+    owned_buf line = BUF_INIT;
+    buf_printf(&line, "raised after %s", words);
+    if (place.location)
+        buf_printf(&line, " at %.*s %.*s", (int)measure_location(place.location), place.location,
+                   (int)strcspn(place.code, "\n"), place.code);
+    if (!strstr(message, words))
+        (void)failure_text_put_line(buf_str(&line), out);
 }
 
 static bool is_blank(const char *line) { return strchr("\n", line[strspn(line, " \t\r")]) != NULL; }
@@ -96,17 +122,31 @@ static bool put_lines(const char *text, size_t lines_max, bool has_stacks, struc
         if (is_blank(line))
             continue;
         if (number == 0 || end - number < lines_max)
-            is_whole &= put_line(line, out);
+            is_whole &= failure_text_put_line(line, out);
         number++;
     }
     return is_whole;
 }
 
+bool failure_text_has_stacks(const char *message, const char *traceback)
+{
+    return *message && str_starts_with(traceback, message) &&
+           str_starts_with(traceback + strlen(message), "\n\n");
+}
+
 bool failure_text_put(const char *message, const char *traceback, size_t lines_max, struct buf *out)
 {
-    if (*message && str_starts_with(traceback, message) &&
-        str_starts_with(traceback + strlen(message), "\n\n"))
+    if (failure_text_has_stacks(message, traceback))
         return put_lines(traceback, lines_max, true, out);
-    put_places(traceback, out);
-    return put_lines(message, lines_max, false, out);
+    struct exception origin, raised;
+    const char *rest = read_exception(traceback, &origin);
+    bool is_chain = rest != NULL;
+    for (raised = origin; rest;)
+        rest = read_exception(rest, &raised);
+    put_place(raised.first, out);
+    put_place(raised.last, out);
+    bool is_whole = put_lines(message, lines_max, false, out);
+    if (is_chain)
+        put_origin(&origin, message, out);
+    return is_whole;
 }

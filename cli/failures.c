@@ -1,11 +1,14 @@
 #include "cli/failures.h"
 
+#include "cli/captured.h"
 #include "cli/client.h"
 #include "cli/failure_text.h"
 #include "cli/notes.h"
+#include "cli/report.h"
 #include "cli/text.h"
 #include "proto/base/mem.h"
 #include "proto/base/repeats.h"
+#include "proto/base/u64.h"
 
 #include <string.h>
 #include <strings.h>
@@ -19,9 +22,11 @@
 #define LINES_IN_VIEW  15 /* other lines between the first failure and the marks */
 #define NAME_SHOWN     512
 #define REASONS_MAX    5
+#define ALIKE_SHOWN    3
 
 void failures_fini(struct failures *self)
 {
+    json_decref(self->alike);
     json_decref(self->waiting);
     json_decref(self->failing);
     seen_fini(&self->seen);
@@ -64,40 +69,94 @@ static void print_failure(struct failures *self, const struct buf *lines)
     self->own_lines += self->terminal->lines - before;
 }
 
-static void put_phase(struct failures *self, const json_t *test, size_t number, struct buf *out)
+/* Returns whether the message is whole. */
+static bool put_phase(struct failures *self, const json_t *test, size_t lines_max, struct buf *out)
 {
     owned_mem char *message = notes_replace_quoted(self->result, json_in_str(test, "message", ""));
-    if (!failure_text_put(message, json_in_str(test, "longrepr", ""),
-                          number < WHOLE_FAILURES ? WHOLE_LINES : BRIEF_LINES, out))
-        buf_printf(out, FAILURE_TEXT_INDENT "… the rest: testmesh tests %s --failed --detail\n",
-                   self->result->id);
     self->advises_verbosity |= strstr(message, "Use -v to get") ||
                                strstr(message, "-vv' to show") || strstr(message, "-vv to show");
+    return failure_text_put(message, json_in_str(test, "longrepr", ""), lines_max, out);
+}
+
+/* Returns `test` if its log and output are to be shown, or NULL. They are shown only for a
+ * project's own tests. A test that has ended its process has pytest's output instead of its own. */
+static const json_t *find_captured(const struct failures *self, const json_t *test)
+{
+    const char *traceback = json_in_str(test, "longrepr", "");
+    bool has_ended =
+        !*traceback || failure_text_has_stacks(json_in_str(test, "message", ""), traceback);
+    return result_is_lone_suite(self->result) && !has_ended ? test : NULL;
 }
 
 /* `number` counts the failures before this one. An error in a teardown has the test's own failure
- * in "other". */
+ * in "other". A long message leaves up to half of the lines to the log and the output. */
 static void put_cause(struct failures *self, const json_t *test, size_t number, struct buf *out)
 {
-    if (is_failure(json_object_get(test, "other")))
-        put_phase(self, json_object_get(test, "other"), number, out);
-    put_phase(self, test, number, out);
+    const json_t *other = json_object_get(test, "other");
+    const json_t *captured = find_captured(self, test);
+    bool is_brief = number >= WHOLE_FAILURES, is_whole = true;
+    size_t lines_max = is_brief
+                           ? BRIEF_LINES
+                           : WHOLE_LINES - u64_min(captured_count_lines(captured), WHOLE_LINES / 2);
+    size_t start = out->len, room = WHOLE_LINES;
+    if (is_failure(other))
+        is_whole = put_phase(self, other, lines_max, out);
+    is_whole &= put_phase(self, test, lines_max, out);
+    for (size_t i = start; i < out->len && room > 0; i++)
+        room -= out->data[i] == '\n';
+    is_whole &= captured_put(captured, is_brief ? 0 : u64_max(room, WHOLE_LINES - lines_max), out);
+    if (!is_whole)
+        buf_printf(out, FAILURE_TEXT_INDENT "… the rest: testmesh tests %s --failed --detail\n",
+                   self->result->id);
 }
 
-/* Returns false if the test has been shown with this cause. */
-static bool is_new_cause(struct failures *self, const char *name, const struct buf *cause)
+/* Returns false if the test has been shown with this cause and at this length. The text of its
+ * output does not count, because it often differs in each run. */
+static bool is_new_cause(struct failures *self, const json_t *test, size_t number)
 {
+    size_t lines_max = number < WHOLE_FAILURES ? WHOLE_LINES : BRIEF_LINES;
+    owned_buf cause = BUF_INIT;
     owned_buf stable = BUF_INIT;
-    repeats_put_stable(buf_str(cause), &stable);
-    return seen_add(&self->seen, name, buf_str(&stable));
+    (void)put_phase(self, json_object_get(test, "other"), lines_max, &cause);
+    (void)put_phase(self, test, lines_max, &cause);
+    if (number < WHOLE_FAILURES && captured_count_lines(find_captured(self, test)) > 0)
+        buf_puts(&cause, "with its output");
+    repeats_put_stable(buf_str(&cause), &stable);
+    return seen_add(&self->seen, json_in_str(test, "test", ""), buf_str(&stable));
+}
+
+/* Returns the message, owned, without its " at test_a.py:1" if the whole module is the error. */
+static char *identify_error(const json_t *test)
+{
+    const char *message = json_in_str(test, "message", "");
+    owned_mem char *place = mem_printf(" at %s:", json_in_str(test, "test", ""));
+    const char *found = strstr(message, place);
+    if (!found)
+        return mem_strdup(message);
+    const char *line = found + strlen(place);
+    return mem_printf("%.*s%s", (int)(found - message), message, line + strspn(line, "0123456789"));
 }
 
 /* One broken fixture or import is an error of many tests. Equal failures, such as "assert False",
  * may have different causes. `stage` keeps early reports and results apart. */
 static bool is_equal_error(struct failures *self, const char *stage, const json_t *test)
 {
-    return has_outcome(test, "error") &&
-           !seen_add(&self->seen, stage, json_in_str(test, "message", ""));
+    owned_mem char *error = identify_error(test);
+    return has_outcome(test, "error") && !seen_add(&self->seen, stage, error);
+}
+
+/* Adds a module to those with its error, and returns whether it is the first. The first to have
+ * been "failing" stays the first, because its error is on the screen. */
+static bool add_alike(struct failures *self, const json_t *test)
+{
+    owned_mem char *message = identify_error(test);
+    const char *path = json_in_str(test, "test", "");
+    self->alike = self->alike ? self->alike : json_object();
+    if (!json_object_get(self->alike, message))
+        json_object_set_new(self->alike, message, json_object());
+    json_t *paths = json_object_get(self->alike, message);
+    json_object_set_new(paths, path, json_true());
+    return strcmp(json_object_iter_key(json_object_iter(paths)), path) == 0;
 }
 
 /* ---- before a module has its result ---------------------------------------------------------- */
@@ -132,10 +191,12 @@ static void show_failing(struct failures *self, const json_t *event)
         fold_equal_exception(self, event))
         return;
     json_object_set_new(self->failing, name, json_string(path));
+    if (strcmp(name, path) == 0)
+        (void)add_alike(self, test);
     owned_buf cause = BUF_INIT;
     owned_buf lines = BUF_INIT;
-    put_cause(self, test, self->failing_count++, &cause);
-    (void)is_new_cause(self, name, &cause);
+    put_cause(self, test, self->failing_count, &cause);
+    (void)is_new_cause(self, test, self->failing_count++);
     text_styled(TEXT_BAD, "failing      ", self->terminal->colour, &lines);
     text_safe(name, NAME_SHOWN, &lines);
     buf_printf(&lines, "\n%s", buf_str(&cause));
@@ -162,6 +223,23 @@ void failures_show_early(struct failures *self, json_t *event)
 
 /* ---- with its result ------------------------------------------------------------------------- */
 
+/* Prints the line `head` of a failed test, and its cause unless that was shown when it was
+ * "failing". Then `skips_head` leaves out the line too. Both are kept for failures_show_again(). */
+static void show_with_cause(struct failures *self, const json_t *test, struct buf *head,
+                            bool skips_head)
+{
+    owned_buf cause = BUF_INIT;
+    size_t number = self->failed_count++;
+    put_cause(self, test, number, &cause);
+    if (number < SUMMARY_MAX)
+        buf_printf(&self->summary, "%s%s", buf_str(head), buf_str(&cause));
+    if (is_new_cause(self, test, number))
+        buf_puts(head, buf_str(&cause));
+    else if (skips_head)
+        return;
+    print_failure(self, head);
+}
+
 static bool show_failed(void *arg, const json_t *test)
 {
     struct failures *self = arg;
@@ -176,9 +254,7 @@ static bool show_failed(void *arg, const json_t *test)
         self->has_equal_errors = true;
         return true;
     }
-    owned_buf cause = BUF_INIT;
     owned_buf lines = BUF_INIT;
-    put_cause(self, test, self->failed_count, &cause);
     buf_puts(&lines, "  ");
     text_styled(TEXT_BAD, has_outcome(test, "error") ? "error" : "failed", self->terminal->colour,
                 &lines);
@@ -187,11 +263,7 @@ static bool show_failed(void *arg, const json_t *test)
     buf_puts(&lines, "  ");
     text_safe(name, NAME_SHOWN, &lines);
     buf_putc(&lines, '\n');
-    if (self->failed_count++ < SUMMARY_MAX)
-        buf_printf(&self->summary, "%s%s", buf_str(&lines), buf_str(&cause));
-    if (is_new_cause(self, name, &cause))
-        buf_puts(&lines, buf_str(&cause));
-    print_failure(self, &lines);
+    show_with_cause(self, test, &lines, false);
     return true;
 }
 
@@ -202,7 +274,7 @@ static bool copy_test(void *arg, const json_t *test)
 }
 
 /* Says so if the test of `query`, which was "failing", has not failed in the end. */
-static void show_if_taken_back(struct failures *self, const struct client_test_query *query,
+static void show_if_not_failed(struct failures *self, const struct client_test_query *query,
                                bool is_module_red)
 {
     struct err err = ERR_INIT;
@@ -212,11 +284,67 @@ static void show_if_taken_back(struct failures *self, const struct client_test_q
     if (is_failure(test))
         return;
     owned_buf line = BUF_INIT;
-    text_styled(TEXT_ODD, "taken back   ", self->terminal->colour, &line);
+    text_styled(TEXT_ODD, "not failed   ", self->terminal->colour, &line);
     text_safe(query->test, NAME_SHOWN, &line);
     buf_puts(&line, has_outcome(test, "passed") ? " passed when its module ran again\n"
-                                                : " has no failure in the result of its module\n");
+                                                : " did not fail in the run that counts\n");
     terminal_print(self->terminal, &line);
+}
+
+static struct client_test_query query_module(const struct failures *self,
+                                             const struct result_module *module)
+{
+    return (struct client_test_query){.id = self->result->id,
+                                      .project = self->result->projects[0].name,
+                                      .module = module->path,
+                                      .detail = true,
+                                      .limit = PER_MODULE_MAX + 1};
+}
+
+bool failures_show_uncollected(struct failures *self, const struct result_module *module)
+{
+    const struct result_counts *counts = &module->counts;
+    struct client_test_query query = query_module(self, module);
+    struct err err = ERR_INIT;
+    owned_json *test = NULL;
+    query.test = module->path;
+    if (counts->errors != 1 || counts->passed + counts->failed + counts->skipped > 0 ||
+        client_each_test(self->http, &query, copy_test, &test, &err) != 0 || !is_failure(test) ||
+        strcmp(json_in_str(test, "phase", ""), "session") == 0)
+        return false;
+    self->uncollected++;
+    json_object_del(self->failing, module->path);
+    owned_buf lines = BUF_INIT;
+    report_module(self->result, module, self->terminal->colour, &lines);
+    if (add_alike(self, test))
+        show_with_cause(self, test, &lines, self->terminal->live);
+    else if (!self->terminal->live) /* a log has a line for each module */
+        print_failure(self, &lines);
+    return true;
+}
+
+void failures_show_alike(struct failures *self)
+{
+    const char *message, *path;
+    json_t *paths, *unused;
+    json_object_foreach(self->alike, message, paths)
+    {
+        size_t count = json_object_size(paths), number = 0;
+        owned_buf line = BUF_INIT;
+        text_styled(TEXT_BAD, "error        ", self->terminal->colour, &line);
+        json_object_foreach(paths, path, unused)
+        {
+            buf_puts(&line, number == 0 ? "the error of " : number == 1 ? " also stops " : ", ");
+            text_safe(path, NAME_SHOWN, &line);
+            if (number++ == ALIKE_SHOWN)
+                break;
+        }
+        if (count > number)
+            buf_printf(&line, " and %zu more", count - number);
+        buf_putc(&line, '\n');
+        if (count > 1)
+            print_failure(self, &line);
+    }
 }
 
 /* If the node cannot give the details, the module's counts are still right. */
@@ -224,11 +352,7 @@ void failures_show_module(struct failures *self, const struct result_module *mod
 {
     static const char *const outcomes[] = {"failed", "error"};
     const uint64_t counts[] = {module->counts.failed, module->counts.errors};
-    struct client_test_query query = {.id = self->result->id,
-                                      .project = self->result->projects[0].name,
-                                      .module = module->path,
-                                      .detail = true,
-                                      .limit = PER_MODULE_MAX + 1};
+    struct client_test_query query = query_module(self, module);
     self->module_count = 0;
     for (size_t i = 0; i < countof(outcomes); i++) {
         struct err err = ERR_INIT;
@@ -244,7 +368,7 @@ void failures_show_module(struct failures *self, const struct result_module *mod
     json_object_foreach(self->failing, query.test, path)
     {
         if (strcmp(json_string_value(path), module->path) == 0)
-            show_if_taken_back(self, &query, counts[0] + counts[1] > 0);
+            show_if_not_failed(self, &query, counts[0] + counts[1] > 0);
     }
 }
 

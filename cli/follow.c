@@ -52,6 +52,7 @@ struct follow {
     uint64_t answered_ms; /* the same, plus the pauses that it has asked for since */
     uint64_t check_ms;    /* when the result first had "order_check"; or 0 */
     unsigned ticks;
+    size_t idle_repeats; /* modules whose repeats changed no outcome */
     struct seen seen; /* modules, fetches and steps that have been told of */
     struct failures failures;
     json_t *long_turns; /* the data of the `turn` events of tests that have run for long, and go on */
@@ -199,22 +200,26 @@ static void show_fetches(struct follow *self)
     }
 }
 
-/* Only of a lone project: in a class, the lines would bury the results. */
-static void show_repeats(struct follow *self, const struct result_module *module)
+/* Explains the repeats of a module that is done, and returns true, if they may have changed an
+ * outcome. Only for a lone project: in a class, the lines would bury the results. */
+static bool show_repeats(struct follow *self, const struct result_module *module)
 {
+    const json_t *json = result_find_module(&self->result, module->path);
+    json_t *repeats = json_object_get(json, "repeats"), *why;
     const char *code;
-    json_t *why;
-    json_object_foreach(json_object_get(result_find_module(&self->result, module->path), "repeats"), code, why)
+    if (!json_in_bool(json, "repeat_changed", true)) {
+        self->idle_repeats++;
+        return false;
+    }
+    json_object_foreach(repeats, code, why)
     {
-        owned_mem char *key = mem_printf("/repeat/%s", code);
-        if (!json_is_string(why) || !seen_add(&self->seen, key, module->path))
-            continue;
         owned_buf line = BUF_INIT;
         text_safe(module->path, TEXT_SHOWN, &line);
         buf_putc(&line, ' ');
-        text_safe(json_string_value(why), TEXT_SHOWN, &line);
+        text_safe(json_is_string(why) ? json_string_value(why) : code, TEXT_SHOWN, &line);
         terminal_printf(&self->terminal, "%-12s %s\n", "again", buf_str(&line));
     }
+    return repeats != NULL;
 }
 
 static void show_news(struct follow *self)
@@ -226,12 +231,13 @@ static void show_news(struct follow *self)
     for (size_t i = 0; i < self->result.module_count; i++) {
         const struct result_module *module = &self->result.modules[i];
         const char *project = self->result.projects[module->project].name;
-        show_repeats(self, module);
         if (module->state != RESULT_DONE || !seen_add(&self->seen, project, module->path))
+            continue;
+        bool was_repeated = show_repeats(self, module);
+        if (result_is_lone_suite(&self->result) && failures_show_uncollected(&self->failures, module))
             continue;
         bool bad = module->counts.failed + module->counts.errors > 0;
         bool is_empty = strcmp(module->outcome, "no_tests") == 0;
-        bool was_repeated = json_object_get(result_find_module(&self->result, module->path), "repeats") != NULL;
         if (bad || was_repeated || (!self->terminal.live && !is_empty)) {
             owned_buf line = BUF_INIT;
             report_module(&self->result, module, self->terminal.colour, &line);
@@ -476,6 +482,14 @@ static void show_warnings(struct follow *self)
         terminal_print(&self->terminal, &lines);
 }
 
+/* A note on costly repeats says the same, and more. */
+static void put_idle_repeats(const struct follow *self, struct buf *out)
+{
+    if (self->idle_repeats > 0 && notes_costly_repeats(&self->result.projects[0]) == NULL)
+        buf_printf(out, "repeats: %zu module%s ran again, which changed no outcome\n",
+                   self->idle_repeats, self->idle_repeats > 1 ? "s" : "");
+}
+
 static void put_link(const struct follow *self, struct buf *out)
 {
     const char *page = json_in_str(json_object_get(self->result.json, "links"), "page", NULL);
@@ -483,7 +497,7 @@ static void put_link(const struct follow *self, struct buf *out)
     if (page == NULL || terminal_width(&self->terminal) == 0 ||
         (own != NULL && temporary_node_is_started(own)))
         return;
-    buf_printf(out, "\n%s", http_url(self->http));
+    buf_puts(out, http_url(self->http));
     text_safe(page, TEXT_SHOWN, out);
     buf_putc(out, '\n');
 }
@@ -502,10 +516,12 @@ static void show_end(struct follow *self)
         verb_print(&self->body);
         return;
     }
-    if (self->result.project_count > 1 || self->failures.has_equal_errors)
+    if (self->result.project_count > 1 || self->failures.has_equal_errors) {
         show_faults(self);
-    else
+    } else {
         failures_show_again(&self->failures);
+        failures_show_alike(&self->failures);
+    }
     show_flaky(self);
     owned_buf table = BUF_INIT;
     report_faults(&self->result, self->terminal.colour, &table);
@@ -513,10 +529,17 @@ static void show_end(struct follow *self)
     client_put_bottleneck(self->http, &self->result, &table);
     buf_putc(&table, '\n');
     report_losses(&self->result, &table);
+    put_idle_repeats(self, &table);
     recipes_put(&self->result, &table);
-    report_table(&self->result, terminal_width(&self->terminal), self->terminal.colour, &table);
+    size_t width = terminal_width(&self->terminal), head_len = table.len;
+    bool has_summary = width > 0 && self->result.final && result_is_lone_suite(&self->result);
+    if (!has_summary)
+        report_table(&self->result, width, self->terminal.colour, &table);
     notes_put(&self->result, false, &table);
+    buf_puts(&table, width > 0 && table.len > head_len ? "\n" : "");
     put_link(self, &table);
+    if (has_summary)
+        report_summary(&self->result, self->failures.uncollected, self->terminal.colour, &table);
     terminal_print(&self->terminal, &table);
 }
 

@@ -91,6 +91,19 @@ static void put_parameters(const char *const *tests, size_t count, struct buf *o
     buf_putc(out, ']');
 }
 
+/* A module that could not be collected is listed like a test, under its path. */
+static void put_count(const struct grid_failure *failure, struct buf *out)
+{
+    size_t modules = 0;
+    for (size_t i = 0; i < failure->test_count; i++)
+        modules += skip_module_path(failure->tests[i]) == failure->tests[i];
+    size_t tests = failure->test_count - modules;
+    if (tests > 0)
+        buf_printf(out, "%zu test%s%s", tests, tests > 1 ? "s" : "", modules > 0 ? " and " : "");
+    if (modules > 0)
+        buf_printf(out, "%zu module%s", modules, modules > 1 ? "s" : "");
+}
+
 void grid_put_tests(const struct grid *self, const struct grid_failure *failure, struct buf *out)
 {
     const char *first = failure->tests[0];
@@ -98,8 +111,8 @@ void grid_put_tests(const struct grid *self, const struct grid_failure *failure,
     for (size_t i = 1; i < failure->test_count; i++) {
         if (function_length(failure->tests[i]) != len ||
             memcmp(failure->tests[i], first, len) != 0) {
-            bool is_all = failure->test_count == self->test_count;
-            buf_printf(out, "%s%zu tests", is_all ? "all " : "", failure->test_count);
+            buf_puts(out, failure->test_count == self->test_count ? "all " : "");
+            put_count(failure, out);
             return;
         }
     }

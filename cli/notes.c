@@ -149,6 +149,11 @@ const char *notes_date(const struct result_project *project)
     return find_note(project, MESSAGE_AS_OF);
 }
 
+const char *notes_costly_repeats(const struct result_project *project)
+{
+    return find_note(project, MESSAGE_COSTLY_REPEATS);
+}
+
 static bool is_note(const struct result *result, const char *text, size_t len)
 {
     for (size_t i = 0; i < result->project_count; i++) {
@@ -245,6 +250,7 @@ static bool lacks_tests(const struct result *result)
 void notes_put(const struct result *result, bool all, struct buf *out)
 {
     struct list projects = {0};
+    struct list unchecked = {0};
     struct list remarks = {0};
     struct list ignored = {0};
     owned_buf lines = BUF_INIT;
@@ -254,7 +260,9 @@ void notes_put(const struct result *result, bool all, struct buf *out)
             enum message message = project->note_messages[j];
             if (message_is_caveat(message) && find_caveats(result, project) != NULL)
                 continue;
-            if (all || (message != MESSAGE_NO_TESTS && message != MESSAGE_AS_OF))
+            if (message == MESSAGE_CHECKS_NOTHING)
+                add_note(&unchecked, project->notes[j], project->label);
+            else if (all || (message != MESSAGE_NO_TESTS && message != MESSAGE_AS_OF))
                 add_note(&projects, project->notes[j], project->label);
         }
     }
@@ -270,10 +278,13 @@ void notes_put(const struct result *result, bool all, struct buf *out)
     put_lines(&remarks, result->id, all, &lines);
     put_ignored(&ignored, all, &lines);
     put_caveats(result, all, out);
+    buf_puts(out, unchecked.count > 0 ? "\npytest warns of tests that may check nothing:\n" : "");
+    put_lines(&unchecked, result->id, all, out);
     put_skips(result, all, out);
     if (lines.len > 0)
         buf_printf(out, "\nNotes:\n%s", buf_str(&lines));
     free(projects.items);
+    free(unchecked.items);
     free(remarks.items);
     free(ignored.items);
 }

@@ -5,7 +5,9 @@
 #include "cli/tabular.h"
 #include "cli/text.h"
 #include "proto/base/mem.h"
+#include "proto/base/u64.h"
 
+#include <assert.h>
 #include <string.h>
 
 #define NAME_SHOWN    512
@@ -157,12 +159,12 @@ static void put_outcomes(const struct result *result, size_t project, struct buf
     }
 }
 
-/* Why nothing of a project could run: what its first module in error says. */
+/* The node's message on a project, or if nothing could run, that of its first module in error. */
 static const char *find_cause(const struct result *result, size_t index)
 {
     const struct result_counts *counts = &result->projects[index].counts;
-    if (counts->passed + counts->failed + counts->skipped > 0)
-        return "";
+    if (*result->projects[index].note != '\0' || counts->passed + counts->failed + counts->skipped > 0)
+        return result->projects[index].note;
     for (size_t i = 0; i < result->module_count; i++) {
         const struct result_module *module = &result->modules[i];
         if (module->project == index && module->message[0] != '\0' &&
@@ -178,11 +180,11 @@ static bool is_marked(const struct result *result)
     return result->final && strcmp(result->status, "cancelled") != 0;
 }
 
-static void put_note(const struct result *result, size_t index, struct buf *out)
+/* `cause` may be "". */
+static void put_note(const struct result *result, size_t index, const char *cause, struct buf *out)
 {
     const struct result_project *project = &result->projects[index];
-    owned_mem char *words =
-        notes_replace_quoted(result, *project->note != '\0' ? project->note : find_cause(result, index));
+    owned_mem char *words = notes_replace_quoted(result, cause);
     const char *no_tests = notes_no_tests(project);
     const char *date = notes_date(project);
     owned_buf note = BUF_INIT;
@@ -344,7 +346,7 @@ static void add_project(struct tabular *table, const struct result *result, size
     const double *mark = project->has_nota ? &project->nota : NULL;
     owned_buf note = BUF_INIT;
     owned_buf total_note = BUF_INIT;
-    put_note(result, index, &note);
+    put_note(result, index, find_cause(result, index), &note);
     if (is_total)
         put_total_note(result, false, true, &total_note);
     buf_printf(&note, "%s%s", note.len > 0 && total_note.len > 0 ? "; " : "", buf_str(&total_note));
@@ -387,6 +389,54 @@ void report_table(const struct result *result, size_t width, bool colour, struct
     if (!has_one_row)
         add_total(&table, result, width > 0);
     tabular_put(&table, width, colour, out);
+}
+
+static void put_summary_counts(const struct result_counts *counts, size_t uncollected,
+                               struct buf *out)
+{
+    const struct {
+        uint64_t count;
+        const char *one, *many;
+    } parts[] = {{counts->failed, "failed", "failed"},
+                 {counts->passed, "passed", "passed"},
+                 {counts->skipped, "skipped", "skipped"},
+                 {counts->xfailed, "xfailed", "xfailed"},
+                 {counts->errors - u64_min(uncollected, counts->errors), "error", "errors"},
+                 {uncollected, "module not collected", "modules not collected"}};
+    for (size_t i = 0; i < countof(parts); i++)
+        if (parts[i].count > 0)
+            buf_printf(out, "%s%llu %s", out->len > 0 ? ", " : "", (unsigned long long)parts[i].count,
+                       parts[i].count > 1 ? parts[i].many : parts[i].one);
+    buf_puts(out, out->len > 0 ? " in " : "no tests ran in ");
+}
+
+void report_summary(const struct result *result, size_t uncollected, bool colour, struct buf *out)
+{
+    assert(result->project_count == 1);
+    const struct result_project *project = &result->projects[0];
+    const char *verdict = json_in_str(result->json, "verdict", "cancelled");
+    size_t caveats = notes_count_caveats(result->json);
+    owned_buf counts = BUF_INIT;
+    owned_buf note = BUF_INIT;
+    put_summary_counts(&project->counts, uncollected, &counts);
+    text_duration(result->eval_time_s, &counts);
+    if (caveats > 0)
+        buf_printf(&counts, ", with %zu caveat%s", caveats, caveats > 1 ? "s" : "");
+    text_styled(caveats > 0 ? TEXT_ODD : style_of(verdict), buf_str(&counts), colour, out);
+    if (project->has_nota || project->is_adjusted) {
+        buf_puts(out, "; mark ");
+        text_mark(project->is_adjusted ? project->mark : project->nota, out);
+        buf_printf(out, "/%g", result->scale);
+    }
+    /* The cause of an error has been shown with its test or module. */
+    put_note(result, 0, project->counts.errors > 0 ? "" : find_cause(result, 0), &note);
+    const char *const remarks[] = {buf_str(&note), json_in_str(result->json, "attention", ""),
+                                   strcmp(result->status, "done") != 0 ? result->status : ""};
+    for (size_t i = 0; i < countof(remarks); i++) {
+        buf_puts(out, *remarks[i] ? "; " : "");
+        text_safe(remarks[i], SIZE_MAX, out);
+    }
+    buf_putc(out, '\n');
 }
 
 static void put_leader(const json_t *leader, struct buf *out)

@@ -10,6 +10,10 @@
  * that of the screen; 0: none. On a screen, a lone project has only the line of totals. */
 void report_table(const struct result *result, size_t width, bool colour, struct buf *out);
 
+/* Appends a line like pytest's last for a lone project that has ended: "2 failed, 4 passed in 3.1 s;
+ * mark 13.33/20". `uncollected` of its errors are whole modules, which are counted apart. */
+void report_summary(const struct result *result, size_t uncollected, bool colour, struct buf *out);
+
 /* Adds a coloured cell with the "verdict" of a project, an evaluation or an entry of a list. */
 void report_add_verdict(struct tabular *table, const json_t *subject);
 

@@ -490,3 +490,8 @@ int result_exit_code(const struct result *self, double fail_under)
         return CLI_SETUP;
     return self->project_count == 0 || has_project_without_tests(self) ? CLI_NO_TESTS : CLI_PASSED;
 }
+
+bool result_is_lone_suite(const struct result *self)
+{
+    return self->project_count == 1 && json_object_get(self->json, "verdict") != NULL;
+}

@@ -128,6 +128,9 @@ const struct result_project *result_find(const struct result *self, const char *
  * or more than one project. */
 const json_t *result_find_module(const struct result *self, const char *path);
 
+/* Returns whether the evaluation has one project, which runs its own tests. */
+bool result_is_lone_suite(const struct result *self);
+
 /* Returns whether an evaluation with this status has ended. */
 bool result_is_final(const char *status);
 

@@ -34,7 +34,7 @@ static const struct opt_row rows[] = {
     {.flag = "detail",
      .short_flag = 'd',
      .type = OPT_BOOL,
-     .help = "With tracebacks and captured output",
+     .help = "With tracebacks, captured logs and output",
      .offset = offsetof(struct tests_options, detail)},
     {.flag = "for-students",
      .type = OPT_BOOL,
@@ -74,15 +74,16 @@ struct listing {
     const struct tests_options *options;
     struct terminal terminal;
     size_t count;
+    bool has_own_tests; /* the evaluation has no tests of an instructor */
     bool has_points; /* all tests of an evaluation have them, or none */
 };
 
-static void put_block(const json_t *item, const char *key, struct buf *out)
+static void put_block(const json_t *item, const char *key, const char *title, struct buf *out)
 {
     const char *text = json_in_str(item, key, "");
     if (*text == '\0')
         return;
-    buf_printf(out, "    --- %s\n", key);
+    buf_printf(out, "    --- %s\n", title);
     owned_buf safe = BUF_INIT;
     text_safe_lines(text, DETAIL_SHOWN, &safe);
     for (const char *line = buf_str(&safe); *line != '\0';) {
@@ -163,10 +164,11 @@ static void put_test(const struct listing *self, const json_t *item, struct buf 
     terminal_fold(&self->terminal, &lines, out);
     if (!self->options->detail)
         return;
-    put_block(json_object_get(item, "other"), "longrepr", out);
-    put_block(item, "longrepr", out);
-    put_block(item, "stdout", out);
-    put_block(item, "stderr", out);
+    put_block(json_object_get(item, "other"), "longrepr", "traceback", out);
+    put_block(item, "longrepr", has_failed(item) ? "traceback" : "details", out);
+    put_block(self->has_own_tests ? item : NULL, "log", "log", out);
+    put_block(item, "stdout", "stdout", out);
+    put_block(item, "stderr", "stderr", out);
 }
 
 static const char *const columns[] = {"project", "module", "test", "outcome", "time", "message", "earned", "points"};
@@ -284,6 +286,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
     owned_json *document = client_get_json(http, path, &err);
     if (document == NULL)
         return verb_fail(&err);
+    self.has_own_tests = json_object_get(document, "verdict") != NULL;
     size_t rounds = self.options->failed ? countof(bad) : 1;
     for (size_t i = 0; i < rounds; i++) {
         query.outcome = self.options->failed ? bad[i] : NULL;

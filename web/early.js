@@ -9,7 +9,7 @@ const isFailure = ({ outcome }) => outcome === 'failed' || outcome === 'error';
 
 /** Returns the element, the listeners for watch(), and a function that takes the project's modules. */
 export function earlyTests(id) {
-  const [running, cards, takenBack] = [1, 2, 3].map(() => make('div'));
+  const [running, cards, notFailed] = [1, 2, 3].map(() => make('div'));
   const failing = new Map(); // by the id of the test
   let longTurns = [];
   let modules = {};
@@ -23,7 +23,9 @@ export function earlyTests(id) {
       `${address('evaluation', id, 'tests')}?${new URLSearchParams({ module, test })}`,
     );
     if (!items.some(isFailure) && !missing?.length)
-      takenBack.append(make('p', {}, 'A repeat took back the failure of ', make('code', {}, isolated(test)), '.'));
+      notFailed.append(
+        make('p', {}, make('code', {}, isolated(test)), ' failed at first, but not in the run that counts.'),
+      );
   }
 
   function draw() {
@@ -66,7 +68,7 @@ export function earlyTests(id) {
     },
   };
   return [
-    make('section', { className: 'early' }, running, takenBack, cards),
+    make('section', { className: 'early' }, running, notFailed, cards),
     listeners,
     (latest = {}) => {
       modules = latest;

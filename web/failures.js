@@ -82,11 +82,11 @@ const passesOnly = {
   together: 'It passes together with other modules.',
 };
 
-/** The output of a test, folded. It starts open if it is the only explanation of a failure. */
+/** The log and the output of a test, folded. The output starts open if it is the only explanation of a failure. */
 export function outputOf(item) {
   const element = fold('Output', [item.stdout, item.stderr].filter(Boolean).join('\n'));
   if (element) element.open = item.outcome === 'failed' && !item.longrepr;
-  return element;
+  return [fold('Log', item.log), element];
 }
 
 /** In the lines that explain a value, pytest writes "<function f at 0x7f…>" for a function of a module. */

@@ -117,10 +117,11 @@ export function results(id, name, { chosen, isStudent } = {}) {
   const code = new Code(address('evaluation', id, 'code', name));
   const failures = make('section');
   const faults = make('div');
+  const unchecked = make('div');
   const notes = make('ul', { className: 'quiet' });
   const modules = make('div');
   const rows = new Map();
-  let hasCosts; // in a project's own suite, a failure's share of the mark is only noise
+  let hasOwnTests;
   let ownNotes = [];
   const advice = new Set(); // stands once among the notes, instead of in each failure
   const takeAdvice = message => {
@@ -135,10 +136,11 @@ export function results(id, name, { chosen, isStudent } = {}) {
     );
   const askShown = async outcomes => {
     const { items, isPartial } = await askTests(base, name, outcomes);
-    return { items: hasCosts ? items : items.map(item => ({ ...item, cost: 0 })), isPartial };
+    // In a project's own suite, a failure's share of the mark is only noise. With an instructor's tests, its log is.
+    return { items: items.map(item => ({ ...item, ...(hasOwnTests ? { cost: 0 } : { log: '' }) })), isPartial };
   };
   const passed = onDemand('Passed tests', async () => {
-    const { items } = await askTests(base, name, ['passed', 'xpassed']);
+    const { items } = await askShown(['passed', 'xpassed']);
     return [
       make(
         'ul',
@@ -193,26 +195,17 @@ export function results(id, name, { chosen, isStudent } = {}) {
       'div',
       {},
       faults,
-      !isStudent && notes,
+      unchecked,
       make(
         'div',
         { className: 'review' },
-        make(
-          'div',
-          {},
-          failures,
-          isStudent && notes,
-          passed,
-          feedback,
-          make('h2', {}, 'Output of the test modules'),
-          modules,
-        ),
+        make('div', {}, failures, notes, passed, feedback, make('h2', {}, 'Output of the test modules'), modules),
         code.element,
       ),
     ),
     doc => {
       const own = doc.projects[name];
-      hasCosts = !isSuite(doc);
+      hasOwnTests = isSuite(doc);
       const mayHaveMore = own.status === 'done' && hasHidden(doc, name);
       fill(
         faults,
@@ -221,11 +214,18 @@ export function results(id, name, { chosen, isStudent } = {}) {
           fault.detail && pre(fault.detail),
         ]),
       );
+      const warned = (own.notes ?? []).filter((_, at) => own.note_codes?.[at] === 'checks-nothing');
+      fill(
+        unchecked,
+        warned.map(note =>
+          make('p', { className: 'takeover caveat' }, make('b', {}, 'pytest warns: '), isolated(note)),
+        ),
+      );
       ownNotes = [
         own.recipe && 'Environment: ' + own.recipe,
         !own.recipe && own.requirements && 'Packages: ' + own.requirements,
         ...(own.skip_reasons ?? []).map(({ count, reason }) => `${count} skipped: ${reason ?? 'other reasons'}`),
-        ...(own.notes ?? []).filter(note => !own.caveats?.some(({ why }) => why === note)),
+        ...(own.notes ?? []).filter(note => !warned.includes(note) && !own.caveats?.some(({ why }) => why === note)),
       ];
       takeAdvice(own.message);
       showNotes();

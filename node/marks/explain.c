@@ -75,7 +75,8 @@ static void find_locations(const char *text, const char *module, const struct do
                                      ? trim_span(next, next + strcspn(next, "\n"))
                                      : (struct text_span){0};
         struct text_span code = below.len > 0 ? below : marked;
-        if (is_student_file(line, path, module, grading)) {
+        bool has_source = !is_equal(code, (struct text_span){"???", 3});
+        if (has_source && is_student_file(line, path, module, grading)) {
             out->place = (struct text_span){line, len};
             out->line = code;
         } else if (strlen(module) == path && memcmp(line, module, path) == 0) {

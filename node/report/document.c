@@ -173,6 +173,9 @@ static void put_module(struct json_out *out, const struct summary *summary,
     put_flag(out, "hidden", module->is_masked);
     put_count(out, "parts", module->parts);
     put_repeats(out, module->rec ? module->rec->repeats : module->repeats);
+    if (module->rec && module->rec->repeats)
+        json_out_key_bool(out, "repeat_changed",
+                          module->rec->repeat_changed || caveats_explain_repeat(summary, module));
     put_optional(out, "passed_in_repeat", caveats_explain_repeat(summary, module));
     if (module->rec && !module->is_masked) {
         char tier[2] = {module->rec->tier, '\0'};
@@ -289,7 +292,7 @@ static void put_project(struct json_out *out, const struct view *view,
         json_out_key_str(out, "as_of", project->as_of);
     if (project->is_aged)
         json_out_key_str(out, "suggested_as_of", project->suggested_date);
-    project_notes_put(view->doc->req, summary, project, out);
+    project_notes_put(view, project, out);
     put_faults(out, project);
     if (project->coverage > 0)
         json_out_key_real(out, "coverage", (project->coverage - 1) / 1e2, 2);

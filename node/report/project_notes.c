@@ -2,6 +2,7 @@
 
 #include "node/score/as_of.h"
 #include "node/score/repeat_cost.h"
+#include "node/score/unchecked.h"
 #include "proto/base/mem.h"
 #include "proto/base/message.h"
 
@@ -68,6 +69,18 @@ static void put_module_notes(struct notes *self, const struct summary *summary,
     }
 }
 
+static void put_unchecked(struct notes *self, const struct summary *summary,
+                          const struct summary_project *project)
+{
+    struct opt_list warnings = {0};
+    if (project->module_count > 0)
+        unchecked_gather(&summary->modules[project->first_module], project->module_count, false,
+                         &warnings);
+    for (size_t i = 0; i < warnings.count; i++)
+        put_note(self, MESSAGE_CHECKS_NOTHING, warnings.items[i]);
+    opt_list_fini(&warnings);
+}
+
 static void put_order_note(struct notes *self, uint64_t count, const char *how)
 {
     if (count > 0)
@@ -82,11 +95,14 @@ static void put_codes(const struct notes *self)
     json_out_close_array(self->out);
 }
 
-void project_notes_put(const struct doc_req *req, const struct summary *summary,
-                       const struct summary_project *project, struct json_out *out)
+void project_notes_put(const struct view *view, const struct summary_project *project,
+                       struct json_out *out)
 {
+    const struct summary *summary = &view->summary;
     struct notes self = {.out = out, .messages = BUF_INIT};
     json_out_key_array(out, "notes");
+    if (!view->is_student)
+        put_unchecked(&self, summary, project);
     put_date_note(&self, project);
     for (size_t i = 0; i < project->note_count; i++) {
         const char *code = i < project->note_codes.count ? project->note_codes.items[i] : NULL;
@@ -102,7 +118,7 @@ void project_notes_put(const struct doc_req *req, const struct summary *summary,
             mem_printf(
                 "repeats changed no outcome; if each module can run by itself and harms no other, "
                 "%s avoids them, and saves about %" PRIu64 " s",
-                repeat_cost_remedy(req), repeats_ms / 1000));
+                repeat_cost_remedy(view->doc->req), repeats_ms / 1000));
     if (project->elsewhere > 0)
         put_owned(&self, MESSAGE_LEFT_TO_CALLER,
                   mem_printf("tests left to the caller's machine: %" PRIu64, project->elsewhere));

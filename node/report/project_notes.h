@@ -3,11 +3,11 @@
 #ifndef NODE_REPORT_PROJECT_NOTES_H
 #define NODE_REPORT_PROJECT_NOTES_H
 
-#include "node/score/summary.h"
+#include "node/report/view.h"
 #include "proto/base/json.h"
 
 /* Writes "notes" into an open object, and "note_codes" if a note has a code. */
-void project_notes_put(const struct doc_req *req, const struct summary *summary,
-                       const struct summary_project *project, struct json_out *out);
+void project_notes_put(const struct view *view, const struct summary_project *project,
+                       struct json_out *out);
 
 #endif

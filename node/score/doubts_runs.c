@@ -2,9 +2,10 @@
  * several modules share one process. If that includes hidden tests, a second run without them
  * supplies the messages that students see. This file warns if the two runs disagree, if the second
  * is lost, or if only a part of a complete run was selected. It also warns of submitted files that
- * a standard module shadows. */
+ * a standard module shadows, and of tests that check nothing. */
 #include "node/doc/doc_runs.h"
 #include "node/score/doubts.h"
+#include "node/score/unchecked.h"
 #include "proto/base/mem.h"
 #include "proto/base/message.h"
 
@@ -183,6 +184,21 @@ static void check_newer_python(struct doubts *self)
                            name_list));
 }
 
+static void check_unchecked(struct doubts *self)
+{
+    const struct summary *summary = self->summary;
+    struct opt_list warnings = {0};
+    owned_buf text = BUF_INIT;
+    unchecked_gather(summary->modules, summary->module_count + summary->control_module_count, true,
+                     &warnings);
+    for (size_t i = 0; i < warnings.count; i++)
+        buf_printf(&text, " %s.", warnings.items[i]);
+    if (warnings.count > 0)
+        doubts_warn(self, message_code(MESSAGE_CHECKS_NOTHING), "",
+                    mem_printf("pytest warns of tests that may check nothing.%s", buf_str(&text)));
+    opt_list_fini(&warnings);
+}
+
 /* The download of a class becomes one project if its students have no folders. */
 static void check_single_project(struct doubts *self)
 {
@@ -236,6 +252,7 @@ void doubts_check_runs(struct doubts *self)
     check_imports(self);
     check_newer_python(self);
     check_single_project(self);
+    check_unchecked(self);
     if (!self->weights->grading->runs)
         return;
     check_agreement(self);

@@ -1,5 +1,6 @@
 """Places in a project that both describe.py and the harness must know."""
 import os
+from typing import Dict, Iterable, Optional
 
 # In pytest's order. The C code has them in proto/base/pytest_files.c.
 PYTEST_SETTINGS = ("pytest.toml", ".pytest.toml", "pytest.ini", ".pytest.ini", "pyproject.toml", "tox.ini", "setup.cfg")
@@ -21,3 +22,19 @@ def find_repository_top(root: str) -> str:
     """Returns the top of the repository that a job has put around the project `root`; else `root`."""
     end = "/" + find_linked_folder(root)
     return root[:-len(end)] if end != "/" and root.endswith(end) else root
+
+
+def find_name_clash(root: str, modules: Iterable[str]) -> Optional[str]:
+    """Returns a sentence on the first two test modules, or their outermost packages, that pytest's default import mode
+    gives one name; None if there are none. `modules` are absolute paths, or relative to `root`."""
+    tops: Dict[str, str] = {}  # by name
+    for module in modules:
+        top = os.path.join(root, module)
+        while os.path.basename(os.path.dirname(top)).isidentifier() and \
+                os.path.isfile(os.path.join(os.path.dirname(top), "__init__.py")):
+            top = os.path.dirname(top)
+        name = os.path.splitext(os.path.basename(top))[0]
+        if tops.setdefault(name, top) != top and name not in ("conftest", "__init__"):  # only for their doctests
+            return "%s and %s have the same module name" % (os.path.relpath(tops[name], root),
+                                                            os.path.relpath(top, root))
+    return None

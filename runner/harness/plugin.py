@@ -16,10 +16,12 @@ import pytest
 from _pytest.config import Config
 from _pytest.reports import CollectReport  # pytest's own since version 7
 
+import describe_places as places
+
 from . import cause as causes
-from . import advice, ending, mismatch, services, warm
+from . import advice, chosen, ending, mismatch, services, warm
 from . import records as r
-from . import repository, sharing
+from . import repository, sharing, unchecked
 
 MAJOR = int(pytest.__version__.split(".")[0])
 
@@ -357,6 +359,9 @@ class Recorder:
         self.is_part = job["is_part"]  # the project has more modules
         self.ending = ending.Ending(stream, root, job)
         self.helpers: list = [self.ending]
+        within = chosen.Chosen(root)
+        if within.paths:
+            self.helpers.append(within)
         if self.is_own and not job["together"]:
             self.helpers.append(sharing.Timer(stream))
         self.slicer = None     # where files may be divided
@@ -406,6 +411,8 @@ class Recorder:
         self.called = {}       # nodeid -> its item, if it was called again since pytest began the report of its call
         self.harmless = (pytest.skip.Exception, pytest.xfail.Exception, pytest.exit.Exception)
         self.is_worker = False
+        if "TESTMESH_PLUGIN" not in job["variables"] and not job["known"]:  # the caller's pytest shows all warnings
+            self.helpers.append(unchecked.Finder(self))
         if self.is_own and "TESTMESH_PLUGIN" in job["variables"]:  # see roles.py
             from . import reporter, worker
 
@@ -773,8 +780,9 @@ class Recorder:
 class Discoverer:
     """Which files pytest would collect from: collection goes as far as the file and imports none.
 
-    Its report says whether the suite must run in one process (`undivided`), and what is wrong that no module will
-    tell (`fault`, and `goes_on` if pytest runs the other tests all the same)."""
+    Its report says whether the suite must run in one process (`undivided`), which chosen modules no process can
+    import together (`clash`), and what is wrong that no module will tell (`fault`, and `goes_on` if pytest runs the
+    other tests all the same)."""
 
     helpers = hints = ()
 
@@ -783,7 +791,9 @@ class Discoverer:
         self.causes = causes.Causes(root)
         self.root = root
         self.asked = job["asked"]
+        self.chosen = chosen.Chosen(root)
         self.found = set()
+        self.imported = []  # the chosen files that pytest would import
         self.folders = {}  # nodeid -> collector
         self.report = {}
 
@@ -813,7 +823,10 @@ class Discoverer:
         if not isinstance(collector, pytest.File) or isinstance(collector, pytest.Package):
             self.folders[collector.nodeid] = collector
             return None
-        self._add(path_of(collector))
+        path = path_of(collector)
+        self._add(path)
+        if isinstance(collector, pytest.Module) and path.endswith(".py") and self.chosen.includes(path):
+            self.imported.append(path)
         return CollectReport(collector.nodeid, "passed", None, [])
 
     def pytest_collectreport(self, report):
@@ -825,7 +838,7 @@ class Discoverer:
         files = list(_test_files(folder_of(collector), collector.config))
         for path in files:
             self._add(path)
-        if not files and report.failed:
+        if not files and report.failed and self.chosen.includes(folder_of(collector)):
             call = getattr(report, "call", None)
             message, text = _explain(report)
             message = call and call.excinfo and self.causes.explain_collect_error(call.excinfo.value) or message
@@ -843,6 +856,9 @@ class Discoverer:
     def pytest_collection_modifyitems(self, config):
         if ending.threshold_of(config) and self.asked["coverage"] != "data":
             self.report["undivided"] = True
+        clash = _imports_by_file_name(config) and places.find_name_clash(self.root, self.imported)
+        if clash:
+            self.report["clash"] = r.cut(clash, r.MESSAGE_MAX)
         ending.skip_report(config)
         self.stream.send(r.COUNTED, 0, 0)
         yield
@@ -853,6 +869,13 @@ class Discoverer:
 
             self.stream.send_blob(json.dumps(self.report).encode())
         self.stream.send(r.END, int(status), 0, 0, 0)
+
+
+def _imports_by_file_name(config: Config) -> bool:
+    """Whether only __init__.py files decide on the names of test modules."""
+    has_namespaces = "consider_namespace_packages" in config._parser._inidict and \
+        config.getini("consider_namespace_packages")
+    return config.getoption("importmode") != "importlib" and not has_namespaces
 
 
 def _test_files(top, config):

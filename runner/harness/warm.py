@@ -72,11 +72,11 @@ def import_plugins(will_serve: bool) -> None:
     """Imports our plugins and the shortcuts for pytest, which must be loaded."""
     global has_plugins, config
     from . import ending, excerpt, given, own_plugins, plugin, plugin_scan, rewritten, seeds, standard_names, titles
-    from . import sharing, together
+    from . import sharing, together, unchecked
 
     has_plugins = True
-    plugin_scan.install_filter([plugin, ending, sharing, together, given, seeds, titles, own_plugins, standard_names],
-                               will_serve)
+    plugin_scan.install_filter([plugin, ending, sharing, together, given, seeds, titles, own_plugins, standard_names,
+                                unchecked], will_serve)
     excerpt.parse_less()
     rewritten.offer()
     if will_serve:

@@ -14,6 +14,32 @@ from front import Front
 from mesh import Mesh
 from node import PROGRAM, Node, environment
 
+# A handler that logs its exception and returns 500, as web frameworks do.
+LOGS = """import json, logging
+def handle():
+    try:
+        return json.loads('{}', object_hook=lambda prices: prices['TEA'])
+    except KeyError:
+        logging.exception('on /price')
+        return 500
+def test_price():
+    for number in range(100):
+        print(f'line {number}.')
+    assert handle() == 200
+"""
+# All of these pass, and three of them check nothing.
+SILENT = """import unittest, warnings
+class TestClient:
+    def __init__(self): pass
+class TestReceipt:
+    def __init__(self): pass
+    def test_line(self): assert False
+def test_other(): warnings.warn('of another kind')
+def test_change(): return 'a-secret'
+class TestDrawer(unittest.TestCase):
+    async def test_opens(self): self.fail()
+"""
+
 
 @contextlib.contextmanager
 def distant_runner(folder: pathlib.Path, slots: int = 1) -> Iterator[tuple[Node, Node]]:

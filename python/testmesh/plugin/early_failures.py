@@ -84,11 +84,13 @@ class EarlyFailures:
         return [f"this test was still running: {name}" for name in sorted(map(self.layout.local_id, self.running))]
 
     def show_repeats(self, document: Record) -> None:
-        """Prints why modules run again. `document` may list only the changed modules."""
+        """Prints why a module has run again, unless that changed no outcome. `document` may list only the changed
+        modules."""
         for modules in document.get("module_results", {}).values():
             for path, module in modules.items():
                 for code, why in module.get("repeats", {}).items():
-                    if (path, code) not in self.repeats:
+                    if module.get("status") == "done" and module.get("repeat_changed", True) and \
+                            (path, code) not in self.repeats:
                         self.repeats.add((path, code))
                         self.write(f"{self.layout.local_id(path)} {why}", False)
         # An excused failure runs again here, so the mesh's count would be too high.

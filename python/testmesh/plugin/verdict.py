@@ -90,6 +90,9 @@ def notes(document: Record, tests: list[Record], is_python_named: bool) -> list[
     found += [note for project in document["projects"].values()
               for note, code in zip(project.get("notes", ()), project.get("note_codes", ()))
               if code in ("costly-repeats", "migration")]
+    idle = sum(module.get("repeat_changed") is False for module in modules(document).values())
+    if idle and not any("costly-repeats" in project.get("note_codes", ()) for project in document["projects"].values()):
+        found.append(f"{idle} module{'s' * (idle > 1)} ran again, which changed no outcome")
     own = "%d.%d" % sys.version_info[:2]
     others = sorted({module["python"] for module in modules(document).values()
                      if module.get("python") and not (module["python"] + ".").startswith(own + ".")})

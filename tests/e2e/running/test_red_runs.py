@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import json
 import pathlib
+import signal
 from typing import Any, Iterator
 
 import pytest
@@ -53,7 +54,7 @@ def test_a_failure_is_whole_before_its_module_ends(nodes: tuple[Node, Node], opt
     finally:
         gate.open(runner)
     assert unfinished.returncode == 0 and f"testmesh watch {id}" in unfinished.stderr
-    assert watcher.finish() == 1 and watcher.printed.count(DIFFERENCE) == 1 and "taken back" not in watcher.printed
+    assert watcher.finish() == 1 and watcher.printed.count(DIFFERENCE) == 1 and "not failed" not in watcher.printed
     assert "comparison" not in find_test(front, id, "test_dict")
 
 
@@ -66,7 +67,7 @@ def test_a_repeat_takes_a_failure_back(nodes: tuple[Node, Node]) -> None:
     finally:
         gate.open(runner)
     assert watcher.finish() == 0
-    assert "taken back   test_b.py::test_b passed" in watcher.printed and "passed, with 1 caveat" in watcher.printed
+    assert "not failed   test_b.py::test_b passed" in watcher.printed and "passed, with 1 caveat" in watcher.printed
 
 
 def test_each_cut_names_the_command_for_the_rest(front: Node) -> None:
@@ -76,7 +77,7 @@ def test_each_cut_names_the_command_for_the_rest(front: Node) -> None:
     assert [line in printed for line in ("2-39.", "2-40.", "3-2.", "3-3.")] == [True, False, True, False]
     assert printed.count(f"testmesh tests {id} --failed --detail") == 4
     assert "3-49." in in_a_pipe(front, "tests", id, "--failed", "--detail").stdout
-    assert "\nall " not in printed and printed.split()[-1] == f"http://{front.address}/run/{id}"
+    assert "\nall " not in printed and printed.splitlines()[-2] == f"http://{front.address}/run/{id}"
     piped = in_a_pipe(front, "watch", id).stdout
     assert "\nall " in piped and "/run/" not in piped
     logs = in_a_pipe(front, "logs", id).stdout
@@ -137,11 +138,37 @@ def test_an_import_that_hangs_has_its_line(front: Node) -> None:
     assert "cart.py:3: in change" in in_a_pipe(front, "watch", id).stdout
 
 
+def test_a_conftest_that_hangs_is_named(front: Node) -> None:
+    files = {**HANG, "conftest.py": "import cart\ncart.change()\n", "test_z.py": PASSES}
+    printed = in_a_pipe(front, "watch", submit(front, "conftest", files, timeout_s=3)).stdout
+    assert "time limit reached while importing conftest.py: " in printed and "cart.py:3: in change" in printed
+
+
 @pytest.mark.parametrize("handler", ["lambda *_: None", "signal.SIG_IGN"])
 def test_the_signal_cannot_save_a_test(front: Node, handler: str) -> None:
-    cart = f"import signal\ndef change():\n    signal.signal(signal.SIGABRT, {handler})\n    signal.pause()\n"
+    cart = (f"import signal\ndef change():\n    for number in range(signal.SIGRTMIN, signal.NSIG):\n"
+            f"        signal.signal(number, {handler})\n    signal.pause()\n")
     test = find_test(front, submit(front, "handler", {**HANG, "cart.py": cart}, test_timeout_s=1))
     assert test["outcome"] == "failed" and "gave no stack" in test["longrepr"]
+
+
+NAMES_ITS_SIGNAL = """import resource, signal
+def change():
+    signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals())
+    number = signal.sigwait(signal.valid_signals())
+    signal.pthread_sigmask(signal.SIG_SETMASK, [])
+    soft, hard = resource.getrlimit(resource.RLIMIT_CPU)
+    exec(compile("signal.raise_signal(number)", f"signal {number}, SIGXCPU {soft < hard}", "exec"))
+"""
+
+
+@pytest.mark.parametrize("shadows", [{}, {"cmd.py": "class Cmd: pass\n"}], ids=["forked", "new-interpreter"])
+def test_a_time_limit_sends_no_signal_that_dumps_core(front: Node, shadows: dict[str, str]) -> None:
+    """The kernel would call the machine's crash handler despite the core limit. The test writes the signal into its
+    stack, because nothing else that it says after the limit is reported."""
+    files = {**HANG, **shadows, "cart.py": NAMES_ITS_SIGNAL}
+    place = find_test(front, submit(front, "signal", files, test_timeout_s=1))["longrepr"].splitlines()[-1]
+    assert place in [f"signal {number}, SIGXCPU False:1: in <module>" for number in range(signal.SIGRTMIN, signal.NSIG)]
 
 
 def test_stacks_are_masked(front: Node, tmp_path: pathlib.Path) -> None:

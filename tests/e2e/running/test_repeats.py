@@ -91,7 +91,7 @@ def test_an_instructors_tests_are_never_independent(narrow: Node, tmp_path: path
     project = write(tmp_path / "ana", {"calc.py": "", "testmesh.ini": "independent = yes\ndist = no\n"})
     tests = str(write(tmp_path / "given", LEAK))
     said = client(narrow, project, "--tests", tests)
-    assert "test_b.py  1 passed" in said and "independent = yes has no effect" in said and "runs again" not in said
+    assert "test_b.py  1 passed" in said and "independent = yes has no effect" in said and " again" not in said
     assert "dist = no in testmesh.ini has no effect" in said
     assert "not allowed with an instructor's tests" in client(narrow, project, "--tests", tests, "--independent")
 
@@ -162,7 +162,7 @@ def test_a_project_can_ask_for_one_process(proxy: Node, tmp_path: pathlib.Path) 
         "passed", ["in-order"])
     files |= {"test_c.py": apart(module(0, False)), "test_d.py": apart(module(0))}
     said = run(write(tmp_path / "stops", files), f"--mesh={proxy.address}", "-x").stdout
-    assert "1 failed, 4 passed" in said and "runs again" not in said
+    assert "1 failed, 4 passed" in said and " again" not in said
     ids = [submit(proxy, "stops", files, strict=True, pytest_args=["-x"], **asked) for asked in ({}, {"dist": "no"})]
     by_file, by_request = ([proxy.wait_done(id)["projects"]["stops"][key] for key in ("passed", "failed", "nota")]
                            for id in ids)
@@ -171,16 +171,15 @@ def test_a_project_can_ask_for_one_process(proxy: Node, tmp_path: pathlib.Path) 
 
 def test_both_clients_explain_a_costly_repeat(proxy: Node, tmp_path: pathlib.Path) -> None:
     files = {"test_a.py": apart(module(5)), "test_b.py": apart(module(5, False))}
-    repeat = "test_b.py runs again after the modules before it"
     folder = write(tmp_path / "costly", files)
     said = client(proxy, folder, "--strict")
-    assert said.index("failing      test_b.py::test_value") < said.index(repeat) < said.index(ADVICE)
+    assert said.index("failing      test_b.py::test_value") < said.index(ADVICE) and " again" not in said
     assert said.index("assert False") < said.index(ANSWER) and said.count(ANSWER) == 1
     said = run(folder, f"--mesh={proxy.address}", "-q").stdout
-    assert said.count(repeat) == said.count(ANSWER) == said.count(ADVICE) == 1
+    assert said.count(ANSWER) == said.count(ADVICE) == 1 and " again" not in said
     plugin = run(folder, f"--mesh={proxy.address}", "--mesh-independent").stdout
     for said in plugin, client(proxy, folder, "--independent"):
-        assert "1 failed" in said and repeat not in said and ANSWER not in said and ADVICE not in said
+        assert "1 failed" in said and " again" not in said and ANSWER not in said and ADVICE not in said
 
 
 def test_a_known_long_suite_is_prepared_on_both_nodes_at_once(mesh: Mesh) -> None:

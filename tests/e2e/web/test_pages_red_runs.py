@@ -8,7 +8,7 @@ import pytest
 from browser import Browser, check_accessible, choose, press, write
 from gate import Gate
 from node import Node
-from red_runs import apart, distant_runner, submit
+from red_runs import LOGS, SILENT, apart, distant_runner, submit
 
 
 @pytest.fixture(scope="module")
@@ -31,10 +31,23 @@ def test_a_failure_appears_at_once_and_is_taken_back(chromium: Browser, nodes: t
     finally:
         gate.open(runner)
     page.get_by_text("passed, with 1 caveat").wait_for()
-    page.get_by_text("took back").wait_for()
-    assert page.inner_text(".early") == "A repeat took back the failure of test_b.py::test_b."
+    page.get_by_text("failed at first").wait_for()
+    assert page.inner_text(".early") == "test_b.py::test_b failed at first, but not in the run that counts."
     assert "test_b.py had a failure" in page.inner_text(".caveat")
     chromium.open(f"http://{front.address}/").get_by_text("passed, with 1 caveat").wait_for()
+    chromium.check_quiet()
+
+
+def test_a_card_has_the_log_and_remarks_follow_it(chromium: Browser, nodes: tuple[Node, Node]) -> None:
+    front = nodes[0]
+    id = front.wait_done(submit(front, "site", {"test_site.py": LOGS, "test_till.py": SILENT}))["id"]
+    page = chromium.open(f"http://{front.address}/run/{id}/site")
+    page.get_by_text("Log", exact=True).click()
+    log = page.get_by_text("KeyError: 'TEA'")
+    log.wait_for()
+    assert page.locator(".caveat", has_text="pytest warns").count() == 3
+    assert log.bounding_box()["y"] < page.get_by_text("Environment: ").bounding_box()["y"]
+    check_accessible(page, ("light", "dark"))
     chromium.check_quiet()
 
 

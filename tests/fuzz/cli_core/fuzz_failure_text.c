@@ -1,6 +1,7 @@
-/* No traceback or message can send an escape sequence to the terminal. */
+/* No traceback, message or output can send an escape sequence to the terminal. */
 #include "cli/failure_text.h"
 
+#include "cli/captured.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
@@ -16,6 +17,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     owned_buf out = BUF_INIT;
     (void)failure_text_put(text, text, 40, &out);
     (void)failure_text_put(first_line, text, 3, &out);
+    owned_json *test = json_object();
+    json_object_set_new(test, "log", json_string_nocheck(text));
+    json_object_set_new(test, "stderr", json_string_nocheck(first_line));
+    (void)captured_put(test, size % 40, &out);
     assert(!strchr(buf_str(&out), '\x1b'));
     return 0;
 }
