@@ -17,7 +17,7 @@ TOPICS = {
     "mesh": r"mesh_.*|members|final_results|catching_up|replaced_nodes|workers|divided_modules|"
             r"env_transfer|poor_links|front|upgrade.*|events.*",
     "classes": r"class|platform_downloads|equivalent_forms|assignment.*|notebook.*|real_graders|small_disk",
-    "differential": r"differential",
+    "differential": r"differential.*",
     "suites": r"plugin.*|editable|index_errors|environments|services|pythons",
     "stress": r"stress.*|pages.*|git.*",
     "installs": r"random_installs",

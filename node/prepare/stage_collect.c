@@ -47,7 +47,8 @@ static char *modules_path(struct prepare_work *work)
                                  work->services ? work->services : "",
                                  recipe->pytest.directory ? recipe->pytest.directory : "",
                                  options->has_strict_verdicts ? "strict" : "",
-                                 options->coverage == DOC_COVERAGE_DATA ? "data" : ""};
+                                 options->coverage == DOC_COVERAGE_DATA ? "data" : "",
+                                 rules_have(work->rules, RULE_SAME_MODULE_NAMES) ? "names" : ""};
     struct hash_state state;
     struct hash key;
     char hex[HASH_HEX];
@@ -64,6 +65,23 @@ static char *modules_path(struct prepare_work *work)
     stage_hash_strings(&state, recipe->variables.items, others);
     hash_final(&state, &key);
     return mem_printf("%s/collected-%.32s", work->unit, hash_hex(&key, hex));
+}
+
+/* pytest refuses two modules of one name only if one process imports both, so a divided suite could
+ * pass where pytest fails. `clash` is the harness's sentence about them, or NULL. */
+static void take_name_clash(struct prepare_work *work, const char *clash)
+{
+    if (!clash || work->has_given_tests || !rules_have(work->rules, RULE_SAME_MODULE_NAMES))
+        return;
+    if (work->req->options.has_strict_verdicts) {
+        work->self.is_undivided = true;
+        stage_note(work, mem_printf("the suite runs in one process, because %s", clash));
+    } else {
+        stage_note_as(work, MESSAGE_SAME_MODULE_NAME,
+                      mem_printf("%s, so plain pytest cannot import both; rename one, or use "
+                                 "--import-mode=importlib",
+                                 clash));
+    }
 }
 
 static bool read_modules(struct prepare_work *work)
@@ -92,10 +110,11 @@ static bool read_modules(struct prepare_work *work)
         sizes[i] = (uint64_t)json_in_int(module, "bytes", 0);
     }
     stage_set_modules(work, paths, sizes, count);
+    take_name_clash(work, json_in_str(kept, "clash", NULL));
     return true;
 }
 
-static void keep_modules(const struct prepare_work *work)
+static void keep_modules(const struct prepare_work *work, const char *clash)
 {
     owned_buf text = BUF_INIT;
     struct json_out out;
@@ -105,6 +124,7 @@ static void keep_modules(const struct prepare_work *work)
     json_out_init(&out, &text);
     json_out_open_object(&out);
     json_out_key_bool(&out, "undivided", work->self.is_undivided);
+    json_out_key_str(&out, "clash", clash);
     json_out_key(&out, "modules");
     json_out_open_array(&out);
     for (size_t i = 0; i < work->self.module_count; i++) {
@@ -207,16 +227,18 @@ static void take_modules(struct prepare_work *work, const struct job_result *res
     owned_mem uint64_t *sizes = mem_new_array(result->module_count, sizeof *sizes);
     owned_json *report = json_in_parse(buf_str(&result->blob), result->blob.len, NULL);
     const char *fault = json_in_str(report, "fault", NULL);
+    const char *clash = json_in_str(report, "clash", NULL);
     for (size_t i = 0; i < result->module_count; i++) {
         paths[i] = result->modules[i].path;
         sizes[i] = result->modules[i].bytes;
     }
     stage_set_modules(work, paths, sizes, result->module_count);
     work->self.is_undivided = json_in_bool(report, "undivided", false);
+    take_name_clash(work, clash);
     if (fault)
         set_fault(work, fault, json_in_bool(report, "goes_on", false) ? 1 : PYTEST_INTERRUPTED);
     else if (result->verdict.outcome == OUTCOME_PASSED)
-        keep_modules(work);
+        keep_modules(work, clash);
 }
 
 /* pytest could not start or go on (a broken conftest, say). Each file that looks like a module

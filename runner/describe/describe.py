@@ -34,6 +34,7 @@
              "unsupported": {…},    see describe_origins.py
              "inherits_settings": true,     pytest's are above the linked folder
              "home": {…},           see describe_home.py
+             "chosen": {…},         the request's paths, see runner/harness/chosen.py
              "formats": [str]},     of runner/formats, which the project's own files call for
      "services": [{…}]|null,        servers to start beside the tests, see describe_services.py
      "requires_python": str|null,
@@ -105,6 +106,8 @@ def describe(root, args=(), formats=None):
         return clean(describe_mirror(root, asked, ini_files))
     found = describe_upload(root, lambda project: describe_folder(project, asked, packages, ini_files), asked)
     run = dict(found.run, formats=names) if names else found.run
+    if asked.paths and "CHOSEN_PATHS" in asked.rules:  # The plugin's are for --lf, which enters every folder.
+        run = dict(run, chosen={"paths": asked.paths, "keeps_folders": asked.has_own_command})
     return clean(as_json(found._replace(notes=notes + found.notes, run=run)))
 
 

@@ -13,6 +13,7 @@ from describe_given import add_displaced, follows_given_list, let_given_decide, 
 from describe_lists import add_versions, choose_lists, choose_rules, in_plain_form, keep_own
 from describe_local import source_roots
 from describe_origins import find_unsupported
+from describe_places import find_name_clash
 from describe_project import Project
 from describe_python import PythonChoice, find_python, may_need_newer
 from describe_questions import load_answers
@@ -145,7 +146,7 @@ def describe_folder(project: Project, asked: Request, packages: List[str],
         settings=settings, candidates=modules, is_cut=is_cut, divides=testmesh.divides,
         is_independent=testmesh.is_independent, is_undivided=testmesh.is_undivided,
         files=[] if tox and asked.paths else find_test_files(project, modules),
-        is_simple=bool(candidates) and not is_cut and
+        is_simple=bool(candidates) and not is_cut and not find_name_clash(project.root, candidates) and
         is_simple(project, settings, run, lists._replace(basic=plain.basic).longest_first()),
         error_filter=find_error_filter(project, modules) if may_be_dated else None,
         near=explain_no_tests(project, settings, modules))

@@ -126,6 +126,8 @@ class Causes:
 
     def explain_collect_error(self, error: BaseException) -> Optional[str]:
         """Returns the one-line explanation of a collector's error, or None if pytest's own message is better."""
+        if type(error.__cause__).__name__ == "ImportPathMismatchError" and not self.is_given:
+            return " ".join(self._strip_root(str(error)).split())  # Summaries show only the first line.
         has_pytest_message = type(unwrap(error)).__name__ in ("CollectError", "Failed", "Skipped")
         return None if has_pytest_message else self.of(error)[0]
 

@@ -1,0 +1,166 @@
+"""Generated suites go through `testmesh run` and through plain pytest, and the results must agree as far as
+docs/promises.md says in "What a green result means". A seed chooses the suite, the mode, the node and the paths.
+
+TESTMESH_SUITES=FIRST:END chooses other seeds.
+"""
+
+from __future__ import annotations
+
+import functools
+import itertools
+import json
+import os
+import pathlib
+import random
+import re
+import shlex
+from typing import Any, Iterator
+
+import pytest
+from generated_suites import FOLDERS, Done, IndependentSuite, Suite, observe
+from node import FULL, Node
+from plugin_runs import run, write
+from red_runs import apart, in_a_pipe
+
+pytestmark = pytest.mark.ci
+
+CHOSEN = os.environ.get("TESTMESH_SUITES")
+SEEDS = range(*map(int, CHOSEN.split(":"))) if CHOSEN else range(200 if FULL else 8)
+SLEEPS = "def test_sleeps():\n    import time\n    time.sleep(0.2)\n"
+TO_THE_END = ("--maxfail=0", "--continue-on-collection-errors")
+GOOD = {"passed": "passed", "xpassed": "passed", "skipped": "skipped", "xfailed": "skipped"}
+
+Outcomes = dict[str, str]  # by test id: passed, skipped or failed
+
+
+class Upload:
+    """A suite whose options are in its pytest.ini, and the way in which it is sent."""
+
+    def __init__(self, seed: int) -> None:
+        self.dice = dice = random.Random(f"upload {seed}")
+        self.is_strict, self.slots = dice.random() < 0.6, dice.choice((1, 3, 3))
+        self.is_independent = dice.random() < 0.6
+        self.dist = dice.choice(("auto", "auto", "no", "load" if self.is_independent else "loadfile"))
+        suite = (IndependentSuite if self.is_independent else Suite)(seed)
+        has_packages = dice.random() < 0.4
+        self.files = {path: text for path, text in suite.files.items() if has_packages or "__init__" not in path}
+        self.modules = self._vary_modules()
+        self.paths = self._choose_paths(suite.words) if dice.random() < 0.5 else []
+        self.may_clash = not has_packages and "--import-mode=importlib" not in suite.words
+        words = [word for word in suite.words if word != "." or not self.paths]
+        self.files["pytest.ini"] += f"addopts = {shlex.join(words)}\n"
+        if not words and dice.random() < 0.7:  # the node may then list the modules without pytest
+            del self.files["pytest.ini"]
+
+    def _vary_modules(self) -> list[str]:
+        """Gives some modules the file name of the first, and makes some slow or large. Returns their paths."""
+        dice, modules = self.dice, []
+        for path in [path for path in self.files if "test_m" in path]:
+            text, renamed = self.files.pop(path), re.sub(r"m\d", "m0", path)
+            modules.append(renamed if renamed not in modules and dice.random() < 0.3 else path)
+            self.files[modules[-1]] = dice.choice((text, text + SLEEPS, apart(text), apart(text + SLEEPS)))
+        return modules
+
+    def _choose_paths(self, words: list[str]) -> list[str]:
+        """Returns paths in pytest's order, none inside another. Unlike --path, an argument of pytest overrides the
+        settings that ignore a file, so such files are not among them."""
+        folders = [folder[:-1] for folder in FOLDERS[1:] if any(path.startswith(folder) for path in self.modules)]
+        has_glob = "collect_ignore_glob" in "".join(self.files.values())
+        paths = [path for path in self.modules + folders if not (has_glob and path.endswith("_1.py")) and
+                 not ("--ignore=api" in words and path.startswith("api"))]
+        paths = self.dice.sample(paths, min(len(paths), self.dice.choice((1, 1, 2, 3))))
+        return sorted(path for path in paths if not any(path.startswith(other + "/") for other in paths))
+
+    def selects(self, module: str) -> bool:
+        return not self.paths or any((module + "/").startswith(path + "/") for path in self.paths)
+
+    def words(self) -> list[str]:
+        return ["--dist", self.dist, *["--strict"] * self.is_strict, *(f"--path={path}" for path in self.paths)]
+
+
+@pytest.fixture(scope="module")
+def nodes(tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[int, Node]]:
+    """By their number of slots."""
+    with Node(tmp_path_factory.mktemp("one"), "--slots", "1", is_warm=True) as one, \
+            Node(tmp_path_factory.mktemp("three"), "--slots", "3", is_warm=True) as three:
+        yield {1: one, 3: three}
+
+
+def run_pytest(folder: pathlib.Path, *words: str) -> tuple[Done, Outcomes]:
+    """A test without a teardown has ended the process, and so has failed. pytest counts a test whose teardown skips
+    both as passed and as skipped, and the mesh only as skipped."""
+    done, reports = observe(folder, "--rootdir=.", *words,
+                            run=functools.partial(run, PYTEST_DISABLE_PLUGIN_AUTOLOAD="1"))
+    outcomes = {}
+    for test in {report[0] for report in reports if ".py" in report[0]}:
+        phases = {when: outcome for name, when, outcome, _ in reports if name == test}
+        has_failed = "failed" in phases.values() or not {"collect", "teardown"} & set(phases)
+        outcomes[test] = "failed" if has_failed else "skipped" if "skipped" in phases.values() else "passed"
+    return done, outcomes
+
+
+def find_unfounded(folder: pathlib.Path, claims: set[tuple[str, str]]) -> set[tuple[str, str]]:
+    """Returns the outcomes that pytest gives neither to a test's module nor to the test alone, as after a crash.
+    spoil.py stands for the modules before it in a process, and tail.py for those after it."""
+    for is_alone, before, after in itertools.product((False, True), ([], ["-p", "spoil"]), ([], ["tail.py"])):
+        for name in sorted({test if is_alone else test.partition("::")[0] for test, _ in claims}):
+            claims = claims - set(run_pytest(folder, *TO_THE_END, "-o", "addopts=", *before, name, *after)[1].items())
+    return claims
+
+
+def check_name_clash(upload: Upload, document: dict[str, Any], is_refused: bool) -> None:
+    """`is_refused`: pytest has met two modules of one name."""
+    caveats = [caveat["why"] for caveat in document["caveats"] if caveat["code"] == "same-module-name"]
+    if is_refused:
+        assert document["verdict"] != "passed" if upload.is_strict else caveats
+    for why in caveats:
+        first, second = (path for path in upload.modules if path in why.split())
+        assert upload.may_clash and not upload.is_strict and upload.selects(first) and upload.selects(second)
+        assert os.path.basename(first) == os.path.basename(second)
+
+
+@pytest.mark.parametrize("mode", [[], ["--strict"]], ids=["default", "strict"])
+def test_two_files_of_one_name(nodes: dict[int, Node], tmp_path: pathlib.Path, mode: list[str]) -> None:
+    files = {f"tests/{kind}/test_cart.py": apart(SLEEPS) for kind in ("integration", "unit")}
+    sent = in_a_pipe(nodes[3], "run", str(write(tmp_path / "shop", files)), *mode)
+    assert sent.returncode == len(mode) and " and ".join(files) + " have the same module name" in sent.stdout
+    assert ("use a unique basename" in sent.stdout) == bool(mode)
+    packages = {**files, "tests/unit/__init__.py": ""}
+    sent = in_a_pipe(nodes[3], "run", str(write(tmp_path / "packages", packages)), *mode)
+    assert sent.returncode == 0 and "module name" not in sent.stdout
+
+
+def test_one_path_in_strict_mode(nodes: dict[int, Node], tmp_path: pathlib.Path) -> None:
+    folder = write(tmp_path / "path", {"test_cart.py": SLEEPS, "test_stock.py": "raise OSError\n"})
+    assert in_a_pipe(nodes[1], "run", str(folder), "--strict", "--path", "test_cart.py").returncode == 0
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_an_upload_is_judged_as_promised(nodes: dict[int, Node], tmp_path: pathlib.Path, seed: int) -> None:
+    upload = Upload(seed)
+    node, folder = nodes[upload.slots], write(tmp_path / f"suite{seed}", upload.files)
+    sent = in_a_pipe(node, "run", str(folder), "--json", *upload.words())
+    assert sent.returncode in (0, 1), sent.stderr
+    document = json.loads(sent.stdout)
+    tests = list(node.tests(document["id"]))
+    found = {test["test"]: GOOD.get(test["outcome"], "failed") for test in tests if ".py" in test["test"]}
+    is_as_pytest = upload.is_strict and upload.dist == "no"
+    plain, expected = run_pytest(folder, *(() if is_as_pytest else TO_THE_END), *upload.paths)
+    print(folder, upload.slots, upload.words(), sent.stdout, plain.stdout, plain.stderr, sep="\n")
+
+    for test in tests:
+        assert upload.selects(test["module"])
+        assert ".py" not in test["test"] or test["test"].partition("::")[0] == test["module"]
+    check_name_clash(upload, document, "import file mismatch" in plain.stdout)
+
+    # pytest may also have stopped early, or have failed outside of the tests.
+    is_complete = plain.returncode in (0, 1, 5) and re.search(r" in [0-9.]+s", plain.stdout)
+    is_green = plain.returncode == 0 and bool(is_complete)
+    if upload.is_strict and (is_as_pytest or upload.is_independent):
+        assert (sent.returncode == 0) == is_green
+        assert found == expected or not is_complete
+        return
+    if sent.returncode == 0:
+        assert "failed" not in found.values() and set(expected) <= set(found)
+        assert is_green or "failed" in expected.values() or not upload.is_strict
+    assert not find_unfounded(folder, {item for item in found.items() if item[1] != "failed"} - set(expected.items()))
