@@ -89,22 +89,18 @@ static const json_t *find_captured(const struct failures *self, const json_t *te
 }
 
 /* `number` counts the failures before this one. An error in a teardown has the test's own failure
- * in "other". A long message leaves up to half of the lines to the log and the output. */
+ * in "other". The log and the output get up to half of the lines. */
 static void put_cause(struct failures *self, const json_t *test, size_t number, struct buf *out)
 {
     const json_t *other = json_object_get(test, "other");
     const json_t *captured = find_captured(self, test);
     bool is_brief = number >= WHOLE_FAILURES, is_whole = true;
-    size_t lines_max = is_brief
-                           ? BRIEF_LINES
-                           : WHOLE_LINES - u64_min(captured_count_lines(captured), WHOLE_LINES / 2);
-    size_t start = out->len, room = WHOLE_LINES;
+    size_t captured_max = is_brief ? 0 : u64_min(captured_count_lines(captured), WHOLE_LINES / 2);
+    size_t lines_max = is_brief ? BRIEF_LINES : WHOLE_LINES - captured_max;
     if (is_failure(other))
         is_whole = put_phase(self, other, lines_max, out);
     is_whole &= put_phase(self, test, lines_max, out);
-    for (size_t i = start; i < out->len && room > 0; i++)
-        room -= out->data[i] == '\n';
-    is_whole &= captured_put(captured, is_brief ? 0 : u64_max(room, WHOLE_LINES - lines_max), out);
+    is_whole &= captured_put(captured, captured_max, out);
     if (!is_whole)
         buf_printf(out, FAILURE_TEXT_INDENT "… the rest: testmesh tests %s --failed --detail\n",
                    self->result->id);
@@ -334,7 +330,7 @@ void failures_show_alike(struct failures *self)
         text_styled(TEXT_BAD, "error        ", self->terminal->colour, &line);
         json_object_foreach(paths, path, unused)
         {
-            buf_puts(&line, number == 0 ? "the error of " : number == 1 ? " also stops " : ", ");
+            buf_puts(&line, number == 0 ? "the same error stops " : ", ");
             text_safe(path, NAME_SHOWN, &line);
             if (number++ == ALIKE_SHOWN)
                 break;

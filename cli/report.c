@@ -402,7 +402,7 @@ static void put_summary_counts(const struct result_counts *counts, size_t uncoll
                  {counts->skipped, "skipped", "skipped"},
                  {counts->xfailed, "xfailed", "xfailed"},
                  {counts->errors - u64_min(uncollected, counts->errors), "error", "errors"},
-                 {uncollected, "module not collected", "modules not collected"}};
+                 {uncollected, "collection error", "collection errors"}};
     for (size_t i = 0; i < countof(parts); i++)
         if (parts[i].count > 0)
             buf_printf(out, "%s%llu %s", out->len > 0 ? ", " : "", (unsigned long long)parts[i].count,
@@ -422,6 +422,8 @@ void report_summary(const struct result *result, size_t uncollected, bool colour
     text_duration(result->eval_time_s, &counts);
     if (caveats > 0)
         buf_printf(&counts, ", with %zu caveat%s", caveats, caveats > 1 ? "s" : "");
+    if (project->counts.failed + project->counts.errors == 0 && strcmp(verdict, "failed") == 0)
+        text_styled(TEXT_BAD, "failed: ", colour, out);
     text_styled(caveats > 0 ? TEXT_ODD : style_of(verdict), buf_str(&counts), colour, out);
     if (project->has_nota || project->is_adjusted) {
         buf_puts(out, "; mark ");

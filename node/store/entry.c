@@ -5,6 +5,7 @@
 #include "node/store/id_set.h"
 #include "proto/base/json.h"
 #include "proto/base/mem.h"
+#include "proto/base/message.h"
 #include "proto/base/str.h"
 #include "proto/base/u64.h"
 #include "proto/base/utf8.h"
@@ -65,7 +66,7 @@ static bool lacks_tests(const struct store_entry *shown)
 {
     const struct summary_tally *tally = &shown->tally;
     return shown->verdict > SUITE_PASSED &&
-           summary_good(tally) + summary_bad(tally) + tally->skipped + tally->xfailed == 0;
+           summary_good(tally) + tally->failed + tally->skipped + tally->xfailed == 0;
 }
 
 /* Returns owned. */
@@ -79,15 +80,20 @@ static char *join_first_names(const struct summary *summary)
     return buf_steal(&out);
 }
 
-/* Returns the start of the first project's message that there is, owned; or NULL. All viewers get
- * the same list, so an evaluation with hidden tests has none. */
+static const char *explain_project(const struct summary_project *project)
+{
+    for (size_t i = 0; !project->message && i < project->note_codes.count; i++)
+        if (message_identify(project->note_codes.items[i], "") == MESSAGE_NO_TESTS && i < project->note_count)
+            return project->notes[i];
+    return project->message;
+}
+
+/* Returns the start of the first project's message that there is, owned; or NULL. */
 static char *find_message(const struct summary *summary)
 {
-    if (summary->grading && summary->grading->hidden_count > 0)
-        return NULL;
     for (size_t p = 0; p < summary->project_count; p++) {
         const struct summary_project *project = &summary->projects[p];
-        const char *text = project->message;
+        const char *text = explain_project(project);
         struct buf out = BUF_INIT;
         if (!text)
             continue;

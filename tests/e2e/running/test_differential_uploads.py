@@ -28,6 +28,7 @@ CHOSEN = os.environ.get("TESTMESH_SUITES")
 SEEDS = range(*map(int, CHOSEN.split(":"))) if CHOSEN else range(200 if FULL else 8)
 SLEEPS = "def test_sleeps():\n    import time\n    time.sleep(0.2)\n"
 TO_THE_END = ("--maxfail=0", "--continue-on-collection-errors")
+TEARDOWN_SKIPS = r"(    yield\n).*pytest\.(skip|xfail).*\n"  # pytest then counts one test twice
 GOOD = {"passed": "passed", "xpassed": "passed", "skipped": "skipped", "xfailed": "skipped"}
 
 Outcomes = dict[str, str]  # by test id: passed, skipped or failed
@@ -43,7 +44,8 @@ class Upload:
         self.dist = dice.choice(("auto", "auto", "no", "load" if self.is_independent else "loadfile"))
         suite = (IndependentSuite if self.is_independent else Suite)(seed)
         has_packages = dice.random() < 0.4
-        self.files = {path: text for path, text in suite.files.items() if has_packages or "__init__" not in path}
+        self.files = {path: re.sub(TEARDOWN_SKIPS, r"\1", text) for path, text in suite.files.items()
+                      if has_packages or "__init__" not in path}
         self.modules = self._vary_modules()
         self.paths = self._choose_paths(suite.words) if dice.random() < 0.5 else []
         self.may_clash = not has_packages and "--import-mode=importlib" not in suite.words
@@ -87,15 +89,14 @@ def nodes(tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[int, Node]]
 
 
 def run_pytest(folder: pathlib.Path, *words: str) -> tuple[Done, Outcomes]:
-    """A test without a teardown has ended the process, and so has failed. pytest counts a test whose teardown skips
-    both as passed and as skipped, and the mesh only as skipped."""
+    """A test without a teardown has ended the process, and so has failed."""
     done, reports = observe(folder, "--rootdir=.", *words,
                             run=functools.partial(run, PYTEST_DISABLE_PLUGIN_AUTOLOAD="1"))
     outcomes = {}
     for test in {report[0] for report in reports if ".py" in report[0]}:
         phases = {when: outcome for name, when, outcome, _ in reports if name == test}
         has_failed = "failed" in phases.values() or not {"collect", "teardown"} & set(phases)
-        outcomes[test] = "failed" if has_failed else "skipped" if "skipped" in phases.values() else "passed"
+        outcomes[test] = "failed" if has_failed else "passed" if phases.get("call") == "passed" else "skipped"
     return done, outcomes
 
 
@@ -140,9 +141,9 @@ def test_an_upload_is_judged_as_promised(nodes: dict[int, Node], tmp_path: pathl
     upload = Upload(seed)
     node, folder = nodes[upload.slots], write(tmp_path / f"suite{seed}", upload.files)
     sent = in_a_pipe(node, "run", str(folder), "--json", *upload.words())
-    assert sent.returncode in (0, 1), sent.stderr
+    assert sent.returncode in (0, 1, 5), sent.stderr
     document = json.loads(sent.stdout)
-    tests = list(node.tests(document["id"]))
+    tests = [test for test in node.tests(document["id"]) if test.get("phase") != "session"]
     found = {test["test"]: GOOD.get(test["outcome"], "failed") for test in tests if ".py" in test["test"]}
     is_as_pytest = upload.is_strict and upload.dist == "no"
     plain, expected = run_pytest(folder, *(() if is_as_pytest else TO_THE_END), *upload.paths)
@@ -152,15 +153,16 @@ def test_an_upload_is_judged_as_promised(nodes: dict[int, Node], tmp_path: pathl
         assert upload.selects(test["module"])
         assert ".py" not in test["test"] or test["test"].partition("::")[0] == test["module"]
     check_name_clash(upload, document, "import file mismatch" in plain.stdout)
+    assert sent.returncode != 5 or not found and "passed" not in expected.values()
 
     # pytest may also have stopped early, or have failed outside of the tests.
     is_complete = plain.returncode in (0, 1, 5) and re.search(r" in [0-9.]+s", plain.stdout)
-    is_green = plain.returncode == 0 and bool(is_complete)
+    is_green = bool(is_complete) and (plain.returncode == 0 or plain.returncode == 5 and bool(expected))
     if upload.is_strict and (is_as_pytest or upload.is_independent):
         assert (sent.returncode == 0) == is_green
         assert found == expected or not is_complete
         return
     if sent.returncode == 0:
-        assert "failed" not in found.values() and set(expected) <= set(found)
+        assert "failed" not in found.values() and {test for test in expected if "::" in test} <= set(found)
         assert is_green or "failed" in expected.values() or not upload.is_strict
     assert not find_unfounded(folder, {item for item in found.items() if item[1] != "failed"} - set(expected.items()))

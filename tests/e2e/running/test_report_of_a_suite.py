@@ -37,7 +37,7 @@ def test_a_failure_has_the_end_of_its_log_and_output(front: Node) -> None:
     printed = watch(front, {"test_site.py": LOGS})
     assert printed.count("KeyError: 'TEA'") == printed.count("line 99.") == 1
     assert "line 0." not in printed and "decoder.py" not in printed and "--failed --detail" in printed
-    assert len(re.findall(r"^ {9}[^…]", printed, re.M)) == 40
+    assert len(re.findall(r"^ {9}[^…]", printed, re.M)) == 3 + 20  # the line and the message, and the output
     detail = in_a_pipe(front, "tests", "--failed", "--detail").stdout
     assert re.findall(r"--- (\w+)", detail) == ["traceback", "log", "stdout"]
     assert "line 0." in detail and "decoder.py" in detail
@@ -96,10 +96,20 @@ def test_one_error_of_several_modules_is_shown_once(front: Node) -> None:
     assert all(path in printed for path in files)
     assert [line for line in printed.splitlines() if " again" in line] == [
         "repeats: 3 modules ran again, which changed no outcome"]
-    assert re.match(r"1 passed, 3 modules not collected in [\d.]+ s; mark ", printed.splitlines()[-1])
+    assert re.match(r"1 passed, 3 collection errors in [\d.]+ s; mark ", printed.splitlines()[-1])
     assert "\nall " in in_a_pipe(front, "watch").stdout
+
+
+def test_an_error_outside_of_the_tests_does_not_read_like_a_pass(front: Node) -> None:
+    hook = "def pytest_sessionfinish(session): session.exitstatus = 1\n"
+    assert watch(front, {"conftest.py": hook, "test_a.py": PASSES}).splitlines()[-1].startswith("failed: 1 passed in ")
+
+
+def test_the_list_says_why_no_test_was_found(front: Node) -> None:
+    front.wait_done(submit(front, "shop", {"cart.py": ""}))
+    assert front.get_json("/evaluation")["items"][0]["message"].startswith("no tests found: ")
 
 
 def test_modules_without_their_packages_are_not_tests(front: Node) -> None:
     printed = watch(front, {"requirements.txt": "six==99.0\n", "test_a.py": PASSES, "test_b.py": PASSES}, strict=True)
-    assert printed.splitlines()[-1].startswith("2 modules not collected in ") and "six==99.0" in printed
+    assert printed.splitlines()[-1].startswith("2 collection errors in ") and "six==99.0" in printed

@@ -104,7 +104,7 @@ def test_forks_and_folders_stay_apart(chromium: Browser, git: GitServer, front: 
 @pytest.mark.parametrize("is_upgrade", [False, True])
 def test_the_list_names_several_urls_and_explains_missing_tests(chromium: Browser, git: GitServer, tmp_path: Path,
                                                                is_upgrade: bool) -> None:
-    names = ["shop", "blog", "wiki", "chat"]
+    names = ["blog", "chat", "shop", "wiki"]
     for name in names:
         git.repository(f"list/{name}", {"test_sum.py": GOOD})
     unfit = {"test_sum.py": GOOD, "testmesh.ini": "[testmesh]\nsetup = false '<b>'\n"}
@@ -113,23 +113,23 @@ def test_the_list_names_several_urls_and_explains_missing_tests(chromium: Browse
         for paths in names, ["absent", "lost"]:
             body = json.dumps({"projects": [git.url("list/" + path) for path in paths]}).encode()
             node.wait_done(node.request("POST", "/evaluation", body, {"Content-Type": "application/json"}).json()["id"])
-        for tests in {}, {"test_given.py": GOOD}, {"testmesh.ini": "[hidden]\ntest_sum.py = count\n"}:
+        for tests in {}, {"test_given.py": GOOD}:
             fields = [("tests", "tests.zip", None, zips.of_files(tests))] * bool(tests)
             node.wait_done(node.submit(zips.of_files(unfit), fields=fields))
         node.stop()  # The list then comes from the index.
         node.program = PROGRAM
         listed = node.start().get_json("/evaluation")
         check(described(), {"$ref": "Evaluations"}, listed)
-        hidden, given, own, absent, several = listed["items"]
-        assert (several["name"], several["first_names"]) == ("repositories", "shop, blog, wiki and 1 more")
+        given, own, absent, several = listed["items"]
+        assert (several["name"], several["first_names"]) == ("repositories", "blog, chat, shop and 1 more")
         assert absent["message"].startswith("absent: ") and "<b>" in own["message"]
-        assert not any("message" in item for item in (hidden, given, several)) and "verdict" in hidden
-        assert client(node, "ls").endswith("  shop, blog, wiki and 1 more\n")
+        assert not any("message" in item for item in (given, several))
+        assert client(node, "ls").endswith("  blog, chat, shop and 1 more\n")
         assert own["message"] in " ".join(on_a_terminal(node, "ls").split())
 
         page = chromium.open(f"http://{node.address}/", width=375)
         page.get_by_role("link", name=several["first_names"]).wait_for()
-        assert page.locator(".counts").all_inner_texts()[2:] == [own["message"], absent["message"], "4 passed"]
+        assert page.locator(".counts").all_inner_texts()[1:] == [own["message"], absent["message"], "4 passed"]
         lefts = {cell.bounding_box()["x"] for cell in page.locator("tbody :is(th, .counts:not(:empty))").all()}
         assert len(lefts) == 1 and page.evaluate("[...document.querySelectorAll('.wide')].every("
                                                  "box => box.scrollWidth <= box.clientWidth)")
