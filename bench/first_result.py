@@ -23,9 +23,9 @@ import zips
 from node import Node, environment
 from rivals import corpus
 
-ABOUT = "one new project on a node that has seen only pytest / uv and pytest by hand; the median of ten projects"
-GOAL = 1.2
-WORST_GOAL = 1.5  # for a project that is also slower by more than NOTICEABLE_S
+ABOUT = "one new project on a node that has seen only pytest / uv and pytest by hand; the median of eleven projects"
+GOAL = 1.1
+WORST_GOAL = 1.35  # for a project that is also slower by more than NOTICEABLE_S
 NOTICEABLE_S = 1.0
 ONLY_PYTEST = {"warm/test_it.py": "def test_it(): pass\n"}
 BACKENDS = {"hatchling": "hatchling.build", "setuptools": "setuptools.build_meta", "flit_core": "flit_core.buildapi",
@@ -50,6 +50,10 @@ from sklearn.linear_model import LinearRegression
 def answer(): return round(LinearRegression().fit([[0], [1]], [0, 1]).predict([[42]])[0])
 """
 PANDAS = "import pandas\ndef answer(): return pandas.Series([40, 2]).sum()\n"
+SCIPY = """
+import pandas, scipy.optimize
+def answer(): return round(scipy.optimize.brentq(lambda x: x - pandas.Series([40, 2]).sum(), 0, 100))
+"""
 
 
 class Project(NamedTuple):
@@ -103,6 +107,7 @@ def list_projects(uv: str, python: str) -> dict[str, Project]:
                                           WEB.format(module="fastapi", kind="FastAPI", name="")), uv, python),
         "scikit-learn": make_project("pdm-backend", ["scikit-learn"], SKLEARN),
         "pandas": make_project("poetry-core", ["pandas"], PANDAS),
+        "pandas-scipy": make_project("hatchling", ["pandas", "scipy"], SCIPY),
         "tox": make_project("flit_core", [], "def answer(): return 42\n", **{"tox.ini": TOX}),
         "itsdangerous": read_project("itsdangerous", "-e", ".", "-r", "requirements/tests.txt"),
         "toolz": read_project("toolz", "-e", ".", "pytest"),
