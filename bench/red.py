@@ -14,6 +14,7 @@ import contextlib
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import time
@@ -78,6 +79,8 @@ class Sides:
         files = {f"test_{number:03}.py": MODULE.format(passes=number not in failing) for number in range(suite.modules)}
         files["conftest.py"] = CONFTEST.format(name=FIXTURE, seconds=suite.fixture_s)
         made.write(self.folder, {suite.name: files})
+        if not failures:  # The failures of the row before would start first.
+            shutil.rmtree(f"{self.folder}/{suite.name}/.pytest_cache", ignore_errors=True)
         env = {**plain_venv.environment(), "PYTHONPATH": os.path.join(made.ROOT, "python")}
         fixtures: set[str] = set()
         started = time.perf_counter()

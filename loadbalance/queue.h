@@ -21,7 +21,8 @@
  *   has no sessions, and gets one module for each slot.)
  *   Such a session has only one part of each dealt file.
  * - a module that is wanted first goes before all but lost ones. If its project is divided, its
- *   session has no other modules before it than such ones.
+ *   session has no other modules before it than such ones. This may cost a session, so the wish
+ *   counts only if the client may stop at a failure, or the start is known to be cheap.
  * - of an undivided project: all that waits, in one session that nobody takes anything from.
  * - of a short project of which only deferred modules are left (enum work_order): all of them, likewise.
  * - of the last project, once each of its modules was measured: all that LPT gives to the slot
@@ -121,8 +122,9 @@ enum queue_event_kind {
                        ballot: what runs is kept */
     QUEUE_ADD_PROJECT,  /* eval, p, has_plan, estimate_ms (of all its modules; 0: unknown), home,
                            needs, wanted_slots, guessed_slots */
-    QUEUE_ADD_MODULES,  /* eval, p, modules, is_undivided, start_ms, is_timed, length: the project
-                           has its plan, these have no record, and the others took so long */
+    QUEUE_ADD_MODULES,  /* eval, p, modules, is_undivided, start_ms, is_timed, may_stop, length:
+                           the project has its plan, these have no record, and the others took so
+                           long */
     QUEUE_NEEDS,        /* eval, p, needs */
     QUEUE_MODULE_OVER,  /* eval, p, m, took_ms, length, is_typical: has a durable record */
     QUEUE_PROJECT_OVER, /* eval, p: nothing of it runs, unless it is added again */
@@ -212,6 +214,7 @@ struct queue_event {
     size_t module_count;
     bool is_undivided;
     bool is_timed;     /* its measured length decides on a run in order (queue_order.c) */
+    bool may_stop;     /* the client may cancel the evaluation at a failure */
     uint32_t start_ms; /* of a session, the last time; 0: not known */
     /* PEER, PEER_LOST */
     struct queue_load load;

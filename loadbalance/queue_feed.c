@@ -1,6 +1,8 @@
 /* What there is to do, as the documents say it. */
 #include "loadbalance/queue_inner.h"
+#include "loadbalance/session.h"
 #include "proto/base/mem.h"
+#include "proto/base/u64.h"
 
 /* Resets the failures and the ready nodes of a project whose plan no longer counts. */
 static void forget_chores(struct queue_eval *eval, struct queue_project *project)
@@ -65,6 +67,20 @@ static struct run_length find_length(const struct queue_event *event)
     return event->length.own_ms ? event->length : (struct run_length){.own_ms = event->took_ms};
 }
 
+/* A session that begins with a wanted module cannot get the modules before it, so these may need a
+ * further session. That is worth it if a failure may end the run, or the start is known to be
+ * cheap. */
+static bool may_start_wanted_first(const struct queue *self, const struct queue_project *project,
+                                   const struct queue_event *event)
+{
+    uint64_t work_ms = 0;
+    for (size_t i = 0; i < event->module_count; i++)
+        work_ms += event->modules[i].estimate_ms;
+    return event->may_stop ||
+           (project->start_ms > 0 &&
+            !session_is_costly(project->start_ms, work_ms / u64_max(self->slots, 1)));
+}
+
 /* The list is all that is left of the project's plan. Another plan may have taken its place (two
  * nodes that prepared it at the same time found different modules): then what was over is to be
  * done again, and what it does not have is over. */
@@ -98,6 +114,7 @@ void queue_add_modules(struct queue *self, const struct queue_event *event, stru
         if (project->modules[m].state != TASK_NONE && !is_left[m])
             module_over(eval, project, m, out);
     }
+    bool may_start_first = may_start_wanted_first(self, project, event);
     for (size_t i = 0; i < event->module_count; i++) {
         const struct queue_module *module = &event->modules[i];
         struct queue_task *task = queue_task_add(project, module->m);
@@ -109,7 +126,7 @@ void queue_add_modules(struct queue *self, const struct queue_event *event, stru
         task->estimate_ms = module->estimate_ms ? module->estimate_ms : 1;
         task->deck = module->deck;
         task->is_measured = module->is_measured;
-        task->is_wanted = module->is_wanted;
+        task->is_wanted = module->is_wanted && may_start_first;
         task->kin = module->kin;
         task->deferred_by = 0;
         task->repeats = (struct repeats){0};

@@ -6,6 +6,7 @@
 #include "node/doc/arena.h"
 #include "proto/base/mem.h"
 #include "proto/base/path.h"
+#include "proto/base/str.h"
 
 #include <assert.h>
 #include <ctype.h>
@@ -162,4 +163,12 @@ unsigned doc_options_version(const struct doc_options *self)
             version = row->version;
     }
     return version;
+}
+
+bool doc_options_may_stop(const struct doc_options *self)
+{
+    for (size_t i = 0; i < self->pytest_arg_count; i++)
+        if (str_starts_with(self->pytest_args[i], "--maxfail"))
+            return true;
+    return false;
 }

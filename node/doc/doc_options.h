@@ -68,4 +68,7 @@ const char *doc_options_find_newer(const struct doc_options *self, unsigned vers
 /* Returns the first protocol version that knows all options that are set; at least 1. */
 unsigned doc_options_version(const struct doc_options *self);
 
+/* Whether the client may stop the run for its failures: pytest has got --maxfail. */
+bool doc_options_may_stop(const struct doc_options *self);
+
 #endif

@@ -2,9 +2,9 @@
  * evaluation. */
 #include "node/eval/early_failures.h"
 
+#include "node/doc/doc_options.h"
 #include "node/eval/internal.h"
 #include "proto/base/json.h"
-#include "proto/base/str.h"
 
 #include <string.h>
 
@@ -61,21 +61,13 @@ static void record_turn(void *arg, const char *module, const char *test, struct 
         buf_printf(&project->early, "{\"turn\":%.*s}\n", (int)turn.len - 1, turn.data);
 }
 
-bool early_failures_may_stop(const struct doc_options *options)
-{
-    for (size_t i = 0; i < options->pytest_arg_count; i++)
-        if (str_starts_with(options->pytest_args[i], "--maxfail"))
-            return true;
-    return false;
-}
-
 struct job_early early_failures_hook(struct project *project, const struct doc *doc)
 {
     if (!early_failures_apply(doc->req))
         return (struct job_early){0};
     /* A client that will stop the run needs the tests before the failure for its totals. */
     return (struct job_early){record_failure, record_turn, project,
-                              early_failures_may_stop(&doc->req->options)};
+                              doc_options_may_stop(&doc->req->options)};
 }
 
 const struct buf *early_failures_lines(const struct executor *executor, uint64_t eval)

@@ -26,7 +26,4 @@ static inline bool early_failures_apply(const struct doc_req *req)
     return !may_hide && req->project_count == 1;
 }
 
-/* Whether the client may stop the run for its failures: pytest has got --maxfail. */
-bool early_failures_may_stop(const struct doc_options *options);
-
 #endif

@@ -12,6 +12,7 @@
  * keeps. */
 #include "node/eval/internal.h"
 
+#include "node/doc/doc_options.h"
 #include "node/doc/doc_runs.h"
 #include "node/doc/unordered.h"
 #include "node/eval/divide.h"
@@ -401,7 +402,7 @@ static void set_repeat_rules(const struct slot_run *self, const struct doc_req *
                                  doc_own_tests_have(req, RULE_ORDER_BY_LENGTH));
     spec->is_independent = project_is_independent(self->project, req);
     spec->counts_disturbed = self->project->owner->config.counts_disturbed;
-    spec->outlasts_failures = lasts && !early_failures_may_stop(&req->options);
+    spec->outlasts_failures = lasts && !doc_options_may_stop(&req->options);
     spec->may_skip_order = doc_own_tests_have(req, RULE_BRIEF_LOAD_REPEATS);
     spec->counts_wall_start = lasts;
     spec->unknown_ms = lasts && req->project_count == 1 ? LONE_UNKNOWN_MS : 0;

@@ -5,6 +5,7 @@
 #include "node/mesh/led.h"
 
 #include "loadbalance/placement.h"
+#include "node/doc/doc_options.h"
 #include "node/doc/start_first.h"
 #include "node/mesh/needs.h"
 #include "node/mesh/progress.h"
@@ -61,6 +62,7 @@ static void feed_modules(struct mesh *self, const struct doc *doc, const struct 
                          .module_count = count,
                          .is_undivided = plan->is_undivided || has_runs,
                          .is_timed = doc_own_tests_have(doc->req, RULE_ORDER_BY_LENGTH),
+                         .may_stop = doc_options_may_stop(&doc->req->options),
                          .length = {(uint32_t)u64_min(took_ms, UINT32_MAX), (uint32_t)startup_ms},
                          .start_ms = recall(self, doc, plan->p).start_ms});
 }

@@ -542,29 +542,63 @@ static void a_slot_gets_one_part_of_each_dealt_file(void **unused)
 
 /* ---- modules that are wanted first ----------------------------------------------------------- */
 
-static void given_30_of_which_two_are_wanted(uint32_t ms)
+static void given_30_of_which_two_are_wanted(uint32_t ms, uint32_t start_ms, bool may_stop)
 {
     struct queue_module list[30];
     for (uint32_t m = 0; m < countof(list); m++)
         list[m] = (struct queue_module){
-            .m = m, .estimate_ms = ms, .is_measured = true, .is_wanted = m == 9 || m == 15};
+            .m = m, .estimate_ms = ms, .is_measured = true, .is_wanted = m == 19 || m == 25};
     evaluation(1);
     project(1, 0);
-    step((struct queue_event){
-        .kind = QUEUE_ADD_MODULES, .eval = 1, .modules = list, .module_count = countof(list)});
+    step((struct queue_event){.kind = QUEUE_ADD_MODULES,
+                              .eval = 1,
+                              .modules = list,
+                              .module_count = countof(list),
+                              .start_ms = start_ms,
+                              .may_stop = may_stop});
 }
 
-static void wanted_modules_begin_a_session_of_a_divided_project(void **unused)
+static void assert_wanted_modules_start_first(uint32_t start_ms, bool may_stop)
 {
-    (void)unused;
     peer_with_sessions(A, 1);
     peer_with_sessions(B, 1);
-    given_30_of_which_two_are_wanted(1000);
+    given_30_of_which_two_are_wanted(1000, start_ms, may_stop);
     claim(A, 1, 1);
     assert_in_range(assigned_count(), 3, 15);
     for (size_t i = 0; i < assigned_count(); i++)
-        assert_int_equal(job(i)->m, i == 0 ? 9 : 14 + i);
+        assert_int_equal(job(i)->m, i == 0 ? 19 : 24 + i);
     claim(B, 1, 1);
+    assert_int_equal(job(0)->m, 0);
+}
+
+static void wanted_modules_start_first_if_the_start_is_cheap(void **unused)
+{
+    (void)unused;
+    assert_wanted_modules_start_first(200, false);
+}
+
+static void wanted_modules_start_first_if_a_failure_may_stop_the_run(void **unused)
+{
+    (void)unused;
+    assert_wanted_modules_start_first(3000, true);
+}
+
+static void wanted_modules_add_no_session_if_the_start_is_costly(void **unused)
+{
+    (void)unused;
+    peer_with_sessions(A, 2);
+    given_30_of_which_two_are_wanted(1000, 400, false);
+    claim(A, 1, 2);
+    assert_int_equal(assigned_count(), 30);
+    assert_int_equal(job(29)->session, 2);
+}
+
+static void wanted_modules_wait_their_turn_if_the_start_is_unknown(void **unused)
+{
+    (void)unused;
+    peer_with_sessions(A, 2);
+    given_30_of_which_two_are_wanted(1000, 0, false);
+    claim(A, 1, 1);
     assert_int_equal(job(0)->m, 0);
 }
 
@@ -572,7 +606,7 @@ static void wanted_modules_divide_no_project(void **unused)
 {
     (void)unused;
     peer_with_sessions(A, 2);
-    given_30_of_which_two_are_wanted(10);
+    given_30_of_which_two_are_wanted(10, 0, true);
     claim(A, 1, 2);
     assert_int_equal(assigned_count(), 30);
     for (size_t i = 0; i < 30; i++)
@@ -655,7 +689,10 @@ int main(void)
         TOLD(who_takes_over_gets_less_by_its_start),
         TOLD(an_undivided_project_is_one_session_that_nobody_takes_from),
         TOLD(an_undivided_project_is_not_cut_to_fit_an_assignment),
-        TOLD(wanted_modules_begin_a_session_of_a_divided_project),
+        TOLD(wanted_modules_start_first_if_the_start_is_cheap),
+        TOLD(wanted_modules_start_first_if_a_failure_may_stop_the_run),
+        TOLD(wanted_modules_add_no_session_if_the_start_is_costly),
+        TOLD(wanted_modules_wait_their_turn_if_the_start_is_unknown),
         TOLD(wanted_modules_divide_no_project),
         TOLD(a_slot_gets_one_part_of_each_dealt_file),
         TOLD(a_wrong_guess_is_corrected_by_the_first_results),
