@@ -215,7 +215,7 @@ class Observer:
 
     def _check_socket(self, address: object) -> None:
         if self.signs:
-            self.signs.note_connection()
+            self.signs.note_connection(address)
         if self.signs and isinstance(address, str) and address[:1] != "\0" and not exists(address):
             self.signs.add("the socket %s is missing" % address)
 

@@ -1,7 +1,8 @@
 """Collects signs that a test has reached for something outside of the sandbox, which the caller's machine may have.
 
 observer.py reports missing programs and missing paths below HOME. Failed connections show in the kernel's counters,
-also those of compiled drivers and child processes. handback.py decides which module a sign counts for.
+also those of compiled drivers and child processes. A refused connection is no sign if its port accepts a later one
+before take(), because that server is in the sandbox. handback.py decides which module a sign counts for.
 """
 from __future__ import annotations
 
@@ -20,31 +21,53 @@ Found = Dict[str, str]
 
 CONNECTION = "a connection failed"
 RECOUNT_S = 0.005
-COUNTERS = (b"AttemptFails", b"OutNoRoutes", b"NoPorts")  # of TCP, IP and UDP; a failed look-up of a name is among them
+FAILURES = (b"AttemptFails", b"OutNoRoutes", b"NoPorts")  # of TCP, IP and UDP; a failed look-up of a name is among them
 
 
-def count_failed_connections() -> int | None:
-    """None if /proc is empty. The sum carries over from the earlier jobs of this network."""
+def count_connections() -> tuple[int, int, int]:
+    """Returns the attempts of TCP, the failed ones among them, and the failures of all protocols. The counts carry over
+    from the earlier jobs of this network. Raises OSError if /proc is empty."""
+    fd = open_fd("/proc/net/snmp", os.O_RDONLY)
     try:
-        fd = open_fd("/proc/net/snmp", os.O_RDONLY)
-        try:
-            rows = [line.split() for line in read(fd, 1 << 14).splitlines()]
-        finally:
-            close(fd)
-        return sum(int(value) for names, values in zip(rows[::2], rows[1::2]) for name, value in zip(names, values)
-                   if name in COUNTERS)
-    except (OSError, ValueError):
-        return None
+        rows = [line.split() for line in read(fd, 1 << 14).splitlines()]
+    finally:
+        close(fd)
+    counts = {name: value for names, values in zip(rows[::2], rows[1::2]) for name, value in zip(names, values)}
+    return int(counts[b"ActiveOpens"]), int(counts[b"AttemptFails"]), sum(int(counts[name]) for name in FAILURES)
 
 
 class Signs:
     def __init__(self) -> None:
         self.found: Found = {}
-        self.failures = count_failed_connections()
+        self.counts: tuple[int, int, int] | None = None
+        self.port: int | None = None  # of the connection that Python began right after `counts` was read
+        self.failed: set[int | None] = set()  # the ports of failed connections; None for an unknown port
         self.due_at = 0.0
+        self._recount()
 
-    def note_connection(self) -> None:
+    def _recount(self, next_port: int | None = None) -> None:
+        """Adds the failures since the last call to `failed`. Compiled code and child processes connect unseen, so the
+        outcome for `port` is known only if all attempts since then have ended alike."""
+        try:
+            counts = count_connections()
+        except (OSError, ValueError, KeyError):
+            return
+        before, port, self.counts, self.port = self.counts or counts, self.port, counts, next_port
+        attempts, refusals, failures = (now - then for now, then in zip(counts, before))
+        if port is not None and attempts > 0:
+            if refusals == attempts:
+                self.failed.add(port)
+                failures -= 1
+            elif not refusals:
+                self.failed.discard(port)
+        if failures:
+            self.failed.add(None)
+
+    def note_connection(self, address: object) -> None:
+        """Called before Python connects a socket, or with None before it looks up a name."""
         self.due_at = 0.0
+        if isinstance(address, tuple):
+            self._recount(address[1])
 
     def may_have_news(self) -> bool:
         """Whether take() is worth its time. Reading the counters before each of many tiny tests would slow them, so
@@ -67,6 +90,7 @@ class Signs:
 
     def take(self) -> Found:
         """Returns the signs since the last call."""
-        before, self.failures = self.failures, count_failed_connections()
-        found, self.found, self.due_at = self.found, {}, monotonic() + RECOUNT_S
-        return {CONNECTION: "", **found} if None not in (before, self.failures) and before != self.failures else found
+        self._recount()
+        found = {CONNECTION: "", **self.found} if self.failed else self.found
+        self.found, self.failed, self.due_at = {}, set(), monotonic() + RECOUNT_S
+        return found

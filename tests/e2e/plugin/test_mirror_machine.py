@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import socket
+import struct
 import subprocess
 from pathlib import Path
 from typing import Iterator
@@ -100,6 +101,43 @@ def test_a_sign_counts_from_the_import_on_and_in_fixtures(node: Node, caller: Ca
         "test_b.py": "def test_it(is_up): pass\n", "test_c.py": "def test_it(is_up): assert is_up\n",
         "test_d.py": "def test_red(): assert False\n"}).compare("--mesh-dist=no")
     assert "3 ran on 1 node, 2 here" in done.stdout and ": test_a.py, test_c.py\n" in done.stdout, done.stdout
+
+
+OWN_SERVER = """import socket, pytest
+def is_up(port):
+    with socket.socket() as client:
+        return client.connect_ex(('127.0.0.1', port)) == 0
+@pytest.fixture(scope='SCOPE')
+def server():
+    with socket.socket() as listener:
+        listener.bind(('127.0.0.1', 0))
+        port = listener.getsockname()[1]
+        assert not is_up(port) and not is_up(port)
+        listener.listen()
+        NEED
+        assert is_up(port)
+        yield
+def test_first(server): pass
+def test_skips(server): pytest.skip()
+"""
+
+
+def beside_own_server(scope: str, need: str = "") -> str:
+    return OWN_SERVER.replace("SCOPE", scope).replace("NEED", need)
+
+
+def test_waiting_for_the_suites_own_server_is_no_sign(node: Node, caller: Caller, tmp_path: Path, port: int) -> None:
+    """The kernel counts a connection of compiled code, but Python does not report it."""
+    address = struct.pack("=H", socket.AF_INET) + struct.pack("!H4B8x", port, 127, 0, 0, 1)
+    compiled = f"import ctypes; c = ctypes.CDLL(None); c.connect(c.socket(2, 1, 0), {address!r}, 16)"
+    checkout = Checkout(caller, node, tmp_path, {
+        "test_a.py": beside_own_server("module"), "test_b.py": beside_own_server("function"),
+        "test_c.py": beside_own_server("module", f"is_up({port})"), "test_d.py": beside_own_server("module", compiled),
+        "test_e.py": beside_own_server("module", "is_up(port); " + compiled)})
+    done = checkout.run()
+    assert "6 passed, 5 skipped" in done.stdout and ": test_c.py, test_d.py, test_e.py\n" in done.stdout, done.stdout
+    done = checkout.run("--mesh-no-local")
+    assert "6 passed, 2 skipped, 3 errors" in done.stdout, done.stdout
 
 
 def test_otherwise_only_a_skip_runs_here(node: Node, caller: Caller, tmp_path: Path) -> None:
