@@ -131,7 +131,7 @@ def test_red_tests_stay_red(node: Node, caller: Caller, tmp_path: Path, dist: st
                  "because it uses vectors/, which is not sent (--mesh-include sends it): test_vectors.py\n",
                  "21 collected, 3 ran on 1 node, 18 here;"):
         assert text in done.stdout, done.stdout
-    assert "mesh: warning" not in done.stdout
+    assert done.stdout.count("mesh: warning") == done.stdout.count("did not run in one process") == (dist == "no")
     assert stored(node, done.stdout) == {"passed": 2, "failed": 1, "elsewhere": 18}
 
 

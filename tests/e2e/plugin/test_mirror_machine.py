@@ -140,6 +140,19 @@ def test_waiting_for_the_suites_own_server_is_no_sign(node: Node, caller: Caller
     assert "6 passed, 2 skipped, 3 errors" in done.stdout, done.stdout
 
 
+def test_a_module_that_leaves_the_one_process_warns(node: Node, caller: Caller, tmp_path: Path) -> None:
+    moves = "import os, pytest\ndef test_it(): os.environ['COUNTRY']\n"
+    checkout = Checkout(caller, node, tmp_path, {
+        "testmesh.ini": "[testmesh]\ndist = no\n", "test_moves.py": moves,
+        "test_marked.py": moves + "pytestmark = pytest.mark.mesh_local\n",
+        "test_skips.py": "import pytest\ndef test_it(): pytest.skip()\n"})
+    done = checkout.run("--mesh-mode=mirror")
+    assert done.returncode == 1 and "3 passed, 1 skipped" in done.stdout, done.stdout
+    assert re.search("ERROR: the suite did not run in one process.*: test_moves.py\n", done.stdout), done.stdout
+    done = checkout.run("--mesh-mode=mirror", "test_marked.py", "test_moves.py")
+    assert done.returncode == 0 and "0 ran on the mesh, 2 here" in done.stdout, done.stdout
+
+
 def test_otherwise_only_a_skip_runs_here(node: Node, caller: Caller, tmp_path: Path) -> None:
     tests = "import pytest\ndef test_red(tmp_path): assert (tmp_path / 'a').exists()\ndef test_skips(): pytest.skip()\n"
     done = Checkout(caller, node, tmp_path, {"test_it.py": tests}, "apps/shop").compare()

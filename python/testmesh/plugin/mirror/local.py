@@ -184,6 +184,7 @@ class LocalRunner:
         prohibition = why_not_local(session.config)
         ran: dict[str, set[str]] = {}  # the ids of tests and modules, by reason
         seconds: dict[str, float] = defaultdict(float)  # by reason
+        unmarked: list[pytest.Item] = []  # the tests that run here without the marker, and that no mark skips
         session.config.pluginmanager.register(self)
         try:
             for item, following in zip(items, [*items[1:], None]):
@@ -196,6 +197,8 @@ class LocalRunner:
                     is_whole = reason != MARKED and self._module_of(item) in self.modules
                     ran.setdefault(reason, set()).add(self._module_of(item) if is_whole else item.nodeid)
                     self.totals.here += 1
+                    if flags_of(item) not in (None, SKIP):
+                        unmarked.append(item)
                 begin = time.monotonic()
                 item.config.hook.pytest_runtest_protocol(item=item, nextitem=following)
                 seconds[reason] += time.monotonic() - begin
@@ -205,6 +208,15 @@ class LocalRunner:
                     raise session.Interrupted(session.shouldstop)
         finally:
             self._sum_up(ran, seconds)
+            self._warn_of_moves(unmarked)
+
+    def _warn_of_moves(self, items: list[pytest.Item]) -> None:
+        """Warns if a suite that needs one process ran in two. `items` have run here without the marker."""
+        on_mesh = {nodeid.partition("::")[0] for nodeid in self.remote.replayed}
+        moved = {item.nodeid.partition("::")[0] for item in items if item.nodeid not in self.skipped_twice} - on_mesh
+        if self.remote.config.option.mesh_dist == "no" and on_mesh and moved:
+            self.remote.summary.warn("the suite did not run in one process, because these modules ran here after the "
+                                     f"others; if their order does not matter, mark them {MARKER}: {join_names(moved)}")
 
     def _sum_up(self, ran: dict[str, set[str]], seconds: dict[str, float]) -> None:
         summary = self.remote.summary
