@@ -135,6 +135,12 @@ def test_no_node_has_the_python(caller, node, tmp_path):
     check_fallback(caller, node, folder, "no node has Python 3.30")
 
 
+def test_no_node_has_a_free_threaded_python(caller: Caller, node: Node, tmp_path: Path) -> None:
+    pose = "import sysconfig\n\nsysconfig.get_config_vars()['Py_GIL_DISABLED'] = 1\n"
+    folder = write(tmp_path, {**SKIPPED, "test_a.py": FINE, "conftest.py": pose})
+    check_fallback(caller, node, folder, "no node has a free-threaded Python")
+
+
 @pytest.mark.soak
 def test_a_node_of_the_last_release_and_its_peer(caller, tmp_path):
     try:

@@ -7,6 +7,7 @@ reports the results. Then it runs here the tests that have no result. The hooks 
 from __future__ import annotations
 
 import math
+import sysconfig
 
 import pytest
 
@@ -21,6 +22,7 @@ from testmesh.plugin.mirror.rejected import Rejected
 from testmesh.plugin.mirror.tests import Tests
 from testmesh.plugin.mirror.totals import Totals
 from testmesh.plugin.mirror.upload import Upload
+from testmesh.plugin.mode import Fallback
 from testmesh.plugin.remote import Remote
 
 INTERRUPTED_CLEANUP_S = 0.3
@@ -92,6 +94,8 @@ class Mirror:
                 present = set(local.missed.present)
                 if not self._describe(session, remote, upload, packages, present):
                     return
+                if sysconfig.get_config_var("Py_GIL_DISABLED"):  # a node would take the ordinary build of this version
+                    raise Fallback("no node has a free-threaded Python")
                 try:
                     document = remote.evaluate().document
                     if not (remote.was_stopped() and local.has_too_few_failures() and present != local.missed.present):
