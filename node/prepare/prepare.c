@@ -431,7 +431,6 @@ static void keep_request(struct prepare_work *work, const struct prepare_spec *s
     }
     work->was_planned_with_tools = spec->plan && !spec->plan->lacks_tools;
     work->has_given_tests = spec->req && doc_has_given_tests(spec->req);
-    work->is_lone_suite = spec->req && spec->req->project_count == 1 && !work->has_given_tests;
     work->rules = rules_of_request(spec->req);
     if (spec->req && rules_have(work->rules, RULE_VERSION_SETS) && !req.options.is_mirror) {
         /* The plugin sends its new runs as reruns. */

@@ -103,7 +103,6 @@ struct prepare_work {
     bool compares;         /* the overlay with the project */
     bool keeps_own;        /* the project's folder of tests */
     bool has_given_tests;  /* the request has, though this tree may not */
-    bool is_lone_suite;    /* the request has one project, with its own tests */
     struct rules rules;    /* of the request; `req` has none */
     bool is_as_author;     /* doc_installs_as_author() */
     const char *tags;      /* as in struct doc_project; in `arena` */

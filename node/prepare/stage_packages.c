@@ -239,7 +239,6 @@ static enum stage_result acquire(struct prepare_work *work, struct env_request r
     request.python = work->python;
     request.name = work->project;
     request.submitter = work->submitter;
-    request.project = work->is_lone_suite ? work->src : NULL;
     request.is_strict = is_strict(work);
     request.as_of = packages->as_of;
     if (work->self.list == find_wanted_list(work)) {

@@ -74,7 +74,7 @@ add_dependencies(env_core describe_zip)
 
 # The edge: interpreters, builds in their jails, and the store of what was built.
 testmesh_room(env SOURCES env.c env_store.c env_disk.c env_same.c env_renew.c build.c build_activity.c build_command.c build_egress.c build_sift.c build_step.c build_tools.c build_watch.c python.c python_installed.c probe.c helper.c
-    pyc.c lend.c size.c packages.c parcel.c env_peers.c env_restrictions.c env_check.c env_complete.c index_check.c USES env_core cache egress intake jail languages PkgConfig::CURL)
+    pyc.c lend.c size.c packages.c parcel.c env_peers.c env_restrictions.c env_check.c index_check.c USES env_core cache egress intake jail languages PkgConfig::CURL)
 testmesh_embed(env pyc_py pyc.py)
 testmesh_embed(env plugins_py plugins.py)
 testmesh_embed(env pip_hook_py pip_hook.py)

@@ -544,7 +544,7 @@ static void take_look(struct build *self, const struct buf *text)
     } else if (json_in_int(found, "plugins", 0) > 0 && needs_rewriting(self)) {
         give_turn(self);
         next(self, BUILD_PLUGINS);
-    } else if (json_in_int(found, "misses", 0) > 0) {
+    } else if (json_in_int(found, "misses", 0) > 0 && self->parcel == NULL) {
         next(self, BUILD_COMPILE);
     } else {
         give_turn(self);

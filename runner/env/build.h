@@ -43,8 +43,6 @@ struct build_spec {
     const char *mirror;
     bool is_resolved;
     const char *fixed, *preferred; /* as in env_request; "" for none */
-    const char *project; /* as in env_request */
-    bool completes;      /* it only adds byte code to a finished folder: env_complete.c */
     const char *other_pythons; /* as in env_request; "" for none */
     /* Called with the lines of all packages that there will be, once they are known; with NULL when
      * that is over, and others may be chosen. Updates `content`. True: an environment with just

@@ -19,7 +19,6 @@
 #define CACHE_JAIL "/cache"
 #define TEMP_JAIL  "/build"
 #define OUT_JAIL   "/out"
-#define PROJECT_JAIL "/project"
 
 extern const unsigned char compare_py[];
 extern const unsigned char dated_py[];
@@ -127,8 +126,6 @@ static void bind_all(struct build_command *self, const struct build *build)
     if (build->step == BUILD_COMPILE) {
         bind_path(self, &(struct jail_bind){keep(self, mem_printf("%s/" PYC_OUT, spec->work)),
                                             OUT_JAIL, true, false});
-        if (spec->project != NULL)
-            bind_path(self, &(struct jail_bind){spec->project, PROJECT_JAIL, false, true});
         return;
     }
     bind_path(self, &(struct jail_bind){keep(self, mem_printf("%s/build", spec->work)), TEMP_JAIL,
@@ -336,7 +333,6 @@ static void take_compile(struct build_command *self, const struct build *build,
          (const char *const[]){
              build->spec.python->executable, "-I", "-S", "-W", "ignore", "-c", (const char *)pyc_py,
              keep(self, mem_printf("%s/%s", seen->in, strrchr(PYC_LIST, '/') + 1)), seen->tree, out,
-             build->spec.completes ? "1" : "4", build->spec.project != NULL ? PROJECT_JAIL : NULL,
              NULL});
 }
 
@@ -392,8 +388,7 @@ static void take_helper(struct build_command *self, const struct build *build)
     const char *salt = keep(self, mem_printf("%s %s", python->abi, python->version));
     args(self, (const char *const[]){spec->config->self, "--helper", "env", "look", spec->dir,
                                      is_jailed(build) ? ENV_ROOT : spec->dir, spec->work,
-                                     pyc_cache(build, false), python->tag, salt,
-                                     spec->completes || build->parcel != NULL ? BUILD_KEEP : "", NULL});
+                                     pyc_cache(build, false), python->tag, salt, NULL});
 }
 
 int build_command_init(struct build_command *self, const struct build *build, struct err *err)

@@ -77,7 +77,6 @@ struct build {
 
 #define BUILD_TAKEN    "taken" /* what BUILD_TAKE says when there was something to take */
 #define BUILD_PORTABLE "portable" /* what BUILD_SEAL is told of such an environment */
-#define BUILD_KEEP     "keep" /* tells BUILD_LOOK to trust the byte code that is there */
 #define BUILD_LEFT_OUT "left-out" /* in the work folder: omitted_put()'s JSON; may be absent */
 /* What BUILD_PLUGINS prints: in the work folder, and in the environment when it is whole. */
 #define BUILD_REWRITTEN ".rewritten"
@@ -97,7 +96,6 @@ static inline bool build_may_fit(const struct build *self)
 }
 
 #define BUILD_INDEX_TRIES 3
-#define BUILD_IDLE_NICE   19 /* with `completes` */
 
 #define BUILD_EXIT_NO_DATES 99 /* UNABLE in dated.py */
 #define BUILD_EXIT_DIFFERS  98 /* DIFFERS in mirror.py */

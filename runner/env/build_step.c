@@ -55,12 +55,11 @@ static int start_child(struct build *self, child_done_fn *done, struct err *err)
         .envp = command.envp,
         .out = {.kind = CHILD_COLLECT, .head_bytes = PINS_MAX, .tail_bytes = ENV_LOG_BYTES},
         .err = {.kind = CHILD_COLLECT, .head_bytes = ENV_LOG_BYTES, .tail_bytes = ENV_LOG_BYTES},
-        .limits = {.wall_ms = build_installs(self) || self->spec.completes ? left_ms
-                                                                           : POST_INSTALL_WALL_MS,
+        .limits = {.wall_ms = build_installs(self) ? left_ms : POST_INSTALL_WALL_MS,
                    .output_bytes = (uint64_t)64 << 20,
                    .memory_bytes = (uint64_t)4 << 30,
                    .file_bytes = max_bytes < FILE_MAX ? max_bytes : FILE_MAX},
-        .nice = self->spec.completes ? BUILD_IDLE_NICE : BUILD_NICE,
+        .nice = BUILD_NICE,
     };
     if (rewritten >= 0) {
         child.out = (struct child_stream){.kind = CHILD_FD, .fd = rewritten};

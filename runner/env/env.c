@@ -99,23 +99,9 @@ static void on_built(void *arg, const struct build_result *result)
     env_kick(self);
 }
 
-/* Returns the `project` of the only request for this entry, or NULL. */
-static const char *find_lone_project(const struct env_store *self, const struct entry *entry)
-{
-    const char *project = NULL;
-    size_t count = 0;
-    for (const struct env_ticket *at = self->tickets; at != NULL; at = at->next) {
-        count += env_ticket_is_for(at, entry);
-        project = env_ticket_is_for(at, entry) ? at->project : project;
-    }
-    return count == 1 && env_store_has_jails(self) ? project : NULL;
-}
-
 static void start_build(struct env_store *self, struct entry *entry)
 {
     struct err err = ERR_INIT;
-    free(entry->project);
-    entry->project = str_dup_or_null(find_lone_project(self, entry));
     const struct build_spec spec = {
         .config = &self->config,
         .settings = &self->settings,
@@ -141,7 +127,6 @@ static void start_build(struct env_store *self, struct entry *entry)
         .is_resolved = entry->wish.is_resolved,
         .mirror = entry->wish.mirror,
         .other_pythons = entry->wish.other_pythons,
-        .project = entry->project,
         .chosen = env_same_chosen,
     };
     env_disk_expire_cache(self);
@@ -210,7 +195,8 @@ static void answer(struct env_store *self, struct env_ticket *ticket)
     bool is_aged = ticket->is_aged;
     struct err refusal = ticket->refusal;
     enum blame blame = ticket->blame;
-    env_ticket_free(ticket);
+    env_wish_fini(&ticket->wish);
+    free(ticket);
     if (entry == NULL) {
         const struct env_failure failure = {.blame = blame,
                                             .reason = err_name(&refusal),
@@ -310,8 +296,7 @@ static struct env_ticket *take_answered(struct env_store *self)
             if (ticket->entry != NULL)
                 continue;
         }
-        if (env_renew_holds(self, ticket) ||
-            (ticket->entry != NULL && env_complete_holds(env_entry_home(ticket->entry))))
+        if (env_renew_holds(self, ticket))
             continue;
         if (ticket->entry == NULL || ticket->entry->state == ENTRY_READY ||
             ticket->entry->state == ENTRY_FAILED) {
@@ -550,7 +535,6 @@ struct env_ticket *env_acquire(struct env_store *self, const struct env_request 
         end = &(*end)->next;
     *end = ticket;
     ticket->submitter = request->submitter;
-    ticket->project = str_dup_or_null(request->project);
     ticket->python = python_find(self->pythons, self->python_count, request->python);
     if (check_date(self, request->as_of, &ticket->refusal) != 0) {
         ticket->blame = BLAME_CLUSTER;
@@ -630,7 +614,8 @@ void env_cancel(struct env_ticket *ticket_owned)
     while (*at != ticket_owned)
         at = &(*at)->next;
     *at = ticket_owned->next;
-    env_ticket_free(ticket_owned);
+    env_wish_fini(&ticket_owned->wish);
+    free(ticket_owned);
     drop_unwanted(self, entry);
     start_queued(self);
 }
@@ -645,5 +630,4 @@ void env_release(struct env_store *self, const struct env *env)
         self->entries[i]->held -= &self->entries[i]->env == env;
     env_entry_touch(entry);
     env_disk_evict(self);
-    env_complete_soon(self);
 }

@@ -2,10 +2,9 @@
  *
  * What makes two environments equal is hashed into a key: interpreter, installer, index and the
  * canonical requirements (requirements.h). One key is built once, whoever asks meanwhile waits for
- * the same build; a finished one is a folder that every job of that key sees read-only at
- * ENV_ROOT. It only ever gains byte code, and only while nobody uses it (env_complete.c). With
- * uv, lists that come to the same packages share one folder: that is known before anything is
- * installed.
+ * the same build; a finished one is a folder that is never changed again and that every job of that
+ * key sees read-only at ENV_ROOT. With uv, lists that come to the same packages share one folder:
+ * that is known before anything is installed.
  *
  *   data/envs/<key>/   bin/python, lib/…, pyvenv.cfg and, written last, the marker
  *                      .testmesh.json: without it the folder is half built, and removed at start
@@ -45,9 +44,8 @@
  *   plugins   only where pytest has some, and in a jail: rewrites their asserts (plugins.py). That
  *             runs the environment's pytest, so it has no network and no folder to write to, and
  *             no other build waits for it. If it fails, the environment does without
- *   compile   what is not known and the first run needs, by a bare `python -I -S` that sees the
- *             environment read-only, without network and cache: a package's .pth file would run
- *             there, and does not
+ *   compile   what is not known, by a bare `python -I -S` that sees the environment read-only,
+ *             without network and cache: a package's .pth file would run there, and does not
  *   seal      owner and modes, size, pytest's version; then the marker and the manifest
  *
  * A mirror of a caller's environment has only `wheels`, or pip's step, and mirror.py runs the
@@ -247,9 +245,6 @@ struct env_request {
     /* The tags and digests of a caller's wheels, as mirror.py reads them; or NULL. With them, pytest
      * is not added, no pin is resolved or left out, and nothing is built. */
     const char *mirror;
-    /* The folder of the only project that will use the environment at first; or NULL. Byte code
-     * that its imports do not reach may be compiled later. The folder may vanish at any time. */
-    const char *project;
 };
 
 /* Called once per env_acquire(), from the loop and never from within it. Exactly one of the two is

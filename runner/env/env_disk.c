@@ -47,8 +47,6 @@ void env_entry_free(struct env_store *self, struct entry *entry)
         free(entry->texts[i]);
     env_wish_fini(&entry->wish);
     omitted_fini(&entry->omitted);
-    env_complete_drop(entry);
-    free(entry->project);
     free(entry->dir);
     free(entry->work);
     free(entry->message);
@@ -235,7 +233,7 @@ void env_disk_remove(struct env_store *self, const char *path)
     (void)unlink(manifest);
 }
 
-bool env_is_idle(const struct env_store *self, const struct entry *entry)
+static bool is_idle(const struct env_store *self, const struct entry *entry)
 {
     return entry->state == ENTRY_READY && entry->home == NULL && entry->used == 0 &&
            !env_is_waited_for(self, entry);
@@ -246,9 +244,6 @@ static void evict(struct env_store *self, struct entry *entry)
     self->stats.evicted++;
     log_info("env_evict", "key=%.12s bytes=%llu", entry->key, (unsigned long long)entry->bytes);
     self->is_trim_due = true;
-    env_complete_drop(entry);
-    env_complete_soon(self);
-    env_disk_remove(self, entry->work);
     env_disk_remove(self, entry->dir);
     if (self->config.evicted != NULL)
         self->config.evicted(self->config.evicted_arg, entry->key);
@@ -260,7 +255,7 @@ bool env_disk_retire(struct env_store *self, struct entry *entry)
 {
     if (entry->home != NULL && entry->held == 0 && !env_is_waited_for(self, entry))
         env_same_drop(self, entry);
-    else if (entry->content[0] == '\0' && env_is_idle(self, entry))
+    else if (entry->content[0] == '\0' && is_idle(self, entry))
         evict(self, entry);
     else
         return false;
@@ -271,7 +266,7 @@ static struct entry *find_idle_useless(const struct env_store *self)
 {
     for (size_t i = 0; i < self->entry_count; i++) {
         const struct env *env = &self->entries[i]->env;
-        if ((env->is_damaged || env->cannot_start) && env_is_idle(self, self->entries[i]))
+        if ((env->is_damaged || env->cannot_start) && is_idle(self, self->entries[i]))
             return self->entries[i];
     }
     return NULL;
@@ -288,7 +283,7 @@ void env_disk_evict(struct env_store *self)
             struct entry *entry = self->entries[i];
             if (entry->state == ENTRY_READY && entry->home == NULL)
                 total += entry->bytes;
-            if (env_is_idle(self, entry) &&
+            if (is_idle(self, entry) &&
                 (oldest == NULL || entry->last_used_ms < oldest->last_used_ms))
                 oldest = entry;
         }
@@ -301,7 +296,7 @@ void env_disk_evict(struct env_store *self)
 void env_store_each_idle(const struct env_store *self, env_idle_fn *fn, void *arg)
 {
     for (size_t i = 0; i < self->entry_count; i++)
-        if (env_is_idle(self, self->entries[i]))
+        if (is_idle(self, self->entries[i]))
             fn(arg, self->entries[i]->key, self->entries[i]->bytes, self->entries[i]->last_used_ms);
 }
 
@@ -311,7 +306,7 @@ void env_store_evict(struct env_store *self, const char *key)
         struct entry *entry = self->entries[i];
         if (strcmp(entry->key, key) != 0)
             continue;
-        if (env_is_idle(self, entry))
+        if (is_idle(self, entry))
             evict(self, entry);
         return;
     }

@@ -86,8 +86,6 @@ struct entry {
     bool is_portable; /* READY: its own folder may go to other machines */
     bool is_checked;  /* READY: its own folder was built or verified since the start */
     struct env_check check;
-    struct completion *completion; /* READY: owned while byte code is added; else NULL */
-    bool was_completed;            /* that has begun since the start */
     uint64_t bytes;
     unsigned used;         /* by how many */
     unsigned held;         /* how many have `env`; `used` counts for the whole folder */
@@ -96,7 +94,6 @@ struct entry {
     /* QUEUED and BUILDING */
     struct wish wish;
     struct build *build;
-    char *project; /* as in env_request */
     char in_vain[HASH_HEX]; /* the content that `home` did not come to */
     char *dir;
     char *work;
@@ -122,7 +119,6 @@ struct env_ticket {
     struct wish wish;
     const struct python *python;
     uint64_t submitter; /* as in env_request */
-    char *project;      /* likewise, owned */
     bool waited; /* it was no hit */
     char renews[HASH_HEX]; /* the key of the first generation, if it may renew its lists; or "" */
     bool has_old_versions; /* as in env_request */
@@ -156,7 +152,6 @@ struct env_store {
     size_t entry_capacity;
     struct env_ticket *tickets; /* in order of arrival */
     struct event *kick;         /* tickets may have their answer */
-    struct event *complete;     /* an environment may be idle: env_complete.c */
     struct sweep *sweeps;
     struct renewal *renewals;
     env_trial_fn *trial; /* or NULL */
@@ -172,13 +167,6 @@ struct env_store {
  * callback.
  */
 void env_on_kick(evutil_socket_t fd, short events, void *arg);
-
-static inline void env_ticket_free(struct env_ticket *ticket_owned)
-{
-    env_wish_fini(&ticket_owned->wish);
-    free(ticket_owned->project);
-    free(ticket_owned);
-}
 
 /* The one whose folder an entry uses. */
 static inline struct entry *env_entry_home(struct entry *entry)
@@ -226,18 +214,6 @@ void env_renew_tidy(struct env_store *self, const char *name);
 
 /* After the tickets were freed. */
 void env_renew_fini(struct env_store *self);
-
-/* env_complete.c: adds the byte code that a build has left for later. */
-
-/* Call this when an environment may have become idle. */
-void env_complete_soon(struct env_store *self);
-void env_complete_on_timer(evutil_socket_t fd, short events, void *arg);
-
-/* Whether the folder is being changed, so that requests must wait. */
-bool env_complete_holds(const struct entry *home);
-
-/* Stops the work on this folder, if there is any. The caller removes `home->work`. */
-void env_complete_drop(struct entry *home);
 
 /* env_same.c: different lists that come to the same packages share one folder. */
 
@@ -302,9 +278,6 @@ void env_disk_expire_cache(struct env_store *self);
 
 /* Whether an answer with this entry is on its way to somebody. */
 bool env_is_waited_for(const struct env_store *self, const struct entry *entry);
-
-/* Whether the entry has a finished folder of its own, which nobody uses or waits for. */
-bool env_is_idle(const struct env_store *self, const struct entry *entry);
 
 /* Forgets a READY entry, so that its key can be built again. Returns false and keeps the entry if
  * it is in use, or if its folder can serve the next build. */

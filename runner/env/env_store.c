@@ -244,7 +244,6 @@ struct env_store *env_store_new(struct event_base *base, const struct env_config
         mem_printf("%s/pyc", self->config.shared != NULL ? self->config.shared : config->dir);
     self->tmp = mem_printf("%s/tmp", config->dir);
     self->kick = evtimer_new(base, env_on_kick, self);
-    self->complete = evtimer_new(base, env_complete_on_timer, self);
     if (open_store(self, config, err != NULL ? err : &local) == 0)
         return self;
     env_store_free(self);
@@ -257,7 +256,8 @@ void env_store_free(struct env_store *self_owned)
     while (self->tickets != NULL) {
         struct env_ticket *ticket = self->tickets;
         self->tickets = ticket->next;
-        env_ticket_free(ticket);
+        env_wish_fini(&ticket->wish);
+        free(ticket);
     }
     env_renew_fini(self);
     while (self->sweeps != NULL) {
@@ -276,7 +276,6 @@ void env_store_free(struct env_store *self_owned)
     }
     free(self->entries);
     event_free(self->kick);
-    event_free(self->complete);
     env_settings_fini(&self->settings);
     egress_places_fini(&self->reach.places);
     python_free_all(self->pythons, self->python_count);

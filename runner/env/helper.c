@@ -249,20 +249,6 @@ static int check_and_say(const char *dir, struct err *err)
     return file_write_all(STDOUT_FILENO, text.data, text.len, err);
 }
 
-/* The last steps of env_complete.c. A new manifest must not hide damage. */
-static int complete(const char *step, const struct pyc_place *place, struct err *err)
-{
-    umask(022); /* no seal follows */
-    if (strcmp(step, "add") == 0)
-        return pyc_take(place, err);
-    if (strcmp(step, "record") == 0) {
-        int rc = cache_verify_env(place->dir, &(uint64_t){0}, err);
-        return rc == 0 ? cache_manifest_write(place->dir, UINT64_MAX, err) : rc;
-    }
-    owned_fd int fd = open(place->work, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    return fd >= 0 && syncfs(fd) == 0 ? 0 : err_set(err, ERR_IO, "sync %s: %m", place->work);
-}
-
 /* The receiver writes its own manifest, which would hide any damage that it got from here. */
 static int pack_and_say(const char *dir, const char *path, struct err *err)
 {
@@ -307,14 +293,13 @@ static int run(int argc, char **argv, struct err *err)
     char **rest = argv + 4;
     int count = argc - 4;
     int rc = 0;
-    if (strcmp(verb, "look") == 0 && count == 7)
+    if (strcmp(verb, "look") == 0 && count == 6)
         return look_and_say(&(struct pyc_place){.dir = rest[0],
                                                 .root = rest[1],
                                                 .work = rest[2],
                                                 .cache = or_null(rest[3]),
                                                 .tag = rest[4],
-                                                .salt = rest[5],
-                                                .keeps = strcmp(rest[6], BUILD_KEEP) == 0},
+                                                .salt = rest[5]},
                             err);
     if (strcmp(verb, "seal") == 0 && count == 7) {
         rc = pyc_take(
@@ -325,13 +310,6 @@ static int run(int argc, char **argv, struct err *err)
                                       strcmp(rest[6], BUILD_PORTABLE) == 0, err)
                        : rc;
     }
-    if ((strcmp(verb, "sync") == 0 || strcmp(verb, "add") == 0 || strcmp(verb, "record") == 0) &&
-        count == 4)
-        return complete(
-            verb,
-            &(struct pyc_place){
-                .dir = rest[0], .work = rest[1], .cache = or_null(rest[2]), .tag = rest[3]},
-            err);
     if (strcmp(verb, "check") == 0 && count == 1)
         return check_and_say(rest[0], err);
     if (strcmp(verb, "pack") == 0 && count == 2)
@@ -350,7 +328,7 @@ static int run(int argc, char **argv, struct err *err)
     if (strcmp(verb, "remove") != 0)
         return err_set(
             err, ERR_INVALID,
-            "usage: env look DIR ROOT WORK CACHE TAG SALT KEEP | env sync|add|record DIR WORK CACHE TAG "
+            "usage: env look DIR ROOT WORK CACHE TAG SALT "
             "| env seal DIR WORK CACHE TAG CONTENT SHARED PORTABLE | env take SHARED CONTENT DIR "
             "| env check DIR | env pack DIR FILE | env unpack FILE HASH DIR LIMIT "
             "| env trim CACHE BYTES [SHARED] | env remove PATH... | env size|watch LIMIT PATH...");

@@ -23,25 +23,19 @@ static char *cache_path(const char *cache, const char *hex)
     return mem_printf("%s/%.2s/%s", cache, hex, hex + 2);
 }
 
-static char *code_path(const struct pyc_place *place, const char *source)
-{
-    const char *name = strrchr(source, '/') + 1;
-    return mem_printf("%s/%.*s" FOLDER "/%.*s.%s.pyc", place->dir, (int)(name - source), source,
-                      (int)strlen(name) - 3, name, place->tag);
-}
-
 /* Where the byte code of `source`, a path below dir, belongs; makes the folder. NULL: nowhere.
  * A stranger may have put something else there, a link to another folder say. */
 static char *place_for(const struct pyc_place *place, const char *source)
 {
     const char *slash = strrchr(source, '/');
+    const char *name = slash + 1;
     owned_mem char *folder =
         mem_printf("%s/%.*s/" FOLDER, place->dir, (int)(slash - source), source);
     struct stat info;
     if (mkdir(folder, 0755) != 0 &&
         (errno != EEXIST || lstat(folder, &info) != 0 || !S_ISDIR(info.st_mode)))
         return NULL;
-    return code_path(place, source);
+    return mem_printf("%s/%.*s.%s.pyc", folder, (int)strlen(name) - 3, name, place->tag);
 }
 
 /* Hashes what the byte code depends on. False: the file cannot be read, or is too large. */
@@ -139,8 +133,7 @@ static void look_at(const struct pyc_place *place, const FTSENT *entry, struct b
 {
     const char *source = entry->fts_path + strlen(place->dir) + 1;
     char hex[HASH_HEX];
-    owned_mem char *code = place->keeps ? code_path(place, source) : NULL;
-    if ((code != NULL && file_exists(code)) || !name_of(place, source, hex))
+    if (!name_of(place, source, hex))
         return;
     if (link_known(place, source, hex)) {
         out->hits++;
@@ -199,8 +192,8 @@ static int keep(const struct pyc_place *place, const char *made, const char *hex
     if (mkdir(folder, 0755) != 0 && errno != EEXIST)
         return errno;
     /* One that another build kept meanwhile stays. */
-    if (link(made, known) != 0 && (errno != EEXIST || !is_sound(known)))
-        return EEXIST;
+    if (link(made, known) != 0 && errno != EEXIST)
+        return errno;
     return link(known, target) == 0 ? 0 : errno;
 }
 

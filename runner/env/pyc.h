@@ -21,7 +21,6 @@
 #include "proto/base/buf.h"
 #include "proto/base/err.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -39,7 +38,6 @@ struct pyc_place {
     const char *cache; /* data/envs/pyc, made when absent; NULL: nothing is shared */
     const char *tag;   /* in the names of byte code files, "cpython-311" */
     const char *salt;  /* says which Python exactly */
-    bool keeps;        /* pyc_look() passes over the files that have byte code */
 };
 
 struct pyc_count {
