@@ -58,6 +58,7 @@ class Remote:
         self.journals = Journals(self.layout)
         self.faults: list[Fault] = []
         self.is_cut_short = False  # the evaluation was cancelled, so modules may lack results
+        self.wants_one_process = config.option.mesh_dist == "no"  # for all modules, not only for an xdist_group
         self.coverage_report = ""
         self.uncaptured: dict[str, str] = {}  # uncaptured output, by module
 

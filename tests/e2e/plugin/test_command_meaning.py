@@ -49,6 +49,13 @@ def test_the_options_of_xdist_divide_modules(caller: Caller, tmp_path: Path, wor
         assert ("parts" in evaluation(node, done)["module_results"]["project"]["test_a.py"]) == is_divided
 
 
+def test_one_process_for_a_group_lets_other_modules_move(node: Node, caller: Caller, tmp_path: Path) -> None:
+    write(tmp_path, {"state.py": "", "test_a.py": GROUPED % "pass", "test_b.py": GROUPED % "pass",
+                     "test_c.py": "import os\ndef test_it(): os.environ['COUNTRY']\n"})
+    done = caller.run(tmp_path, f"--mesh={node.address}", "--mesh-mode=mirror", "--dist=loadgroup", COUNTRY="CH")
+    assert done.returncode == 0 and "spans modules" in done.stdout and ", 1 here" in done.stdout, done.stdout
+
+
 @pytest.mark.parametrize("mode", ["mirror", "detect"])
 def test_a_group_across_modules_keeps_one_process(node: Node, caller: Caller, tmp_path: Path, mode: str) -> None:
     write(tmp_path,

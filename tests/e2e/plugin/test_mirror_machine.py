@@ -145,7 +145,7 @@ def test_a_module_that_leaves_the_one_process_warns(node: Node, caller: Caller, 
     checkout = Checkout(caller, node, tmp_path, {
         "testmesh.ini": "[testmesh]\ndist = no\n", "test_moves.py": moves,
         "test_marked.py": moves + "pytestmark = pytest.mark.mesh_local\n",
-        "test_skips.py": "import pytest\ndef test_it(): pytest.skip()\n"})
+        "test_skips.py": "import os, pytest\ndef test_it(): pytest.skip(os.environ['COUNTRY'])\n"})
     done = checkout.run("--mesh-mode=mirror")
     assert done.returncode == 1 and "3 passed, 1 skipped" in done.stdout, done.stdout
     assert re.search("ERROR: the suite did not run in one process.*: test_moves.py\n", done.stdout), done.stdout

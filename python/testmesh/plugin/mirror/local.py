@@ -94,6 +94,7 @@ class LocalRunner:
         self.missed = Missed(remote.config, remote.translator.localise)
         self.skipped: dict[str, str] = {}  # the reasons of the tests that skipped themselves on the mesh, and run here
         self.skipped_twice: set[str] = set()  # those that skip here for the same reason
+        self.skipped_here: set[str] = set()
         self.refusal = ""  # if the current test must not run here, its error message
 
     def take_warnings(self) -> None:
@@ -213,8 +214,8 @@ class LocalRunner:
     def _warn_of_moves(self, items: list[pytest.Item]) -> None:
         """Warns if a suite that needs one process ran in two. `items` have run here without the marker."""
         on_mesh = {nodeid.partition("::")[0] for nodeid in self.remote.replayed}
-        moved = {item.nodeid.partition("::")[0] for item in items if item.nodeid not in self.skipped_twice} - on_mesh
-        if self.remote.config.option.mesh_dist == "no" and on_mesh and moved:
+        moved = {item.nodeid.partition("::")[0] for item in items if item.nodeid not in self.skipped_here} - on_mesh
+        if self.remote.wants_one_process and on_mesh and moved:
             self.remote.summary.warn("the suite did not run in one process, because these modules ran here after the "
                                      f"others; if their order does not matter, mark them {MARKER}: {join_names(moved)}")
 
@@ -235,6 +236,8 @@ class LocalRunner:
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
         is_skip = report.skipped and not hasattr(report, "wasxfail") and not hasattr(report, "context")  # no subtest
         reason = report.longrepr[2] if isinstance(report.longrepr, tuple) else ""
+        if is_skip:
+            self.skipped_here.add(report.nodeid)
         if is_skip and report.nodeid in self.skipped and \
                 is_same_reason(self.skipped[report.nodeid], shorten_reason(reason)):
             self.skipped_twice.add(report.nodeid)
