@@ -4,6 +4,7 @@ from __future__ import annotations
 import json
 import pathlib
 import random
+import re
 import subprocess
 import sys
 
@@ -53,9 +54,12 @@ SETTINGS = {"pytest.ini": "[pytest]\npython_files = main.py\n", "tox.ini": "[pyt
 
 
 def write(root: pathlib.Path, chance: random.Random) -> None:
+    unused = list(FILES)  # A project with two modules of one name is never simple.
     for folder in ["", *chance.sample(FOLDERS, 3)]:
         (root / folder).mkdir(parents=True, exist_ok=True)
-        for name in chance.sample(FILES, 3) + chance.sample(RARE, chance.random() < 0.2):
+        names = chance.sample(unused, 3)
+        unused = [name for name in unused if name not in names or not re.match(r"test_|.*_test", name)]
+        for name in names + chance.sample(RARE, chance.random() < 0.2):
             text = chance.choice(CONFTESTS) if name == "conftest.py" else "def test():\n    pass\n"
             (root / folder / name).write_text(text, encoding="utf-8")
     if chance.random() < 0.4:
