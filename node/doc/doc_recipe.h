@@ -53,7 +53,7 @@ struct doc_recipe {
      * RULE_MIGRATIONS. */
     struct hash migration;
     /* These two need RULE_LIST_KINDS. Read them through the functions for sentences below. */
-    uint32_t list;  /* an enum list_kind (runner/env/describe.h); or 0 */
+    uint32_t list;  /* a list_number() (runner/env/describe.h); or 0 */
     bool is_locked; /* a lock file has chosen the versions */
     /* A date could be tried, and no setting has decided on one. Needs RULE_AS_DECLARED. */
     bool is_date_open;

@@ -341,7 +341,7 @@ static void tell_plan(struct project *project, const struct prepared *prepared, 
         plan.unchanged = doc_words_of(&project->prepared->unchanged);
     }
     if (has_rule(project, RULE_LIST_KINDS)) {
-        plan.recipe.list = prepared->list;
+        plan.recipe.list = list_number(prepared->list);
         plan.recipe.is_locked = prepared->describe.is_locked;
     }
     plan.recipe.is_date_open =

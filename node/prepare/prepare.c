@@ -529,7 +529,7 @@ bool prepare_fits_plan(const struct prepared *self, const struct doc_plan *plan)
            (strcmp(plan->python, self->python) == 0 && plan->services == self->services &&
             doc_choice_is_equal(plan->recipe.choices.tox, self->recipe.tox) &&
             doc_choice_is_equal(plan->recipe.choices.as_of, self->recipe.packages.as_of) &&
-            doc_recipe_has_list(&plan->recipe, plan->requirements, self->list,
+            doc_recipe_has_list(&plan->recipe, plan->requirements, list_number(self->list),
                                 self->describe.lists[self->list].source) &&
             plan->recipe.is_built == prepare_is_built(self) &&
             (plan->lacks_tools || !self->lacks_tools) &&

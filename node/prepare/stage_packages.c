@@ -456,6 +456,22 @@ static void note_moves(struct prepare_work *work, const struct env *env)
     note_lines(work, MESSAGE_NONE, buf_str(&notes));
 }
 
+/* A requirement on a folder or URL has been left out, but another line may have asked for its name.
+ */
+static void note_namesakes(struct prepare_work *work, const struct env *env)
+{
+    const struct describe_list *list = &work->self.describe.lists[work->self.list];
+    owned_buf installed = BUF_INIT;
+    if (list->row_count > 0 && rules_have(work->rules, RULE_STATED_SETUP))
+        packages_list_pins(env, &installed);
+    for (const struct describe_row *row = list->rows; row < list->rows + list->row_count; row++)
+        if (*row->name && requirements_have(buf_str(&installed), row->name))
+            stage_note_as(
+                work, MESSAGE_CHANGED_REQUIREMENT,
+                mem_printf("%s: the index's package %s takes the place of this requirement",
+                           row->place, row->name));
+}
+
 static enum stage_result use_env(struct prepare_work *work)
 {
     const char *unmet = work->self.recipe.python.unmet;
@@ -477,6 +493,7 @@ static enum stage_result use_env(struct prepare_work *work)
     if (given->versions)
         note_moves(work, env);
     note_lines(work, MESSAGE_CHANGED_REQUIREMENT, left_out);
+    note_namesakes(work, env);
     note_lines(work, MESSAGE_CHANGED_REQUIREMENT, find_older(work, env));
     if (work->self.describe.lists[work->self.list].is_guessed)
         write_job_file(work, "given-set", given->versions); /* for own_plugins.py */

@@ -23,6 +23,7 @@
      "grouped": the same with all groups for tests, see describe_groups.py; null for no more
      "extended": the same with the extras of a workflow; null for no more
      "of_job": the same with its lists and groups; null for no more
+     "named": the same with the packages in its commands; null for no more
      "unborrowed": the list that is left if the others are from above a linked folder, and fail; or null
      "run": {"paths": [str],        folders of the upload with packages that others of it import
              "env": {str: str}, "tests": [str], "own": {},   see describe_run.py; null for nothing

@@ -1,18 +1,21 @@
-"""Uses the test job of a GitHub workflow, for a project without tox. The job chooses the Python and adds packages. Its
-test command is never followed; notes say how the run differs from it.
+"""Uses the test job of a GitHub workflow, for a project without tox. The job chooses the Python, and adds packages and
+import paths. Its test command is never followed; notes say how the run differs from it.
 """
 import os
 import re
 import shlex
-from typing import Dict, List, NamedTuple, Optional, Set, Tuple
+from typing import Dict, List, NamedTuple, Optional, Sequence, Set, Tuple
 
 from describe_caveats import OtherOptions
-from describe_command import DJANGO_REPORTING, VALUED_DJANGO, Argument, Invocation, read_pytest, split_arguments
-from describe_job import (
-    Command, Installs, find_checkout, find_invocation, list_commands, read_installs, read_installs_as_released,
-    split_commands,
+from describe_command import (
+    DJANGO_REPORTING, VALUED_DJANGO, Argument, Invocation, read_pytest, split_arguments, split_commands,
 )
-from describe_project import Project, strings
+from describe_job import (
+    Command, Installs, Named, find_checkout, find_invocation, list_commands, list_named, read_installs,
+    read_installs_as_released,
+)
+from describe_project import TOP, Project, strings
+from describe_reader import mask_credentials
 from describe_request import Request, extras_of, groups_of
 from describe_sources import name_of
 from describe_tests import find_pytest_settings, pytest_settings
@@ -31,6 +34,7 @@ class Ci(NamedTuple):
     commands: List[Command]
     installs: Installs
     declared_pythons: List[int]  # minor versions, of this job and of others
+    named: Sequence[Named] = ()  # `installs` lacks these
 
 
 def is_within(path: str, folder: str) -> bool:
@@ -82,13 +86,15 @@ def list_declared_pythons(project: Project, jobs: List[Tuple[Job, List[Command]]
 
     counted = [(count_modules(commands), job, commands) for job, commands in jobs if commands and not job.may_fail]
     main = [each[1:] for each in counted if each[0] == max(count for count, _, _ in counted)]
-    if any(is_open(*each) for each in main) or not any(commands[-1].rank == 2 for _, commands in main):
+    is_known = "STATED_SETUP" in project.rules or any(commands[-1].rank == 2 for _, commands in main)
+    if any(is_open(*each) for each in main) or not is_known:
         return []
     return sorted({minor for job, _ in main for minor in job.pythons})
 
 
-def find_ci(project: Project, owner: Project, modules: List[str]) -> Optional[Ci]:
-    """`owner` is the folder that has the project's lists of packages, and `modules` are its tests."""
+def find_ci(project: Project, owner: Project, modules: List[str], requested: List[str]) -> Optional[Ci]:
+    """`owner` is the folder that has the project's lists of packages, and `modules` are its tests. The `requested`
+    requirements replace those of the job."""
     is_declared = "AS_DECLARED" in project.rules
 
     def is_near(job: Job, commands: List[Command]) -> bool:
@@ -109,8 +115,30 @@ def find_ci(project: Project, owner: Project, modules: List[str]) -> Optional[Ci
     note_count = len(owner.notes)
     groups = list(groups_of(owner))
     del owner.notes[note_count:]  # Most groups are not installed, so their flaws do not matter.
-    return Ci(job, commands, read_installs(commands, owner.root, extras, groups),
-              list_declared_pythons(project, jobs, modules))
+    installs = read_installs(commands, owner.root, extras, groups)
+    named = list_named(commands, owner.root) if "STATED_SETUP" in project.rules else []
+    others = [line for line in installs.packages if line not in [each.line for each in named]]
+    return Ci(job, commands, installs._replace(packages=others), list_declared_pythons(project, jobs, modules),
+              [each for each in named if name_of(each.line) not in map(name_of, requested)])
+
+
+def find_import_path(project: Project, ci: Ci) -> Dict[str, str]:
+    """Returns the job's PYTHONPATH as a variable for the harness, without the folders that the upload lacks."""
+    paths = [os.path.normpath(os.path.join(find_checkout(project, ci.job), path)) for path in ci.job.import_paths]
+    kept = [os.path.relpath(path, project.top) for path in paths
+            if is_within(path, project.repository) and os.path.exists(path)]
+    if ci.job.import_paths:
+        project.note("PYTHONPATH is from the job %s of %s%s" % (
+            ci.job.name, ci.job.file, ", without the folders that the project lacks" * (len(kept) < len(paths))))
+    return {"PYTHONPATH": ":".join(TOP + "/" + path for path in kept)} if kept else {}
+
+
+def note_script(project: Project, ci: Ci) -> None:
+    """Quotes a test command such as `make test`."""
+    if ci.commands and ci.commands[-1].rank == 1 and "STATED_SETUP" in project.rules:
+        words = [word for word in ci.commands[-1].words if not re.match(r"\w+=", word)]  # A value may be a secret.
+        project.note("the job %s of %s runs `%s`, which is not read; pytest runs with the project's settings" % (
+            ci.job.name, ci.job.file, mask_credentials(" ".join(words)).replace("$VALUE", "…")))
 
 
 def list_extras(project: Project, ci: Ci, listed: Set[str]) -> List[str]:
@@ -152,6 +180,9 @@ def note_options(project: Project, ci: Ci, addopts: str, env: Dict[str, str]) ->
     """Quotes the options that all test commands of the job have, and that are not in effect."""
     calls = [(each, call) for each, call in zip(ci.commands, map(find_invocation, ci.commands))
              if call and (not project.above or covers(project, each))]
+    added = ci.job.env.get("PYTEST_ADDOPTS", "") if "STATED_SETUP" in project.rules else ""
+    calls = [(each, call if call.is_django else call._replace(words=sum(split_commands(added), []) + call.words))
+             for each, call in calls or [(last, Invocation("pytest", [], [])) for last in ci.commands[-1:] if added]]
     if not calls:
         return
     first, *others = ([Argument("-W", flag[2:], [flag]) for flag in call.flags if flag.startswith("-We")] +

@@ -1,10 +1,11 @@
 """Parses a command line that runs pytest or Django's test runner, and translates it into arguments for pytest.
 
-The modules for tox use it on the commands of an environment. It opens no file: callers pass a function `exists`.
+The modules for tox and for workflows use it. It opens no file: callers pass a function `exists`.
 """
 import os
 import re
 import shlex
+from itertools import groupby, takewhile
 from typing import Callable, Dict, Iterator, List, NamedTuple, Tuple
 
 PYTHON = re.compile(r"python[\d.]*")
@@ -12,6 +13,7 @@ COVERAGE = re.compile(r"coverage[\d.-]*")
 DJANGO = re.compile(r"django|django-admin(\.py)?|manage(\.py)?")
 INSTALLER = re.compile(r"(?<![\w.-])(?:(?:pip[\d.]*|uv|poetry|pdm|pipenv|flit|conda|mamba|maturin|setup\.py) "
                        r"(?:[^ ;&|]+ ){0,4}(?:install|uninstall|sync|add|develop)|pip-sync|easy_install)(?![\w.-])")
+SEPARATOR = re.compile(r"[();|&]+")
 
 # Each of the patterns VALUED_* matches the options that take the next word as their value.
 VALUED_LAUNCHER = re.compile(r"-[WX]|--(source|omit|include|rcfile|data-file|concurrency|context|debug)")
@@ -61,6 +63,20 @@ class TestCommand(NamedTuple):
     env: Dict[str, str]
     import_paths: List[str]
     left_out: List[str]
+
+
+def split_commands(script: str) -> Iterator[List[str]]:
+    """Yields the words of each command, without redirections. A line with a broken quotation is left out."""
+    for line in re.sub(r"(?s)\$\{\{.{0,500}?\}\}", "$VALUE", script).replace("\\\n", " ").splitlines():
+        lexer = shlex.shlex(line, posix=True, punctuation_chars="();|&")
+        lexer.whitespace_split = True
+        try:
+            runs = [list(words) for separator, words in groupby(lexer, SEPARATOR.fullmatch) if not separator]
+        except ValueError:
+            continue
+        for words in (list(takewhile(lambda word: not re.match(r"\d?[<>]", word), run)) for run in runs):
+            yield from split_commands(words[2]) if words[2:] and words[0] in ("sh", "bash") and words[1] == "-c" \
+                else [words]
 
 
 def is_installer(command: List[str]) -> bool:

@@ -26,6 +26,7 @@ IMPLIED = {"env.db": "DATABASE_URL", "env.db_url": "DATABASE_URL", "dj_database_
            "env.dj_db_url": "DATABASE_URL", "env.cache": "CACHE_URL", "env.email": "EMAIL_URL"}
 SKIP_CALL = re.compile(r"(^|\.)(skip|skipif|skipIf|skipUnless|skipTest|SkipTest|xfail)$")
 SETTINGS_DEPTH = 5  # levels of inheritance below pydantic's BaseSettings that are followed
+LINEAGE_MAX = 50
 
 
 class Read(NamedTuple):
@@ -36,9 +37,10 @@ class Read(NamedTuple):
 class Code:
     """The source texts of a project. A file is parsed only when a search finds one of its words in it."""
 
-    def __init__(self, texts: List[str], conftests: str) -> None:
+    def __init__(self, texts: List[str], conftests: str, has_mixins: bool) -> None:
         self.texts = texts
         self.conftests = conftests  # the joined text of all conftest.py files
+        self.has_mixins = has_mixins  # whether a class of settings has the fields of all its bases, or only of one
         self.parsed: Dict[str, List[ast.AST]] = {}
 
     def nodes(self, words: Iterable[str], also: str = "") -> Iterator[ast.AST]:
@@ -207,12 +209,24 @@ def read_fields(code: Code) -> Iterator[Read]:
             base + ")", base + ",", base + "\n")], "class ") if isinstance(node, ast.ClassDef)
             for base in node.bases if last_name(base) in bases]
         for node, base in classes:
-            prefix = prefixes[node.name] = env_prefix(node, prefixes[base])
-            fields = inherited[node.name] = merge_fields(inherited.get(base, {}), node)
+            prefix, fields = prefixes[base], inherited.get(base, {})
+            for each in reversed(list_lineage(code, node)) if code.has_mixins else [node]:
+                prefix, fields = env_prefix(each, prefix), merge_fields(fields, each)
+            prefixes[node.name], inherited[node.name] = prefix, fields
             for name, field in fields.items():
                 if field.kind == RAISES or re.search(r"\.%s\b(?!\s*=[^=])" % name, code.conftests):
                     yield from (Read(alias.upper(), field.kind) for alias in field.aliases or [prefix + name])
         bases = [node.name for node, _ in classes]
+
+
+def list_lineage(code: Code, settings: ast.ClassDef) -> List[ast.ClassDef]:
+    """Returns a class and those of its ancestors that the project defines, the nearest first."""
+    found = [settings]
+    for child in found:  # The loop appends the bases of each class.
+        for name in map(last_name, child.bases if len(found) < LINEAGE_MAX else ()):
+            found += [node for node in code.nodes(["class " + name]) if isinstance(node, ast.ClassDef) and
+                      node.name == name and node not in found][:1]
+    return found
 
 
 def env_prefix(settings: ast.ClassDef, default: str) -> str:

@@ -6,7 +6,7 @@ from describe_above import note_modules_above
 from describe_advice import find_advice
 from describe_backend import find_metadata
 from describe_build import choose_tag, find_build, name_versions
-from describe_ci import Ci, find_ci, note_options, note_paths
+from describe_ci import Ci, find_ci, find_import_path, note_options, note_paths, note_script
 from describe_date import find_date, is_locked, minor_of
 from describe_full import package_names
 from describe_given import add_displaced, follows_given_list, let_given_decide, put_given_first
@@ -82,7 +82,8 @@ def describe_folder(project: Project, asked: Request, packages: List[str],
     candidates, is_cut = find_candidates(project, settings)
 
     owner = project.enter(project.lender) if project.lender else project  # of the lists of packages
-    ci = find_ci(project, owner, candidates) if "WORKFLOWS" in asked.rules and rules.is_as_author else None
+    has_ci = "WORKFLOWS" in asked.rules and rules.is_as_author
+    ci = find_ci(project, owner, candidates, asked.packages) if has_ci else None
     lists = choose_lists(owner, rules, tox, ci)
     if asked.given and follows_given_list(project):
         lists = put_given_first(project, lists)
@@ -96,6 +97,8 @@ def describe_folder(project: Project, asked: Request, packages: List[str],
 
     services = find_services(project, testmesh.services, asked, lists.basic.text)
     stated = tox.variables(project, services.env) if tox else services.env
+    if ci and not tox and "PYTHONPATH" not in testmesh.env:
+        stated = {**stated, **find_import_path(project, ci)}
     run["env"].update(find_variables(project, stated, testmesh, asked.given, services.stopped,
                                      tox.passes if tox else None))
     run.update(testmesh.run)
@@ -137,6 +140,8 @@ def describe_folder(project: Project, asked: Request, packages: List[str],
         note_paths(project, asked, ci, listed, modules)
     if ci and not tox and not asked.has_arguments:
         note_options(project, ci, settings["addopts"], run["env"])
+    if ci and not asked.has_arguments and not find_file(project):
+        note_script(project, ci)
     if is_as_declared:
         note_load_tests(project, modules, asked.paths)
     if is_as_declared and project.above:

@@ -1,15 +1,17 @@
 """Builds the "grouped" requirement list, with all groups and extras that the project's own tool installs for tests.
 
-The "extended" list adds the extras of a workflow, and "of_job" its lists and groups. A node installs each of the three
-completely, or else falls back to a shorter list (node/prepare/setup.h).
+The "extended" list adds the extras of a workflow, "of_job" its lists and groups, and "named" the packages in its
+commands. A node installs each of them completely, or else falls back to a shorter list (node/prepare/setup.h).
 """
 import os
 import re
+from dataclasses import replace
 from typing import Dict, Iterator, List, Optional
 
 from describe_ci import Ci, list_extras
 from describe_full import package_names
 from describe_developers import select_needed
+from describe_job import Named
 from describe_project import INPUT_ERRORS, Project, find_workspace, normalise, strings, table
 from describe_reader import HASH, INDEX_OPTIONS, logical_lines
 from describe_request import groups_of
@@ -18,6 +20,9 @@ from describe_sources import name_of, uv_settings, valid_names, with_sources
 from describe_tests import find_pytest_settings
 from describe_tools import TEST_NAMES, Group, label_extra, poetry_extras
 from packaging.requirements import Requirement
+from packaging.specifiers import SpecifierSet
+
+VERSIONED = re.compile(r"(?m)^([ \t]*[\w.-]+(?:\[[^\]\n]*\])?)[ \t]*[<>=!~(](?:.*\\\n)*.*")  # with continued lines
 
 
 def uv_default_groups(project: Project) -> List[str]:
@@ -138,6 +143,8 @@ def find_of_job(project: Project, fullest: PackageList, ci: Ci) -> Optional[Pack
     files = [os.path.relpath(path, project.root) for path in ci.installs.files]
     groups = [read_list(project, name) for name in files if name not in (fullest.files or ())]
     groups += [Group("group " + name, groups_of(project)[name], name) for name in ci.installs.groups]
+    # These stay if a linter among the named packages cannot be installed.
+    groups += [Group("the packages of " + ci.job.file, sorted({name_of(each.line) for each in ci.named} - {"pytest"}))]
     listed = package_names(fullest.text)
     new = [line for group in groups for line in group.lines if name_of(line) not in listed]
     needed = set(new and select_needed(project, new, listed, str(find_pytest_settings(project)[2])))
@@ -148,6 +155,43 @@ def find_of_job(project: Project, fullest: PackageList, ci: Ci) -> Optional[Pack
             lines.put_list(kept, group.source)
             listed |= package_names("\n".join(kept))
     return extend(project, fullest, lines)
+
+
+def read_versions(line: str) -> SpecifierSet:
+    try:
+        return Requirement(re.split(r"\s(?:#|--|\\)|;", line)[0]).specifier
+    except INPUT_ERRORS:
+        return SpecifierSet()
+
+
+def find_named(project: Project, fullest: PackageList, ci: Ci) -> Optional[PackageList]:
+    """Returns `fullest` with the packages and versions of the job's unconditional commands, or None if they change
+    nothing. As with pip, a later command replaces a version that does not suit it. A lock's versions stay."""
+    def list_lines(text: str, name: str) -> List[str]:
+        return [line for line in text.splitlines() if name_of(line) == name]
+
+    def drop_version(line: "re.Match[str]") -> str:
+        return line[1] + "\n" * line[0].count("\n") if name_of(line[1]) in replaced else line[0]
+
+    chosen: Dict[str, Named] = {}
+    for each in ci.named:
+        earlier = chosen.get(name_of(each.line))
+        chosen[name_of(each.line)] = earlier if earlier and implies(earlier.line, each.line) else each
+    kept, replaced = [], set()
+    for name, (line, later_lists) in chosen.items():
+        listed, versions = list_lines(fullest.text, name), read_versions(line)
+        later = [other for path in set(later_lists) for other in
+                 (read_list(project, os.path.relpath(path, project.root)).lines if path else listed)
+                 if name_of(other) == name]
+        pins = [part.version for other in later for part in read_versions(other) if part.operator == "=="]
+        is_overruled = any("*" not in pin and not versions.contains(pin, prereleases=True) for pin in pins)
+        if not is_overruled and line != "pytest" and not any(implies(other, line) for other in listed):
+            kept.append(line)
+            replaced |= {name} if versions and not later and "uv.lock" not in (fullest.files or ()) else set()
+    lines = ListBuilder(project)
+    if kept:
+        lines.put_list(kept, "the job %s of %s" % (ci.job.name, ci.job.file))
+    return extend(project, replace(fullest, text=VERSIONED.sub(drop_version, fullest.text)), lines)
 
 
 def extend(project: Project, fullest: PackageList, lines: ListBuilder) -> Optional[PackageList]:

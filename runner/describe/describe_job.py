@@ -2,10 +2,9 @@
 import os
 import re
 import shlex
-from itertools import groupby, takewhile
 from typing import Dict, Iterator, List, NamedTuple, Optional, Sequence, Tuple
 
-from describe_command import Argument, Invocation, parse_invocation, split_arguments
+from describe_command import Argument, Invocation, parse_invocation, split_arguments, split_commands
 from describe_project import Project, normalise
 from describe_sources import name_of
 from describe_workflow import WORKFLOWS, Job, rank_script
@@ -15,7 +14,6 @@ PACKAGE = re.compile(r"[A-Za-z0-9][\w.-]*(?<!\.whl)(?<!\.gz)(?<!\.txt)(\[[\w, -]
 LOCAL_EXTRAS = re.compile(r"((?:[.$]|.*/).*)\[([\w, .-]+)\]")  # .[web], ./app[web], dist/a.whl[web]
 TOOLS = ("pip", "setuptools", "wheel", "build", "uv", "poetry", "pdm", "hatch", "pipenv", "flit", "tox", "nox")
 INSTALLER = re.compile(r"(?:-m|\$\{?)?(pip|pipenv|uv|poetry|pdm|flit)[\d.}]*", re.I)
-SEPARATOR = re.compile(r"[();|&]+")
 ACTIONS = ("install", "sync", "add", "export", "compile", "run")
 PROGRAM = re.compile(r"py\.?test|python[\d.]*|coverage|make|.*\.(py|sh)")  # which ends the options of `uv run`
 NO_TEST = re.compile(r"(^| )(--version|-V|pip[\d.]* show|which|grep)( |$)")
@@ -24,6 +22,7 @@ VALUED_PIP = re.compile(r"-[rceift]|--(requirement|constraint|editable|(extra-)?
                         r"|extra|python|(no|only)-binary|upgrade-strategy|trusted-host)")
 VALUED = re.compile(VALUED_PIP.pattern + r"|-[pC]|--(package|project|directory|resolution|prerelease|env-file|timeout"
                     r"|retries|progress-bar|cache-dir|exclude-newer|override|index-strategy|torch-backend|link-mode)")
+OTHER_INDEX = re.compile(r"-[if]|--((extra-)?index|find-links)")
 # The fields of Installs to which an option adds its value; "-" subtracts it. A tool's own row comes first.
 OPTIONS = {
     "-r": "files", "--requirement": "files", "--requirements": "files", "--with-requirements": "files",
@@ -38,6 +37,7 @@ SHORTHANDS = {"--all-extras": "--extra=" + ALL, "--all-groups": "--group=" + ALL
 class Command(NamedTuple):
     words: List[str]  # An expression of the workflow is "$VALUE".
     folder: str       # absolute
+    is_conditional: bool = False  # its step has `if:`
 
     @property
     def rank(self) -> int:
@@ -48,25 +48,17 @@ class Command(NamedTuple):
         return os.path.normpath(os.path.join(self.folder, path))
 
 
+class Named(NamedTuple):
+    """A requirement that an unconditional step installs from the usual index."""
+    line: str
+    later_lists: List[str]  # absolute paths of the lists that are installed with or after it; "" is the project
+
+
 class Installs(NamedTuple):
     packages: Sequence[str] = ()  # requirements
     files: Sequence[str] = ()     # absolute paths of lists
     extras: Sequence[str] = ()
     groups: Sequence[str] = ()
-
-
-def split_commands(script: str) -> Iterator[List[str]]:
-    """Yields the words of each command, without redirections. A line with a broken quotation is left out."""
-    for line in re.sub(r"(?s)\$\{\{.{0,500}?\}\}", "$VALUE", script).replace("\\\n", " ").splitlines():
-        lexer = shlex.shlex(line, posix=True, punctuation_chars="();|&")
-        lexer.whitespace_split = True
-        try:
-            runs = [list(words) for separator, words in groupby(lexer, SEPARATOR.fullmatch) if not separator]
-        except ValueError:
-            continue
-        for words in (list(takewhile(lambda word: not re.match(r"\d?[<>]", word), run)) for run in runs):
-            yield from split_commands(words[2]) if words[2:] and words[0] in ("sh", "bash") and words[1] == "-c" \
-                else [words]
 
 
 def find_checkout(project: Project, job: Job) -> str:
@@ -82,7 +74,7 @@ def list_commands(project: Project, job: Job) -> List[Command]:
     for step in (step for step in job.steps if not OTHER_SYSTEM.match(step.condition)):
         folder = os.path.join(top, expand(step.folder))
         for words in split_commands(expand(step.script)):
-            found.append(Command(words, folder))
+            found.append(Command(words, folder, bool(step.condition)))
             folder = found[-1].locate(words[1]) if words[1:] and words[0] == "cd" else folder
     last = max(reversed(range(len(found))), key=lambda at: found[at].rank, default=0)
     return found[:last + 1]
@@ -143,6 +135,20 @@ def read_installs(commands: List[Command], root: str, extras: List[str], groups:
             found[field] += [name for name in (known if ALL in wanted else wanted)
                              if name in known and name not in unwanted]
     return Installs(*(list(dict.fromkeys(values)) for values in found.values()))
+
+
+def list_named(commands: List[Command], root: str) -> List[Named]:
+    """Returns the requirements in the order of the commands."""
+    found: List[Named] = []
+    for command in commands:
+        installs, (tool, action, words) = read_installs([command], root, [], []), find_installer(command.words)
+        if not command.is_conditional and not any(map(OTHER_INDEX.match, words)):
+            found += [Named(line, []) for line in installs.packages]
+        has_project = any(re.match(r"-e|--editable|\.", word) for word in words) if tool == "pip" else \
+            action in ("install", "sync", "run")
+        for each in found:
+            each.later_lists.extend([*installs.files, *[""] * has_project])
+    return found
 
 
 def split_as_released(script: str) -> Iterator[List[str]]:

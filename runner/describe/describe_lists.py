@@ -8,7 +8,7 @@ from typing import List, NamedTuple, Optional, Tuple
 
 from describe_ci import Ci
 from describe_full import find_full, note_unneeded
-from describe_groups import find_extended, find_grouped, find_of_job
+from describe_groups import find_extended, find_grouped, find_named, find_of_job
 from describe_local import LocalPackage, drop_local_lines, find_local_packages, has_module
 from describe_origins import add_origins, yield_torch_index
 from describe_project import Project
@@ -43,6 +43,7 @@ class Lists(NamedTuple):
     grouped: Optional[PackageList] = None
     extended: Optional[PackageList] = None
     of_job: Optional[PackageList] = None
+    named: Optional[PackageList] = None
 
     def longest_first(self) -> List[PackageList]:
         return [each for each in reversed(self) if each]
@@ -56,8 +57,9 @@ def choose_lists(project: Project, rules: Rules, tox: Optional[Tox], ci: Optiona
     grouped = find_grouped(project, basic, full or basic, ci) if rules.is_as_author else None
     extended = find_extended(project, grouped or full or basic, ci) if ci and "AS_IN_CI" in project.rules else None
     of_job = find_of_job(project, extended or grouped or full or basic, ci) if ci else None
+    named = find_named(project, of_job or extended or grouped or full or basic, ci) if ci else None
     note_unneeded(project)
-    return Lists(basic, full, grouped, extended, of_job)
+    return Lists(basic, full, grouped, extended, of_job, named)
 
 
 def keep_own(project: Project, lists: Lists) -> List[LocalPackage]:
@@ -115,4 +117,4 @@ def in_plain_form(project: Project, lists: Lists) -> Lists:
         full.text = "".join(sorted(lines, key=lambda line: line != "--pre\n"))
     return Lists(basic, full, lists.grouped and check_longer(lists.grouped),
                  lists.extended and check_longer(lists.extended),
-                 lists.of_job and check_longer(lists.of_job, ("offer", "index")))
+                 *(each and check_longer(each, ("offer", "index")) for each in (lists.of_job, lists.named)))

@@ -8,7 +8,7 @@ import re
 from typing import Dict, List, Optional
 
 from describe_project import INPUT_ERRORS, Project, find_workspace, list_members, normalise, strings, table
-from describe_requirements import dependency_groups, expand_group, own_dependencies
+from describe_requirements import OWN_FOLDER, dependency_groups, expand_group, name_own_folder, own_dependencies
 from describe_sources import name_of, read_pipfile, with_sources
 
 MEMBERS_MAX = 100
@@ -22,6 +22,7 @@ class LocalPackage:
 
     def __init__(self, project: Project, folder: str) -> None:
         self.inner = inner = Project(os.path.join(project.root, folder), is_url=project.is_url)
+        inner.rules = project.rules & {"STATED_SETUP"}
         own = own_dependencies(inner)
         poetry = table(inner.pyproject, "tool", "poetry").get("name")
         self.name = own.name or (normalise(poetry) if isinstance(poetry, str) else None)
@@ -64,7 +65,8 @@ def find_sole_project(project: Project) -> List[str]:
 
 
 def member_folders(project: Project) -> List[str]:
-    """Returns the unchecked paths of uv's workspace members, and of the path dependencies of uv, Poetry and Pipenv."""
+    """Returns the unchecked paths of uv's workspace members, and of the path dependencies of uv, Poetry, Pipenv,
+    Hatch and PDM."""
     uv = table(project.pyproject, "tool", "uv")
     found = list_members(project)[:MEMBERS_MAX + 1]
     poetry = table(project.pyproject, "tool", "poetry")
@@ -73,7 +75,9 @@ def member_folders(project: Project) -> List[str]:
                     table(read_pipfile(project), "packages"), table(read_pipfile(project), "dev-packages")):
         found += [value["path"] for value in sources.values() if isinstance(value, dict) and
                   isinstance(value.get("path"), str)]
-    return found
+    settings = [project.pyproject, project.toml("hatch.toml")] if "STATED_SETUP" in project.rules else []
+    return found + [folder for folder in map(name_own_folder, OWN_FOLDER.finditer(repr(settings)))
+                    if any(project.exists(folder + "/" + name) for name in ("pyproject.toml", "setup.py"))]
 
 
 def sibling_folders(project: Project) -> List[str]:

@@ -28,6 +28,7 @@ LIST_MAX = 8 << 20  # bytes of a .txt or .lock file, which may list the hash of 
 LINES_MAX = 10000
 NOTES_MAX = 40
 TEXT_MAX = 500
+TOP = "{testmesh:root}"  # In variables, the harness replaces this by the path of the upload.
 NAMES_SHOWN = 5
 # A table for str.translate(): Unicode spaces, which installers reject, and zero-width characters.
 INVISIBLE_CHARACTERS = {0xa0: " ", 0x2007: " ", 0x202f: " ", 0x3000: " ", 0x200b: None, 0x200c: None, 0x200d: None,

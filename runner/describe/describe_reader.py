@@ -12,7 +12,8 @@ project has that option. Lines that cannot take this form become rows, which the
     {"kind": "syntax"}                      an invalid requirement
     {"kind": "wrong"}                       any other option
 
-Each row also has "place" (the user's file and line), and the "reason" code and message ("words") for a refusal.
+Each row also has "place" (the user's file and line), and the "reason" code and message ("words") for a refusal. A
+source or URL that names its package has that in "name".
 """
 import contextlib
 import re
@@ -256,6 +257,8 @@ def read_lines(text: str, notes: List[str], least: Dict[str, str] = LEAST, title
                 place = locate(line, place)
             row = {"kind": kind, "reason": reason, "place": place, "words": mask_credentials(message),
                    "value": mask_credentials(value)}
+            named = kind in ("source", "url") and re.search(r"(?:^(?=[\w.-]+ *(?:\[.*\])? *@ )|#egg=)([\w.-]+)", line)
+            row.update({"name": canonicalize_name(named[1])} if named else {})
             if row not in rows:
                 rows.append(row)
     plain = pre + "".join(item + "\n" for item in sorted(items))

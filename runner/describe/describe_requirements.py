@@ -50,6 +50,7 @@ OTHER_LOCKS = (
 )
 
 
+OWN_FOLDER = re.compile(r"(?:(?:file:/*)?\{root(?::parent)*:(?:uri|real)\}|file:/*\$\{PROJECT_ROOT\})([^\s\"'#;\[]*)")
 NOT_INSTALLED = "belongs to another tool, so its packages are not installed"
 
 
@@ -75,6 +76,19 @@ def make_portable(line: str) -> Tuple[str, Optional[str]]:
         return found.group(1), ("%s was installed from a file on another machine; the package of the index is used"
                                 % found.group(1))
     return line, None
+
+
+def make_relative(project: Project, line: str) -> str:
+    """Rewrites a folder below the project's root, as Hatch and PDM write it, in the form `./core`."""
+    found = "STATED_SETUP" in project.rules and OWN_FOLDER.search(line)
+    if not found:
+        return line
+    before = re.sub(r"^\s*-e\s+(?=\S+\s*@)|(?<=@)\s*$", "", line[:found.start()]).replace("@", "@ ")
+    return before + name_own_folder(found) + re.sub(r"^#\S*", "", line[found.end():])
+
+
+def name_own_folder(found: "re.Match[str]") -> str:
+    return "./" + "../" * found[0].count(":parent") + found[1].lstrip("/")
 
 
 def document_kind(text: str) -> Optional[str]:
@@ -124,7 +138,7 @@ class ListBuilder:
             self.project.note(ChangedRequirement("the requirements are larger than 8 MiB; the rest was ignored"))
             return
         self.parts.append(self.mark(number, name))
-        self.parts += [line.replace("\r", "") for line in lines]
+        self.parts += [make_relative(self.project, line.replace("\r", "")) for line in lines]
 
     def put_list(self, items: List[str], name: str) -> None:
         """Adds requirements from the setting `name`. Newlines are replaced, so that an item cannot become two lines."""
@@ -160,6 +174,7 @@ class ListBuilder:
         """Adds lines in the format of a requirements file. Its includes are relative to the folder of `name`."""
         pending, first, is_form_noted = [], 1, False
         for number, written in enumerate(text.translate(INVISIBLE_CHARACTERS).splitlines(), 1):
+            written = make_relative(self.project, written)
             line, change = make_portable(written)
             if line not in (written, "#") and not (change or is_form_noted) and is_requirement(line):
                 change, is_form_noted = "pip would refuse lines of this form; this one is read as " + line, True

@@ -69,7 +69,8 @@ def as_json(found: Description) -> Dict[str, Any]:
 
         "requirements": list_as_json(lists.basic), "full": list_as_json(lists.full),
         "grouped": list_as_json(lists.grouped), "extended": list_as_json(lists.extended), "is_locked": found.is_locked,
-        "of_job": list_as_json(lists.of_job), "unborrowed": list_as_json(found.unborrowed),
+        "of_job": list_as_json(lists.of_job), "named": list_as_json(lists.named),
+        "unborrowed": list_as_json(found.unborrowed),
 
         "requires_python": python.requires, "python": python.version or None, "is_python_wish": python.is_wish,
         "other_pythons": list(python.others), "as_of": found.date.day, "is_date_open": found.date.is_open,

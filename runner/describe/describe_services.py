@@ -13,13 +13,13 @@ from describe_request import Request
 from describe_project import Project, strings, table
 from describe_servers import SERVERS, Server
 from describe_settings import read_own_key
-from describe_variables import read_dotenv
+from describe_variables import EXAMPLES_MAX, list_examples, read_dotenv
 from describe_workflow import find_test_jobs, as_list, load_yaml, text_of
 
 COMPOSE_FOLDERS = ("", "tests", "test", "docker", ".devcontainer")
 COMPOSE = re.compile(r"(?i)(?!.*(prod|stag|deploy))((docker-)?compose([._-].*)?|local)\.ya?ml")
 COMPOSE_MAX = 8
-EXAMPLES = ("", ".example", ".sample", ".template", ".dist")  # suffixes of an .env file or of its example copy
+EXAMPLES = ("", ".example", ".sample", ".template", ".dist")  # the suffixes of .env files without STATED_SETUP
 REFERENCE = re.compile(r"\$\$|\$(\w+)|\$\{(\w+)(?::?-([^{}]*)|[^{}]*)\}")
 NAME = re.compile(r"(?!pg_|(public|none)$)[\w][\w.@-]{0,62}", re.A)  # a valid user or database name
 HOST = re.compile(r"\w[\w.-]{0,62}", re.A)
@@ -190,5 +190,8 @@ def read_container(project: Project, file: str, name: str, service: Dict[str, An
 
 
 def read_variables(project: Project, path: str) -> Dict[str, str]:
-    """Returns the variables of a file such as .env or, if it is missing, of its example such as .env.example."""
-    return read_dotenv(project, next(filter(project.exists, (path + ending for ending in EXAMPLES)), path))
+    """Returns the variables of a file such as .env or, if it is missing, of its examples such as .env.example."""
+    if "STATED_SETUP" not in project.rules:
+        return read_dotenv(project, next(filter(project.exists, (path + ending for ending in EXAMPLES)), path))
+    paths = list_examples(project, path)[:EXAMPLES_MAX] or [path]
+    return {name: value for each in reversed(paths) for name, value in read_dotenv(project, each).items()}

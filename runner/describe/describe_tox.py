@@ -151,6 +151,9 @@ def check_environment(project: Project, values: Dict[str, Any], is_named: bool, 
         raise ValueError("cannot be read: %s" % values["error"])
     commands, before = commands_of(values, "commands"), commands_of(values, "commands_pre")
     tests = [at for at, command in enumerate(commands) if parse_invocation(command).is_test]
+    launchers = [command[0] for command in commands if "run" in command[1:2] and "pytest" in command]
+    if launchers and not tests:
+        raise ValueError("starts pytest through `%.40s run`, which chooses the packages itself" % launchers[0])
     if len(tests) != 1:
         raise ValueError("has %s pytest or Django test command" % ("more than one" if tests else "no"))
     if any(map(is_installer, before + commands[:tests[0]])):

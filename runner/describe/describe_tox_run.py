@@ -18,15 +18,15 @@ from typing import Any, Dict, List, NamedTuple, Optional
 from describe_request import Request
 from describe_command import Argument, Invocation, TestCommand, read_django, read_pytest
 from describe_local import source_roots
-from describe_project import Project, table
+from describe_project import TOP, Project, table
 from describe_reader import mask_credentials
 from describe_run import DJANGO_SETTINGS
 from describe_tests import split_setting
-from describe_variables import NAMES_MAX, VALUE_MAX
+from describe_variables import NAMES_MAX
+from describe_workflow import VALUE_MAX
 
 ROOT = "{tox:root}"
 TOX_FOLDER = re.compile(r"\{tox:(bin|site|work)\}")
-TOP = "{testmesh:root}"  # In variables, the harness replaces this by the path of the upload.
 # tox adds these variables itself, or they are for its installer or its reports.
 TOX_VARIABLE = re.compile(r"(TOX_(ENV_NAME|ENV_DIR|WORK_DIR)|VIRTUAL_ENV|(PIP|UV|VIRTUALENV)_\w+"
                           r"|COVERAGE_(FILE|PROCESS_START))=|PYTHONIOENCODING=utf-8$")

@@ -15,15 +15,15 @@ from describe_servers import Server
 from describe_settings import Settings
 from describe_switches import find_switches
 from describe_tests import CONFIG_FILES, find_pytest_settings, list_sources
-from describe_workflow import find_test_jobs
+from describe_workflow import VALUE_MAX, find_test_jobs
 
-VALUE_MAX = 8192
 NAMES_MAX = 300  # variables that are read from one source
 NOTE_NAMES = 10
+EXAMPLES_MAX = 8
 # These variables configure pytest, Python or the sandbox, and are never guessed.
 RESERVED = re.compile(r"PYTEST_|PYTHON|LD_|(PATH|HOME)$")
 KINDS = r"(?:(tests?|testing|ci)|example|sample|template|dist|default)"
-EXAMPLE = re.compile(r"(?i)\.?env(?:[._-](?:local|dev))?[._-]%s(?:\.txt)?|\.?%s\.env" % (KINDS, KINDS))
+EXAMPLE = r"(?i)\.?%%s(?:[._-](?:local|dev))?[._-]%s(?:\.txt)?|\.?%s\.%%s" % (KINDS, KINDS)
 CODE_PATH = re.compile(r"(src|app|tests?)/|[^/]+/(__init__|manage|settings)\.py$")
 ROW = re.compile(r"""(?m)^[ \t]*(?:export[ \t]+)?([A-Za-z_][A-Za-z0-9_]*)[ \t]*="""
                  r"""(?:[ \t]*"((?:\\.|[^"\\]){0,%d})"|[ \t]*'([^']{0,%d})'|(.*))""" % (VALUE_MAX, VALUE_MAX))
@@ -60,7 +60,7 @@ def find_variables(project: Project, stated: Dict[str, str], own: Settings, is_g
 def guess_values(project: Project, sources: List[Source], known: Set[str], is_given: bool,
                  stopped: Sequence[Server]) -> Dict[str, str]:
     """Returns values for the needed variables that are not `known` yet, and adds notes on those taken and left out."""
-    code = Code(python_texts(project), "\n".join(python_texts(project, "conftest.py")))
+    code = Code(python_texts(project), "\n".join(python_texts(project, "conftest.py")), "STATED_SETUP" in project.rules)
     uses = find_uses(code, {name for source in sources for name in source.values} - known)
     own = set_by_project(project, code) if uses else set()
     needed, switches, tested, optional = ({name for name in uses if uses[name] == use} - own
@@ -134,14 +134,18 @@ def env_folders(project: Project) -> List[str]:
 
 
 def example_files(project: Project) -> List[str]:
-    """Returns the example files of folders without a .env: the nearest first, and in each folder those for tests
-    first."""
-    found = []
-    for folder in env_folders(project):
-        matches = list(filter(None, map(EXAMPLE.fullmatch, list_folder(project, folder))))
-        if not project.exists(folder + ".env"):
-            found += [folder + match.string for match in sorted(matches, key=lambda match: not any(match.groups()))]
-    return project.first(list(filter(project.exists, found)), 8, "files with example variables")
+    """Returns the example files of folders without a .env, the nearest first."""
+    found = [path for folder in env_folders(project) for path in list_examples(project, folder + ".env")]
+    return project.first(found, EXAMPLES_MAX, "files with example variables")
+
+
+def list_examples(project: Project, path: str) -> List[str]:
+    """Returns the examples of a missing file such as .env, those for tests first; [] if the file exists."""
+    folder, name = os.path.split(path)
+    pattern = re.compile(EXAMPLE % ((re.escape(name.lstrip(".")),) * 2))
+    matches = [] if project.exists(path) else filter(None, map(pattern.fullmatch, list_folder(project, folder)))
+    found = [os.path.join(folder, match.string) for match in sorted(matches, key=lambda match: not any(match.groups()))]
+    return list(filter(project.exists, found))
 
 
 def read_dotenv(project: Project, name: str) -> Dict[str, str]:

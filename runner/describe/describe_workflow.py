@@ -6,19 +6,25 @@ import contextlib
 import functools
 import os
 import re
-from typing import Any, Dict, Iterator, List, NamedTuple, Optional, Sequence
+from itertools import takewhile
+from typing import Any, Dict, Iterator, List, NamedTuple, Optional, Sequence, Tuple
 
+from describe_command import split_commands
 from describe_project import INPUT_ERRORS, Project, strings, table
 
 YAML_MAX = 128 << 10  # characters
 NODES_MAX = 50000  # with aliases expanded
 DEPTH_MAX = 40
+VALUE_MAX = 8192  # characters of a variable
 WORKFLOWS = ".github/workflows"
 GITLAB = ".gitlab-ci.yml"
 RUNS_PYTHON_TESTS = re.compile(r"(?<![\w.-])(py\.?test|unittest|(manage\.py|django-admin|django)\s+test|coverage\s+run)"
                                r"(?![\w.=<>-])")
 RUNS_TESTS = re.compile(r"(?<![\w.-])(tox|nox)(?![\w.=<>-])|test[\w-]{0,40}\.(sh|py)\b|(scripts?|bin)/tests?\b|"
                         r"\b(make|just|task|poe|inv|invoke|hatch|pdm|pipenv|rye|pixi)\s.{0,80}(test|cov)")
+IN_ENV = re.compile(r"\$\{\{ *env\.(\w+) *\}\}")  # these two refer to a variable
+IN_SHELL = re.compile(r"\$(?:\{(\w+)[^}]*\}+|(\w*))")
+WORKSPACE = "${{ github.workspace }}"
 # Commands that may mention a test tool without running it.
 NO_RUN = re.compile(r"\s*(#|echo\b)|.*\b(install|add)\s")
 
@@ -48,6 +54,7 @@ class Job(NamedTuple):
     folder: str = ""             # in which that starts
     versions: Sequence[str] = ()  # of Python, as they are written
     may_fail: bool = False
+    import_paths: Sequence[str] = ()  # its PYTHONPATH, relative to the checkout
 
     @property
     def pythons(self) -> List[int]:
@@ -68,6 +75,8 @@ def load_yaml(project: Project, name: str) -> Dict[str, Any]:
     try:
         if len(text) > YAML_MAX:
             raise ValueError("it is larger than %d KiB" % (YAML_MAX >> 10))
+        if "STATED_SETUP" in project.rules:  # YAML allows tabs between words, but PyYAML does not.
+            text = re.sub(r"(?m)\S.*", lambda words: words[0].replace("\t", " "), text)
         node = next(yaml.compose_all(text, Loader=yaml.BaseLoader), None)
         return table(convert_node(node, 0, [NODES_MAX])) if node else {}
     except yaml.MarkedYAMLError as error:
@@ -103,17 +112,20 @@ def as_list(value: object) -> List[Any]:
     return value if isinstance(value, list) else [value] if value else []
 
 
-@functools.lru_cache(maxsize=2)
+@functools.lru_cache(maxsize=3)
 def find_test_jobs(project: Project, sign: str = "env|variables|services") -> List[Job]:
     """The jobs of GitHub Actions and GitLab CI that run tests. Jobs that call pytest, unittest or Django's runner
     come before jobs that call tox, make or a script; otherwise the order is that of the files. Only files that
     have the pattern `sign` are parsed."""
-    found = []
+    found: List[Ranked] = []
+    is_expanded = "STATED_SETUP" in project.author_rules
+    if is_expanded and sign != "":
+        return find_test_jobs(project, "")  # Any command may set a variable.
     for name in workflow_files(project):
         text = project.read(name) or ""
         if re.search(sign, text) and rank_script(text):
-            read = github_jobs if WORKFLOWS in name else gitlab_jobs
-            found += list(read(name, load_yaml(project, name)))
+            loaded = load_yaml(project, name)
+            found += github_jobs(name, loaded, is_expanded) if WORKFLOWS in name else gitlab_jobs(name, loaded)
     return [one.job for one in sorted(found, key=lambda one: -one.rank) if one.rank]
 
 
@@ -153,29 +165,73 @@ def text_of(value: object, key: str) -> str:
     return text if isinstance(text, str) else ""
 
 
-def github_jobs(file: str, workflow: Dict[str, Any]) -> Iterator[Ranked]:
+def expand_variables(node: Any, env: Dict[str, Any]) -> Any:
+    """Replaces `${{ env.NAME }}` throughout a part of a workflow. Each `env` in it applies to its own mapping."""
+    if isinstance(node, str):
+        return IN_ENV.sub(lambda name: text_of(env, name[1])[:VALUE_MAX] or name[0], node, 32)
+    if isinstance(node, list):
+        return [expand_variables(item, env) for item in node]
+    own = {name: expand_variables(value, env) for name, value in table(node, "env").items() if isinstance(value, str)}
+    return {key: own if key == "env" else expand_variables(value, {**env, **own}) for key, value in node.items()}
+
+
+def run_assignments(step: Step, env: Dict[str, str]) -> Tuple[Dict[str, str], List[str]]:
+    """Returns the variables that the step's test command gets after `export NAME=value` and `NAME=value pytest`, and
+    the folders of its PYTHONPATH. An unknown value contains "${{"."""
+    def expand(text: str) -> str:
+        known = {"PYTHONPATH": "", **env, "PWD": os.path.join(WORKSPACE, folder), "GITHUB_WORKSPACE": WORKSPACE}
+        return IN_SHELL.sub(lambda name: known.get(name[1] or name[2], "${{"), text, 32)
+
+    def unify(text: str) -> str:
+        text = re.sub(r"\$\(pwd\)|`pwd`", "$PWD", text)
+        return re.sub(r"\$\{\{ *github\.workspace *\}\}", "$GITHUB_WORKSPACE", text)
+
+    def in_checkout(path: str) -> str:
+        is_from_top = path.startswith(WORKSPACE)
+        return os.path.normpath("./" + path[len(WORKSPACE):] if is_from_top else os.path.join(folder, path))
+
+    env, folder, rank = dict(env), ".", rank_script(step.script)
+    folder = in_checkout(expand(unify(step.folder)))
+    env["PYTHONPATH"] = expand(unify(env.pop("PYTHONPATH", "").replace("${{ env.PYTHONPATH }}", "")))
+    for words in filter(None, split_commands(unify(step.script))):
+        is_test = rank_script(" ".join(takewhile(lambda word: word != "export", words))) == rank
+        if is_test or words[0] == "export":
+            for word in takewhile(re.compile(r"\w+=").match, words[words[0] in ("export", "env"):]):
+                env[word.partition("=")[0]] = expand(word.partition("=")[2])[:VALUE_MAX + 1]
+        if is_test:
+            break
+        folder = in_checkout(expand(words[1])) if words[0] == "cd" and words[1:] else folder
+    return env, list(map(in_checkout, filter(None, env.pop("PYTHONPATH").split(":"))))
+
+
+def github_jobs(file: str, workflow: Dict[str, Any], is_expanded: bool) -> Iterator[Ranked]:
+    workflow = expand_variables(workflow, {}) if is_expanded else workflow
     for name, job in table(workflow, "jobs").items():
         job = table(job)
         step = max(map(table, as_list(job.get("steps"))), key=lambda step: rank_script(text_of(step, "run")),
                    default={})
-        env = literal_values(workflow.get("env"), table(job, "container", "env"), job.get("env"), step.get("env"),
-                             computed="${{")
+        levels = workflow.get("env"), table(job, "container", "env"), job.get("env"), step.get("env")
+        env = {key: value for level in levels for key, value in table(level).items() if isinstance(value, str)}
         services = [Service(host, text_of(service, "image"), literal_values(table(service, "env"), computed="${{"),
                             strings(table(service).get("ports"))) for host, service in table(job, "services").items()]
         folder = text_of({**table(workflow, "defaults", "run"), **table(job, "defaults", "run")}, "working-directory")
         test, *steps = (Step(text_of(each, "run"), text_of(each, "working-directory") or folder, text_of(each, "if"))
                         for each in map(table, [step, *as_list(job.get("steps"))]))
-        yield Ranked(rank_script(test.script), Job(file, name, env, services, steps, test.script, test.folder,
-                                                   list_pythons(workflow, job), job.get("continue-on-error") == "true"))
+        env, paths = run_assignments(test, env) if is_expanded else (env, [])
+        yield Ranked(rank_script(test.script), Job(
+            file, name, literal_values(env, computed="${{"), services, steps, test.script, test.folder,
+            list_pythons(workflow, job, is_expanded), job.get("continue-on-error") == "true", paths))
 
 
-def list_pythons(workflow: Dict[str, Any], job: Dict[str, Any]) -> List[str]:
-    """Returns the versions that the job's steps set up, literally or from its matrix or its variables."""
+def list_pythons(workflow: Dict[str, Any], job: Dict[str, Any], takes_last: bool) -> List[str]:
+    """Returns the versions that the job's steps set up, literally or from its matrix or its variables. Of several
+    lines, setup-python makes the last one the default."""
     matrix = table(job, "strategy", "matrix")
     sources = [matrix, *map(table, as_list(matrix.get("include"))), table(job, "env"), table(workflow, "env")]
     versions = []
     for step in map(table, as_list(job.get("steps"))):
         text = text_of(table(step, "with"), "python-version")
+        text = "".join(strings(text)[-1:]) if takes_last else text
         key = re.search(r"\b(?:matrix|env)\.([\w-]+)", text)
         versions += [each for source in sources for each in strings(source.get(key[1]))] if key else text.split()
     return versions

@@ -54,6 +54,7 @@ static struct describe_row take_row(const json_t *from)
                                .place = mem_strndup(json_in_str(from, "place", ""), NOTE_MAX),
                                .words = mem_strndup(json_in_str(from, "words", ""), NOTE_MAX),
                                .hashes = mem_strdup(json_in_str(from, "hashes", "")),
+                               .name = mem_strndup(json_in_str(from, "name", ""), NOTE_MAX),
                                .value = mem_strndup(json_in_str(from, "value", ""), PATH_MAX_)};
     for (size_t i = 0; i < countof(kinds); i++)
         if (strcmp(json_in_str(from, "kind", ""), kinds[i]) == 0)
@@ -106,6 +107,7 @@ static void free_list(struct describe_list *self)
         free(self->rows[i].words);
         free(self->rows[i].value);
         free(self->rows[i].hashes);
+        free(self->rows[i].name);
     }
     free(self->rows);
     free(self->requirements);
@@ -181,7 +183,7 @@ int describe_decode(struct describe *self, const char *json, size_t len, struct 
     self->is_python_unmet = json_in_bool(root, "is_python_unmet", false);
     self->pytest_config = dup_or_null(json_object_get(root, "pytest"), "config_file");
     static const char *const keys[LIST_KINDS] = {
-        NULL, "of_job", "extended", "grouped", "full", "requirements", "unborrowed"};
+        NULL, "named", "of_job", "extended", "grouped", "full", "requirements", "unborrowed"};
     for (size_t kind = LIST_NONE + 1; kind < LIST_KINDS; kind++)
         if (json_is_object(json_object_get(root, keys[kind])))
             self->lists[kind] = take_list(json_object_get(root, keys[kind]));

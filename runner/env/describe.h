@@ -37,11 +37,13 @@ struct describe_row {
     char *words;        /* why it would be refused */
     char *value;        /* an index's URL, a requirement in plain form, or both; may be "" */
     char *hashes;       /* of a lock's index: constraints that only its files meet; may be "" */
+    char *name;         /* of the package from a source or URL; may be "" */
 };
 
-/* A project's alternative lists of packages, the longest first. Plans store these numbers. */
+/* A project's alternative lists of packages, the longest first. */
 enum list_kind {
     LIST_NONE,
+    LIST_NAMED,    /* and the packages in its workflow's commands */
     LIST_OF_JOB,   /* and the lists and groups of its workflow */
     LIST_EXTENDED, /* and the extras of its workflow */
     LIST_GROUPED,  /* and all its groups for tests */
@@ -50,6 +52,12 @@ enum list_kind {
     LIST_OWN,      /* what a linked folder gets without the lists above it */
     LIST_KINDS
 };
+
+/* Returns the number that plans store. LIST_NAMED came after the others had their numbers. */
+static inline uint32_t list_number(enum list_kind kind)
+{
+    return kind == LIST_NONE ? 0 : kind == LIST_NAMED ? LIST_OWN : kind - 1;
+}
 
 /* Says whether such a list is installed completely or else passed over, in any mode. */
 static inline bool list_is_optional(enum list_kind kind) { return kind < LIST_FULL; }

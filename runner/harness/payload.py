@@ -14,7 +14,7 @@ from . import repository, syntax, warm
 from .installed import read_run
 
 SITE = "/work/.site"  # the testmesh.pth of every environment reads this folder (runner/env/build_command.c)
-TOP = "{testmesh:root}"  # as in runner/describe/describe_tox_run.py
+TOP = "{testmesh:root}"  # as in runner/describe/describe_project.py
 VAULT = ".testmesh-formats"  # as in runner/formats/__init__.py
 
 callers_path = None  # in mirror mode, the ImportPath of this process's job (import_path.py)

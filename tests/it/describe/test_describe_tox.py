@@ -57,6 +57,7 @@ def test_paths_of_the_request_replace_those_of_tox(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("refused, why", [
+    (environment("poetry run pytest"), "starts pytest through `poetry run`"),
     (environment("python -m unittest"), "no pytest or Django test command. These commands did not run: python -m unit"),
     (environment("pytest a\npytest b"), "more than one"),
     (environment(before="{tox:bin}/python -m pip -q install x"), "calls an installer"),

@@ -734,11 +734,10 @@ static void test_a_plan_has_one_list(void **state)
     static const struct {
         struct doc_plan plan;
         const char *list;
-    } rows[] = {
-        {{.python = "3.11", .requirements = "short.txt: in other words"}, "short"},
-        {{.python = "3.11", .requirements = "reworded", .recipe.list = LIST_FULL}, "full"},
-        {{.python = "3.11", .requirements = "other.txt: "}, NULL},
-        {{.python = "3.11", .requirements = "full.txt: ", .recipe.list = LIST_GROUPED}, NULL}};
+    } rows[] = {{{.python = "3.11", .requirements = "short.txt: in other words"}, "short"},
+                {{.python = "3.11", .requirements = "reworded", .recipe.list = 4}, "full"},
+                {{.python = "3.11", .requirements = "other.txt: "}, NULL},
+                {{.python = "3.11", .requirements = "full.txt: ", .recipe.list = 3}, NULL}};
     for (size_t i = 0; i < countof(rows); i++) {
         struct doc_plan plan = rows[i].plan;
         open_world(PROJECT(""), false);
