@@ -14,6 +14,7 @@ DJANGO = re.compile(r"django|django-admin(\.py)?|manage(\.py)?")
 INSTALLER = re.compile(r"(?<![\w.-])(?:(?:pip[\d.]*|uv|poetry|pdm|pipenv|flit|conda|mamba|maturin|setup\.py) "
                        r"(?:[^ ;&|]+ ){0,4}(?:install|uninstall|sync|add|develop)|pip-sync|easy_install)(?![\w.-])")
 SEPARATOR = re.compile(r"[();|&]+")
+BRANCHES = re.compile(r"\|\|(?! *(true|:|exit|echo))|^ *(\[|test )")
 
 # Each of the patterns VALUED_* matches the options that take the next word as their value.
 VALUED_LAUNCHER = re.compile(r"-[WX]|--(source|omit|include|rcfile|data-file|concurrency|context|debug)")
@@ -65,9 +66,24 @@ class TestCommand(NamedTuple):
     left_out: List[str]
 
 
+def split_lines(script: str) -> List[str]:
+    return re.sub(r"(?s)\$\{\{.{0,500}?\}\}", "$VALUE", script).replace("\\\n", " ").splitlines()
+
+
+def split_script(script: str) -> Iterator[Tuple[List[str], bool]]:
+    """Yields the words of each command, and whether the shell may pass over it: in a branch, or in a here-document."""
+    depth, end = 0, ""
+    for line in split_lines(script):
+        for words in filter(None, split_commands(line)):
+            depth += 0 if end else (words[0] in ("if", "case")) - (words[0] in ("fi", "esac"))
+            yield words, bool(depth or end or BRANCHES.search(line))
+        document = re.search(r"(?<!<)<<-? *['\"]?([A-Za-z_]+)", line)
+        end = "" if line.strip() == end else end or (document[1] if document else "")
+
+
 def split_commands(script: str) -> Iterator[List[str]]:
     """Yields the words of each command, without redirections. A line with a broken quotation is left out."""
-    for line in re.sub(r"(?s)\$\{\{.{0,500}?\}\}", "$VALUE", script).replace("\\\n", " ").splitlines():
+    for line in split_lines(script):
         lexer = shlex.shlex(line, posix=True, punctuation_chars="();|&")
         lexer.whitespace_split = True
         try:

@@ -143,8 +143,8 @@ def find_of_job(project: Project, fullest: PackageList, ci: Ci) -> Optional[Pack
     files = [os.path.relpath(path, project.root) for path in ci.installs.files]
     groups = [read_list(project, name) for name in files if name not in (fullest.files or ())]
     groups += [Group("group " + name, groups_of(project)[name], name) for name in ci.installs.groups]
-    # These stay if a linter among the named packages cannot be installed.
-    groups += [Group("the packages of " + ci.job.file, sorted({name_of(each.line) for each in ci.named} - {"pytest"}))]
+    # The needed ones stay if a linter among the named packages cannot be installed.
+    groups += [Group("the packages of " + ci.job.file, list(choose_named(project, fullest.text, ci)))]
     listed = package_names(fullest.text)
     new = [line for group in groups for line in group.lines if name_of(line) not in listed]
     needed = set(new and select_needed(project, new, listed, str(find_pytest_settings(project)[2])))
@@ -164,33 +164,43 @@ def read_versions(line: str) -> SpecifierSet:
         return SpecifierSet()
 
 
-def find_named(project: Project, fullest: PackageList, ci: Ci) -> Optional[PackageList]:
-    """Returns `fullest` with the packages and versions of the job's unconditional commands, or None if they change
-    nothing. As with pip, a later command replaces a version that does not suit it. A lock's versions stay."""
-    def list_lines(text: str, name: str) -> List[str]:
-        return [line for line in text.splitlines() if name_of(line) == name]
+def conflicts(line: str, other: str) -> bool:
+    """Whether one of two requirements pins a version that the other excludes."""
+    first, second = read_versions(line), read_versions(other)
+    return any(part.operator == "==" and "*" not in part.version and not allowed.contains(part.version, True)
+               for pinning, allowed in ((first, second), (second, first)) for part in pinning)
 
-    def drop_version(line: "re.Match[str]") -> str:
-        return line[1] + "\n" * line[0].count("\n") if name_of(line[1]) in replaced else line[0]
 
+def choose_named(project: Project, listed: str, ci: Ci) -> Dict[str, bool]:
+    """Returns the job's requirements that no later command replaces, and for each whether it is the last word on its
+    package. `listed` are the project's lines. As with pip, a later requirement keeps a version that suits it."""
     chosen: Dict[str, Named] = {}
     for each in ci.named:
         earlier = chosen.get(name_of(each.line))
-        chosen[name_of(each.line)] = earlier if earlier and implies(earlier.line, each.line) else each
-    kept, replaced = [], set()
-    for name, (line, later_lists) in chosen.items():
-        listed, versions = list_lines(fullest.text, name), read_versions(line)
-        later = [other for path in set(later_lists) for other in
-                 (read_list(project, os.path.relpath(path, project.root)).lines if path else listed)
-                 if name_of(other) == name]
-        pins = [part.version for other in later for part in read_versions(other) if part.operator == "=="]
-        is_overruled = any("*" not in pin and not versions.contains(pin, prereleases=True) for pin in pins)
-        if not is_overruled and line != "pytest" and not any(implies(other, line) for other in listed):
-            kept.append(line)
-            replaced |= {name} if versions and not later and "uv.lock" not in (fullest.files or ()) else set()
+        chosen[name_of(each.line)] = earlier if earlier and not each.is_upgrade and implies(earlier.line, each.line) \
+            else each
+    lists = {path: read_list(project, os.path.relpath(path, project.root)).lines if path else listed.splitlines()
+             for path in sorted({path for each in chosen.values() for path in each.later_lists})}
+    later = {each.line: [line for path in set(each.later_lists) for line in lists[path] if name_of(line) == name]
+             for name, each in chosen.items()}
+    return {line: not others for line, others in later.items()
+            if line != "pytest" and not any(conflicts(line, other) for other in others)}
+
+
+def find_named(project: Project, fullest: PackageList, ci: Ci) -> Optional[PackageList]:
+    """Returns `fullest` with the packages and versions of the job's unconditional commands, or None if they change
+    nothing. The versions of a lock stay."""
+    def drop_version(line: "re.Match[str]") -> str:
+        return line[1] + "\n" * line[0].count("\n") if name_of(line[1]) in replaced else line[0]
+
+    listed = fullest.text.splitlines()
+    new = {line: is_last for line, is_last in choose_named(project, fullest.text, ci).items()
+           if not any(other == line or implies(other, line) for other in listed if name_of(other) == name_of(line))}
+    replaced = {name_of(line) for line, is_last in new.items()
+                if is_last and read_versions(line) and "uv.lock" not in (fullest.files or ())}
     lines = ListBuilder(project)
-    if kept:
-        lines.put_list(kept, "the job %s of %s" % (ci.job.name, ci.job.file))
+    if new:
+        lines.put_list(list(new), "the job %s of %s" % (ci.job.name, ci.job.file))
     return extend(project, replace(fullest, text=VERSIONED.sub(drop_version, fullest.text)), lines)
 
 

@@ -4,7 +4,7 @@ import re
 import shlex
 from typing import Dict, Iterator, List, NamedTuple, Optional, Sequence, Tuple
 
-from describe_command import Argument, Invocation, parse_invocation, split_arguments, split_commands
+from describe_command import Argument, Invocation, parse_invocation, split_arguments, split_script
 from describe_project import Project, normalise
 from describe_sources import name_of
 from describe_workflow import WORKFLOWS, Job, rank_script
@@ -22,7 +22,12 @@ VALUED_PIP = re.compile(r"-[rceift]|--(requirement|constraint|editable|(extra-)?
                         r"|extra|python|(no|only)-binary|upgrade-strategy|trusted-host)")
 VALUED = re.compile(VALUED_PIP.pattern + r"|-[pC]|--(package|project|directory|resolution|prerelease|env-file|timeout"
                     r"|retries|progress-bar|cache-dir|exclude-newer|override|index-strategy|torch-backend|link-mode)")
-OTHER_INDEX = re.compile(r"-[if]|--((extra-)?index|find-links)")
+# A command that has no other launcher or option than these installs from the usual index, and for the tests.
+PLAIN_START = re.compile(r"(sudo |(poetry|pipenv|pdm|uv) run )?(\S*(python|PYTHON)\S* (-I )?-m ?)?"
+                         r"(\S*pip[\d.]* install|uv pip|uvx|uv run|(uv|poetry|pdm) add) ")
+PLAIN_OPTION = re.compile(r"-[Uqvrce]\S*|--(upgrade|quiet|requirement|constraint|editable|user|system|pre"
+                          r"|no-cache(-dir)?|force-reinstall|upgrade-strategy|progress-bar|prefer-binary|only-binary|group|dev"
+                          r"|disable-pip-version-check|break-system-packages)(=.*)?")
 # The fields of Installs to which an option adds its value; "-" subtracts it. A tool's own row comes first.
 OPTIONS = {
     "-r": "files", "--requirement": "files", "--requirements": "files", "--with-requirements": "files",
@@ -37,7 +42,7 @@ SHORTHANDS = {"--all-extras": "--extra=" + ALL, "--all-groups": "--group=" + ALL
 class Command(NamedTuple):
     words: List[str]  # An expression of the workflow is "$VALUE".
     folder: str       # absolute
-    is_conditional: bool = False  # its step has `if:`
+    is_conditional: bool = False  # its step has `if:`, or it is in a branch of the shell
 
     @property
     def rank(self) -> int:
@@ -49,9 +54,10 @@ class Command(NamedTuple):
 
 
 class Named(NamedTuple):
-    """A requirement that an unconditional step installs from the usual index."""
+    """A requirement that the job certainly installs for its tests."""
     line: str
     later_lists: List[str]  # absolute paths of the lists that are installed with or after it; "" is the project
+    is_upgrade: bool
 
 
 class Installs(NamedTuple):
@@ -73,8 +79,8 @@ def list_commands(project: Project, job: Job) -> List[Command]:
     top, found = find_checkout(project, job), []
     for step in (step for step in job.steps if not OTHER_SYSTEM.match(step.condition)):
         folder = os.path.join(top, expand(step.folder))
-        for words in split_commands(expand(step.script)):
-            found.append(Command(words, folder, bool(step.condition)))
+        for words, is_in_branch in split_script(expand(step.script)):
+            found.append(Command(words, folder, bool(step.condition) or is_in_branch))
             folder = found[-1].locate(words[1]) if words[1:] and words[0] == "cd" else folder
     last = max(reversed(range(len(found))), key=lambda at: found[at].rank, default=0)
     return found[:last + 1]
@@ -138,16 +144,22 @@ def read_installs(commands: List[Command], root: str, extras: List[str], groups:
 
 
 def list_named(commands: List[Command], root: str) -> List[Named]:
-    """Returns the requirements in the order of the commands."""
+    """Returns the requirements of plain commands up to the first run of the tests, in their order."""
     found: List[Named] = []
     for command in commands:
         installs, (tool, action, words) = read_installs([command], root, [], []), find_installer(command.words)
-        if not command.is_conditional and not any(map(OTHER_INDEX.match, words)):
-            found += [Named(line, []) for line in installs.packages]
+        is_plain = PLAIN_START.match(" ".join(command.words)) and \
+            (action == "run" or all(PLAIN_OPTION.fullmatch(word) for word in words if word.startswith("-")))
+        if is_plain and not command.is_conditional:
+            found += [Named(line, [], not {"-U", "--upgrade"}.isdisjoint(words)) for line in installs.packages]
+        if "uninstall" in command.words and not command.is_conditional:
+            found = [each for each in found if name_of(each.line) not in map(name_of, command.words)]
         has_project = any(re.match(r"-e|--editable|\.", word) for word in words) if tool == "pip" else \
             action in ("install", "sync", "run")
         for each in found:
             each.later_lists.extend([*installs.files, *[""] * has_project])
+        if command.rank == commands[-1].rank:
+            break
     return found
 
 

@@ -9,7 +9,7 @@ import re
 from itertools import takewhile
 from typing import Any, Dict, Iterator, List, NamedTuple, Optional, Sequence, Tuple
 
-from describe_command import split_commands
+from describe_command import split_script
 from describe_project import INPUT_ERRORS, Project, strings, table
 
 YAML_MAX = 128 << 10  # characters
@@ -23,7 +23,7 @@ RUNS_PYTHON_TESTS = re.compile(r"(?<![\w.-])(py\.?test|unittest|(manage\.py|djan
 RUNS_TESTS = re.compile(r"(?<![\w.-])(tox|nox)(?![\w.=<>-])|test[\w-]{0,40}\.(sh|py)\b|(scripts?|bin)/tests?\b|"
                         r"\b(make|just|task|poe|inv|invoke|hatch|pdm|pipenv|rye|pixi)\s.{0,80}(test|cov)")
 IN_ENV = re.compile(r"\$\{\{ *env\.(\w+) *\}\}")  # these two refer to a variable
-IN_SHELL = re.compile(r"\$(?:\{(\w+)[^}]*\}+|(\w*))")
+IN_SHELL = re.compile(r"\$(?:\{(\w+)(?::?-([^$}]*))?[^}]*\}+|(\w*))")
 WORKSPACE = "${{ github.workspace }}"
 # Commands that may mention a test tool without running it.
 NO_RUN = re.compile(r"\s*(#|echo\b)|.*\b(install|add)\s")
@@ -177,10 +177,10 @@ def expand_variables(node: Any, env: Dict[str, Any]) -> Any:
 
 def run_assignments(step: Step, env: Dict[str, str]) -> Tuple[Dict[str, str], List[str]]:
     """Returns the variables that the step's test command gets after `export NAME=value` and `NAME=value pytest`, and
-    the folders of its PYTHONPATH. An unknown value contains "${{"."""
+    the folders of its PYTHONPATH. A value that cannot be computed contains "${{", and replaces no other."""
     def expand(text: str) -> str:
         known = {"PYTHONPATH": "", **env, "PWD": os.path.join(WORKSPACE, folder), "GITHUB_WORKSPACE": WORKSPACE}
-        return IN_SHELL.sub(lambda name: known.get(name[1] or name[2], "${{"), text, 32)
+        return IN_SHELL.sub(lambda name: known.get(name[1] or name[3], name[2] or "${{"), text, 32)
 
     def unify(text: str) -> str:
         text = re.sub(r"\$\(pwd\)|`pwd`", "$PWD", text)
@@ -193,11 +193,12 @@ def run_assignments(step: Step, env: Dict[str, str]) -> Tuple[Dict[str, str], Li
     env, folder, rank = dict(env), ".", rank_script(step.script)
     folder = in_checkout(expand(unify(step.folder)))
     env["PYTHONPATH"] = expand(unify(env.pop("PYTHONPATH", "").replace("${{ env.PYTHONPATH }}", "")))
-    for words in filter(None, split_commands(unify(step.script))):
+    for words, is_conditional in split_script(unify(step.script)):
         is_test = rank_script(" ".join(takewhile(lambda word: word != "export", words))) == rank
-        if is_test or words[0] == "export":
+        if is_test or words[0] == "export" and not is_conditional:
             for word in takewhile(re.compile(r"\w+=").match, words[words[0] in ("export", "env"):]):
-                env[word.partition("=")[0]] = expand(word.partition("=")[2])[:VALUE_MAX + 1]
+                name, value = word.partition("=")[0], expand(word.partition("=")[2])[:VALUE_MAX + 1]
+                env[name] = value if "${{" not in value or name == "PYTHONPATH" else env.get(name, value)
         if is_test:
             break
         folder = in_checkout(expand(words[1])) if words[0] == "cd" and words[1:] else folder
@@ -231,7 +232,7 @@ def list_pythons(workflow: Dict[str, Any], job: Dict[str, Any], takes_last: bool
     versions = []
     for step in map(table, as_list(job.get("steps"))):
         text = text_of(table(step, "with"), "python-version")
-        text = "".join(strings(text)[-1:]) if takes_last else text
+        text = "".join(strings(text)[-1:]) if takes_last and not re.search(r"\{\{[^}]*\n", text) else text
         key = re.search(r"\b(?:matrix|env)\.([\w-]+)", text)
         versions += [each for source in sources for each in strings(source.get(key[1]))] if key else text.split()
     return versions

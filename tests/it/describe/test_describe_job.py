@@ -32,7 +32,8 @@ def list_packages(found: Any) -> list[str]:
 
 @pytest.mark.parametrize("version, command, now, before", [
     ("3.9", "make test", "3.9", "3.11"), ("3.9", "./scripts/test", "3.9", "3.11"), ("3.x", "make test", "3.11", "3.11"),
-    ("|\n            3.11\n            3.13", "pytest", "3.13", "3.11"), ("${{\tenv.PY }}", "pytest", "3.12", "3.11")])
+    ("|\n            3.11\n            3.13", "pytest", "3.13", "3.11"), ("${{\tenv.PY }}", "pytest", "3.12", "3.11"),
+    ("|\n            ${{\n              env.PY\n            }}", "pytest", "3.12", "3.12")])
 def test_the_python(tmp_path: Path, version: str, command: str, now: str, before: str) -> None:
     steps, job = ("with:\n          python-version: " + version, command), "env: {PY: '3.12'}"
     found = with_job(tmp_path, *steps, job=job)
@@ -51,7 +52,13 @@ def test_the_python(tmp_path: Path, version: str, command: str, now: str, before
     ("six==3", ["pip install -r requirements.txt", "pip install six==2", "pip install -r other.txt"], "six six==2"),
     ("", ["pip install six==1", "pip install six==2", "pip install six 'six>1'"], "six==2"),
     ("", ["{run: pip install six==1, if: matrix.old}", "pip install -i https://example.org/simple jinja2"], ""),
-    ("", ["pytest", "pip install codecov"], "codecov")])
+    ("six>=5", ["pip install six==3", "pip install -r requirements.txt"], "six>=5"),
+    ("", ["pip install six==1 idna", "python -m pip install -U six", "pip uninstall -y idna"], "six"),
+    ("six", ["if [ $OLD ]; then\n  pip install six==1\nfi\npip install idna"], "idna six"),
+    ("six", ["pip install six || pip install six==1\n[ $OLD ] && pip install six==2"], "six"),
+    ("", ["cat <<END\npip install it to use it\nEND\n.venv/bin/pip install idna || true"], "idna"),
+    ("", ["pip install --root-user-action ignore .", "pip install --no-deps idna", "docker run a pip install six"], ""),
+    ("six", ["pytest", "pip install six==1"], "six"), ("", ["uv run --with idna pytest -v"], "idna")])
 def test_the_packages(tmp_path: Path, listed: str, steps: list[str], wanted: str) -> None:
     files = {"requirements.txt": listed + "\n", "other.txt": ""}
     assert list_packages(with_job(tmp_path, *steps, "pytest", files=files)) == wanted.split()
@@ -60,8 +67,8 @@ def test_the_packages(tmp_path: Path, listed: str, steps: list[str], wanted: str
 
 def test_a_failure_of_the_packages_drops_nothing_else(tmp_path: Path) -> None:
     files = {"test_a.py": "import six, idna\n", "ci.txt": "idna\n"}
-    found = with_job(tmp_path, "pip install -r ci.txt flake8 six==0", "pytest", files=files)
-    assert (found["of_job"]["text"], found["named"]["text"]) == ("idna\nsix\n", "flake8\nidna\nsix\nsix==0\n")
+    found = with_job(tmp_path, "pip install -r ci.txt flake8 'six<2'", "pytest", files=files)
+    assert (found["of_job"]["text"], found["named"]["text"]) == ("idna\nsix<2\n", "flake8\nidna\nsix<2\n")
 
 
 @pytest.mark.parametrize("files, flags, wanted", [
@@ -78,7 +85,8 @@ def test_other_sources_come_first(tmp_path: Path, files: dict[str, str], flags: 
     ("env: {MODE: a}", ["env MODE=b make test"], "b"), ("env: {A: a}", ['export MODE="${A}-$A" && pytest'], "a-a"),
     ("env: {A: a}", ["{run: pytest, env: {MODE: '${{ env.A }}/b'}}"], "a/b"), ("env: {MODE: pa$$}", ["pytest"], "pa$$"),
     ("", ["export MODE=a", "pytest"], None), ("", ["MODE=a ./build\npytest\nexport MODE=b"], None),
-    ("env: {MODE: a}", ["export MODE=$(date)\npytest"], None), ("", ["MODE=${{ secrets.KEY }} pytest"], None)])
+    ("", ["export MODE=${OTHER:-a}\nif [ $B ]; then\n export MODE=b\nfi\npytest"], "a"),
+    ("env: {MODE: a}", ["export MODE=$(date)\npytest"], "a"), ("", ["MODE=${{ secrets.KEY }} pytest"], None)])
 def test_the_variables(tmp_path: Path, job: str, steps: list[str], value: str | None) -> None:
     assert (with_job(tmp_path, *steps, job=job)["run"] or {"env": {}})["env"] == ({"MODE": value} if value else {})
 
