@@ -30,61 +30,62 @@ testmesh_room(cli_core
     USES base)
 testmesh_room(cli
     SOURCES
-        adjust.c
-        assignment.c
         assignment_text.c
-        backup.c
-        cancel.c
         changed_marks.c
-        check.c
         child_nodes.c
         cli.c
         client.c
+        commands/adjust.c
+        commands/assignment.c
+        commands/backup.c
+        commands/cancel.c
+        commands/check.c
+        commands/dev.c
+        commands/diff.c
+        commands/doctor.c
+        commands/eval.c
+        commands/exec.c
+        commands/export.c
+        commands/inspect.c
+        commands/logs.c
+        commands/ls.c
+        commands/matrix.c
+        commands/mesh.c
+        commands/operator.c
+        commands/repro.c
+        commands/rerun.c
+        commands/rm.c
+        commands/run.c
+        commands/show.c
+        commands/stats.c
+        commands/stress.c
+        commands/tests.c
+        commands/texts.c
+        commands/token.c
+        commands/version.c
+        commands/watch.c
         datetime.c
-        dev.c
-        diff.c
-        doctor.c
         edit.c
-        eval.c
-        exec.c
-        export.c
         failures.c
         last_pass.c
         flaky.c
         follow.c
         help.c
         http.c
-        inspect.c
         instructor.c
         local.c
-        logs.c
         lone_module.c
-        ls.c
-        matrix.c
-        mesh.c
         namesakes.c
-        leave.c operator.c
+        leave.c
         pack.c
         repositories.c
-        repro.c
-        rerun.c
         resolve.c
-        rm.c
-        run.c
         secrets.c
-        show.c
         solution.c
         sources.c
-        stats.c
-        stress.c
         temporary_node.c
         terminal.c
-        tests.c
-        texts.c
-        token.c
         unpack.c
-        version.c
-        watch.c
         withheld.c
         worksheet.c
     USES cli_core PkgConfig::CURL PkgConfig::ZIP)

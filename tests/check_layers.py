@@ -74,7 +74,7 @@ def test_includes_go_the_allowed_way():
 def test_the_rule_would_find_a_wrong_include():
     assert "node/" not in " ".join(allowed_for("runner/child/child.c"))
     assert allowed_for("proto/base/err.c") == ["proto/base/"]
-    assert "proto/" not in allowed_for("cli/run.c")
+    assert "proto/" not in allowed_for("cli/commands/run.c")
 
 
 def uses(room):

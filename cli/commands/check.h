@@ -1,8 +1,8 @@
 /* check: the parts of `testmesh check` that `testmesh assignment` also uses when it uploads an
  * instructor's tests. A node checks such tests with control runs: on an empty project, and on the
  * model solution. */
-#ifndef CLI_CHECK_H
-#define CLI_CHECK_H
+#ifndef CLI_COMMANDS_CHECK_H
+#define CLI_COMMANDS_CHECK_H
 
 #include "cli/verb.h"
 

@@ -1,7 +1,7 @@
 /* The command `testmesh exec`. It sends a script and all of standard input to a node in one request
  * (POST /execute). The response has the script's output and the files that it wrote, both of which
  * are untrusted. */
-#include "cli/exec.h"
+#include "cli/commands/exec.h"
 
 #include "cli/text.h"
 #include "proto/base/file.h"

@@ -1,6 +1,6 @@
 /* run: submitting a zip and waiting for its marks; `run` and `dev` do this. */
-#ifndef CLI_RUN_H
-#define CLI_RUN_H
+#ifndef CLI_COMMANDS_RUN_H
+#define CLI_COMMANDS_RUN_H
 
 #include "cli/client.h"
 #include "cli/follow.h"

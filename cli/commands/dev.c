@@ -1,9 +1,9 @@
 /* dev: a node, or a mesh of some, for a moment. It lives in a temporary folder, takes free ports,
  * runs the samples, and is gone when the user says so. */
-#include "cli/client.h"
 #include "cli/child_nodes.h"
+#include "cli/client.h"
+#include "cli/commands/run.h"
 #include "cli/pack.h"
-#include "cli/run.h"
 #include "cli/verb.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"

@@ -1,7 +1,7 @@
 /* The command `testmesh check`, which tries an instructor's tests on an empty project and on the
  * model solution. It submits an evaluation without students, prints the node's report on it, and
  * deletes the evaluation again. */
-#include "cli/check.h"
+#include "cli/commands/check.h"
 
 #include "cli/client.h"
 #include "cli/controls.h"

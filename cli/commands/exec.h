@@ -1,7 +1,7 @@
 /* exec: runs a Python script in a node's sandbox. These options and this function are shared by
  * `testmesh exec` and `testmesh eval`. */
-#ifndef CLI_EXEC_H
-#define CLI_EXEC_H
+#ifndef CLI_COMMANDS_EXEC_H
+#define CLI_COMMANDS_EXEC_H
 
 #include "cli/verb.h"
 #include "proto/base/buf.h"

@@ -1,6 +1,6 @@
 /* The command `testmesh eval`, which runs Python code from the command line in a node's sandbox. It
  * shares its options and its implementation with `testmesh exec`. */
-#include "cli/exec.h"
+#include "cli/commands/exec.h"
 #include "proto/base/mem.h"
 
 static const struct opt_row rows[] = {EXEC_ROWS};

@@ -1,9 +1,9 @@
 /* The command `testmesh rerun`, which starts a new evaluation from the files of an earlier one. It
  * uploads only the late or corrected submissions and tests, and then follows the evaluation as
  * `testmesh run` does. */
+#include "cli/commands/run.h"
 #include "cli/instructor.h"
 #include "cli/resolve.h"
-#include "cli/run.h"
 #include "cli/secrets.h"
 #include "cli/verb.h"
 #include "cli/withheld.h"

@@ -5,15 +5,15 @@
  * accepts. Most of them fetch the assignment, send one edit to a route below /assignments/ID, and
  * print the marks that changed. With --dry-run, the same request goes to a preview route. */
 #include "cli/assignment_text.h"
-#include "cli/check.h"
 #include "cli/client.h"
+#include "cli/commands/check.h"
+#include "cli/commands/run.h"
 #include "cli/datetime.h"
 #include "cli/edit.h"
 #include "cli/follow.h"
 #include "cli/help.h"
 #include "cli/instructor.h"
 #include "cli/resolve.h"
-#include "cli/run.h"
 #include "cli/student.h"
 #include "cli/text.h"
 #include "cli/worksheet.h"
