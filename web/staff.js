@@ -1,6 +1,6 @@
 // The staff's commands on an assignment's page that act on the whole assignment. Commands for one student are in
 // student.js.
-import { button, isolated, make, quiet } from './text.js';
+import { address, button, isolated, make, quiet } from './text.js';
 import { ask } from './data.js';
 import { dialog, input, valuesOf } from './form.js';
 import { submissionsDrop } from './drop.js';
@@ -36,8 +36,8 @@ export function commands(edits) {
   let it;
   const asker = (title, text, verb, edit) => button(title + ' …', () => edits.confirm(title, text, verb, edit));
   const sender = (title, hint, path, fields) =>
-    button(title + ' …', () => {
-      const [parts, entriesOf] = fields();
+    button(title + ' …', async () => {
+      const [parts, entriesOf] = await fields();
       edits.dialog(title, [quiet(hint), parts], 'Send', async form => {
         const entries = await entriesOf(form.values);
         return { path, send: url => form.send(url, entries) };
@@ -84,13 +84,20 @@ export function commands(edits) {
       'Replace the tests',
       'All permitted attempts are marked again. If you use a solution, send it again.',
       '/tests',
-      () => {
+      async () => {
         const [parts, files] = testFields();
+        const check = await ask(address('evaluation', it.tests.evaluation)).catch(() => ({}));
+        const limit = input('test_timeout_s', 'Seconds for each test', {
+          type: 'number',
+          min: 1,
+          value: Number.isInteger(check.test_timeout_s) ? check.test_timeout_s : '',
+          placeholder: '30, unless your tests set it',
+        });
         return [
-          [parts, scaleField({ value: it.scale }), trustField()],
-          async ({ scale, trust_tests }) => ({
+          [parts, scaleField({ value: it.scale }), limit, trustField()],
+          async ({ scale, test_timeout_s, trust_tests }) => ({
             settings: { scale: +scale || undefined },
-            options: trust_tests ? { trust_tests } : undefined,
+            options: { test_timeout_s: +test_timeout_s || undefined, trust_tests: trust_tests || undefined },
             ...(await files()),
           }),
         ];

@@ -416,25 +416,15 @@ static int create_assignment(struct invocation *self, struct err *err)
     return 0;
 }
 
-static bool has_solution(const struct invocation *self)
-{
-    return json_in_bool(json_object_get(self->assignment, "tests"), "solution", false);
-}
-
 static int change_tests(struct invocation *self, struct err *err)
 {
     owned_json *settings = json_object();
     owned_buf out = BUF_INIT;
     owned_json *before = json_incref(self->assignment);
-    bool had_solution = has_solution(self);
     if (send_tests(self, "/tests", self->operands[0], settings, err) != 0)
         return err->code;
     if (self->options->is_dry_run)
         return 0;
-    if (had_solution && !has_solution(self))
-        (void)fputs("warning: the earlier tests had a solution and these have none, which can "
-                    "change the weights; --solution names one\n",
-                    stderr);
     if (!has_stopped_waiting(self) && await_marks(self, err) != 0)
         return err->code;
     if (has_stopped_waiting(self))

@@ -4,9 +4,12 @@
  * running the tests; for the previous tests, results add the generated ones. */
 #include "node/submit/comparison.h"
 
+#include "node/doc/doc_options.h"
 #include "node/marks/visibility.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/message.h"
+#include "proto/base/str.h"
 
 #include <assert.h>
 #include <string.h>
@@ -250,8 +253,30 @@ static void list_lost(struct comparison *self, const json_t *gone)
     }
 }
 
+/* An instructor who has sent one module instead of all may correct that module again, so Python
+ * files stay lost until they come back. Only the previous remarks still have their names. */
+static void list_lost_before(struct comparison *self, const struct doc_req *previous,
+                             struct doc_words files)
+{
+    for (size_t r = 0; r < previous->remark_count; r++) {
+        const char *why = previous->remarks[r].why;
+        owned_mem char *names =
+            str_starts_with(why, openings[LOST]) ? mem_strdup(why + strlen(openings[LOST])) : NULL;
+        for (char *rest = names; rest;) {
+            const char *path = strsep(&rest, ",");
+            path += strspn(path, ": ");
+            bool is_back = find_module(&self->now, &self->before, path) != NULL;
+            for (size_t f = 0; f < files.count; f++)
+                is_back |= strcmp(files.items[f], path) == 0;
+            if (!is_back && str_ends_with(path, ".py"))
+                note_change(self, LOST, (struct test){path, "", ""});
+        }
+    }
+}
+
 void comparison_list(const struct doc *previous, const struct doc_grading *now,
-                     struct doc_words listed, const json_t *gone, struct opt_list *notes)
+                     struct doc_words listed, struct doc_words files, const json_t *gone,
+                     struct opt_list *notes)
 {
     assert(previous->req && previous->req->grading);
     struct comparison self = {.arrived = json_object()};
@@ -265,6 +290,7 @@ void comparison_list(const struct doc *previous, const struct doc_grading *now,
     add_results(&self, &check);
     add_unlisted_modules(&self.before);
     list_lost(&self, gone);
+    list_lost_before(&self, previous->req, files);
     list_arrived(&self);
     for (size_t i = 0; i < self.before.count; i++)
         follow_cases(&self, self.before.tests[i], i < self.before.listed_count);
@@ -275,6 +301,38 @@ void comparison_list(const struct doc *previous, const struct doc_grading *now,
     json_decref(self.arrived);
     side_fini(&self.before);
     side_fini(&self.now);
+}
+
+static void note_option(struct opt_list *notes, const char *what, const char *remedy)
+{
+    owned_mem char *text =
+        mem_printf("%s no longer applies; to keep it, send it again with %s", what, remedy);
+    opt_list_add(notes, text);
+}
+
+void comparison_list_options(const struct doc_req *previous, const struct doc_grading *now,
+                             const struct doc_options *options, struct opt_list *notes)
+{
+    const struct doc_grading *before = previous->grading;
+    owned_mem char *limit =
+        mem_printf("the time limit of %g s for each test", before->test_timeout_ms / 1e3);
+    if (before->is_timeout_chosen && !now->is_timeout_chosen &&
+        now->test_timeout_ms != before->test_timeout_ms)
+        note_option(notes, limit, "--test-timeout");
+    if (before->control_count > DOC_CONTROL_SOLUTION && now->control_count <= DOC_CONTROL_SOLUTION)
+        note_option(notes, "the solution, which decides on the weights,", "--solution");
+    if (before->trusts_tests && !now->trusts_tests)
+        note_option(notes, "your trust in the tests", "--trust-tests");
+    if ((before->counts_own || before->keeps_own) && !now->counts_own && !now->keeps_own)
+        note_option(notes, "the setting own_tests", "testmesh.ini");
+    for (const struct doc_option *row = doc_options_rows;
+         row < doc_options_rows + doc_options_row_count; row++) {
+        owned_mem char *name = mem_printf("the option %s", row->field.key);
+        if (row->form != DOC_FORM_DERIVED && field_is_set(&row->field, &previous->options) &&
+            !field_is_set(&row->field, options) && strcmp(row->field.key, "test_timeout_s") != 0)
+            note_option(notes, name,
+                        strcmp(row->field.key, "python") == 0 ? "--python" : "the field `options`");
+    }
 }
 
 bool comparison_advises_move(const struct doc *previous)

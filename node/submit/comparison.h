@@ -9,9 +9,16 @@
 
 /* Adds sentences for the staff to `notes`: the files that are gone, the hidden tests of which
  * students will see more, and the tests that cannot be compared. The new tests have not run yet;
- * `listed` has their functions as "MODULE::NAME". `gone` is as in struct given, and may be NULL. */
+ * `listed` has their functions as "MODULE::NAME", and `files` their other Python files. `gone` is
+ * as in struct given, and may be NULL. */
 void comparison_list(const struct doc *previous, const struct doc_grading *now,
-                     struct doc_words listed, const json_t *gone, struct opt_list *notes);
+                     struct doc_words listed, struct doc_words files, const json_t *gone,
+                     struct opt_list *notes);
+
+/* Adds a sentence for each option of the previous tests that the new ones lack, with the way to
+ * restore it. For an assignment, whose tests inherit no options. */
+void comparison_list_options(const struct doc_req *previous, const struct doc_grading *now,
+                             const struct doc_options *options, struct opt_list *notes);
 
 /* Whether the evaluation warns that its tests belong in another place. */
 bool comparison_advises_move(const struct doc *previous);

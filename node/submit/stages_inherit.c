@@ -104,7 +104,9 @@ static int compare_with_previous(struct submit *self, const struct submit_event 
                                  const struct submit_facts *facts, struct err *err)
 {
     struct submit_grading *now = &self->grading;
-    const json_t *gone = get_uploaded_tests(self)->gone;
+    const struct given *given = get_uploaded_tests(self);
+    const struct doc_words files = {(const char *const *)given->files, given->file_count};
+    const json_t *gone = given->gone;
     bool has_previous = event->doc && event->doc->req && doc_has_given_tests(event->doc->req);
     __attribute__((cleanup(opt_list_fini))) struct opt_list notes = {0};
     (void)facts;
@@ -113,7 +115,7 @@ static int compare_with_previous(struct submit *self, const struct submit_event 
         submit_grading_warn(now, "this node cannot get the previous tests, so it cannot name all "
                                  "files that are gone and all tests that become visible");
     if (has_previous)
-        comparison_list(event->doc, &now->doc, doc_words_of(&now->listed), gone, &notes);
+        comparison_list(event->doc, &now->doc, doc_words_of(&now->listed), files, gone, &notes);
     for (size_t i = 0; i < notes.count; i++)
         submit_grading_warn(now, notes.items[i]);
     return 0;

@@ -5,6 +5,7 @@
 
 #include "node/apps/assignments/derived_doc.h"
 #include "node/doc/doc_copy.h"
+#include "node/submit/comparison.h"
 #include "proto/base/mem.h"
 
 /* ---- the previous tests ---------------------------------------------------------------------- */
@@ -75,7 +76,24 @@ static int take_over(struct submit *self, const struct submit_event *event,
 
 static const struct submit_stage stage_take_over = {request_previous_doc, take_over};
 
-/* The stages of SUBMIT_CHECK in node/submit/submit.c, with five more among them. */
+static int name_lost_options(struct submit *self, const struct submit_event *event,
+                             const struct submit_facts *facts, struct err *err)
+{
+    __attribute__((cleanup(opt_list_fini))) struct opt_list notes = {0};
+    (void)facts;
+    (void)err;
+    if (derived_doc_is_check(event->doc, self->input.assignment))
+        comparison_list_options(event->doc->req, &self->grading.doc, &self->input.options.doc,
+                                &notes);
+    for (size_t i = 0; i < notes.count; i++)
+        submit_grading_note(&self->grading, notes.items[i]);
+    return 0;
+}
+
+static const struct submit_stage stage_name_lost_options = {request_previous_doc,
+                                                            name_lost_options};
+
+/* The stages of SUBMIT_CHECK in node/submit/submit.c, with six more among them. */
 const struct submit_stage *const replace_tests_stages[] = {
     &submit_stage_admit,
     &submit_stage_look_up_key,
@@ -91,6 +109,7 @@ const struct submit_stage *const replace_tests_stages[] = {
     &submit_stage_compare_previous,
     &submit_stage_derive_solution,
     &submit_stage_add_controls,
+    &stage_name_lost_options,
     &submit_stage_conceal,
     &submit_stage_store,
     &submit_stage_build_request,

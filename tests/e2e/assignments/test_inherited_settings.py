@@ -1,6 +1,7 @@
 """New tests of an assignment inherit testmesh.ini, so that no hidden test is shown by mistake."""
 from __future__ import annotations
 
+import json
 from pathlib import Path
 from typing import Iterator
 
@@ -95,13 +96,12 @@ def test_an_empty_section_shows_all_tests(school: Node) -> None:
     course = Course.create(school, STAFF, {**TESTS, "testmesh.ini": INI + "test_one[1] = name\n"}, "Ana\n")
     course.hand_in("Ana", CALC)
     moved = {"tests/test_open.py": OPEN["test_open.py"], "tests/test_final.py": EXAM}
-    gone, shown = replace(course, {**moved, "testmesh.ini": "[hidden]"})
-    assert gone.endswith("are gone: test_exam.py, test_open.py")
+    placed, gone, shown = replace(course, {**moved, "testmesh.ini": "[hidden]"})
+    assert "placed at the top" in placed and gone.endswith("are gone: test_exam.py")
     assert sorted(shown.split(": ")[-1].split(", ")) == [
-        "tests/test_final.py::test_a", "tests/test_final.py::test_b", "tests/test_open.py::test_one[1]",
-        "tests/test_open.py::test_quiz"]
-    assert replace(course, {**moved, "testmesh.ini": ""}) == []
-    assert replace(course, moved) == [WHOLE]
+        "test_final.py::test_a", "test_final.py::test_b", "test_open.py::test_one[1]", "test_open.py::test_quiz"]
+    assert replace(course, {**moved, "testmesh.ini": ""}) == [placed, gone]
+    assert replace(course, moved) == [placed, WHOLE, gone]
     assert results(course) == (10, ["quiz", "exam"])
 
 
@@ -141,3 +141,25 @@ def test_any_node_inherits_and_lost_settings_are_not_guessed(tmp_path: Path) -> 
         refused = send(course, TESTS)
         assert refused.status == 503 and "[hidden]" in refused.json()["detail"]
         assert send(course, {**TESTS, "testmesh.ini": INI}).status == 200
+
+
+@pytest.mark.ci
+def test_a_module_stays_gone_until_it_comes_back(school: Node) -> None:
+    course = Course.create(school, STAFF, TESTS, "Ana\n")
+    for tests, count in (OPEN, 1), ({"test_open.py": OPEN["test_open.py"] + "# again\n"}, 1), (TESTS, 0):
+        assert [note.endswith("are gone: test_exam.py") for note in replace(course, tests)] == [True] * count
+
+
+@pytest.mark.ci
+def test_options_that_are_not_sent_again_are_named(school: Node) -> None:
+    course = Course.create(school, STAFF, TESTS, "Ana\n")
+    options = json.dumps({"test_timeout_s": 6, "trust_tests": True, "timeout_s": 100}).encode()
+    form = [("tests", "tests.zip", zips.of_files(TESTS)), ("options", None, options)]
+    for _ in range(2):
+        response = course.ask("POST", course.path + "/tests", form).json()
+        assert "no longer" not in str(response["notes"])
+    assert course.get(f"/evaluation/{response['tests']['evaluation']}?wait=180")["test_timeout_s"] == 6
+    assert [note.partition(" no longer applies; ")[::2] for note in replace(course, TESTS)] == [
+        ("tests: the time limit of 6 s for each test", "to keep it, send it again with --test-timeout"),
+        ("tests: your trust in the tests", "to keep it, send it again with --trust-tests"),
+        ("tests: the option timeout_s", "to keep it, send it again with the field `options`")]
