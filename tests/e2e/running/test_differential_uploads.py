@@ -50,6 +50,7 @@ class Upload:
         self.paths = self._choose_paths(suite.words) if dice.random() < 0.5 else []
         self.may_clash = not has_packages and "--import-mode=importlib" not in suite.words
         words = [word for word in suite.words if word != "." or not self.paths]
+        self.options = [word for word in words if word != "."]
         self.files["pytest.ini"] += f"addopts = {shlex.join(words)}\n"
         if not words and dice.random() < 0.7:  # the node may then list the modules without pytest
             del self.files["pytest.ini"]
@@ -100,12 +101,13 @@ def run_pytest(folder: pathlib.Path, *words: str) -> tuple[Done, Outcomes]:
     return done, outcomes
 
 
-def find_unfounded(folder: pathlib.Path, claims: set[tuple[str, str]]) -> set[tuple[str, str]]:
+def find_unfounded(folder: pathlib.Path, options: list[str], claims: set[tuple[str, str]]) -> set[tuple[str, str]]:
     """Returns the outcomes that pytest gives neither to a test's module nor to the test alone, as after a crash.
     spoil.py stands for the modules before it in a process, and tail.py for those after it."""
     for is_alone, before, after in itertools.product((False, True), ([], ["-p", "spoil"]), ([], ["tail.py"])):
         for name in sorted({test if is_alone else test.partition("::")[0] for test, _ in claims}):
-            claims = claims - set(run_pytest(folder, *TO_THE_END, "-o", "addopts=", *before, name, *after)[1].items())
+            words = "-o", "addopts=", *options, *TO_THE_END, *before, name, *after
+            claims = claims - set(run_pytest(folder, *words)[1].items())
     return claims
 
 
@@ -165,4 +167,5 @@ def test_an_upload_is_judged_as_promised(nodes: dict[int, Node], tmp_path: pathl
     if sent.returncode == 0:
         assert "failed" not in found.values() and {test for test in expected if "::" in test} <= set(found)
         assert is_green or "failed" in expected.values() or not upload.is_strict
-    assert not find_unfounded(folder, {item for item in found.items() if item[1] != "failed"} - set(expected.items()))
+    claims = {item for item in found.items() if item[1] != "failed"} - set(expected.items())
+    assert not find_unfounded(folder, upload.options, claims)
