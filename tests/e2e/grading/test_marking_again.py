@@ -36,6 +36,7 @@ def test_files_that_are_gone_and_tests_that_show(desk: Desk) -> None:
     desk.write({"fixed/testmesh.ini": "[hidden]\n"})
     desk.type("rerun ID --tests fixed")
     assert desk.warnings("tests-changed") == [
+        "the new tests replace the previous ones as a whole, so these files are gone: tests/test_more.py",
         "these hidden tests become visible to students: tests/test_plot.py::test_b"]
 
 
