@@ -14,6 +14,7 @@ from describe_job import (
     Command, Installs, Named, find_checkout, find_invocation, list_commands, list_named, read_installs,
     read_installs_as_released,
 )
+from describe_places import is_within
 from describe_project import TOP, Project, strings
 from describe_reader import mask_credentials
 from describe_request import Request, extras_of, groups_of
@@ -35,10 +36,6 @@ class Ci(NamedTuple):
     installs: Installs
     declared_pythons: List[int]  # minor versions, of this job and of others
     named: Sequence[Named] = ()  # `installs` lacks these
-
-
-def is_within(path: str, folder: str) -> bool:
-    return (path + "/").startswith(folder + "/")
 
 
 def read_arguments(command: Command, call: Invocation) -> List[Argument]:

@@ -26,8 +26,8 @@ VALUED = re.compile(VALUED_PIP.pattern + r"|-[pC]|--(package|project|directory|r
 PLAIN_START = re.compile(r"(sudo |(poetry|pipenv|pdm|uv) run )?(\S*(python|PYTHON)\S* (-I )?-m ?)?"
                          r"(\S*pip[\d.]* install|uv pip|uvx|uv run|(uv|poetry|pdm) add) ")
 PLAIN_OPTION = re.compile(r"-[Uqvrce]\S*|--(upgrade|quiet|requirement|constraint|editable|user|system|pre"
-                          r"|no-cache(-dir)?|force-reinstall|upgrade-strategy|progress-bar|prefer-binary|only-binary|group|dev"
-                          r"|disable-pip-version-check|break-system-packages)(=.*)?")
+                          r"|no-cache(-dir)?|force-reinstall|upgrade-strategy|progress-bar|prefer-binary|only-binary"
+                          r"|group|dev|disable-pip-version-check|break-system-packages)(=.*)?")
 # The fields of Installs to which an option adds its value; "-" subtracts it. A tool's own row comes first.
 OPTIONS = {
     "-r": "files", "--requirement": "files", "--requirements": "files", "--with-requirements": "files",

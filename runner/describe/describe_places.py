@@ -24,6 +24,10 @@ def find_repository_top(root: str) -> str:
     return root[:-len(end)] if end != "/" and root.endswith(end) else root
 
 
+def is_within(path: str, folder: str) -> bool:
+    return (path + "/").startswith(folder + "/")
+
+
 def find_name_clash(root: str, modules: Iterable[str]) -> Optional[str]:
     """Returns a sentence on the first two test modules, or their outermost packages, that pytest's default import mode
     gives one name; None if there are none. `modules` are absolute paths, or relative to `root`."""

@@ -10,13 +10,11 @@ from typing import Any, Iterator
 
 import pytest
 
+from describe_places import is_within
+
 from .installed import read_run
 
 MAJOR = int(pytest.__version__.split(".")[0])
-
-
-def is_in(path: str, folder: str) -> bool:
-    return (path + os.sep).startswith(folder + os.sep)
 
 
 class Chosen:
@@ -29,7 +27,7 @@ class Chosen:
 
     def includes(self, path: str) -> bool:
         """Whether a file or folder is chosen, or is a folder above a chosen one. Without paths, everything is."""
-        return not self.paths or any(is_in(path, each) or is_in(each, path) for each in self.paths)
+        return not self.paths or any(is_within(path, each) or is_within(each, path) for each in self.paths)
 
     def _ignores(self, path: str) -> bool | None:
         """Before version 8, the __init__.py of a package stands for the whole package."""
