@@ -36,7 +36,10 @@ def fixture_course(staffed: Node) -> Course:
 
 
 def stored(course: Course) -> Any:
-    blobs = sorted(Path(course.node.data, "blobs").rglob("*"))
+    """A worker deletes an upload's temporary files after the response, so this waits for it."""
+    folder = Path(course.node.data, "blobs")
+    course.node.wait_until(lambda: not list(folder.glob("tmp/*")), "the temporary files to be deleted")
+    blobs = sorted(folder.rglob("*"))
     assert blobs
     return course.read(), course.ask("GET", course.path + "/links.csv").body, blobs
 
