@@ -15,7 +15,7 @@ static int on_ini_row(void *arg, const struct ini_row *row, struct err *err)
 {
     struct key *self = arg;
     (void)err;
-    if (row->kind == INI_SOLUTION) {
+    if (row->setting == SETTING_SOLUTION) {
         buf_clear(&self->value);
         buf_puts(&self->value, row->value);
         self->line = row->line;

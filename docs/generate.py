@@ -24,6 +24,8 @@ TOKENS = {"operator": "the operator token", "account": "the token of an account"
 METRICS = {"metrics": "Node", "metrics_work": "Evaluations, environments and the store", "metrics_mesh": "Mesh",
            "metrics_http": "HTTP", "metrics_process": "Process and disk", "metrics_calls": "Scripts"}
 INI_TYPES = {None: "", "bool": " (true or false)", "args": " (list)"}
+SETTING_COLUMNS = ("key", "default", "in_project", "in_class", "in_mirror", "rule", "example", "sentence")
+SOURCES = {"R": "request", "I": "instructor", "P": "project", "E": "earlier", "F": "format"}
 
 Json = Dict[str, Any]
 Blocks = Iterator[str]  # the headings, paragraphs, lists and tables of a page
@@ -296,11 +298,40 @@ def metrics() -> Blocks:
         yield table("Metric Type Labels Meaning", families(path.read_text("utf-8")))
 
 
+def setting_rows() -> dict[str, list[SimpleNamespace]]:
+    """The rows of settings.tbl, by group."""
+    _, *groups = re.split(r"/\* ---- (.+) ---- \*/", (ROOT / "proto/base/settings.tbl").read_text("utf-8"))
+    cell = rf", +({STRING}|NULL)"
+    found = {}
+    for title, text in zip(groups[::2], groups[1::2]):
+        rows = re.findall(rf"^SETTING\(\w+{cell}, +\w+(?:\(.*?\))?{cell * 7}\)", text, re.M)
+        assert len(rows) == text.count("SETTING("), f"cannot read a row of settings.tbl under {title!r}"
+        found[title] = [SimpleNamespace(**dict(zip(SETTING_COLUMNS, map(unquote, row)))) for row in rows]
+    return found
+
+
+def settings_page() -> str:
+    """The page is written by hand, except for the table after each marker."""
+    groups = setting_rows()
+    tables = {title: table("Key Example Default Meaning",
+                           ([f"`{row.key}`", f"`{row.example}`", row.default and f"`{row.default}`", row.sentence]
+                            for row in rows)) for title, rows in groups.items()}
+    by_sources: dict[tuple[str, ...], list[str]] = {}
+    for row in (row for rows in groups.values() for row in rows):
+        by_sources.setdefault((row.in_project, row.in_class, row.in_mirror), []).append(f"`{row.key}`")
+    tables["sources"] = table("Settings Project Class Mirror", (
+        [", ".join(keys), *(", ".join(map(SOURCES.__getitem__, letters)) or "–" for letters in modes)]
+        for modes, keys in by_sources.items()))
+    return re.sub(r"(<!-- docs/generate.py writes the table (\w+)\. -->\n\n)(?:\|.*\n)*",
+                  lambda found: found[1] + tables[found[2]] + "\n", (REFERENCE / "settings.md").read_text("utf-8"))
+
+
 def pages(program: str) -> dict[Path, str]:
     blocks = {"commands": commands(program), "options": options(program), "plugin": plugin(), "api": api(),
               "errors": errors(), "codes": codes(), "rules": rules(), "metrics": metrics(), "fallbacks": fallbacks()}
     notice = "<!-- Written by docs/generate.py. Do not edit. -->"
-    return {REFERENCE / f"{name}.md": "\n\n".join([notice, *page]) + "\n" for name, page in blocks.items()}
+    whole = {REFERENCE / f"{name}.md": "\n\n".join([notice, *page]) + "\n" for name, page in blocks.items()}
+    return {**whole, REFERENCE / "settings.md": settings_page()}
 
 
 if __name__ == "__main__":

@@ -311,4 +311,6 @@ def test_the_code_asks_for_exactly_the_rules_of_the_table():
              for name in RULE_IN_PYTHON.findall(read_code(path))}
     asked.update(name for path in sources() if path.startswith("node/")
                  for name in re.findall(r"\bRULE_([A-Z_]+)", read_code(path)))
+    with open(os.path.join(ROOT, "proto/base/settings.tbl"), encoding="utf-8") as table:
+        asked.update(re.findall(r'(?:"[RIPEF]*", +){3}"([A-Z_]+)', table.read()))
     assert asked - {"COUNT"} == set(re.findall(r"^RULE\((\w+)", read_code("node/doc/rules.tbl"), re.M))

@@ -35,6 +35,6 @@ def test_the_page_of_settings_has_exactly_the_known_keys(monkeypatch: pytest.Mon
     monkeypatch.syspath_prepend(ROOT / "runner")
     from formats._survey import KEYS
 
-    page, source = read("docs/reference/settings.md"), read("proto/base/ini_keys.c")
-    assert set(re.findall(r"^\| `(\w+)` \|", page, re.M)) == {*KEYS, *re.findall(r'\{"testmesh", "(\w+)"', source)}
-    assert set(re.findall(r"^\[(\w+)\]$", page, re.M)) == set(re.findall(r'\{"(\w+)", NULL', source))
+    page, source = read("docs/reference/settings.md"), read("proto/base/settings.tbl")
+    assert set(re.findall(r"^\| `(\w+)` \|", page, re.M)) == {*KEYS, *re.findall(r'\(\w+, +"(\w+)"', source)}
+    assert set(re.findall(r"^\[(\w+)\]$", page, re.M)) == {"testmesh", *re.findall(r'"\[(\w+)\]"', source)}

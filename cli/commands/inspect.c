@@ -8,6 +8,7 @@
 #include "cli/verb.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
+#include "proto/base/setting.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -61,7 +62,8 @@ static const struct opt_table table = {
     .examples = "my-project\n"
                 "class.zip --tests tests\n",
     .about = "Shows what testmesh finds in a folder or a zip, and why: the projects, the files "
-             "that look like test modules, and the packages to install. Several projects are "
+             "that look like test modules, the packages to install, and the settings of testmesh.ini. "
+             "Several projects are "
              "shown as a table. No project code runs. The final "
              "list of modules comes from pytest when the tests run.",
     .rows = rows,
@@ -158,6 +160,56 @@ static void put_tests(const json_t *described, bool has_given, size_t limit, str
         put_line("note", json_in_str(described, "near", ""), out);
 }
 
+/* Lists the settings that a testmesh.ini changes. `file` is as describe.py quotes it. */
+static void put_settings(const json_t *file, bool has_given, struct buf *out)
+{
+    struct setting_sources sources = {.mode = has_given ? IN_CLASS : IN_PROJECT};
+    enum setting_source source = setting_offer_file(&sources, file);
+    for (enum setting setting = 0; setting < SETTING_COUNT; setting++) {
+        struct setting_value value = setting_resolve(&sources, setting);
+        if (value.origin != source)
+            continue;
+        owned_mem char *text =
+            mem_printf("%s%s %.200s (%s)", setting_key(setting),
+                       setting_type(setting) == TYPE_SECTION ? ":" : " =",
+                       value.text + strspn(value.text, "\n"), json_in_str(file, "path", ""));
+        for (char *end = strchr(text, '\n'); end != NULL; end = strchr(end, '\n'))
+            *end = ' ';
+        put_line("setting", text, out);
+    }
+}
+
+static void add_note(json_t *described, const char *text)
+{
+    json_array_append_new(json_object_get(described, "notes"), json_string(text));
+    json_array_append_new(json_object_get(described, "note_codes"), json_null());
+}
+
+/* Adds the fields and notes that a node would work out from the project's testmesh.ini. */
+static void resolve_settings(json_t *described, bool has_given, bool is_replaced)
+{
+    json_t *stated = json_object_get(json_object_get(described, "settings"), "stated");
+    if (is_replaced && json_object_size(stated) > 0) {
+        json_object_clear(stated);
+        add_note(described, "the project's testmesh.ini is replaced by the instructor's");
+    }
+    struct setting_sources sources = {.mode = has_given ? IN_CLASS : IN_PROJECT};
+    enum setting_source source = setting_offer_file(&sources, json_object_get(described, "settings"));
+    uint32_t dist = setting_resolve(&sources, SETTING_DIST).number;
+    uint32_t is_independent = setting_resolve(&sources, SETTING_INDEPENDENT).number;
+    struct setting_value preload = setting_resolve(&sources, SETTING_PRELOAD);
+    owned_json *run = json_pack("{s:{s:s}}", "run", "preload",
+                                setting_word(SETTING_PRELOAD, preload.number));
+    owned_mem char *ignored = setting_explain_ignored(&sources, source);
+    json_object_set_new(described, "divides", json_boolean(dist == DIST_LOAD));
+    json_object_set_new(described, "undivided", json_boolean(dist == DIST_NO));
+    json_object_set_new(described, "independent", json_boolean(is_independent));
+    if (preload.origin == source)
+        json_object_update_recursive(described, run);
+    if (ignored != NULL)
+        add_note(described, ignored);
+}
+
 static void put_project(const char *name, const char *root, const json_t *described, bool has_given,
                         size_t limit, struct buf *out)
 {
@@ -189,6 +241,7 @@ static void put_project(const char *name, const char *root, const json_t *descri
     const json_t *migrate = json_object_get(json_object_get(described, "migration"), "commands");
     if (!has_given && json_is_string(json_array_get(migrate, 0)))
         put_line("migrates", json_string_value(json_array_get(migrate, 0)), out);
+    put_settings(json_object_get(described, "settings"), has_given, out);
     put_tests(described, has_given, limit, out);
     size_t i;
     json_t *note;
@@ -227,6 +280,7 @@ struct inspection {
     struct buf out;
     size_t projects, modules, without_python;
     bool has_given;      /* tests of the instructor's: in the upload, or --tests */
+    bool has_given_settings; /* they have a testmesh.ini */
     struct buf given;    /* lines about them */
     bool is_class;       /* the projects are rows of `list` */
     struct tabular list;
@@ -349,6 +403,8 @@ static int add_project(struct inspection *self, const json_t *project, struct er
                              self->parts, err);
     if (described == NULL)
         return err->code;
+    if (failure == NULL)
+        resolve_settings(described, self->has_given, self->has_given_settings);
     self->modules += json_array_size(candidates_of(described));
     if (self->options->shared.json)
         add_json(self, project, described);
@@ -372,6 +428,16 @@ static void put_texts(const char *title, const json_t *texts, const char *betwee
     buf_puts(out, json_array_size(texts) > 0 ? "\n" : "");
 }
 
+static void add_given_settings(struct inspection *self, const json_t *file)
+{
+    self->has_given_settings = file != NULL;
+    struct setting_sources sources = {.mode = IN_CLASS};
+    owned_mem char *ignored = setting_explain_ignored(&sources, setting_offer_file(&sources, file));
+    put_settings(file, true, &self->given);
+    if (ignored != NULL)
+        put_line("note", ignored, &self->given);
+}
+
 static int add_given(struct inspection *self, struct unpack *unpack, const json_t *tests,
                      struct err *err)
 {
@@ -390,6 +456,7 @@ static int add_given(struct inspection *self, struct unpack *unpack, const json_
               json_object_get(json_object_get(tests, "given"), "modules"), ", ", &self->given);
     if (self->given.len == 0)
         buf_puts(&self->given, "warning: no file of your tests looks like a test module\n");
+    add_given_settings(self, json_object_get(found, "settings"));
     return 0;
 }
 

@@ -219,9 +219,9 @@ static void put_quoted(const char *text, struct buf *out)
 static int take_recipe_row(void *arg, const struct ini_row *row, struct err *err)
 {
     (void)err;
-    if (row->kind == INI_SETUP && *row->value != '\0')
+    if (row->setting == SETTING_SETUP && *row->value != '\0')
         print_note("does not run the set-up step: ", row->value);
-    if (row->kind != INI_ENV)
+    if (row->setting != SETTING_ENV)
         return 0;
     owned_mem char *assignment = mem_printf("%s=%s", row->key, row->value);
     put_quoted(assignment, arg);

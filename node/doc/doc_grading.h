@@ -10,6 +10,7 @@
 
 #include "node/doc/doc_function.h"
 #include "node/doc/rules.h"
+#include "proto/base/setting.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -154,6 +155,11 @@ const struct doc_hidden *doc_find_hiding_rule(const struct doc_grading *self, co
 
 /* Returns the highest possible mark, which is DOC_SCALE_DEFAULT if `self` is NULL or sets none. */
 uint32_t doc_scale(const struct doc_grading *self);
+
+static inline enum setting_own_tests doc_own_tests_setting(const struct doc_grading *self)
+{
+    return self->counts_own ? OWN_TESTS_COUNT : self->keeps_own ? OWN_TESTS_KEEP : OWN_TESTS_SKIP;
+}
 
 /* Returns a deep copy in `arena`, or NULL if `from` is NULL. */
 struct doc_grading *doc_copy_grading(struct arena *arena, const struct doc_grading *from);

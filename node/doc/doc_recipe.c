@@ -1,5 +1,5 @@
-/* Helpers for recipes, the records of how projects were set up: parses the date of the packages,
- * compares the choices of two preparations, and copies the set-up that a rerun keeps. */
+/* Helpers for recipes, the records of how projects were set up: compares the choices of two
+ * preparations, and copies the set-up that a rerun keeps. */
 #include "node/doc/doc_recipe.h"
 
 #include "node/doc/doc_tables.h"
@@ -7,24 +7,6 @@
 #include "proto/base/str.h"
 
 #include <string.h>
-#include <time.h>
-
-bool doc_read_date(const char *text, char out[static DOC_DATE_TEXT])
-{
-    static const char *const formats[] = {"%Y-%m-%d", "%Y/%m/%d", "%Y.%m.%d"};
-    if (strcasecmp(text, "none") == 0) {
-        memcpy(out, "none", sizeof "none");
-        return true;
-    }
-    for (size_t i = 0; i < countof(formats); i++) {
-        struct tm date = {0};
-        const char *rest = strptime(text, formats[i], &date);
-        int day = date.tm_mday; /* timegm() moves 30 February into March */
-        if (rest && *rest == '\0' && timegm(&date) >= 0 && date.tm_mday == day)
-            return strftime(out, DOC_DATE_TEXT, "%Y-%m-%d", &date) > 0;
-    }
-    return false;
-}
 
 bool doc_choice_is_equal(const char *a, const char *b)
 {

@@ -12,7 +12,6 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define DOC_DATE_TEXT      sizeof "2020-08-07"
 #define DOC_VERSIONS_MAX   65536     /* bytes of one list of package versions */
 #define DOC_KEPT_BYTES_MAX (1 << 20) /* bytes of all such lists in one request */
 
@@ -65,10 +64,6 @@ struct doc_kept {
     const char *python;   /* "3.11" */
     const char *versions; /* NAME==VERSION on each line; at most DOC_VERSIONS_MAX bytes */
 };
-
-/* Reads a value of `as_of`: "none", or a day with the year first, such as "2020/8/7", which becomes
- * "2020-08-07". Returns false for other text, and for a day that does not exist. */
-bool doc_read_date(const char *text, char out[static DOC_DATE_TEXT]);
 
 /* The first function compares two texts that may be NULL. The second compares all choices. */
 bool doc_choice_is_equal(const char *a, const char *b);

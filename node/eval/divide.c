@@ -222,14 +222,10 @@ static void divide_files(struct executor *executor, const struct doc *doc, struc
     plan->module_count = count;
 }
 
-const char *divide_plan(struct executor *executor, const struct doc *doc, bool project_wants_parts,
-                        struct division *out, struct doc_plan *plan)
+const char *divide_plan(struct executor *executor, const struct doc *doc, struct division *out,
+                        struct doc_plan *plan)
 {
-    const struct doc_options *options = &doc->req->options;
-    bool is_requested =
-        options->dist == DOC_DIST_LOAD ||
-        (options->dist == DOC_DIST_AS_SET && !options->is_undivided && project_wants_parts);
-    if (!is_requested || plan->module_count == 0 || plan->setup.outcome != OUTCOME_NONE)
+    if (plan->module_count == 0 || plan->setup.outcome != OUTCOME_NONE)
         return NULL;
     const char *obstacle = find_obstacle(doc->req, plan);
     if (!obstacle)

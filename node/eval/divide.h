@@ -17,11 +17,10 @@ struct division {
     struct slices *slices;
 };
 
-/* Divides the long files of `plan`, if the request asks for that, or leaves it to the project and
- * `project_wants_parts` is set. `plan` then borrows from `out`, which must be zeroed. Returns a
- * static note for the user if division is requested but impossible, else NULL. */
-const char *divide_plan(struct executor *executor, const struct doc *doc, bool project_wants_parts,
-                        struct division *out, struct doc_plan *plan);
+/* Divides the long files of `plan`, which then borrows from `out`. That must be zeroed. Returns a
+ * static note for the user if division is impossible, else NULL. */
+const char *divide_plan(struct executor *executor, const struct doc *doc, struct division *out,
+                        struct doc_plan *plan);
 void divide_fini(struct division *self);
 
 /* Adds the times of the slices in `report` to a module's result `rec`, which then borrows

@@ -26,7 +26,7 @@ static void record_failure(void *arg, const char *module, size_t modules_before,
     variables_mask_cases(&project->secrets, cases);
     if (cases->len == 0)
         return;
-    bool is_independent = project_is_independent(project, doc->req);
+    bool is_independent = project_is_independent(project);
     json_out_init(&out, &project->early);
     json_out_open_object(&out);
     json_out_key_str(&out, "module", module);

@@ -134,7 +134,7 @@ void project_find_basis(const struct project *project, struct versions_basis *ou
 struct prepared *project_prepared(const struct project *project, bool is_given);
 
 /* Whether its request or its testmesh.ini says that the modules of a ready project are independent. */
-bool project_is_independent(const struct project *project, const struct doc_req *req);
+bool project_is_independent(const struct project *project);
 
 /* Instead of project_prepare(): gives the chore back to its leader after a short pause. */
 void project_postpone(struct project *project);

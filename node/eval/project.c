@@ -167,7 +167,7 @@ static const char **list_notes(const struct prepared *prepared, const char *firs
 {
     const struct describe *describe = &prepared->describe;
     const char **all =
-        mem_new_array(prepared->placed.count + describe->note_count + 6, sizeof *all);
+        mem_new_array(prepared->placed.count + describe->note_count + 4, sizeof *all);
     all[0] = first;
     *count = first != NULL;
     for (size_t i = 0; i < prepared->placed.count; i++)
@@ -193,7 +193,7 @@ static void add_rules(const struct project *project, const struct prepared *prep
         return;
     const struct doc_options *options = &doc->req->options;
     const struct prepared *own = project->own ? project->own : prepared;
-    bool is_asked = own->recipe.is_undivided || options->coverage == DOC_COVERAGE_REPORT;
+    bool is_asked = recipe_is_undivided(&own->recipe) || options->coverage == DOC_COVERAGE_REPORT;
     bool fits = job_options_fits_one_process(plan->modules, plan->module_count);
     plan->fault = own->fault;
     plan->is_undivided = fits && (is_asked || own->is_undivided);
@@ -207,22 +207,18 @@ static void add_rules(const struct project *project, const struct prepared *prep
                    "whose paths have 96 KiB in total"};
 }
 
-/* `plan` may borrow from `division` then. `notes` are the plan's, with room for three more. */
+/* `plan` may borrow from `division` then. `notes` are the plan's, with room for one more. */
 static void add_parts(const struct project *project, const struct prepared *prepared,
                       const char **notes, struct division *division, struct doc_plan *plan)
 {
     const struct doc *doc = executor_doc(project->owner, project->eval);
     if (!doc || !doc->req || doc->req->search)
         return;
-    const char *note = divide_plan(project->owner, doc, prepared->describe.divides, division, plan);
+    if (prepared->recipe.settings[SETTING_DIST].number != DIST_LOAD)
+        return;
+    const char *note = divide_plan(project->owner, doc, division, plan);
     if (note && plan->note_count < DOC_NOTES_MAX)
         notes[plan->note_count++] = note;
-    if (prepared->describe.is_independent && doc_has_given_tests(doc->req) && plan->note_count < DOC_NOTES_MAX)
-        notes[plan->note_count++] = "independent = yes has no effect when an instructor's tests run";
-    if (prepared->describe.is_undivided && doc_has_given_tests(doc->req) &&
-        plan->note_count < DOC_NOTES_MAX)
-        notes[plan->note_count++] =
-            "dist = no in testmesh.ini has no effect when an instructor's tests run";
 }
 
 /* Stores the recipe, if the preparation has got that far. `plan` borrows from `line` then. */
@@ -531,10 +527,9 @@ struct prepared *project_prepared(const struct project *project, bool is_given)
     return project->own && !is_given ? project->own : project->prepared;
 }
 
-bool project_is_independent(const struct project *project, const struct doc_req *req)
+bool project_is_independent(const struct project *project)
 {
-    return (req->options.is_independent || project->prepared->describe.is_independent) &&
-           !doc_has_given_tests(req);
+    return project->prepared->recipe.settings[SETTING_INDEPENDENT].number;
 }
 
 static void on_postponed(evutil_socket_t fd, short what, void *arg)

@@ -400,7 +400,7 @@ static void set_repeat_rules(const struct slot_run *self, const struct doc_req *
     bool lasts = doc_own_tests_have(req, RULE_LASTING_PROCESSES);
     spec->order = next_run_order(self->modules[self->first]->work.order,
                                  doc_own_tests_have(req, RULE_ORDER_BY_LENGTH));
-    spec->is_independent = project_is_independent(self->project, req);
+    spec->is_independent = project_is_independent(self->project);
     spec->counts_disturbed = self->project->owner->config.counts_disturbed;
     spec->outlasts_failures = lasts && !doc_options_may_stop(&req->options);
     spec->may_skip_order = doc_own_tests_have(req, RULE_BRIEF_LOAD_REPEATS);
@@ -412,7 +412,7 @@ static struct neighbours *choose_neighbours(struct project *project, const struc
 {
     if (!req->options.is_mirror || !rules_apply(req, RULE_NEIGHBOURS))
         return NULL;
-    project->neighbours.are_unwanted = project_is_independent(project, req);
+    project->neighbours.are_unwanted = project_is_independent(project);
     project->neighbours.is_unordered = unordered_is_asked(&req->options);
     return &project->neighbours;
 }

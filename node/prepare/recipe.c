@@ -15,6 +15,8 @@
 
 static_assert(DOC_ARGS_MAX <= JOB_ARGS_MAX, "a job takes all arguments of a request");
 static_assert(VARIABLES_MAX == DOC_WORDS_MAX, "a document has the names of all variables");
+static_assert((int)DOC_DIST_LOADFILE == DIST_LOADFILE && (int)DOC_DIST_LOAD == DIST_LOAD,
+              "a request stores the index of the choice");
 
 static bool is_same_minor(const char *left, const char *right)
 {
@@ -23,13 +25,13 @@ static bool is_same_minor(const char *left, const char *right)
 
 /* Works out where `version` came from. describe.py has made the choice itself, since it can compare
  * version specifiers. */
-static enum recipe_source find_python_source(const struct doc_req *req, const char *version)
+static enum setting_source find_python_source(const struct doc_req *req, const char *version)
 {
     if (req->options.python || is_same_minor(req->options.prefer_python, version))
-        return RECIPE_REQUEST;
+        return FROM_REQUEST;
     if (!version)
-        return RECIPE_DEFAULT;
-    return req->given_python ? RECIPE_INSTRUCTOR : RECIPE_PROJECT;
+        return FROM_DEFAULT;
+    return req->given_python ? FROM_INSTRUCTOR : FROM_PROJECT;
 }
 
 static struct recipe_python choose_python(const struct recipe_inputs *inputs)
@@ -64,7 +66,7 @@ static struct recipe_build choose_build(const struct describe *project)
     if (!project->editable && !project->build_makes && !project->is_build_declared)
         return (struct recipe_build){0};
     return (struct recipe_build){
-        .source = RECIPE_PROJECT,
+        .source = FROM_PROJECT,
         .packages = &project->build,
         .backend = project->build_backend,
         .backend_path = {(const char *const *)project->build_path, project->build_path_count},
@@ -76,24 +78,22 @@ static struct recipe_build choose_build(const struct describe *project)
 static struct recipe_services choose_services(const struct recipe_inputs *inputs)
 {
     const struct doc_req *req = inputs->req;
-    return (struct recipe_services){.source = req->options.services ? RECIPE_REQUEST
-                                              : req->given_services ? RECIPE_INSTRUCTOR
-                                                                    : RECIPE_PROJECT,
+    return (struct recipe_services){.source = req->options.services ? FROM_REQUEST
+                                              : req->given_services ? FROM_INSTRUCTOR
+                                                                    : FROM_PROJECT,
                                     .wanted = inputs->project->services,
                                     .usable = inputs->plan.services};
 }
 
-static struct recipe_setup choose_setup(const struct recipe_inputs *inputs)
+/* `asked` is the command of the request or the instructor. An empty one turns the others off. */
+static struct recipe_setup choose_setup(const struct setting_value *asked,
+                                        const struct describe_setup *project_setup)
 {
-    const struct describe_setup *project_setup = &inputs->project->setup;
-    const struct doc_req *req = inputs->req;
-    const char *const *requested = req->options.setup ? &req->options.setup : &req->given_setup;
-    if (*requested) /* an empty text stands for no command */
-        return (struct recipe_setup){.source =
-                                         req->options.setup ? RECIPE_REQUEST : RECIPE_INSTRUCTOR,
-                                     .commands = {requested, **requested != '\0'}};
+    if (asked->is_set)
+        return (struct recipe_setup){.source = asked->origin,
+                                     .commands = {&asked->text, *asked->text != '\0'}};
     return (struct recipe_setup){
-        .source = project_setup->count > 0 ? RECIPE_PROJECT : RECIPE_DEFAULT,
+        .source = project_setup->count > 0 ? FROM_PROJECT : FROM_DEFAULT,
         .commands = {(const char *const *)project_setup->commands, project_setup->count},
         .folder = project_setup->folder,
         .is_of_tox = project_setup->is_of_tox};
@@ -102,13 +102,14 @@ static struct recipe_setup choose_setup(const struct recipe_inputs *inputs)
 static struct recipe_pytest choose_pytest(const struct doc_options *options)
 {
     bool is_requested = options->pytest_arg_count > 0 || options->directory;
-    return (struct recipe_pytest){.source = is_requested ? RECIPE_REQUEST : RECIPE_DEFAULT,
+    return (struct recipe_pytest){.source = is_requested ? FROM_REQUEST : FROM_DEFAULT,
                                   .args = {options->pytest_args, options->pytest_arg_count},
                                   .directory = options->directory,
                                   .is_command = job_options_is_command(options)};
 }
 
-static void add_variable(struct recipe_variables *self, enum recipe_source source, const char *item)
+static void add_variable(struct recipe_variables *self, enum setting_source source,
+                         const char *item)
 {
     assert(self->count < countof(self->items));
     assert(self->count == 0 || self->sources[self->count - 1] <= source);
@@ -116,7 +117,45 @@ static void add_variable(struct recipe_variables *self, enum recipe_source sourc
     self->items[self->count++] = item;
 }
 
-void recipe_init(struct recipe *self, const struct recipe_inputs *inputs)
+void recipe_gather(struct setting_sources *out, const struct doc_req *req, bool has_given_tests)
+{
+    const struct doc_options *options = &req->options;
+    *out = (struct setting_sources){.mode = has_given_tests      ? IN_CLASS
+                                            : options->is_mirror ? IN_MIRROR
+                                                                 : IN_PROJECT};
+    if (options->is_undivided || options->dist != DOC_DIST_AS_SET)
+        setting_offer_number(out, SETTING_DIST, FROM_REQUEST, options->dist);
+    if (options->is_independent)
+        setting_offer(out, SETTING_INDEPENDENT, FROM_REQUEST, "yes");
+    if (options->has_strict_verdicts)
+        setting_offer(out, SETTING_PRELOAD, FROM_DEFAULT, "no");
+    setting_offer(out, SETTING_TOX, FROM_REQUEST, options->tox);
+    setting_offer(out, SETTING_AS_OF, FROM_REQUEST, options->as_of);
+    setting_offer(out, SETTING_AS_OF, FROM_INSTRUCTOR, req->given_as_of);
+    setting_offer(out, SETTING_SETUP, FROM_REQUEST, options->setup);
+    setting_offer(out, SETTING_SETUP, FROM_INSTRUCTOR, req->given_setup);
+}
+
+static void resolve_settings(struct recipe *self, const struct recipe_inputs *inputs,
+                             struct opt_list *notes)
+{
+    struct setting_sources sources;
+    recipe_gather(&sources, inputs->req, inputs->has_given_tests);
+    /* describe.py has read a file's `setup`, which runs in that file's folder. */
+    struct setting_value setup = setting_resolve(&sources, SETTING_SETUP);
+    const enum setting_source speakers[] = {setting_offer_file(&sources, inputs->project->settings),
+                                            FROM_REQUEST};
+    for (enum setting setting = 0; setting < SETTING_COUNT; setting++)
+        self->settings[setting] = setting_resolve(&sources, setting);
+    self->settings[SETTING_SETUP] = setup;
+    for (size_t i = 0; i < countof(speakers); i++) {
+        owned_mem char *note = setting_explain_ignored(&sources, speakers[i]);
+        if (note)
+            opt_list_add(notes, note);
+    }
+}
+
+void recipe_init(struct recipe *self, const struct recipe_inputs *inputs, struct opt_list *notes)
 {
     const struct describe *project = inputs->project;
     const struct doc_req *req = inputs->req;
@@ -126,19 +165,17 @@ void recipe_init(struct recipe *self, const struct recipe_inputs *inputs)
                             .packages = choose_packages(inputs),
                             .build = choose_build(project),
                             .services = choose_services(inputs),
-                            .setup = choose_setup(inputs),
                             .manage = project->manage,
                             .pytest = choose_pytest(&req->options),
                             .project_settings = project->run};
-    self->is_undivided = req->options.is_undivided ||
-                         (project->is_undivided && req->options.dist == DOC_DIST_AS_SET &&
-                          !doc_has_given_tests(req));
+    resolve_settings(self, inputs, notes);
+    self->setup = choose_setup(&self->settings[SETTING_SETUP], &project->setup);
     for (size_t i = 0; i < req->given_variables.count; i++)
-        add_variable(&self->variables, RECIPE_INSTRUCTOR, req->given_variables.items[i]);
+        add_variable(&self->variables, FROM_INSTRUCTOR, req->given_variables.items[i]);
     for (size_t i = 0; i < req->options.variables.count; i++)
         if (!start_first_is_variable(req->options.variables.items[i]) &&
             !unordered_is_variable(req->options.variables.items[i]))
-            add_variable(&self->variables, RECIPE_REQUEST, req->options.variables.items[i]);
+            add_variable(&self->variables, FROM_REQUEST, req->options.variables.items[i]);
 }
 
 void recipe_fill_job(const struct recipe *self, const struct doc_options *options,
@@ -150,17 +187,18 @@ void recipe_fill_job(const struct recipe *self, const struct doc_options *option
     assert(self->pytest.args.count <= JOB_ARGS_MAX);
     for (spec->arg_count = 0; spec->arg_count < self->pytest.args.count; spec->arg_count++)
         spec->args[spec->arg_count] = self->pytest.args.items[spec->arg_count];
-    spec->asked =
-        (struct job_asked){.is_strict = options->has_strict_verdicts,
-                           .is_as_pytest = options->has_strict_verdicts && self->is_undivided,
-                           .is_command = self->pytest.is_command,
-                           .is_mirror = options->is_mirror,
-                           .directory = self->pytest.directory,
-                           .coverage = coverages[options->coverage],
-                           .fetch = options->fetch.items,
-                           .fetch_count = options->fetch.count,
-                           .variables = self->variables.items,
-                           .variable_count = self->variables.count,
-                           .secrets = secrets->bytes,
-                           .secrets_len = secrets->len};
+    spec->asked = (struct job_asked){.is_strict = options->has_strict_verdicts,
+                                     .is_as_pytest =
+                                         options->has_strict_verdicts && recipe_is_undivided(self),
+                                     .avoids_preload = !self->settings[SETTING_PRELOAD].number,
+                                     .is_command = self->pytest.is_command,
+                                     .is_mirror = options->is_mirror,
+                                     .directory = self->pytest.directory,
+                                     .coverage = coverages[options->coverage],
+                                     .fetch = options->fetch.items,
+                                     .fetch_count = options->fetch.count,
+                                     .variables = self->variables.items,
+                                     .variable_count = self->variables.count,
+                                     .secrets = secrets->bytes,
+                                     .secrets_len = secrets->len};
 }

@@ -3,28 +3,22 @@
  * recipe_init() merges the project's files, the instructor's settings, the request and the plan.
  * The plan is the record of the node that prepared the project first; it binds the other nodes to
  * the same choices. The later stages and the jobs of the tests read only the recipe and the set-up,
- * so a new source of settings changes none of them. */
+ * so a new source of settings changes none of them. Where several sources contribute to a part, its
+ * `source` is the strongest. */
 #ifndef NODE_PREPARE_RECIPE_H
 #define NODE_PREPARE_RECIPE_H
 
 #include "node/doc/doc.h"
 #include "node/prepare/variables.h"
+#include "proto/base/opt.h"
 #include "runner/env/describe.h"
 #include "runner/job/engine.h"
 
 #define RECIPE_VARIABLES_MAX (2 * DOC_WORDS_MAX)
 
-/* The origin of a setting. If several sources contribute, the last in this order is recorded. */
-enum recipe_source {
-    RECIPE_DEFAULT,
-    RECIPE_PROJECT,    /* the project's files, as describe.py reads them */
-    RECIPE_INSTRUCTOR, /* testmesh.ini of the instructor's tests */
-    RECIPE_REQUEST,
-};
-
 struct recipe_python {
-    enum recipe_source source;
-    /* "3.11" or "3.11.7". NULL selects the node's default; with RECIPE_REQUEST it means that the
+    enum setting_source source;
+    /* "3.11" or "3.11.7". NULL selects the node's default; with FROM_REQUEST it means that the
      * node lacks the requested version. */
     const char *version;
     bool is_wish;      /* only a preference: the default is used if it gets more packages */
@@ -41,7 +35,7 @@ struct recipe_packages {
 
 /* The installation of the project itself. */
 struct recipe_build {
-    enum recipe_source source;
+    enum setting_source source;
     const struct describe_list *packages; /* for the build backend; NULL: no build */
     const char *backend;
     struct doc_words backend_path;
@@ -52,28 +46,28 @@ struct recipe_build {
 
 /* The servers, such as PostgreSQL, that run beside the tests. */
 struct recipe_services {
-    enum recipe_source source;
+    enum setting_source source;
     const char *wanted; /* a JSON array of the services, with the file that names each; or NULL */
     uint32_t usable;    /* a bit for each service in the plan, or without a plan in the mesh */
 };
 
 /* NAME=VALUE, without secrets, sorted by source. The last value of a name counts. */
 struct recipe_variables {
-    enum recipe_source sources[RECIPE_VARIABLES_MAX];
+    enum setting_source sources[RECIPE_VARIABLES_MAX];
     const char *items[RECIPE_VARIABLES_MAX];
     size_t count;
 };
 
 /* Shell commands that run before the tests, which see the tree as the last command leaves it. */
 struct recipe_setup {
-    enum recipe_source source;
+    enum setting_source source;
     struct doc_words commands;
     const char *folder; /* the working directory, relative to the tree; NULL: its top */
     bool is_of_tox;     /* the commands are tox's `commands_pre` */
 };
 
 struct recipe_pytest {
-    enum recipe_source source;
+    enum setting_source source;
     struct doc_words args;
     const char *directory; /* the folder in which pytest starts; or NULL */
     bool is_command;       /* these settings go beyond those allowed with an instructor's tests */
@@ -81,6 +75,7 @@ struct recipe_pytest {
 
 /* A zeroed recipe asks for nothing. */
 struct recipe {
+    struct setting_value settings[SETTING_COUNT]; /* those that have no member below */
     const char *tox; /* the tox environment that the recipe follows; or NULL */
     struct recipe_python python;
     struct recipe_packages packages;
@@ -88,7 +83,6 @@ struct recipe {
     struct recipe_services services;
     struct recipe_variables variables;
     struct recipe_setup setup;
-    bool is_undivided;  /* the request, or else the project, says `dist = no` */
     const char *manage; /* a manage.py whose `collectstatic` the tests need; or NULL */
     struct recipe_pytest pytest;
     /* The variables, paths and arguments from the project's files, as JSON for the sandbox; or
@@ -112,12 +106,23 @@ struct recipe_plan {
 
 struct recipe_inputs {
     const struct describe *project;
-    const struct doc_req *req; /* has the instructor's settings, too */
+    const struct doc_req *req; /* has the instructor's settings, too, but not the tests */
+    bool has_given_tests;
     struct recipe_plan plan;
 };
 
-/* Merges the inputs. `self` borrows everything that `inputs` points to, and needs no freeing. */
-void recipe_init(struct recipe *self, const struct recipe_inputs *inputs);
+/* Fills `out` with the settings that a request stores: its options, and the instructor's keys that
+ * apply to all projects. Borrows from `req`. */
+void recipe_gather(struct setting_sources *out, const struct doc_req *req, bool has_given_tests);
+
+/* Merges the inputs. `self` borrows everything that `inputs` points to, needs no freeing, and must
+ * not move. Appends a note to `notes` for each source that has settings without an effect. */
+void recipe_init(struct recipe *self, const struct recipe_inputs *inputs, struct opt_list *notes);
+
+static inline bool recipe_is_undivided(const struct recipe *self)
+{
+    return self->settings[SETTING_DIST].is_set && self->settings[SETTING_DIST].number == DIST_NO;
+}
 
 /* Sets the arguments and options (`args`, `asked`) of a job that runs pytest. They borrow from the
  * other arguments. */

@@ -99,27 +99,34 @@ static void put_setup(const struct recipe *recipe, struct buf *out)
             put_key("setup", setup->commands.items[i], out);
 }
 
+/* A request's "no" stands among its other options, since earlier releases have no `dist = no`. */
+static void put_choice(const struct recipe *recipe, enum setting setting, const json_t *project_ini,
+                       struct buf *out)
+{
+    struct setting_value value = recipe->settings[setting];
+    const char *key = setting_key(setting);
+    bool is_requested = value.origin == FROM_REQUEST && value.number > 0;
+    put_key(key,
+            is_requested ? setting_word(setting, value.number)
+                         : json_in_str(project_ini, key, NULL),
+            out);
+}
+
 static void put_keys(const struct recipe_text *self, const json_t *project_ini, struct buf *out)
 {
     static const char *const copied[] = {"requirements", "dependencies",   "install",
                                          "migrate",      "migrate_inputs", "migrate_outputs"};
     const struct doc_choices *choices = &self->plan->recipe.choices;
-    const char *const dists[] = {[DOC_DIST_AS_SET] = json_in_str(project_ini, "dist", NULL),
-                                 [DOC_DIST_LOADFILE] = "loadfile",
-                                 [DOC_DIST_LOAD] = "load"};
     owned_mem char *services = service_name_set(self->plan->services);
     owned_mem char *versions = mem_printf("\n%s", self->versions);
-    bool names_services = self->recipe->services.source > RECIPE_PROJECT;
+    bool names_services = self->recipe->services.source > FROM_PROJECT;
     put_key("python", self->plan->python, out);
     put_key("tox", choices->tox ? choices->tox : "none", out);
     put_setup(self->recipe, out);
     put_key("services", names_services ? services : json_in_str(project_ini, "services", NULL),
             out);
-    put_key("dist", dists[self->req->options.dist], out);
-    put_key("independent",
-            self->req->options.is_independent ? "yes"
-                                              : json_in_str(project_ini, "independent", NULL),
-            out);
+    put_choice(self->recipe, SETTING_DIST, project_ini, out);
+    put_choice(self->recipe, SETTING_INDEPENDENT, project_ini, out);
     for (size_t i = 0; i < countof(copied); i++)
         put_key(copied[i], json_in_str(project_ini, copied[i], NULL), out);
     put_key("as_of", choices->as_of ? choices->as_of : "none", out);
@@ -187,7 +194,7 @@ static json_t *parse_or_null(const char *json)
 
 void recipe_put_ini(const struct recipe_text *self, struct buf *out, struct buf *unset)
 {
-    owned_json *project_ini = parse_or_null(self->project->settings);
+    owned_json *project_ini = json_deep_copy(self->project->settings);
     owned_json *run = parse_or_null(self->recipe->project_settings);
     const json_t *command = json_object_get(run, "command");
     owned_mem char *args = json_dumps(json_object_get(command, "args"), 0);

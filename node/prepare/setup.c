@@ -26,7 +26,7 @@ void setup_init(struct setup_search *self, struct arena *arena, const struct doc
 void setup_bind(struct setup_search *self, const char *python, const struct doc_choices *choices)
 {
     struct setup *setup = &self->current->setup;
-    char date[DOC_DATE_TEXT];
+    char date[SETTING_DATE_TEXT];
     assert(!self->latest->base);
     *setup = (struct setup){.python = arena_text(self->arena, python, DOC_NAME_MAX),
                             .is_python_fixed = python != NULL};
@@ -36,7 +36,7 @@ void setup_bind(struct setup_search *self, const char *python, const struct doc_
     self->facts.keeps_tox = true;
     setup->is_without_tox = choices->tox_failure != NULL;
     setup->tox_note = arena_text(self->arena, choices->tox_failure, DOC_TEXT_MAX);
-    if (choices->as_of && choices->todays_error && doc_read_date(choices->as_of, date)) {
+    if (choices->as_of && choices->todays_error && setting_read_date(choices->as_of, date)) {
         setup->date = arena_text(self->arena, date, sizeof date);
         setup->todays_error = arena_text(self->arena, choices->todays_error, DOC_TEXT_MAX);
     }

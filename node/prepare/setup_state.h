@@ -85,13 +85,13 @@ struct setup_trial {
 
 struct setup_facts {
     struct rules rules;
-    bool is_strict;           /* a package that cannot be installed is a failure */
-    bool may_retry;           /* failed imports may change the set-up */
-    bool chooses_python;      /* a date would also choose the Python */
-    bool keeps_tox;           /* an earlier preparation has decided on tox */
-    bool keeps_list;          /* and on the list, so there is only one candidate */
-    uint32_t committed_s;     /* Unix time; 0 for an archive */
-    char date[DOC_DATE_TEXT]; /* of the commit, if that is old; else empty */
+    bool is_strict;               /* a package that cannot be installed is a failure */
+    bool may_retry;               /* failed imports may change the set-up */
+    bool chooses_python;          /* a date would also choose the Python */
+    bool keeps_tox;               /* an earlier preparation has decided on tox */
+    bool keeps_list;              /* and on the list, so there is only one candidate */
+    uint32_t committed_s;         /* Unix time; 0 for an archive */
+    char date[SETTING_DATE_TEXT]; /* of the commit, if that is old; else empty */
 };
 
 struct setup_search {

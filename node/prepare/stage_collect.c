@@ -22,7 +22,7 @@ static bool has_say(const struct prepare_work *work)
 {
     const struct recipe_variables *variables = &work->self.recipe.variables;
     for (size_t i = 0; i < variables->count; i++)
-        if (variables->sources[i] != RECIPE_REQUEST || strncmp(variables->items[i], "CI=", 3) != 0)
+        if (variables->sources[i] != FROM_REQUEST || strncmp(variables->items[i], "CI=", 3) != 0)
             return true;
     return work->secrets.len > 0 || work->self.recipe.pytest.is_command;
 }
@@ -59,7 +59,7 @@ static char *modules_path(struct prepare_work *work)
     stage_hash_strings(&state, recipe->pytest.args.items,
                      recipe->pytest.is_command ? recipe->pytest.args.count : 0);
     size_t others = recipe->variables.count; /* the request's come last */
-    while (others > 0 && recipe->variables.sources[others - 1] == RECIPE_REQUEST)
+    while (others > 0 && recipe->variables.sources[others - 1] == FROM_REQUEST)
         others--;
     stage_hash_strings(&state, recipe->variables.items + others, recipe->variables.count - others);
     stage_hash_strings(&state, recipe->variables.items, others);
@@ -192,7 +192,9 @@ static void keep_with_filter(struct prepare_work *work)
     bool has_followers = false;
     for (size_t i = 0; path && i + 1 < self->module_count; i++)
         has_followers |= strcmp(self->modules[i].path, path) == 0;
-    if (!has_followers || work->req->options.dist != DOC_DIST_AS_SET || self->describe.divides)
+    struct setting_value dist = self->recipe.settings[SETTING_DIST];
+    if (!has_followers || dist.number == DIST_LOAD ||
+        (dist.number == DIST_LOADFILE && dist.origin == FROM_REQUEST))
         return;
     self->is_undivided = true;
     stage_note(work, mem_printf("the suite runs in one process, because importing %s turns "

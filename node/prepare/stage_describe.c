@@ -54,9 +54,10 @@ static void put_services(const struct prepare_work *work, struct buf *out)
  * its plan. */
 static void put_date(const struct prepare_work *work, struct buf *out)
 {
-    const struct doc_req *req = work->req;
     const struct setup *setup = stage_get_setup(work);
-    const char *named = req->options.as_of ? req->options.as_of : req->given_as_of;
+    struct setting_sources sources;
+    recipe_gather(&sources, work->req, work->has_given_tests);
+    const char *named = setting_resolve(&sources, SETTING_AS_OF).text;
     const char *date = named ? named : setup->date;
     if (date)
         buf_printf(out, "--as-of=%s\n", date);

@@ -3,6 +3,8 @@
  * has refused the project, or if the plan's tox environment or list of packages is not found. */
 #include "node/prepare/stage.h"
 
+#include "proto/base/mem.h"
+
 static enum list_kind find_planned_list(const struct describe *project,
                                         const struct recipe_plan *plan)
 {
@@ -21,8 +23,15 @@ static enum stage_result start(struct prepare_work *work)
         buf_puts(&work->self.compared, "{\"reason\":\"native-code\"}");
     if (project->refusal)
         return stage_fail_modules(work, BLAME_PROJECT, project->refusal);
+    __attribute__((cleanup(opt_list_fini))) struct opt_list notes = {0};
     recipe_init(&work->self.recipe,
-                &(struct recipe_inputs){.project = project, .req = work->req, .plan = work->plan});
+                &(struct recipe_inputs){.project = project,
+                                        .req = work->req,
+                                        .has_given_tests = work->has_given_tests,
+                                        .plan = work->plan},
+                &notes);
+    for (size_t i = 0; i < notes.count; i++)
+        stage_note(work, mem_strdup(notes.items[i]));
     if (!work->plan.list || project->question.key)
         return STAGE_DONE;
     if (!doc_choice_is_equal(work->plan.tox, project->tox))

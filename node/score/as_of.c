@@ -15,16 +15,16 @@
 #define EARLIEST_S 1561939200 /* 2019-07-01 */
 
 static bool write_day(uint32_t committed_s, uint64_t least_age_s, uint64_t now_ms,
-                      char out[static DOC_DATE_TEXT])
+                      char out[static SETTING_DATE_TEXT])
 {
     if (committed_s == 0 || committed_s + least_age_s >= now_ms / 1000)
         return false;
     time_t at = committed_s > EARLIEST_S ? committed_s : EARLIEST_S;
     struct tm day;
-    return gmtime_r(&at, &day) && strftime(out, DOC_DATE_TEXT, "%F", &day) > 0;
+    return gmtime_r(&at, &day) && strftime(out, SETTING_DATE_TEXT, "%F", &day) > 0;
 }
 
-bool as_of_commit(uint32_t committed_s, uint64_t now_ms, char out[static DOC_DATE_TEXT])
+bool as_of_commit(uint32_t committed_s, uint64_t now_ms, char out[static SETTING_DATE_TEXT])
 {
     return write_day(committed_s, YEAR_S, now_ms, out);
 }
@@ -122,7 +122,7 @@ void as_of_fill(struct summary_project *project, const struct summary_module *mo
             write_day(source.committed_s, YEAR_S / 2, req->created_ms, project->suggested_date);
         return;
     }
-    char date[DOC_DATE_TEXT] = "DATE";
+    char date[SETTING_DATE_TEXT] = "DATE";
     bool is_old = as_of_commit(source.committed_s, req->created_ms, date);
     if (source.committed_s > 0 && !(is_old && req->options.has_strict_verdicts))
         return; /* The commit is recent, or its preparation has considered the date. */

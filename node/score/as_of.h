@@ -9,7 +9,7 @@
 
 /* Writes the day of the commit in UTC, but none before mid-2019: earlier packages rarely run on a
  * supported Python. Returns false if `committed_s` is 0, or at most a year before `now_ms`. */
-bool as_of_commit(uint32_t committed_s, uint64_t now_ms, char out[static DOC_DATE_TEXT]);
+bool as_of_commit(uint32_t committed_s, uint64_t now_ms, char out[static SETTING_DATE_TEXT]);
 
 /* Appends "packages as of 2020-08-07", and "; with today's: ImportError …" if testmesh chose the
  * date. The project must have a date. */

@@ -182,7 +182,7 @@ struct summary_project {
     bool is_provisional; /* another result may replace this one */
     bool is_outdated;                    /* the automatic mark has changed since the adjustment */
     bool is_url;                         /* advice names options, and no file */
-    char suggested_date[DOC_DATE_TEXT];  /* for as_of_put_note(); may be empty */
+    char suggested_date[SETTING_DATE_TEXT];  /* for as_of_put_note(); may be empty */
     bool is_aged;                        /* that date is suggested for the commit's age */
     const struct adjustment *adjustment; /* NULL, unless review_apply() has set it */
     uint64_t executed, executing, pending;

@@ -447,9 +447,6 @@ static void remark_on_ignored_options(const struct rerun *self, struct rows *to)
     const struct submit_options *options = self->request->asked;
     const struct doc_grading *kept =
         self->earlier->req->grading ? self->earlier->req->grading : &none;
-    enum submit_own own_tests = kept->counts_own  ? SUBMIT_OWN_COUNT
-                                : kept->keeps_own ? SUBMIT_OWN_KEEP
-                                                  : SUBMIT_OWN_SKIP;
     const char *code = message_code(MESSAGE_NO_EFFECT);
     if (!options || self->request->has_tests)
         return;
@@ -457,7 +454,7 @@ static void remark_on_ignored_options(const struct rerun *self, struct rows *to)
         add_row(to, (struct doc_ignored){"", "trust_tests" NO_EFFECT, code});
     if (options->scale && options->scale != (kept->scale ? kept->scale : DOC_SCALE_DEFAULT))
         add_row(to, (struct doc_ignored){"", "the option scale" NO_EFFECT, code});
-    if (options->own_tests != SUBMIT_OWN_UNSET && options->own_tests != own_tests)
+    if (options->own_tests.is_set && options->own_tests.number != doc_own_tests_setting(kept))
         add_row(to, (struct doc_ignored){"", "the option own_tests" NO_EFFECT, code});
     if (kept->module_count > 0 && options->test_timeout_s &&
         options->test_timeout_s * 1000 != kept->test_timeout_ms)

@@ -23,30 +23,20 @@ static bool has_own_solution(const struct submit *self, const struct given *give
 
 /* ---- running the survey ---------------------------------------------------------------------- */
 
-struct question {
-    struct json_out json;
-    bool has_timeout;
-    uint64_t timeout_ms;
-};
-
 static int put_row(void *arg, const struct ini_row *row, struct err *err)
 {
-    struct question *self = arg;
     (void)err;
-    ini_put_row(&self->json, row);
-    if (row->kind == INI_TEST_TIMEOUT)
-        self->has_timeout = submit_read_timeout(row->value, &self->timeout_ms);
+    ini_put_row(arg, row);
     return 0;
 }
 
 static void put_question(const struct submit *self, const struct given *given, struct buf *out)
 {
-    uint32_t asked_timeout_s = self->input.options.test_timeout_s;
     const struct submit_earlier *earlier = &self->input.options.earlier;
-    struct question question = {.has_timeout = earlier->is_timeout_chosen,
-                                .timeout_ms = earlier->test_timeout_ms};
-    struct json_out *json = &question.json;
-    struct err ignored = ERR_INIT; /* submit_stage_check reports invalid settings later */
+    struct setting_sources sources;
+    struct json_out *json = &(struct json_out){0};
+    submit_grading_gather(&sources, given, &self->input.options);
+    struct setting_value timeout = setting_resolve(&sources, SETTING_TEST_TIMEOUT);
     json_out_init(json, out);
     json_out_open_object(json);
     json_out_key_bool(json, "has_real_runners", rules_have(self->rules, RULE_REAL_RUNNERS));
@@ -61,13 +51,11 @@ static void put_question(const struct submit *self, const struct given *given, s
     }
     json_out_key_str(json, "settings_path", given->settings ? given->settings_path : "");
     json_out_key_array(json, "rows");
-    if (given->settings && ini_read(given->settings, put_row, &question, &ignored))
-        question.has_timeout = false;
+    if (given->settings)
+        ini_read_all(given->settings, put_row, json); /* submit_stage_check refuses its mistakes */
     json_out_close_array(json);
-    if (asked_timeout_s > 0)
-        json_out_key_uint(json, "test_timeout", asked_timeout_s);
-    else if (question.has_timeout)
-        json_out_key_real(json, "test_timeout", (double)question.timeout_ms / 1e3, 3);
+    if (timeout.origin != FROM_DEFAULT)
+        json_out_key_real(json, "test_timeout", timeout.number / 1e3, 3);
     json_out_close_object(json);
 }
 

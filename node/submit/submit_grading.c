@@ -1,7 +1,7 @@
-/* submit_grading: the settings are applied in layers, of which the later ones win: the defaults,
- * the report of the survey (the job that detects the tests' format), testmesh.ini, and the
- * request's options. An invalid value refuses the submission, whereas an unknown key only adds a
- * note. */
+/* submit_grading: setting_resolve() chooses among the sources of a single value. Lists, such as the
+ * points, get the rows of the survey (the job that detects the tests' format) and then those of
+ * testmesh.ini. An invalid value refuses the submission, whereas an unknown key only adds a note.
+ */
 #include "node/submit/submit_grading.h"
 
 #include "node/prepare/variables.h"
@@ -17,8 +17,7 @@
 #include <string.h>
 #include <strings.h>
 
-#define FIELDS         "file tests solution name by options layout projects env"
-#define TIMEOUT_MAX_MS 86400000u
+#define FIELDS "file tests solution name by options layout projects env"
 
 static_assert(PLACEMENT_MAX <= DOC_PLACEMENT_MAX, "a document holds the rules");
 
@@ -170,52 +169,9 @@ static int take_variable(struct submit_grading *self, const struct ini_row *row,
     if (strlen(definition) > DOC_TEXT_MAX || self->variables.count == DOC_WORDS_MAX)
         return refuse_row(self, row, "exceeds the limit of 128 variables of 2 KB each", err);
     opt_list_add(&self->variables, definition);
-    owned_mem char *why = ini_keys_explain_variable(row->key);
+    owned_mem char *why = setting_explain_variable(row->key);
     if (why)
         add_note(self, self->path, mem_printf("line %u: %s", row->line, why));
-    return 0;
-}
-
-bool submit_read_timeout(const char *text, uint64_t *ms)
-{
-    *ms = 0;
-    return strcasecmp(text, "none") == 0 ||
-           (opt_read_duration_ms(text, ms) && *ms <= TIMEOUT_MAX_MS);
-}
-
-static void choose_timeout(struct submit_grading *self, uint32_t ms)
-{
-    self->doc.test_timeout_ms = ms;
-    self->doc.is_timeout_chosen = true;
-}
-
-static int take_test_timeout(struct submit_grading *self, const struct ini_row *row,
-                             struct err *err)
-{
-    uint64_t ms;
-    if (!submit_read_timeout(row->value, &ms))
-        return refuse_row(self, row, "must be a time such as 10s or 2m, at most 24h, or \"none\"",
-                          err);
-    choose_timeout(self, (uint32_t)ms);
-    return 0;
-}
-
-static int take_own_tests(struct submit_grading *self, const struct ini_row *row, struct err *err)
-{
-    self->doc.counts_own = strcasecmp(row->value, "count") == 0;
-    self->doc.keeps_own = strcasecmp(row->value, "keep") == 0;
-    return self->doc.counts_own || self->doc.keeps_own || strcasecmp(row->value, "skip") == 0
-               ? 0
-               : refuse_row(self, row, "must be skip, keep or count", err);
-}
-
-static int take_scale(struct submit_grading *self, const struct ini_row *row, struct err *err)
-{
-    int64_t number;
-    if (!opt_read_int(row->value, &number) || number < 1 || number > DOC_SCALE_MAX)
-        return refuse_row(self, row, "must be the maximum mark, a whole number from 1 to 1000",
-                          err);
-    self->doc.scale = (uint32_t)number;
     return 0;
 }
 
@@ -239,8 +195,8 @@ static int take_setup(struct submit_grading *self, const struct ini_row *row, st
 /* Returns NULL, or the static reason to refuse the row. */
 static const char *take_placement(struct submit_grading *self, const struct ini_row *row)
 {
-    bool is_folder = strcasecmp(row->key, "folder") == 0;
-    self->has_submission |= strcasecmp(row->key, "submission") == 0;
+    bool is_folder = row->setting == SETTING_FOLDER;
+    self->has_submission |= row->setting == SETTING_SUBMISSION;
     if (is_folder && self->doc.format_count > 0)
         return "cannot be used with conceal or with the format of another grader";
     if (self->has_submission && self->folder)
@@ -251,71 +207,49 @@ static const char *take_placement(struct submit_grading *self, const struct ini_
 static void note_unknown(struct submit_grading *self, const struct ini_row *row)
 {
     owned_mem char *why =
-        row->kind == INI_UNKNOWN_KEY
-            ? ini_keys_explain(row->key, buf_str(&self->keys))
+        row->setting == SETTING_UNKNOWN_KEY
+            ? setting_explain_unknown(row->key, buf_str(&self->keys))
             : mem_printf("unknown section [%.100s]; known are testmesh, env, points and hidden",
                          row->section);
     if (why)
         add_note(self, self->path, mem_printf("line %u: %s", row->line, why));
 }
 
-/* Applies one row of testmesh.ini. Values that only Python code reads have been checked by the
- * survey. */
+/* Checks one row of testmesh.ini, and applies it unless submit_grading_gather() has offered it. The
+ * survey has checked the packages and the version of Python. */
 static int take_row(void *arg, const struct ini_row *row, struct err *err)
 {
     struct submit_grading *self = arg;
-    const char *why = NULL;
-    assert(row->kind != INI_MISTAKE);
-    bool is_option =
-        row->kind == INI_TEST_TIMEOUT || row->kind == INI_OWN_TESTS || row->kind == INI_SCALE;
-    if (is_option && self->earlier.is_set && submit_grading_inherits(self, row->line)) {
-        if (row->kind == INI_TEST_TIMEOUT)
-            choose_timeout(self, self->earlier.test_timeout_ms);
-        return 0; /* an option of the earlier evaluation may have overridden it */
-    }
-    switch (row->kind) {
-    case INI_POINTS:
+    enum setting setting = row->setting;
+    assert(setting != SETTING_MISTAKE);
+    owned_mem char *mistake = setting_explain_invalid(setting, row->text);
+    if (mistake)
+        return err_refuse(err, ERR_UNPROCESSABLE, "bad-settings", "%.200s, line %u: %s", self->path,
+                          row->line, mistake);
+    if (row->is_repeated && setting != SETTING_ACCEPT)
+        add_note(self, self->path,
+                 mem_printf("line %u: %s " INI_REPEATED, row->line, setting_key(setting)));
+    if (setting == SETTING_POINTS)
         return take_points(self, row, err);
-    case INI_HIDDEN:
+    if (setting == SETTING_HIDDEN)
         return take_hidden(self, row, err);
-    case INI_ENV:
+    if (setting == SETTING_ENV)
         return take_variable(self, row, err);
-    case INI_TEST_TIMEOUT:
-        return take_test_timeout(self, row, err);
-    case INI_OWN_TESTS:
-        return take_own_tests(self, row, err);
-    case INI_OWN_PLUGINS:
-        if (!opt_read_bool(row->value, &self->doc.loads_own_plugins))
-            why = "must be yes or no";
-        break;
-    case INI_SCALE:
-        return take_scale(self, row, err);
-    case INI_SERVICES:
+    if (setting == SETTING_SERVICES)
         return take_services(self, row, err);
-    case INI_SETUP:
+    if (setting == SETTING_SETUP)
         return take_setup(self, row, err);
-    case INI_AS_OF:
-        if (*row->value && !doc_read_date(row->value, self->as_of))
-            why = "must be a date such as 2020-08-07";
-        break;
-    case INI_SOLUTION:
-        why = self->solution_problem;
-        break;
-    case INI_PLACEMENT:
-        why = take_placement(self, row);
-        break;
-    case INI_PYTHON:
+    if (setting == SETTING_AS_OF)
+        (void)setting_read_date(row->text, self->as_of); /* it is valid, or empty */
+    if (setting == SETTING_PYTHON) {
         free(self->python);
         self->python = mem_strndup(row->value, strcspn(row->value, "\n"));
-        break;
-    case INI_UNKNOWN_KEY:
-    case INI_UNKNOWN_SECTION:
-        note_unknown(self, row);
-        break;
-    case INI_DESCRIBED:
-    case INI_MISTAKE:
-        break;
     }
+    if (setting == SETTING_UNKNOWN_KEY || setting == SETTING_UNKNOWN_SECTION)
+        note_unknown(self, row);
+    const char *why = setting == SETTING_SOLUTION  ? self->solution_problem
+                      : placement_has_key(setting) ? take_placement(self, row)
+                                                   : NULL;
     return why ? refuse_row(self, row, why, err) : 0;
 }
 
@@ -373,21 +307,10 @@ static const char *text_at(const json_t *survey, const char *key, size_t at)
     return json_string_value(json_array_get(json_object_get(survey, key), at));
 }
 
-/* `format_ms` is the format's limit, or 0. Without one, the limit of an earlier release's
- * evaluation stays. If that is not the default, it counts as chosen, so later reruns keep it. */
-static void take_default_timeout(struct submit_grading *self, int64_t format_ms)
-{
-    if (format_ms > 0)
-        self->doc.test_timeout_ms = (uint32_t)u64_min((uint64_t)format_ms, TIMEOUT_MAX_MS);
-    else
-        self->doc.is_timeout_chosen = self->doc.test_timeout_ms != SUBMIT_TEST_TIMEOUT_MS;
-}
-
 /* Applies the survey's report. This comes before testmesh.ini, which overrides it. */
 static int take_survey(struct submit_grading *self, const json_t *survey, struct err *err)
 {
     const char *text = NULL;
-    int64_t timeout_ms = json_in_int(survey, "test_timeout_ms", 0);
     owned_buf titles = BUF_INIT;
     for (size_t i = 0; i < DOC_FORMATS_MAX && (text = text_at(survey, "formats", i)); i++) {
         opt_list_add(&self->formats, text);
@@ -405,8 +328,6 @@ static int take_survey(struct submit_grading *self, const json_t *survey, struct
         buf_printf(&self->keys, " %s", text);
     for (size_t i = 0; (text = text_at(survey, "warnings", i)); i++)
         add_note(self, SUBMIT_TESTS_PATH, mem_strdup(text));
-    if (!self->earlier.is_timeout_chosen)
-        take_default_timeout(self, timeout_ms);
     take_runs(self, survey);
     int rc = add_placement(self, "submission", json_in_str(survey, "submission", NULL), err);
     for (size_t i = 0; !rc && (text = text_at(survey, "starters", i)); i++)
@@ -428,12 +349,6 @@ static int take_given(struct submit_grading *self, const struct given *given, st
     self->doc.files = modules.out;
     self->doc.file_count = given->file_count;
     self->doc.has_settings = given->has_pytest;
-    self->doc.test_timeout_ms = self->earlier.is_set && !self->earlier.is_timeout_default
-                                    ? self->earlier.test_timeout_ms
-                                    : SUBMIT_TEST_TIMEOUT_MS;
-    self->doc.scale = self->earlier.scale;
-    self->doc.counts_own = self->earlier.counts_own;
-    self->doc.keeps_own = self->earlier.keeps_own;
     size_t python_count = given->file_count;
     for (size_t i = 0; i < given->module_count; i++)
         python_count += str_ends_with(given->modules[i], ".py");
@@ -472,16 +387,110 @@ static int take_given(struct submit_grading *self, const struct given *given, st
     return rc;
 }
 
-/* Says so, because the instructor may have removed the setting to get the default. */
-static void keep_chosen_timeout(struct submit_grading *self)
+struct gathering {
+    struct setting_sources *sources;
+    const struct given *given;
+    const struct submit_earlier *earlier;
+};
+
+static int offer_row(void *arg, const struct ini_row *row, struct err *err)
 {
-    uint32_t ms = self->earlier.test_timeout_ms;
+    const struct gathering *self = arg;
+    struct setting_value value;
+    (void)err;
+    if (setting_type(row->setting) < TYPE_BOOL || !setting_parse(row->setting, row->text, &value) ||
+        !value.is_set)
+        return 0;
+    /* An option of the earlier evaluation may have overridden an inherited line. */
+    bool is_inherited = self->given->inherited_line > 0 && row->line >= self->given->inherited_line;
+    struct setting_value earlier = self->sources->values[row->setting][FROM_EARLIER];
+    if (row->setting == SETTING_TEST_TIMEOUT)
+        earlier = (struct setting_value){.is_set = true, .number = self->earlier->test_timeout_ms};
+    bool keeps_earlier = is_inherited && self->earlier->is_set && earlier.is_set;
+    setting_offer_number(self->sources, row->setting, FROM_INSTRUCTOR,
+                         keeps_earlier ? earlier.number : value.number);
+    return 0;
+}
+
+void submit_grading_gather(struct setting_sources *out, const struct given *given,
+                           const struct submit_options *options)
+{
+    const struct submit_earlier *earlier = &options->earlier;
+    *out = (struct setting_sources){.mode = IN_CLASS};
+    if (options->own_tests.is_set)
+        setting_offer_number(out, SETTING_OWN_TESTS, FROM_REQUEST, options->own_tests.number);
+    if (options->test_timeout_s > 0)
+        setting_offer_number(out, SETTING_TEST_TIMEOUT, FROM_REQUEST,
+                             options->test_timeout_s * 1000);
+    if (options->scale > 0)
+        setting_offer_number(out, SETTING_SCALE, FROM_REQUEST, options->scale);
+    if (!given) {
+        setting_offer(out, SETTING_TEST_TIMEOUT, FROM_DEFAULT, "none");
+        return;
+    }
+    if (earlier->is_set) {
+        setting_offer_number(out, SETTING_OWN_TESTS, FROM_EARLIER, earlier->own_tests);
+        setting_offer_number(out, SETTING_SCALE, FROM_EARLIER, earlier->scale);
+    }
+    if (earlier->is_timeout_chosen)
+        setting_offer_number(out, SETTING_TEST_TIMEOUT, FROM_EARLIER, earlier->test_timeout_ms);
+    if (given->settings)
+        ini_read_all(given->settings, offer_row, &(struct gathering){out, given, earlier});
+}
+
+static uint32_t default_timeout_ms(void)
+{
+    return setting_resolve(&(struct setting_sources){0}, SETTING_TEST_TIMEOUT).number;
+}
+
+/* An earlier release has not stored who chose its limit. Unless the format has one, any limit but
+ * the default counts as the instructor's. */
+static void offer_format_timeout(struct setting_sources *sources, const json_t *survey,
+                                 const struct submit_earlier *earlier)
+{
+    int64_t format_ms = json_in_int(survey, "test_timeout_ms", 0);
+    if (format_ms > 0)
+        setting_offer_number(sources, SETTING_TEST_TIMEOUT, FROM_FORMAT,
+                             (uint32_t)u64_min((uint64_t)format_ms, SETTING_DURATION_MAX_MS));
+    else if (earlier->is_set && !earlier->is_timeout_default &&
+             earlier->test_timeout_ms != default_timeout_ms())
+        setting_offer_number(sources, SETTING_TEST_TIMEOUT, FROM_EARLIER, earlier->test_timeout_ms);
+}
+
+/* Says so, because the instructor may have removed the setting to get the default. */
+static void note_kept_timeout(struct submit_grading *self)
+{
+    uint32_t ms = self->doc.test_timeout_ms;
     owned_mem char *limit = ms > 0 ? mem_printf("%g s", ms / 1e3) : mem_strdup("none");
-    choose_timeout(self, ms);
     add_note(self, SUBMIT_TESTS_PATH,
              mem_printf("test_timeout stays %s, as you set it for the earlier evaluation; "
                         "testmesh.ini can set another",
                         limit));
+}
+
+/* The document stores the values that a class would have, even without test modules. */
+static void resolve_marking(struct submit_grading *self, const struct given *given,
+                            const struct submit_options *options)
+{
+    struct setting_sources sources;
+    submit_grading_gather(&sources, given, options);
+    if (given)
+        offer_format_timeout(&sources, given->survey, &self->earlier);
+    struct setting_value timeout = setting_resolve(&sources, SETTING_TEST_TIMEOUT);
+    struct setting_value scale = setting_resolve(&sources, SETTING_SCALE);
+    uint32_t own_tests = setting_resolve(&sources, SETTING_OWN_TESTS).number;
+    self->doc.test_timeout_ms = timeout.number;
+    self->doc.is_timeout_chosen = timeout.origin >= FROM_EARLIER;
+    self->doc.scale = scale.origin == FROM_DEFAULT ? 0 : scale.number;
+    self->doc.counts_own = own_tests == OWN_TESTS_COUNT;
+    self->doc.keeps_own = own_tests == OWN_TESTS_KEEP;
+    self->doc.loads_own_plugins = setting_resolve(&sources, SETTING_OWN_PLUGINS).number;
+    if (timeout.origin == FROM_EARLIER && self->earlier.is_timeout_chosen)
+        note_kept_timeout(self);
+    sources.mode = self->doc.module_count > 0 ? IN_CLASS : IN_PROJECT;
+    char *ignored = setting_explain_ignored(&sources, FROM_REQUEST);
+    if (ignored)
+        add_note(self, "", ignored);
 }
 
 static void note_changes(struct submit_grading *self)
@@ -492,8 +501,7 @@ static void note_changes(struct submit_grading *self)
         bool differs;
     } rows[] = {{"scale", doc_scale(&self->doc) != earlier->scale},
                 {"test_timeout", self->doc.test_timeout_ms != earlier->test_timeout_ms},
-                {"own_tests", self->doc.counts_own != earlier->counts_own ||
-                                  self->doc.keeps_own != earlier->keeps_own}};
+                {"own_tests", doc_own_tests_setting(&self->doc) != earlier->own_tests}};
     for (size_t i = 0; earlier->is_set && i < countof(rows); i++)
         if (rows[i].differs)
             add_note(self, SUBMIT_TESTS_PATH,
@@ -510,16 +518,7 @@ int submit_grading_read(struct submit_grading *self, const struct given *given,
     if (rc)
         return rc;
     self->doc.placement = self->placement.len > 0 ? buf_str(&self->placement) : NULL;
-    if (options->own_tests != SUBMIT_OWN_UNSET) {
-        self->doc.counts_own = options->own_tests == SUBMIT_OWN_COUNT;
-        self->doc.keeps_own = options->own_tests == SUBMIT_OWN_KEEP;
-    }
-    if (options->test_timeout_s > 0)
-        choose_timeout(self, options->test_timeout_s * 1000);
-    if (self->earlier.is_timeout_chosen && !self->doc.is_timeout_chosen)
-        keep_chosen_timeout(self);
-    if (options->scale > 0)
-        self->doc.scale = options->scale;
+    resolve_marking(self, given, options);
     note_changes(self);
     self->is_stated = given || self->doc.scale > 0;
     return 0;
@@ -551,7 +550,7 @@ void submit_grading_note_limit(struct submit_grading *self, uint32_t timeout_s, 
         const char *name;
         uint64_t ms;
     } requested[] = {{"timeout_s", (uint64_t)timeout_s * 1000},
-                     {"test_timeout", test_ms == SUBMIT_TEST_TIMEOUT_MS ? 0 : test_ms}};
+                     {"test_timeout", test_ms == default_timeout_ms() ? 0 : test_ms}};
     for (size_t i = 0; i < countof(requested); i++)
         if (limit_ms > 0 && requested[i].ms > limit_ms)
             add_note(self, "",

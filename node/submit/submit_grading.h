@@ -9,9 +9,6 @@
 #include "proto/base/opt.h"
 #include "runner/intake/given/given.h"
 
-/* The default time limit for one of the instructor's tests. */
-#define SUBMIT_TEST_TIMEOUT_MS 30000
-
 struct submit_note {
     char *path;
     char *why;
@@ -19,15 +16,15 @@ struct submit_note {
 };
 
 struct submit_grading {
-    struct opt_list variables; /* NAME=VALUE, of the section [env] */
-    char *python;              /* the key `python` of testmesh.ini, or NULL */
-    char *folder;              /* the key `folder`, or NULL */
-    bool has_submission;       /* the key `submission` has been read */
-    char *setup;               /* the key `setup`, or NULL */
-    char as_of[DOC_DATE_TEXT]; /* the key `as_of`, or "" */
-    uint32_t services;         /* the key `services`, as a bit set */
-    struct doc_grading doc;    /* the result; borrows from the other fields and from `given` */
-    bool is_stated;            /* `doc` has settings, so the document must store it */
+    struct opt_list variables;     /* NAME=VALUE, of the section [env] */
+    char *python;                  /* the key `python` of testmesh.ini, or NULL */
+    char *folder;                  /* the key `folder`, or NULL */
+    bool has_submission;           /* the key `submission` has been read */
+    char *setup;                   /* the key `setup`, or NULL */
+    char as_of[SETTING_DATE_TEXT]; /* the key `as_of`, or "" */
+    uint32_t services;             /* the key `services`, as a bit set */
+    struct doc_grading doc;        /* the result; borrows from the other fields and from `given` */
+    bool is_stated;                /* `doc` has settings, so the document must store it */
     struct opt_list formats;
     struct opt_list listed; /* the test functions that the survey found */
     struct opt_list uses;   /* as in struct doc_grading */
@@ -53,6 +50,11 @@ struct submit_grading {
 int submit_grading_read(struct submit_grading *self, const struct given *given,
                         const struct submit_options *options, struct err *err) ERR_CHECKED;
 
+/* Fills `out` with what the options, testmesh.ini and the earlier evaluation say about marking,
+ * in the mode IN_CLASS. Invalid lines are skipped. The survey need not have run. */
+void submit_grading_gather(struct setting_sources *out, const struct given *given,
+                           const struct submit_options *options);
+
 /* Whether that line of testmesh.ini comes from the previous tests. */
 bool submit_grading_inherits(const struct submit_grading *self, unsigned line);
 
@@ -76,9 +78,6 @@ void submit_grading_note_rules(struct submit_grading *self, bool is_inherited);
 void submit_grading_note_env(struct submit_grading *self);
 
 void submit_grading_fini(struct submit_grading *self);
-
-/* Reads the value of test_timeout; "none" is 0. */
-bool submit_read_timeout(const char *text, uint64_t *ms);
 
 /* Reads "2", "2.5" or "2,5" as thousandths, at most DOC_POINTS_MAX. */
 bool submit_read_points(const char *text, uint32_t *milli);

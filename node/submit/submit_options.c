@@ -78,13 +78,10 @@ static int read_grading(struct submit_options *self, const char *name, const jso
         return json_is_boolean(value) ? 0 : refuse_option(err, "exact must be true or false");
     }
     if (strcmp(name, "own_tests") == 0) {
-        self->own_tests = word && strcmp(word, "count") == 0  ? SUBMIT_OWN_COUNT
-                          : word && strcmp(word, "skip") == 0 ? SUBMIT_OWN_SKIP
-                          : word && strcmp(word, "keep") == 0 ? SUBMIT_OWN_KEEP
-                                                              : SUBMIT_OWN_UNSET;
-        return self->own_tests != SUBMIT_OWN_UNSET
-                   ? 0
-                   : refuse_option(err, "own_tests must be \"skip\", \"keep\" or \"count\"");
+        bool is_valid = word && setting_parse(SETTING_OWN_TESTS, word, &self->own_tests);
+        self->own_tests.text = NULL;
+        return is_valid ? 0
+                        : refuse_option(err, "own_tests must be \"skip\", \"keep\" or \"count\"");
     }
     if (strcmp(name, "test_timeout_s") == 0) {
         if (read_number(value, 1, TIMEOUT_MAX_S, &number))

@@ -12,13 +12,12 @@
 /* The path for notes about the tests. They need one, since a rerun drops notes without a path. */
 #define SUBMIT_TESTS_PATH "tests"
 
-enum submit_own { SUBMIT_OWN_UNSET, SUBMIT_OWN_SKIP, SUBMIT_OWN_COUNT, SUBMIT_OWN_KEEP };
-
 /* The marking of an evaluation that gets new tests. It stays unless they or the options change it.
  */
 struct submit_earlier {
     bool is_set;
-    bool has_solution, counts_own, keeps_own;
+    bool has_solution;
+    enum setting_own_tests own_tests;
     /* Whether the instructor set `test_timeout_ms`, or left it to the format or the default.
      * Neither is known without RULE_CHOSEN_TIMEOUT. */
     bool is_timeout_chosen, is_timeout_default;
@@ -28,9 +27,9 @@ struct submit_earlier {
 
 struct submit_options {
     struct submit_earlier earlier;
-    struct doc_options doc; /* the options for running tests; borrows from `arena` */
-    enum submit_own own_tests;
-    uint32_t test_timeout_s; /* this field and the next three are 0 if not given */
+    struct doc_options doc;         /* the options for running tests; borrows from `arena` */
+    struct setting_value own_tests; /* without its text */
+    uint32_t test_timeout_s;        /* this field and the next three are 0 if not given */
     uint32_t scale;
     bool trusts_tests;
     enum intake_layout layout;

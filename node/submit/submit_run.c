@@ -121,8 +121,8 @@ static int read_choice(int64_t *out, const struct doc_option *row, const json_t 
 static int read_date(const char **out, struct arena *arena, const struct doc_option *row,
                      const json_t *value, struct err *err)
 {
-    char date[DOC_DATE_TEXT];
-    if (!json_is_string(value) || !doc_read_date(json_string_value(value), date))
+    char date[SETTING_DATE_TEXT];
+    if (!json_is_string(value) || !setting_read_date(json_string_value(value), date))
         return refuse_option(err, row->field.key, row->why);
     *out = arena_text(arena, date, sizeof date);
     return 0;

@@ -25,7 +25,8 @@ struct reader {
     struct buf key;
     struct buf value;
     struct buf text;
-    const struct ini_key *key_spec; /* the entry for `key` in the table of known keys */
+    enum setting setting; /* of `key` */
+    bool was_read[SETTING_COUNT];
     bool has_semicolon_comment;
     unsigned section_line;
     unsigned line;     /* the current line number */
@@ -38,7 +39,7 @@ static int refuse_line(const struct reader *self, const char *why)
 {
     if (!self->is_lenient)
         return err_set(self->err, ERR_INVALID, "line %u: %s", self->line, why);
-    struct ini_row row = {"", "", why, why, .line = self->line, .kind = INI_MISTAKE};
+    struct ini_row row = {"", "", why, why, .line = self->line, .setting = SETTING_MISTAKE};
     return self->fn(self->arg, &row, self->err);
 }
 
@@ -113,9 +114,10 @@ static bool is_quoted(const char *text, size_t len)
 /* Appends the rest of a line to the value of the pending key. */
 static void parse_value(struct reader *self, const char *text, size_t len)
 {
-    assert(self->key_line > 0 && self->key_spec);
-    size_t kept = length_before_comment(text, len, self->key_spec->has_markers);
-    bool is_verbatim = self->key_spec->is_command && !is_quoted(text, kept);
+    assert(self->key_line > 0);
+    enum setting_type type = setting_type(self->setting);
+    size_t kept = length_before_comment(text, len, type == TYPE_PACKAGES);
+    bool is_verbatim = type == TYPE_COMMAND && !is_quoted(text, kept);
     if (is_verbatim) /* the shell reads its quotes, "#" and ";" */
         kept = len;
     self->has_semicolon_comment |= kept < len && text[kept] == ';';
@@ -132,14 +134,18 @@ static int emit_row(struct reader *self)
 {
     if (self->key_line == 0)
         return 0;
+    bool is_key = self->setting < SETTING_COUNT && setting_type(self->setting) != TYPE_SECTION;
     struct ini_row row = {.section = buf_str(&self->section),
                           .key = buf_str(&self->key),
                           .value = buf_str(&self->value),
                           .text = buf_str(&self->text),
                           .line = self->key_line,
                           .section_line = self->section_line,
-                          .kind = self->key_spec->kind,
+                          .setting = self->setting,
+                          .is_repeated = is_key && self->was_read[self->setting],
                           .has_semicolon_comment = self->has_semicolon_comment};
+    if (is_key)
+        self->was_read[self->setting] = true;
     self->key_line = 0;
     return self->fn(self->arg, &row, self->err);
 }
@@ -159,9 +165,9 @@ static int parse_section(struct reader *self, const char *text, size_t len)
 
 /* A key ends at the first "=" or colon, or at a comment. The name of a test may contain colons and
  * "#", so there an "=" wins. Only in [env] does a double colon end a key: "DISPLAY::0". */
-static size_t key_length(const char *text, size_t len, enum ini_kind section)
+static size_t key_length(const char *text, size_t len, enum setting section)
 {
-    bool is_test = section == INI_POINTS || section == INI_HIDDEN;
+    bool is_test = section == SETTING_POINTS || section == SETTING_HIDDEN;
     const char *equals = memchr(text, '=', len);
     size_t end = equals ? (size_t)(equals - text) : len;
     if (is_test && equals)
@@ -169,15 +175,16 @@ static size_t key_length(const char *text, size_t len, enum ini_kind section)
     if (!is_test)
         end = length_before_comment(text, end, false);
     for (size_t i = 1; i < end; i++)
-        if (text[i] == ':' && (section == INI_ENV || (text[i - 1] != ':' && text[i + 1] != ':')))
+        if (text[i] == ':' &&
+            (section == SETTING_ENV || (text[i - 1] != ':' && text[i + 1] != ':')))
             return i;
     return end;
 }
 
-static void append_key(struct buf *to, const char *text, size_t len, enum ini_kind section)
+static void append_key(struct buf *to, const char *text, size_t len, enum setting section)
 {
     saved_unquote(&text, &len);
-    if (section == INI_ENV) {
+    if (section == SETTING_ENV) {
         saved_trim(&text, &len);
         size_t prefix = (size_t)(skip_word(text, "export") - text);
         if (prefix > strlen("export") && prefix < len) {
@@ -191,7 +198,7 @@ static void append_key(struct buf *to, const char *text, size_t len, enum ini_ki
 static int parse_key(struct reader *self, const char *text, size_t len, size_t indent)
 {
     assert(self->key_line == 0 && len > 0);
-    enum ini_kind section = ini_keys_find(buf_str(&self->section), "")->kind;
+    enum setting section = setting_find(buf_str(&self->section), "");
     size_t key_len = key_length(text, len, section);
     if (key_len > INI_NAME_MAX)
         return refuse_line(self, "the line is too long: a key may have 1024 bytes");
@@ -203,7 +210,7 @@ static int parse_key(struct reader *self, const char *text, size_t len, size_t i
     append_key(&self->key, text, key_len, section);
     if (self->key.len == 0)
         return refuse_line(self, "the value has no key");
-    self->key_spec = ini_keys_find(buf_str(&self->section), buf_str(&self->key));
+    self->setting = setting_find(buf_str(&self->section), buf_str(&self->key));
     self->has_semicolon_comment = false;
     self->key_line = self->line;
     self->key_indent = indent;
@@ -283,13 +290,22 @@ bool ini_has_section(const char *text, const char *name)
 
 void ini_put_row(struct json_out *json, const struct ini_row *row)
 {
-    if (row->kind == INI_MISTAKE || row->kind == INI_UNKNOWN_SECTION)
+    if (row->setting == SETTING_MISTAKE || row->setting == SETTING_UNKNOWN_SECTION)
         return;
+    const char *title =
+        setting_type(row->setting) == TYPE_SECTION ? setting_key(row->setting) : "[testmesh]";
+    owned_mem char *section = mem_strndup(title + 1, strlen(title) - 2);
+    owned_mem char *mistake = setting_explain_invalid(row->setting, row->text);
+    owned_mem char *rule = setting_find_rule(row->setting, row->text);
+    char date[SETTING_DATE_TEXT];
+    bool is_date = setting_type(row->setting) == TYPE_DATE && setting_read_date(row->text, date);
     json_out_open_array(json);
-    json_out_str(json, ini_keys_find(row->section, row->key)->section);
+    json_out_str(json, section);
     json_out_str(json, row->key);
-    json_out_str(json, row->value);
+    json_out_str(json, is_date ? date : row->value);
     json_out_uint(json, row->line);
     json_out_str(json, row->text);
+    json_out_str(json, mistake);
+    json_out_str(json, rule);
     json_out_close_array(json);
 }

@@ -9,18 +9,21 @@
  *         two              an indented line continues the value
  *
  * The parser refuses only lines that it cannot interpret. It classifies each key by the table of
- * ini_keys.h, and leaves the values for the caller to check. */
+ * setting.h, and leaves the values for the caller to check. */
 #ifndef BASE_INI_H
 #define BASE_INI_H
 
 #include "proto/base/buf.h"
 #include "proto/base/err.h"
-#include "proto/base/ini_keys.h"
+#include "proto/base/setting.h"
 
 #include <stddef.h>
 
 #define INI_NAME_MAX  1024 /* bytes of a section's name, and of a key */
 #define INI_VALUE_MAX 16384
+
+/* The note on a repeated key, after its name. */
+#define INI_REPEATED "is set again, and only the last value counts"
 
 struct json_out;
 
@@ -31,7 +34,8 @@ struct ini_row {
     const char *text;    /* the value with its quotes and empty lines, for lists of quoted items */
     unsigned line;       /* the key's line number, from 1 */
     unsigned section_line;
-    enum ini_kind kind;
+    enum setting setting;
+    bool is_repeated; /* an earlier line has the same key of [testmesh] */
     bool has_semicolon_comment;
 };
 
@@ -46,15 +50,16 @@ void ini_value(const char *text, size_t len, struct buf *out);
  * line number, and those of `fn`. */
 int ini_read(const char *text, ini_row_fn *fn, void *arg, struct err *err) ERR_CHECKED;
 
-/* As ini_read(), for a file that is never refused. A line that cannot be parsed is a row of the
- * kind INI_MISTAKE, whose value is the reason, and values have any length. `fn` must return 0. */
+/* As ini_read(), for a file that is never refused. A line that cannot be parsed is a row with
+ * SETTING_MISTAKE, whose value is the reason, and values have any length. `fn` must return 0. */
 void ini_read_all(const char *text, ini_row_fn *fn, void *arg);
 
 /* Whether the text has the section, even an empty one. Ignores letter case and mistakes. */
 bool ini_has_section(const char *text, const char *name);
 
-/* Appends [section, key, value, line, text] to an open JSON array, for Python code to read. The
- * section gets its canonical name. Mistakes and the rows of unknown sections are left out. */
+/* Appends [section, key, value, line, text, why it is invalid, the rule that it needs] to an open
+ * JSON array, for Python code to read. The last two may be null. The section's name and a date get
+ * their normal form. Mistakes and the rows of unknown sections are left out. */
 void ini_put_row(struct json_out *json, const struct ini_row *row);
 
 #endif

@@ -2,7 +2,7 @@
 
     python describe.py ROOT [ARG…]      prints one JSON object; an ARG is the version of a node's Python,
     describe.describe(root, args)       returns it              or a flag of describe_request.py
-    python describe.zip ROOT --formats  prints {"formats": [str]} or {"refusal": str} of an instructor's tests
+    python describe.zip ROOT --formats  prints "formats" and "settings", or "refusal", of an instructor's tests
 
     {"name": str|null,              the distribution's own name, normalised
      "pytest": {"config_file": str|null, "section": str|null, "testpaths": [str],
@@ -30,7 +30,6 @@
              "locals": [{}],        like "own", for the other packages of the upload
              "keeps_changes": true, the build's changes to the project's files stay
              "command": {…},        see describe_tox_run.py
-             "preload": "yes"|"no", the key of testmesh.ini, if it is set
              "advice": {…}, "build": {…},   see describe_advice.py and describe_build.py
              "unsupported": {…},    see describe_origins.py
              "inherits_settings": true,     pytest's are above the linked folder
@@ -46,7 +45,7 @@
      "other_pythons": [str],        that may replace it, if more of the packages have wheels for them
      "may_need_newer": bool,        it names no Python, and has a syntax error that a newer one might accept
      "as_of": str|null, "is_date_open": bool, "is_locked": bool,     see describe_date.py
-     "src_layout": bool, "editable": bool, "divides": bool, "undivided": bool, "independent": bool,
+     "src_layout": bool, "editable": bool,
      "build": {"requires": {"text", "rows"}, "backend": str, "path": [str],    how it is built (PEP 517)
                "is_declared": bool, it is built even if its tests do not seem to need that
                "makes": str|null},  what its tests need and only its build makes, in words
@@ -71,9 +70,10 @@ from describe_home import describe_upload
 from describe_mirror import describe_mirror
 from describe_project import Project
 from describe_reader import read_lines
+from describe_recipe import quote_settings
 from describe_request import read_request
 from describe_result import as_json
-from describe_settings import find_mistake, load_files, nearest_files, promote_given
+from describe_settings import find_mistake, load_files, nearest_files, promote_given, read_settings
 from describe_tests import find_candidates, pytest_settings
 
 
@@ -125,13 +125,16 @@ def name_formats(root, args):
     whole, entries = Project(root), os.listdir(root)
     is_inside = len(entries) == 1 and os.path.isdir(os.path.join(root, entries[0]))
     inner = Project(root, entries[0]) if is_inside else whole
-    inner.ini_files = load_files(root, read_request(args).settings)
+    asked = read_request(args)
+    inner.ini_files, inner.rules = load_files(root, asked.settings), asked.rules
     rows = [row for file in nearest_files(inner) for row in file["rows"]]
     mistake = find_mistake("testmesh.ini", rows)
     if mistake:
         return clean({"refusal": mistake})
     modules = find_candidates(whole, pytest_settings(whole))[0]
     found = _survey.name_formats(root, {"modules": modules, "rows": rows, "settings_path": "testmesh.ini"})
+    if nearest_files(inner):
+        found["settings"] = dict(quote_settings(inner, read_settings(inner), True), is_given=True)
     return clean(found)
 
 

@@ -26,8 +26,6 @@ class Date(NamedTuple):
 def find_date(project: Project, ini_value: Optional[str], request: Request) -> Date:
     """Returns the date of the request, or else `ini_value`, the date in the project's testmesh.ini. The latter is
     ignored if there are instructor's tests."""
-    if request.given and ini_value and not request.as_of:
-        project.note("as_of in the project's testmesh.ini is ignored, because there are instructor's tests")
     day = request.as_of or (None if request.given else ini_value)
     if not day or day == "none":
         return Date(None, not day, sorted(request.versions, key=lambda version: rank_youth(request, version)))

@@ -101,7 +101,6 @@ def describe_folder(project: Project, asked: Request, packages: List[str],
         stated = {**stated, **find_import_path(project, ci)}
     run["env"].update(find_variables(project, stated, testmesh, asked.given, services.stopped,
                                      tox.passes if tox else None))
-    run.update(testmesh.run)
     parts = keep_own(owner, lists)
     for part in parts:
         part.path = os.path.normpath(project.lender + part.path)
@@ -148,8 +147,7 @@ def describe_folder(project: Project, asked: Request, packages: List[str],
         note_modules_above(project, listed | {part.name for part in parts if part.name})
     may_be_dated = "PACKAGE_DATES" in asked.rules and not asked.given
     tests = Tests(
-        settings=settings, candidates=modules, is_cut=is_cut, divides=testmesh.divides,
-        is_independent=testmesh.is_independent, is_undivided=testmesh.is_undivided,
+        settings=settings, candidates=modules, is_cut=is_cut,
         files=[] if tox and asked.paths else find_test_files(project, modules),
         is_simple=bool(candidates) and not is_cut and not find_name_clash(project.root, candidates) and
         is_simple(project, settings, run, lists._replace(basic=plain.basic).longest_first()),

@@ -156,8 +156,7 @@ def merge_descriptions(project: Project, inner: Description, outer: Description,
                                is_simple=tests.is_simple and not outside)
         run["tests"] = from_top(run["tests"]) + outside if run.get("tests") else []
     else:
-        tests = outer.tests._replace(is_simple=False, error_filter=tests.error_filter, divides=tests.divides,
-                                     is_independent=tests.is_independent, is_undivided=tests.is_undivided)
+        tests = outer.tests._replace(is_simple=False, error_filter=tests.error_filter)
         run["tests"] = outer.run.get("tests", [])
     for found in inner.lists.longest_first():
         if found.source != "none":

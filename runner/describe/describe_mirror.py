@@ -26,7 +26,7 @@ from describe_reader import INDEX_MARK, ITEMS_MAX, read_lines
 from describe_recipe import quote_settings
 from describe_requirements import find_requirements
 from describe_services import find_services
-from describe_settings import Settings, nearest_files, read_settings, unquote
+from describe_settings import nearest_files, read_settings
 from describe_setup import find_migration, find_setup
 from describe_simple import count_source_bytes
 from describe_sources import PUBLIC_INDEX, declared_indexes
@@ -36,7 +36,6 @@ from describe_variables import list_folder
 ENVIRONMENT = ".testmesh-mirror/environment.json"
 # The folder of the packages that are sent as files, and not installed from wheels.
 SITE = ".testmesh-mirror/site"
-IGNORED_KEYS = ("requirements", "dependencies", "constraints", "python", "install", "tox", "as_of")
 NAME = r"[A-Za-z0-9]([\w.-]{0,200}[A-Za-z0-9])?"
 
 
@@ -51,7 +50,8 @@ def describe_mirror(top: str, request: Request, ini_files: List[Dict[str, Any]])
     except INPUT_ERRORS as error:
         return {"requirements": {}, "refusal": "%s is missing or not valid: %.200r" % (ENVIRONMENT, error)}
     testmesh = read_settings(project)
-    note_ignored_keys(project, testmesh)
+    if testmesh.setup:
+        project.note("testmesh.ini: the key setup runs only on the mesh")
     services = find_services(project, testmesh.services, request, requirements["text"])
     listed = describe_listed(top)
     candidates = listed["candidates"] if "candidates" in listed else find_candidates(upload, pytest_settings(upload))[0]
@@ -61,11 +61,9 @@ def describe_mirror(top: str, request: Request, ini_files: List[Dict[str, Any]])
         "python_bytes": count_source_bytes(upload),
         "error_filter": find_error_filter(upload, candidates),
         "requirements": dict(requirements, rows=list_index_rows(project) if "+" in requirements["text"] else []),
-        "run": {"env": {**services.env, **testmesh.env}, **testmesh.run},
+        "run": {"env": {**services.env, **testmesh.env}},
         "services": services.wanted or None,
         "python": requested_python(request, None) or None,
-        "divides": testmesh.divides, "undivided": testmesh.is_undivided,
-        "independent": testmesh.is_independent,
         "setup": find_setup(project, testmesh, False),
         "migration": find_migration(project, testmesh, False),
         "settings": quote_settings(project, testmesh, False),
@@ -123,15 +121,6 @@ def check_native(needs: Optional[Dict[str, str]], machine: str, glibc: str) -> O
         return "the compiled code that was sent needs glibc %.40s, and the node has %s" % (
             needs["glibc"], glibc or "none")
     return None
-
-
-def note_ignored_keys(project: Project, testmesh: Settings) -> None:
-    ignored = [key for key in IGNORED_KEYS if unquote(testmesh.texts.get(key, "")).lower() not in ("", "none")]
-    if ignored:
-        project.note("testmesh.ini: mirror mode takes Python and the packages from your environment, and ignores: " +
-                     ", ".join(ignored))
-    if testmesh.setup:
-        project.note("testmesh.ini: the key setup runs only on the mesh")
 
 
 def note_other_settings(project: Project, modules: List[str]) -> None:

@@ -7,15 +7,19 @@ from typing import Any, Dict, List
 
 from describe_project import Project
 from describe_requirements import ListBuilder, PackageList
-from describe_settings import NAME, Settings, nearest_files, read_requirements
+from describe_settings import NAME, Settings, nearest_files, read_requirements, read_section
 
 
 def quote_settings(project: Project, settings: Settings, has_given_tests: bool) -> Dict[str, Any]:
     """Returns the path and the literal values of the testmesh.ini that applies. With an instructor's tests
-    (`has_given_tests`), the section [env] is left out."""
-    files = nearest_files(project)
-    return {"path": files[-1]["path"] if files else NAME, "testmesh": settings.texts,
-            "env": {} if has_given_tests else settings.env}
+    (`has_given_tests`), "env" is left out. "stated" is for setting_offer_file() in C: the values, and the length of
+    each other section."""
+    file = (nearest_files(project) or [{"path": NAME, "is_given": False, "rows": []}])[-1]
+    counts = {name: len(read_section(file["rows"], name)) for name in ("points", "hidden")}
+    counts["env"] = len(settings.env)
+    sections = {"[%s]" % name: "%d line%s" % (count, "s" * (count > 1)) for name, count in counts.items() if count}
+    return {"path": file["path"], "is_given": file["is_given"], "testmesh": settings.texts,
+            "env": {} if has_given_tests else settings.env, "stated": {**settings.texts, **sections}}
 
 
 def add_constraints(project: Project, settings: Settings, lists: List[PackageList]) -> None:

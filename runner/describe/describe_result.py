@@ -15,9 +15,6 @@ class Tests(NamedTuple):
     is_simple: bool
     error_filter: Optional[str]
     near: Optional[str]
-    divides: bool
-    is_undivided: bool
-    is_independent: bool
 
 
 class Source(NamedTuple):
@@ -64,8 +61,6 @@ def as_json(found: Description) -> Dict[str, Any]:
 
         "pytest": tests.settings, "candidates": tests.candidates, "candidates_cut": tests.is_cut,
         "test_files": tests.files, "simple": tests.is_simple, "error_filter": tests.error_filter, "near": tests.near,
-        "divides": tests.divides, "undivided": tests.is_undivided,
-        "independent": tests.is_independent,
 
         "requirements": list_as_json(lists.basic), "full": list_as_json(lists.full),
         "grouped": list_as_json(lists.grouped), "extended": list_as_json(lists.extended), "is_locked": found.is_locked,

@@ -12,7 +12,6 @@ from urllib.parse import quote
 from describe_request import Request
 from describe_project import Project, strings, table
 from describe_servers import SERVERS, Server
-from describe_settings import read_own_key
 from describe_variables import EXAMPLES_MAX, list_examples, read_dotenv
 from describe_workflow import find_test_jobs, as_list, load_yaml, text_of
 
@@ -55,8 +54,6 @@ def find_services(project: Project, key: Optional[str], request: Request, requir
     the detection of further services. `requirements` is the text of the requirement list."""
     ini_names = read_names(key or "")
     is_class = request.given
-    if is_class and set(read_names(read_own_key(project, "services") or "")) - set(request.services):
-        project.note("testmesh.ini: with an instructor's tests only their key services applies")
     explicit = list(dict.fromkeys(request.services + ([] if is_class else ini_names)))[:NAMES_MAX]
     containers = [] if is_class or (key is not None and not explicit) else find_containers(project)
     is_none = "RECIPES" in project.rules and key is not None and not ini_names

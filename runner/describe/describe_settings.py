@@ -1,41 +1,20 @@
-"""Validates and interprets the keys of testmesh.ini that tell describe.py how to set up a project.
+"""Chooses the testmesh.ini that applies to a project, and reads the keys that describe.py needs.
 
-    [testmesh]
-    requirements = requirements-test.txt      files, or requirements themselves
-    dependencies = pytest-mock                requirements, one a line
-    constraints = six==1.16.0                 as `requirements`, but they only limit versions
-    python = >=3.10
-    install = editable
-    services = postgresql, redis
-    dist = load                               long files run in parts
-    independent = yes                         each module can run by itself, and harms no other
-    preload = no                              heavy packages are imported in each process
-    tox = py311-django                        the environment of tox, or none
-    setup = make generated                    runs before the tests
-    migrate = alembic upgrade head            makes data that is kept; see describe_setup.py
-    as_of = 2020-08-07                        the date of the packages
-
-    [env]
-    NAME = value                              a variable for the tests
-
-The file is parsed in C, which also notes unknown keys (runner/intake/given/ini_files.h). An invalid value is a note
-with its line, never a reason not to run. Only an instructor's upload is refused for it: see find_mistake()."""
-import datetime
+The file is parsed in C, which also checks most values (proto/base/settings.tbl) and notes unknown keys
+(runner/intake/given/ini_files.h). An invalid value is a note with its line, never a reason not to run. Only an
+instructor's upload is refused for it: see find_mistake()."""
 import json
 import os
 import re
 from typing import Any, Dict, List, NamedTuple, Optional, Sequence, Tuple
 
 from describe_places import REPOSITORY, SLASH, find_linked_folder
-from describe_project import Project, read_once, strings
+from describe_project import Project, abbreviate_list, read_once, strings
 from describe_reader import is_requirement, read_lines
 from packaging.specifiers import InvalidSpecifier, SpecifierSet
 
 NAME = "testmesh.ini"
 PACKAGE_KEYS = ("requirements", "dependencies")
-# Keys that have no effect in evaluations that follow the rules of earlier releases.
-RECIPE_KEYS = ("tox", "setup", "as_of", "constraints")
-BOOLEANS = {**dict.fromkeys(("yes", "true", "on", "1"), "yes"), **dict.fromkeys(("no", "false", "off", "0"), "no")}
 QUOTES = "\"'`«»‘’‚“”„"
 
 
@@ -46,25 +25,21 @@ class Row(NamedTuple):
     value: str
     line: int
     text: str
+    mistake: Optional[str]  # why the value is invalid
+    rule: Optional[str]  # that an evaluation needs for this value
 
 
 class Settings(NamedTuple):
-    """The settings that apply to a project. `files` and `items` are the requirements files and lines that it names.
-    `divides` stands for `dist = load`, and `is_undivided` for `dist = no`."""
+    """The settings that apply to a project. `files` and `items` are the requirements files and lines that it names."""
     names_requirements: bool
     files: List[str]
     items: List[str]
     python: Optional[str]
     is_editable: bool
-    divides: bool
-    is_undivided: bool
-    is_independent: bool
-    run: Dict[str, str]  # passed on to the harness: {"preload": "yes" or "no"}, or empty
     services: Optional[str]  # as written; None without the key
     texts: Dict[str, str]  # the valid values of [testmesh], as written
     env: Dict[str, str]
-    has_own_env: bool  # The project's own file has [env], even if the instructor's file has replaced it.
-    tox: Optional[str]  # This and the next two are None without their key, and where RECIPE_KEYS have no effect.
+    tox: Optional[str]  # This and the next two are None without their key, and in an evaluation without their rule.
     setup: Optional[str]
     as_of: Optional[str]  # "2020-08-07" or "none"
 
@@ -106,14 +81,21 @@ def read_section(rows: Sequence[Sequence[Any]], section: str) -> Dict[str, Row]:
             for row in map(Row._make, rows) if row.section == section}
 
 
-def read_own_key(project: Project, key: str) -> Optional[str]:
-    """Returns a value of the project's own file, even if the instructor's file has replaced it; None without the
-    key."""
-    rows = (read_section(file["rows"], "testmesh").get(key) for file in nearest_files(project) if not file["is_given"])
-    return next((row.text for row in rows if row), None)
+def note_replaced(project: Project, own: Dict[str, Any], given: Dict[str, Any]) -> None:
+    """Names what the project's file says and the instructor's does not."""
+    def lines(file: Dict[str, Any]) -> Dict[Tuple[str, str], str]:
+        return {(section, key): row.text for section in ("testmesh", "env")
+                for key, row in read_section(file["rows"], section).items()}
+
+    kept = lines(given)
+    lost = list(dict.fromkeys(key if section == "testmesh" else "[env]" for (section, key), text in lines(own).items()
+                              if text not in ("", kept.get((section, key)))))
+    if lost:
+        project.note("the project's testmesh.ini: %s %s no effect, because the instructor's file replaces it" % (
+            abbreviate_list(lost), "has" if len(lost) == 1 else "have"))
 
 
-def read_above(project: Project) -> Tuple[Dict[str, str], Dict[str, str]]:
+def read_above(project: Project) -> Tuple[Dict[str, Row], Dict[str, Row]]:
     """As read_values(), for the nearest file above a linked folder. Its other keys are for the folder that has it."""
     stored = os.path.join(REPOSITORY, find_linked_folder(project.top).replace("/", SLASH))
     for up in project.lineage[len(project.ancestors):]:
@@ -124,90 +106,64 @@ def read_above(project: Project) -> Tuple[Dict[str, str], Dict[str, str]]:
             if ignored:
                 project.note("%s is above the linked folder, so these keys are ignored: %s" % (
                     up + NAME, ", ".join(ignored)))
-            return {key: text for key, text in found.items() if key not in ignored}, env
+            return {key: row for key, row in found.items() if key not in ignored}, env
     return {}, {}
 
 
 @read_once
 def read_settings(project: Project) -> Settings:
     parsed = nearest_files(project)
-    found, env = read_values(project, parsed[-1]) if parsed else read_above(project)
-    if any(read_own_key(project, key) not in (None, "", found.get(key)) for key in PACKAGE_KEYS):
-        project.note("testmesh.ini: its packages are ignored, because the instructor's testmesh.ini replaces it")
+    rows, env = read_values(project, parsed[-1]) if parsed else read_above(project)
+    found = {key: row.value if key in ("setup", "migrate") else row.text for key, row in rows.items()}
+    if len(parsed) > 1 and not parsed[0]["is_given"]:
+        note_replaced(project, parsed[0], parsed[-1])
     files, items = read_requirements(project, found.get("requirements", ""))
-    preload = BOOLEANS.get(unquote(found.get("preload", "")).lower())
     return Settings(
         names_requirements=any(key in found for key in PACKAGE_KEYS),
         files=files,
         items=items + read_dependencies(found.get("dependencies", "")),
         python=read_python(unquote(found.get("python", ""))) or None,
         is_editable=bool(unquote(found.get("install", ""))),
-        divides=unquote(found.get("dist", "")).lower() == "load",
-        is_undivided=unquote(found.get("dist", "")).lower() == "no",
-        is_independent=BOOLEANS.get(unquote(found.get("independent", "")).lower()) == "yes",
-        run={"preload": preload} if preload else {},
         services=found.get("services"),
         texts=found,
-        env={name: unquote(text) for name, text in env.items()},
-        has_own_env=any(read_section(file["rows"], "env") for file in parsed if not file["is_given"]),
+        env={name: unquote(row.text) for name, row in env.items()},
         tox=unquote(found.get("tox", "")) or None,
         setup=found.get("setup"),
-        as_of=read_date(unquote(found.get("as_of", ""))),
+        as_of=rows["as_of"].value.strip() or None if "as_of" in rows else None,
     )
 
 
-def read_values(project: Project, file: Dict[str, Any]) -> Tuple[Dict[str, str], Dict[str, str]]:
-    """Returns the valid values of [testmesh] and of [env], and adds a note for each invalid one.
+def read_values(project: Project, file: Dict[str, Any]) -> Tuple[Dict[str, Row], Dict[str, Row]]:
+    """Returns the valid rows of [testmesh] and of [env], and adds a note for each invalid one.
 
     An instructor has seen the parser's notes at the upload, so they are not repeated. Such a file has invalid values
     only if an earlier release has stored it.
     """
     notes = [] if file["is_given"] else list(file["notes"])
-    texts: Dict[str, Dict[str, str]] = {"testmesh": {}, "env": {}}
-    for section, valid in texts.items():
+    valid: Dict[str, Dict[str, Row]] = {"testmesh": {}, "env": {}}
+    for section, rows in valid.items():
         for key, row in read_section(file["rows"], section).items():
             why = check_value(row)
-            if section == "testmesh" and is_too_new(project, key, unquote(row.text).lower()):
+            if row.rule and row.rule not in project.rules:
                 why = "%s has no effect, because this evaluation follows the rules of an earlier release" % (
                     "outside of pytest --mesh, dist = no" if key == "dist" else key)
             if why:
                 notes.append("line %d: %s" % (row.line, why))
             else:
-                valid[key] = row.value if key in ("setup", "migrate") else row.text
+                rows[key] = row
     for note in notes:
         project.note("%s%s %s" % ("the instructor's " if file["is_given"] else "", file["path"], note))
-    return texts["testmesh"], texts["env"]
-
-
-def is_too_new(project: Project, key: str, value: str) -> bool:
-    if (key, value) == ("dist", "no"):
-        return "UNDIVIDED_BY_INI" not in project.rules
-    if key.startswith("migrate"):
-        return "MIGRATIONS" not in project.rules
-    if key == "independent":
-        return "INDEPENDENT" not in project.rules
-    return key in RECIPE_KEYS and "RECIPES" not in project.rules
+    return valid["testmesh"], valid["env"]
 
 
 def check_value(row: Row) -> Optional[str]:
     """Returns why the row is invalid, or None if it is valid."""
-    key, value = row.key.lower(), unquote(row.text)
     if row.section == "env":
         return None if re.fullmatch(r"[A-Za-z_]\w*", row.key, re.A) else \
             '"%.100s" is not the name of a variable' % row.key
-    if key == "python" and not is_specifier(read_python(value)):
-        return "python = %.100s is not valid; write for example >=3.10" % value
-    if key == "install" and value.lower() not in ("editable", ""):
-        return "install = %.100s is not valid; the only value is editable" % value
-    if key == "dist" and value.lower() not in ("load", "loadfile", "no", ""):
-        return "dist = %.100s is not valid; the values are load, loadfile and no" % value
-    if key in ("independent", "preload") and value and value.lower() not in BOOLEANS:
-        return "%s = %.100s is not valid; the values are yes and no" % (key, value)
-    if key == "tox" and not re.fullmatch(r"[\w.-]*", value, re.A):
-        return "tox = %.100s is not valid; name one environment, or none" % value
-    if key == "as_of" and value and not read_date(value):
-        return "as_of = %.100s is not valid; write for example 2020-08-07" % value
-    return None
+    if row.key.lower() == "python" and not is_specifier(read_python(unquote(row.text))):
+        return "python = %.100s is not valid; write for example >=3.10" % unquote(row.text)
+    return row.mistake
 
 
 def check_packages(row: Row) -> Optional[str]:
@@ -246,19 +202,6 @@ def read_python(text: str) -> str:
     text = re.sub(r"^(\d[\d.]*)\+$", r">=\1", text.strip())
     text = re.sub(r"^=?\s*(\d+(\.\d+)?)(\.[*x])?$", r"==\1.*", text)
     return re.sub(r"^=?\s*(\d+\.\d+\.\d+)$", r"==\1", text)
-
-
-def read_date(text: str) -> Optional[str]:
-    """Returns a date as "2020-08-07", or "none", or None if it is invalid. It must agree with doc_read_date() in C."""
-    if text.lower() == "none":
-        return "none"
-    found = re.fullmatch(r"(\d{4})([-/.])(\d\d?)\2(\d\d?)", text, re.A)
-    if not found or int(found[1]) < 1970:
-        return None
-    try:
-        return datetime.date(int(found[1]), int(found[3]), int(found[4])).isoformat()
-    except ValueError:
-        return None
 
 
 def is_specifier(text: str) -> bool:

@@ -7,15 +7,13 @@ import re
 from typing import Any, Dict, List, Optional
 
 from describe_project import Project
-from describe_settings import Settings, nearest_files, read_own_key
+from describe_settings import Settings, nearest_files
 
 
 def find_setup(project: Project, settings: Settings, has_given_tests: bool) -> Optional[Dict[str, Any]]:
     """Returns the commands and their working folder, which is that of the testmesh.ini. Returns None without the key,
     or if the project runs an instructor's tests."""
     files = nearest_files(project)
-    if has_given_tests and "RECIPES" in project.rules and read_own_key(project, "setup") is not None:
-        project.note("testmesh.ini: with an instructor's tests only their key setup applies")
     if has_given_tests or settings.setup is None:
         return None
     return {"commands": [settings.setup] if settings.setup else [],
@@ -31,10 +29,10 @@ def find_migration(project: Project, settings: Settings, has_given_tests: bool) 
     """Returns the task for runner/harness/migration.py, or None."""
     command = settings.texts.get("migrate")
     patterns = {key: read_patterns(settings.texts.get("migrate_" + key, "")) for key in ("inputs", "outputs")}
-    if has_given_tests and (command or read_own_key(project, "migrate")):
-        project.note("testmesh.ini: migrate has no effect when an instructor's tests run")
-    elif command:
+    if has_given_tests:
+        return None
+    if command:
         return {"commands": [command], "folder": os.path.dirname(nearest_files(project)[-1]["path"]), **patterns}
-    elif any(patterns.values()):
+    if any(patterns.values()):
         project.note("testmesh.ini: migrate_inputs and migrate_outputs have no effect without migrate")
     return None

@@ -50,8 +50,6 @@ def find_variables(project: Project, stated: Dict[str, str], own: Settings, is_g
     """
     sources = [source for source in find_sources(project, passes) if source.values]
     found = {**class_variables(project, set(stated)), **stated} if is_given else {**stated, **own.env}
-    if is_given and own.has_own_env:
-        project.note("testmesh.ini: with an instructor's tests only their section [env] applies")
     if sources:
         found.update(guess_values(project, sources, set(found), is_given, stopped))
     return found

@@ -190,12 +190,9 @@ int describe_decode(struct describe *self, const char *json, size_t len, struct 
     self->facts = dup_or_null(root, "facts");
     self->run = take_json(json_object_get(root, "run"), JSON_OBJECT);
     self->services = take_json(json_object_get(root, "services"), JSON_ARRAY);
-    self->settings = take_json(json_object_get(root, "settings"), JSON_OBJECT);
+    self->settings = json_incref(json_object_get(root, "settings"));
     self->editable = json_in_bool(root, "editable", false);
     read_date(self, root);
-    self->divides = json_in_bool(root, "divides", false);
-    self->is_undivided = json_in_bool(root, "undivided", false);
-    self->is_independent = json_in_bool(root, "independent", false);
     const json_t *build = json_object_get(root, "build");
     self->build = take_list(json_object_get(build, "requires"));
     self->build_backend = mem_strndup(json_in_str(build, "backend", BACKEND), NOTE_MAX);
@@ -272,7 +269,7 @@ void describe_fini(struct describe *self)
     free(self->facts);
     free(self->run);
     free(self->services);
-    free(self->settings);
+    json_decref(self->settings);
     free(self->requires_python);
     free(self->python);
     free(self->pytest_config);

@@ -8,6 +8,7 @@
 #define ENV_DESCRIBE_H
 
 #include "proto/base/err.h"
+#include "proto/base/json.h"
 #include "proto/base/message.h"
 
 #include <stdbool.h>
@@ -104,7 +105,7 @@ struct describe {
     char *facts;           /* lines for the recipe; or NULL */
     char *run;             /* JSON for payload.py: what a run of the tests needs besides; or NULL */
     char *services;        /* JSON: the list of describe_services.py; or NULL */
-    char *settings;        /* JSON: testmesh.ini, as describe_recipe.py quotes it; or NULL */
+    json_t *settings;      /* testmesh.ini, as describe_recipe.py quotes it; or NULL */
     char *requires_python; /* its words, or NULL */
     char *python;          /* the first of the versions that it was told of and takes, or NULL */
     char **other_pythons;  /* that may replace `python` for their wheels, best first */
@@ -118,9 +119,6 @@ struct describe {
     bool may_need_newer;   /* it names no Python, and a file has a syntax error */
     bool is_date_open;     /* no setting has decided on the date */
     bool is_locked;        /* a lock file decides the versions */
-    bool divides;          /* testmesh.ini: dist = load */
-    bool is_undivided;     /* testmesh.ini: dist = no */
-    bool is_independent;   /* testmesh.ini: independent = yes */
     struct describe_list build; /* what its build needs */
     char *build_backend;        /* PEP 517: "module" or "module:object" */
     char **build_path;          /* folders in the tree that hold the backend */

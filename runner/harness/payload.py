@@ -63,7 +63,7 @@ def run(job, fds, root):
             from . import libraries
 
             libraries.watch(job, root)
-        if warm.can_preload and may_preload(job, root):
+        if warm.can_preload and job["may_move"] and not is_isolated(job):
             from . import preload
 
             preload.Chooser(job, root, fds[0], warm.preloaded).watch()
@@ -123,11 +123,6 @@ def modules_of(job):
 def is_isolated(job):
     """Whether its formats keep the project's code out of this process."""
     return "formats" in job and job["formats"]["is_isolated"]
-
-
-def may_preload(job, root):
-    return job["may_move"] and not is_isolated(job) and read_run(root).get(
-        "preload", "no" if job["asked"]["is_strict"] else "yes") == "yes"
 
 
 def begin(job, root, stream):

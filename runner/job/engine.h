@@ -190,6 +190,7 @@ struct job_asked {
     bool is_command;       /* `args` are a whole command line, which names what is collected */
     bool is_mirror;        /* .testmesh-mirror in the tree describes the caller's run */
     bool imports;          /* discover: counts the modules that can be imported (imports.py) */
+    bool avoids_preload;   /* each process imports heavy packages itself */
     bool wants_stacks;     /* a test that a time limit ends gets the stacks of its threads */
     uint32_t test_timeout_ms; /* as in struct job_given, for the project's own tests */
     const char *directory; /* where pytest starts, relative to the tree; NULL: at its top */

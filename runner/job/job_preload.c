@@ -15,7 +15,8 @@ void job_preload_begin(struct job *self)
     /* Preloading needs a sandbox, because imports cache paths, which otherwise differ between jobs.
      * A job with services cannot move, because they would start twice. */
     self->preload.may_move = config->fork_server && config->isolation == ENGINE_JAILED &&
-                             job_runs_tests(self) && !self->spec.services && !self->spec.resumes;
+                             job_runs_tests(self) && !self->spec.services && !self->spec.resumes &&
+                             !self->spec.asked.avoids_preload;
 }
 
 void job_preload_end(struct job *self)

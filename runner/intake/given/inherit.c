@@ -8,6 +8,7 @@
 #include "proto/base/path.h"
 #include "runner/intake/bundle/bundle_walk.h"
 #include "runner/intake/given/given.h"
+#include "runner/intake/given/placement.h"
 
 #include <assert.h>
 #include <fcntl.h>
@@ -29,9 +30,9 @@ static int copy_row(void *arg, const struct ini_row *row, struct err *err)
     struct hiding *self = arg;
     const char *value = row->value + strspn(row->value, "\n");
     (void)err;
-    if (row->kind == INI_HIDDEN)
+    if (row->setting == SETTING_HIDDEN)
         buf_printf(&self->hidden, "%s = %s\n", row->key, value);
-    else if (row->kind == INI_UNKNOWN_KEY && strcasecmp(row->key, "conceal") == 0)
+    else if (row->setting == SETTING_UNKNOWN_KEY && strcasecmp(row->key, "conceal") == 0)
         buf_printf(&self->conceal, "conceal = %s\n", value);
     return 0;
 }
@@ -103,7 +104,8 @@ static int list_new(void *arg, const struct tar_item *item, struct err *err)
 static int check_row(void *arg, const struct ini_row *row, struct err *err)
 {
     const struct inheritance *self = arg;
-    if (row->line < self->line || row->kind == INI_PLACEMENT || row->kind == INI_SOLUTION)
+    if (row->line < self->line || placement_has_key(row->setting) ||
+        row->setting == SETTING_SOLUTION)
         return 0;
     for (const char *at = row->value; *at; at += strspn(at, NAME_SEPARATORS)) {
         owned_mem char *word = mem_strndup(at, strcspn(at, NAME_SEPARATORS));

@@ -24,14 +24,16 @@ struct writer {
 /* Returns the note on a row, owned, or NULL. It never has the value, which may be a secret. */
 static char *explain_row(const struct ini_row *row)
 {
-    if (row->kind == INI_MISTAKE)
+    if (row->setting == SETTING_MISTAKE)
         return mem_strdup(row->value);
-    if (row->kind == INI_UNKNOWN_SECTION)
+    if (row->setting == SETTING_UNKNOWN_SECTION)
         return mem_printf("unknown section [%.100s]; the sections are [testmesh] and [env]",
                           row->section);
-    if (row->kind == INI_UNKNOWN_KEY)
-        return ini_keys_explain(row->key, "");
-    if (row->kind != INI_ENV && !ini_keys_find(row->section, row->key)->has_markers)
+    if (row->setting == SETTING_UNKNOWN_KEY)
+        return setting_explain_unknown(row->key, "");
+    if (row->is_repeated)
+        return mem_printf("%s " INI_REPEATED, setting_key(row->setting));
+    if (row->setting != SETTING_ENV && setting_type(row->setting) != TYPE_PACKAGES)
         return NULL;
     if (row->has_semicolon_comment)
         return mem_printf("%.100s: the text from \" ;\" on is a comment; to keep it, as earlier "
@@ -41,19 +43,17 @@ static char *explain_row(const struct ini_row *row)
         return mem_printf("%.100s: the \"#\" in quotes is part of the value; earlier releases cut "
                           "the value there",
                           row->key);
-    return row->kind == INI_ENV ? ini_keys_explain_variable(row->key) : NULL;
+    return row->setting == SETTING_ENV ? setting_explain_variable(row->key) : NULL;
 }
 
 static void gather_class_key(struct writer *self, const struct ini_row *row)
 {
-    const struct ini_key *key = ini_keys_find(row->section, row->key);
-    if (!key->is_for_class)
+    if (row->setting >= SETTING_COUNT || setting_has_source(row->setting, FROM_PROJECT))
         return;
-    owned_mem char *item =
-        key->name ? mem_printf(", %s", key->name) : mem_printf(", [%s]", key->section);
+    owned_mem char *item = mem_printf(", %s", setting_key(row->setting));
     if (!strstr(buf_str(&self->for_class), item))
         buf_puts(&self->for_class, item);
-    self->has_timeout |= row->kind == INI_TEST_TIMEOUT;
+    self->has_timeout |= row->setting == SETTING_TEST_TIMEOUT;
 }
 
 static void note_class_keys(struct writer *self)
@@ -71,11 +71,10 @@ static int put_row(void *arg, const struct ini_row *row, struct err *err)
     struct writer *self = arg;
     (void)err;
     ini_put_row(self->json, row);
-    if (row->kind != INI_MISTAKE)
-        gather_class_key(self, row);
+    gather_class_key(self, row);
     owned_mem char *why = self->notes.count < INI_FILES_NOTES_MAX ? explain_row(row) : NULL;
     if (why) {
-        unsigned line = row->kind == INI_UNKNOWN_SECTION ? row->section_line : row->line;
+        unsigned line = row->setting == SETTING_UNKNOWN_SECTION ? row->section_line : row->line;
         owned_mem char *note = mem_printf("line %u: %s", line, why);
         opt_list_add(&self->notes, note);
     }

@@ -15,7 +15,7 @@
 #include "proto/base/opt.h"
 
 /* Part of the cache key of a tree. Change it with the grammar, the keys or the form of the list. */
-#define INI_FILES_FORMAT "settings-5"
+#define INI_FILES_FORMAT "settings-6"
 
 #define INI_FILES_NAME ".testmesh-settings.json"
 /* The argument that points describe.py to INI_FILES_NAME at the top of the tree. */

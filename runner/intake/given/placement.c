@@ -99,7 +99,7 @@ static int take_folder(void *arg, const struct ini_row *row, struct err *err)
 {
     char *path = arg;
     (void)err;
-    if (row->kind == INI_PLACEMENT && strcasecmp(row->key, "folder") == 0 &&
+    if (row->setting == SETTING_FOLDER &&
         !read_path(row->value, strlen(row->value), FOLDER_DEPTH, path))
         path[0] = '\0';
     return 0;

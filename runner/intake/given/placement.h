@@ -17,9 +17,15 @@
 #define INTAKE_PLACEMENT_H
 
 #include "proto/base/opt.h"
+#include "proto/base/setting.h"
 #include "runner/intake/bundle/tar.h"
 
 #define PLACEMENT_MAX 65536 /* bytes of the rules */
+
+static inline bool placement_has_key(enum setting setting)
+{
+    return setting == SETTING_SUBMISSION || setting == SETTING_FOLDER || setting == SETTING_ACCEPT;
+}
 
 /* Validates a rule from the settings and appends its normal form; the value of "accept" is a list.
  * Returns NULL on success. Otherwise returns a static text to follow the key in an error message,

@@ -65,7 +65,7 @@ static int read_solution_row(void *arg, const struct ini_row *row, struct err *e
 {
     struct splitter *self = arg;
     (void)err;
-    if (row->kind != INI_SOLUTION)
+    if (row->setting != SETTING_SOLUTION)
         return 0;
     for (const char *at = row->value; *at; at += strspn(at, ",\n")) {
         owned_buf written = BUF_INIT;

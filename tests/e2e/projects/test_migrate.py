@@ -112,7 +112,7 @@ def test_mistakes_are_named_and_not_kept(node: Node, lines: str, words: str) -> 
 def test_an_instructors_tests_ignore_it(node: Node) -> None:
     tests = zips.of_files({"test_given.py": "import os\ndef test_it(): assert not os.path.exists('shop.db')\n"})
     project = evaluate(node, "ana", FILES, fields=[("tests", "tests.zip", "application/zip", tests)])
-    assert project["passed"] == 1 and any("migrate has no effect" in note for note in project["notes"])
+    assert project["passed"] == 1 and any("migrate" in note and "no effect" in note for note in project["notes"])
 
 
 @pytest.mark.soak

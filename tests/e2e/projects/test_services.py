@@ -148,8 +148,7 @@ def test_only_the_instructor_chooses_the_services_of_a_class(serving: Node) -> N
     tests = {"tests/test_a.py": test, "tests/testmesh.ini": "services = redis\n"}
     projects = run(serving, students, tests, layout="class")
     assert [project["nota"] for project in projects.values()] == [20, 20], projects
-    assert any("only their key services applies" in note for note in projects["ana"]["notes"])
-    assert any("its packages are ignored" in note for note in projects["ana"]["notes"])
+    assert any("services, dependencies have no effect" in note for note in projects["ana"]["notes"])
 
 
 def test_a_server_that_does_not_start_costs_no_mark(serving: Node) -> None:

@@ -1,7 +1,9 @@
-"""A testmesh.ini means the same in a project and beside an instructor's tests."""
+"""A testmesh.ini means the same in a project and beside an instructor's tests, and no setting is dropped in silence."""
 
+import importlib.metadata
 import json
 import pathlib
+import re
 import subprocess
 from typing import Any
 
@@ -32,9 +34,28 @@ PROJECT = {"shop.py": "", "requirements.txt": "--no-index\n"}
 TESTS = {"test_shop.py": TEST, "testmesh.ini": SETTINGS}
 
 
-def send(node: Node, **fields: dict[str, str]) -> Any:
-    kind, body = form([(name, name + ".zip", "application/zip", zips.of_files(files))
-                       for name, files in fields.items()])
+TABLE = pathlib.Path(__file__).resolve().parents[3] / "proto/base/settings.tbl"
+MODES = ("project", "class", "mirror")
+# For each key, the letters of the sources that have an effect in each mode.
+ROWS = {key: dict(zip(MODES, sources)) for key, *sources in re.findall(
+    r'^SETTING\(\w+, +"(.+?)",.*? "([RIPEF]*)", +"([RIPEF]*)", +"([RIPEF]*)",', TABLE.read_text(), re.M)}
+# Where a value can spoil the run of PROBES, it does, so a setting that has an effect after all fails the test.
+VALUES = {"requirements": "missing.txt", "dependencies": "pytest<1", "constraints": "pytest<1", "install": "editable",
+          "dist": "no", "independent": "yes", "migrate": "exit 1", "migrate_inputs": "a", "migrate_outputs": "b",
+          "preload": "no", "python": "==2.7", "services": "redis", "tox": "missing", "setup": "exit 1",
+          "as_of": "1990-01-01", "own_tests": "count", "own_plugins": "yes", "solution": "model.py",
+          "test_timeout": "1ms", "scale": "7", "submission": "a", "folder": "b", "accept": "c.py",
+          "[env]": "SPOILED = 1", "[points]": "test_probe = 0", "[hidden]": "test_probe = count"}
+OPTIONS = {"independent": True, "tox": "missing", "as_of": "1990-01-01", "own_tests": "count"}
+REFUSED = {("independent", "R", "class"): "independent is not allowed", ("tox", "R", "class"): "tox is not allowed",
+           ("solution", "I", "project"): "there is nothing to check"}
+PROBE = "import os, time, shop\ndef test_probe():\n    time.sleep(0.05)\n    assert shop.NAME not in os.environ\n"
+PROBES = {"test_a.py": PROBE, "test_b.py": PROBE}
+
+
+def send(node: Node, options: Any = None, **fields: dict[str, str]) -> Any:
+    archives = [(name, name + ".zip", "application/zip", zips.of_files(files)) for name, files in fields.items()]
+    kind, body = form([*archives, ("options", None, None, json.dumps(options or {}).encode())])
     return json.loads(node.request("POST", "/evaluation?wait=60", body, {"Content-Type": kind}).body)
 
 
@@ -61,6 +82,63 @@ def test_an_instructors_invalid_value_is_refused_with_its_line(node: Node, line:
     problem = send(node, file=PROJECT, tests={**TESTS, "testmesh.ini": "[testmesh]\n" + line})
     assert (problem["status"], problem["code"]) == (422, "bad-settings")
     assert "testmesh.ini, line 2: " + line.split()[0] in problem["detail"]
+
+
+def list_cases() -> list[tuple[str, str, str]]:
+    """Each setting, source and mode in which it can be given and has no effect. Mirror mode has no instructor."""
+    return [(key, source, mode) for key, sources in ROWS.items() for mode in MODES for source in "RIP"
+            if source not in sources[mode] and (source, mode) != ("I", "mirror") and
+            (source != "R" or key in OPTIONS)]
+
+
+def test_the_cases_cover_the_table() -> None:
+    assert len(ROWS) == TABLE.read_text().count("\nSETTING(") and set(VALUES) == set(ROWS)
+    assert set(REFUSED) < set(list_cases())
+
+
+@pytest.mark.parametrize("key, source, mode", list_cases())
+def test_a_setting_without_an_effect_is_named(node: Node, key: str, source: str, mode: str) -> None:
+    ini = {"testmesh.ini": f"{key}\n{VALUES[key]}\n" if key.startswith("[") else f"{key} = {VALUES[key]}\n"}
+    options = {"mirror": mode == "mirror", **({key: OPTIONS[key]} if source == "R" else {})}
+    fields = {"file": {"shop.py": "NAME = 'SPOILED'\n", **PROBES, **(ini if source == "P" else {})}}
+    if mode == "mirror":
+        wheels = [{"name": name, "version": importlib.metadata.version(name)}
+                  for name in ("pytest", "pluggy", "iniconfig", "packaging", "pygments")]
+        fields["file"][".testmesh-mirror/environment.json"] = json.dumps({"wheels": wheels})
+        options["layout"] = "whole"
+    if mode == "class" or source == "I":
+        fields["tests"] = {"model.py": "x = 1\n", **(PROBES if mode == "class" else {}),
+                           **(ini if source == "I" else {})}
+    document = send(node, options, **fields)
+    if document["status"] == 422:
+        assert (key, source, mode) in REFUSED and REFUSED[key, source, mode] in document["detail"]
+        return
+    [(name, project)] = document["projects"].items()
+    notes = project["notes"] + [remark["why"] for remark in document.get("remarks", ())]
+    assert len([note for note in notes if key in note and re.search("no effect|apply only", note)]) == 1, notes
+    assert (project["passed"], project["nota"]) == (2, 20), project
+    [stored] = node.wait_until(lambda: list(pathlib.Path(node.data).glob(f"evals/*/{document['id']}.*.json")), name)
+    assert '"undivided"' not in stored.read_text()
+
+
+@pytest.mark.harmless
+def test_inspect_shows_the_settings_and_their_file(tmp_path: pathlib.Path) -> None:
+    def inspect(*words: Any) -> list[str]:
+        out = subprocess.check_output([PROGRAM, "inspect", tmp_path / "shop", *words], env=environment(), text=True)
+        return [" ".join(line.split()) for line in out.splitlines() if re.match(r" +(setting|note) |\{", line)]
+
+    files = {"shop/test_a.py": TEST, "shop/testmesh.ini": 'Dist =\n "Load"\npreload = off\n[env]\nA = 1\nB = 2\n',
+             "tests/test_a.py": TEST, "tests/testmesh.ini": "scale = 100\ntox = py\n"}
+    for path, text in files.items():
+        (tmp_path / path).parent.mkdir(exist_ok=True)
+        (tmp_path / path).write_text(text)
+    assert inspect() == ['setting dist = "Load" (testmesh.ini)', "setting preload = off (testmesh.ini)",
+                         "setting [env]: 2 lines (testmesh.ini)"]
+    assert inspect("--tests", tmp_path / "tests") == [
+        "note the project's testmesh.ini is replaced by the instructor's", "setting scale = 100 (testmesh.ini)",
+        "note the instructor's testmesh.ini: tox has no effect when an instructor's tests run"]
+    described = json.loads(inspect("--json")[0])
+    assert (described["divides"], described["undivided"], described["run"]["preload"]) == (True, False, "no")
 
 
 @pytest.mark.harmless

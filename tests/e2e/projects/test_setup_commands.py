@@ -117,7 +117,7 @@ def test_data():
              "build.sh": "echo X = 2 > value.py; ls tests > seen; cd tests; mkdir helper\n"
                          "echo '(' | tee new data helper.py helper/__init__.py test_given.py conftest.py pytest.ini"}
     row = run(node, files, tests)
-    assert counts(row) == (2, 20) and any("only their key setup applies" in note for note in row["notes"]), row
+    assert counts(row) == (2, 20) and any("setup has no effect" in note for note in row["notes"]), row
     assert counts(run(node, files, {"tests/test_given.py": "import value\n" + PASSES})) == (1, 20)
 
 

@@ -174,7 +174,7 @@ def test_with_an_instructors_tests_only_their_section_applies(node: Node, tmp_pa
                                        "test_a.py": "import calc\n" + expects(LEVEL="hard", OF_STUDENT=None)})
     code, said = client(node, "run", project, "--tests", given, "--env", "API_KEY", API_KEY=VALUE)
     assert code == 0 and "warning: the students' code can read the values of --env" in said, said
-    assert "only their section [env] applies" in said
+    assert "[env] has no effect" in said
     id = said.split("evaluation ")[1].split()[0]
     assert b"code can read the values" in node.get(f"/evaluation/{id}").body
 

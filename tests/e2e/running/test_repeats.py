@@ -91,8 +91,7 @@ def test_an_instructors_tests_are_never_independent(narrow: Node, tmp_path: path
     project = write(tmp_path / "ana", {"calc.py": "", "testmesh.ini": "independent = yes\ndist = no\n"})
     tests = str(write(tmp_path / "given", LEAK))
     said = client(narrow, project, "--tests", tests)
-    assert "test_b.py  1 passed" in said and "independent = yes has no effect" in said and " again" not in said
-    assert "dist = no in testmesh.ini has no effect" in said
+    assert "test_b.py  1 passed" in said and "dist, independent have no effect" in said and " again" not in said
     assert "not allowed with an instructor's tests" in client(narrow, project, "--tests", tests, "--independent")
 
 

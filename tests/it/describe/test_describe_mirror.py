@@ -44,7 +44,7 @@ def test_the_nearest_settings_apply_or_are_named(tmp_path: Path) -> None:
                                  "as_of = 2020-01-01\n[env]\nKEY = 1\n"}
     found = described(tmp_path, files, "--directory=api/tests")
     assert found["python"] == "3.12.1" and {"KEY", "REDIS_URL"} <= set(found["run"]["env"])
-    assert [note.partition("ignores: ")[2] for note in found["notes"]] == ["dependencies, python, as_of"]
+    assert {"dependencies", "python", "as_of"} < set(found["settings"]["stated"]), "the node names them"
     assert described(tmp_path, files)["notes"] == ["api/testmesh.ini applies only if pytest starts in api or below"]
 
 

@@ -56,4 +56,4 @@ def test_variables_of_the_project_do_not_apply_to_an_instructors_tests(tmp_path:
     assert got["run"]["env"] == {"Mode": "100% b", "B": "1"}
     assert any('"2x" is not the name of a variable' in note for note in got["notes"])
     got = described(tmp_path, "--given")
-    assert not (got["run"] or {}).get("env") and any("[env]" in note for note in got["notes"])
+    assert not (got["run"] or {}).get("env") and "[env]" in got["settings"]["stated"], "the node names it"

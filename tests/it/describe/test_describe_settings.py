@@ -69,20 +69,15 @@ def test_install(settings: Settings, value: str, is_editable: bool) -> None:
     assert (got["editable"], got["notes"]) == (is_editable, [])
 
 
-@pytest.mark.parametrize("value, divides", [("Load", True), ('"load" ; long', True), ("loadfile", False), ("", False)])
-def test_dist(settings: Settings, value: str, divides: bool) -> None:
-    got = settings("[testmesh]\ndist = %s" % value)
-    assert (got["divides"], got["notes"]) == (divides, [])
-
-
 @pytest.mark.parametrize("text, note", [
     ("\n[env", "line 2: a section's name ends with ]"),
     ("{\\rtf1 dist = load}", "is a word processor's document; save it as plain text"),
-    ("[testmesh]\ndist = each", "line 2: dist = each is not valid; the values are load, loadfile and no"),
+    ("[testmesh]\ndist = each", "line 2: dist = each is not valid; write no, loadfile or load"),
     ("[testmesh]\n\nrequirments = needs.txt", 'line 3: unknown key "requirments"; did you mean "requirements"?'),
     ("[tests]\nrequirements = needs.txt", "line 1: unknown section [tests]; the sections are [testmesh] and [env]"),
     ("[testmesh]\npython = newest", "line 2: python = newest is not valid; write for example >=3.10"),
-    ("[testmesh]\ninstall = wheel", "line 2: install = wheel is not valid; the only value is editable")])
+    ("[testmesh]\ninstall = wheel", "line 2: install = wheel is not valid; write editable"),
+    ("dist = no\nDist = load", "line 2: dist is set again, and only the last value counts")])
 def test_what_is_not_understood_is_named(settings: Settings, text: str, note: str) -> None:
     assert settings(text)["notes"] == ["testmesh.ini " + note]
 
@@ -105,15 +100,14 @@ def test_a_large_file_elsewhere_and_a_long_value_do_no_harm(settings: Settings) 
 def test_the_file_may_be_a_link(tmp_path: Path) -> None:
     (tmp_path / "ci.ini").write_text("dist = load\n")
     (tmp_path / "testmesh.ini").symlink_to("ci.ini")
-    assert describing.describe(str(tmp_path))["divides"]
+    assert describing.describe(str(tmp_path))["settings"]["stated"] == {"dist": "load"}
 
 
 def test_stored_tests_with_an_invalid_value_still_run(tmp_path: Path) -> None:
     (tmp_path / "testmesh.ini").write_text("install = wheel\ncolour = red\ndependencies = six\n")
     got = describing.describe(str(tmp_path), is_given=True)
     assert (got["refusal"], got["requirements"]["text"]) == (None, "six\n")
-    assert got["notes"] == ["the instructor's testmesh.ini line 1: install = wheel is not valid; the only value is "
-                            "editable"]
+    assert got["notes"] == ["the instructor's testmesh.ini line 1: install = wheel is not valid; write editable"]
 
 
 @pytest.mark.parametrize("text, ending", [

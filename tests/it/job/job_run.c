@@ -528,6 +528,10 @@ static void take_options(int argc, char **argv, struct engine_config *config)
             run.spec.asked.is_strict = true;
             continue;
         }
+        if (strcmp(name, "--no-preload") == 0) {
+            run.spec.asked.avoids_preload = true;
+            continue;
+        }
         if (strcmp(name, "--undivided") == 0) {
             run.spec.asked.is_undivided = true;
             continue;

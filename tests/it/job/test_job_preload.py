@@ -1,7 +1,6 @@
 """Sessions that fork from a server with heavy packages have the outcomes of plain pytest."""
 from __future__ import annotations
 
-import json
 import os
 import pathlib
 import re
@@ -147,16 +146,9 @@ def test_outcomes_are_those_of_plain_pytest(heavy: jobrun.Runner, name: str) -> 
     compare(heavy, CASES[name])
 
 
-def choose(runner: jobrun.Runner, value: str) -> None:
-    runner.write(".testmesh/run.json", json.dumps({"preload": value}))
-
-
-def test_the_key_and_strict_mode(heavy: jobrun.Runner) -> None:
-    assert not is_preloaded(heavy.module(module(NUMPY), "--strict"))
-    choose(heavy, "yes")
+def test_a_job_may_do_without(heavy: jobrun.Runner) -> None:
     assert is_preloaded(heavy.module(module(NUMPY), "--strict"))
-    choose(heavy, "no")
-    assert not is_preloaded(heavy.module(module(NUMPY)))
+    assert not is_preloaded(heavy.module(module(NUMPY), "--no-preload"))
 
 
 def test_no_test_runs_under_the_trace_function(heavy: jobrun.Runner) -> None:
@@ -169,7 +161,6 @@ def test_an_installed_plugin_sees_no_trace_function(heavy: jobrun.Runner) -> Non
 
 
 def test_a_strict_session_starts_over_if_the_charge_was_too_high(heavy: jobrun.Runner) -> None:
-    choose(heavy, "yes")
     heavy.write("test_a.py", module(ALL))
     heavy.write("test_it.py", module("import time", "data = b'x' * (415 << 20); time.sleep(1)"))
     results = heavy.run("--together", "--strict", "--memory", 600 << 20,
@@ -188,10 +179,12 @@ def test_a_warm_server_with_more_packages_is_not_used(heavy: jobrun.Runner) -> N
         assert heavy.module(module(head, "assert " + check))["passed"] == 2
 
 
+CHOICES = {"yes": (), "no": ("--no-preload",)}
+
+
 def printed(runner: jobrun.Runner, value: str, text: str, *options: str) -> list[str]:
     """Runs the module with `preload = value`, and returns the printed text after each "> "."""
-    choose(runner, value)
-    result = runner.module(text, "--arg", "-s", "--arg", "--tb=no", *options)
+    result = runner.module(text, "--arg", "-s", "--arg", "--tb=no", *options, *CHOICES[value])
     assert is_preloaded(result) == (value == "yes") and result["output"].count("test session starts") == 1
     return re.findall(r"> (.*)", result["output"])
 
@@ -228,8 +221,7 @@ def test_the_memory_limit(heavy: jobrun.Runner, limit_mib: int, used_mib: int, f
     """The imports take about 160 MiB, and a fork is charged more than that."""
     text = module(ALL, f"import time; data = np.ones({used_mib} << 17); time.sleep(1)")
     for value in ("no", "yes"):
-        choose(heavy, value)
-        result = heavy.module(text, "--memory", limit_mib << 20)
+        result = heavy.module(text, "--memory", limit_mib << 20, *CHOICES[value])
         assert (jobrun.cases(result)["test_it.py::test_0"] == "passed") == fits, result
     assert is_preloaded(result) == preloads
 

@@ -14,7 +14,8 @@ static struct recipe make(struct doc_req req)
 {
     struct recipe recipe;
     req.pythons = (struct doc_words){pythons, 2};
-    recipe_init(&recipe, &(struct recipe_inputs){.project = &project, .req = &req});
+    recipe_init(&recipe, &(struct recipe_inputs){.project = &project, .req = &req},
+                &(struct opt_list){0});
     return recipe;
 }
 
@@ -23,12 +24,12 @@ static void test_the_request_overrides_the_instructor(void **state)
     (void)state;
     static const char *const values[] = {"A=instructor", "A=request"};
     struct doc_req req = {.given_python = ">=3.12", .given_variables = {values, 1}};
-    assert_int_equal(make(req).python.source, RECIPE_INSTRUCTOR);
+    assert_int_equal(make(req).python.source, FROM_INSTRUCTOR);
     req.options = (struct doc_options){.python = "3.12", .variables = {values + 1, 1}};
     struct recipe recipe = make(req);
-    assert_int_equal(recipe.python.source, RECIPE_REQUEST);
+    assert_int_equal(recipe.python.source, FROM_REQUEST);
     assert_int_equal(recipe.variables.count, 2);
-    assert_int_equal(recipe.variables.sources[0], RECIPE_INSTRUCTOR);
+    assert_int_equal(recipe.variables.sources[0], FROM_INSTRUCTOR);
     assert_string_equal(recipe.variables.items[1], "A=request");
 }
 

@@ -10,7 +10,7 @@
 static void only_an_old_commit_has_a_date(void **unused)
 {
     (void)unused;
-    char date[DOC_DATE_TEXT];
+    char date[SETTING_DATE_TEXT];
     assert_false(as_of_commit(0, YEAR_LATER_MS, date));
     assert_false(as_of_commit(COMMIT_S, YEAR_LATER_MS, date));
     assert_true(as_of_commit(COMMIT_S, YEAR_LATER_MS + 1000, date));

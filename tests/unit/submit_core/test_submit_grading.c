@@ -99,8 +99,7 @@ static void test_time_limits_above_the_nodes_are_noted(void **unused)
 static void test_options_win(void **unused)
 {
     (void)unused;
-    options =
-        (struct submit_options){.own_tests = SUBMIT_OWN_SKIP, .test_timeout_s = 7, .scale = 10};
+    options = (struct submit_options){.own_tests.is_set = true, .test_timeout_s = 7, .scale = 10};
     assert_int_equal(read_settings("own_tests = count\ntest_timeout = 60\nscale = 100\n"), 0);
     assert_false(grading.doc.counts_own);
     assert_int_equal(grading.doc.test_timeout_ms, 7000);
@@ -118,10 +117,11 @@ static void refused(const char *text, const char *words)
 static void test_what_is_wrong_is_named_with_its_line(void **unused)
 {
     (void)unused;
-    refused("\nscale = much\n", "testmesh.ini, line 2: scale must be");
-    refused("own_plugins = some\n", "line 1: own_plugins must be yes or no");
-    refused("own_tests = yes\n", "line 1: own_tests must be skip, keep or count");
-    refused("test_timeout = soon\n", "must be a time");
+    refused("\nscale = much\n",
+            "testmesh.ini, line 2: scale = much is not valid; write a whole number from 1 to 1000");
+    refused("own_plugins = some\n", "line 1: own_plugins = some is not valid; write yes or no");
+    refused("own_tests = yes\n", "line 1: own_tests = yes is not valid; write skip, count or keep");
+    refused("test_timeout = soon\n", "write a time");
     refused("[points]\na.py = -1\n", "line 2: a.py must be a number of points");
     refused("[points]\na.py = 1001\n", "from 0 to 1000");
     refused("[points]\ntest_add = 2 more\n", "+ in front for extra credit");
