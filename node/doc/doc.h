@@ -114,7 +114,7 @@ struct doc_options {
     uint32_t retries; /* of failed modules, 0 … 100 */
     int32_t priority; /* -100 … 100 */
     bool network;     /* asked for more than the loopback */
-    bool is_strict;   /* what a project requires is installed in whole, or it fails */
+    bool has_strict_requirements; /* they are installed in whole, or the project fails */
     /* The rest needs RULE_RUN_OPTIONS. */
     bool has_strict_verdicts; /* the option "strict" */
     bool is_undivided;        /* each suite runs in one process */

@@ -46,7 +46,7 @@ const struct doc_option doc_options_rows[] = {
     {{"priority", FIELD_INT(priority)}, .version = 1, .min = -100, .max = 100},
     {{"network", FIELD_BOOL(network)}, .version = 1, .form = DOC_FORM_RESERVED,
      .why = "modules have no access to other networks"},
-    {{"strict_requirements", FIELD_BOOL(is_strict)}, .version = 2},
+    {{"strict_requirements", FIELD_BOOL(has_strict_requirements)}, .version = 2},
     {{"strict", FIELD_BOOL(has_strict_verdicts)}, .version = 4},
     {{"undivided", FIELD_BOOL(is_undivided)}, .version = 4, .form = DOC_FORM_DERIVED},
     {{"dist", FIELD_UINT(dist, DOC_DIST_LOAD), .flags = FIELD_ASSERTED},

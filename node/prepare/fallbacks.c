@@ -119,7 +119,7 @@ static bool try_shorter_list(const struct setup_search *search, struct setup *ne
         search->facts.keeps_list)
         return false;
     return list_is_optional(report->list) ||
-           (report->failure != SETUP_REFUSED && !search->facts.is_strict);
+           (report->failure != SETUP_REFUSED && !search->facts.needs_all);
 }
 
 static bool try_own_list(const struct setup_search *search, struct setup *next)

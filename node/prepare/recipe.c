@@ -45,7 +45,7 @@ static struct recipe_python choose_python(const struct recipe_inputs *inputs)
                                    .unmet = is_met ? NULL : project->requires_python};
     if (req->pythons.count == 0 || (req->options.python && !python.version))
         return python;
-    python.is_strict = req->options.has_strict_verdicts && !python.is_wish;
+    python.is_required = req->options.has_strict_verdicts && !python.is_wish;
     if (!python.version)
         python.version = req->pythons.items[0];
     return python;
@@ -54,11 +54,11 @@ static struct recipe_python choose_python(const struct recipe_inputs *inputs)
 static struct recipe_packages choose_packages(const struct recipe_inputs *inputs)
 {
     const struct doc_options *options = &inputs->req->options;
-    return (struct recipe_packages){.is_strict = options->is_strict || options->has_strict_verdicts,
-                                    .as_of =
-                                        *inputs->project->as_of ? inputs->project->as_of : NULL,
-                                    .versions = inputs->plan.versions,
-                                    .leave_out = inputs->plan.leave_out};
+    return (struct recipe_packages){
+        .needs_all = options->has_strict_requirements || options->has_strict_verdicts,
+        .as_of = *inputs->project->as_of ? inputs->project->as_of : NULL,
+        .versions = inputs->plan.versions,
+        .leave_out = inputs->plan.leave_out};
 }
 
 static struct recipe_build choose_build(const struct describe *project)

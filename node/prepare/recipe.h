@@ -23,11 +23,11 @@ struct recipe_python {
     const char *version;
     bool is_wish;      /* only a preference: the default is used if it gets more packages */
     const char *unmet; /* the project's requirement, if no interpreter meets it; or NULL */
-    bool is_strict;    /* `unmet` fails the project */
+    bool is_required;  /* `unmet` fails the project */
 };
 
 struct recipe_packages {
-    bool is_strict;        /* a package that cannot be installed is a failure */
+    bool needs_all;        /* a package that cannot be installed is a failure */
     const char *leave_out; /* the requirements that the first preparation did without; or NULL */
     const char *versions;  /* the pinned versions of a rerun; or NULL */
     const char *as_of;     /* the date after which releases are ignored; or NULL */

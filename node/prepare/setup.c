@@ -14,7 +14,7 @@ void setup_init(struct setup_search *self, struct arena *arena, const struct doc
     if (!req)
         return;
     self->facts = (struct setup_facts){.rules = rules_of_request(req),
-                                       .is_strict = req->options.is_strict ||
+                                       .needs_all = req->options.has_strict_requirements ||
                                                     req->options.has_strict_verdicts,
                                        .may_retry = doc_own_tests_have(req, RULE_PACKAGE_DATES) &&
                                                     !req->options.has_strict_verdicts,

@@ -85,7 +85,7 @@ struct setup_trial {
 
 struct setup_facts {
     struct rules rules;
-    bool is_strict;               /* a package that cannot be installed is a failure */
+    bool needs_all;               /* a package that cannot be installed is a failure */
     bool may_retry;               /* failed imports may change the set-up */
     bool chooses_python;          /* a date would also choose the Python */
     bool keeps_tox;               /* an earlier preparation has decided on tox */

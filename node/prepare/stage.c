@@ -179,7 +179,7 @@ struct env_request stage_request_tools(const struct prepare_work *work, const ch
                                 .python = work->python,
                                 .name = work->project,
                                 .submitter = work->submitter,
-                                .is_strict = true};
+                                .needs_all = true};
 }
 
 enum stage_result stage_acquire_tools(struct prepare_work *work, const char *requirements)

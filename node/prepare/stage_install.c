@@ -21,7 +21,7 @@ static bool is_fatal(const struct prepare_work *work, enum blame blame)
     const struct recipe *recipe = &work->self.recipe;
     bool is_needed = recipe->build.is_explicit || recipe->build.makes;
     return (is_needed && work->req->options.has_strict_verdicts) ||
-           (recipe->build.is_explicit && (recipe->packages.is_strict || blame == BLAME_CLUSTER));
+           (recipe->build.is_explicit && (recipe->packages.needs_all || blame == BLAME_CLUSTER));
 }
 
 static enum stage_result fail(struct prepare_work *work, enum blame blame, const char *words)

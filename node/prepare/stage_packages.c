@@ -60,7 +60,7 @@ static void write_job_file(struct prepare_work *work, const char *name, const ch
         return;
     owned_mem char *layer =
         mem_printf("%s/" CACHE_RUN_PREFIX "%016" PRIx64 "%s", work->unit, work->description_key,
-                   work->self.recipe.packages.is_strict ? "-strict" : "");
+                   work->self.recipe.packages.needs_all ? "-strict" : "");
     owned_mem char *folder = mem_printf("%s/.testmesh", layer);
     owned_mem char *path = mem_printf("%s/%s", folder, name);
     struct err err = ERR_INIT;
@@ -122,10 +122,10 @@ static enum list_kind find_wanted_list(const struct prepare_work *work)
 /* Nobody has asked for the lines that were guessed, so they must not fail a strict request. */
 static bool is_asked_strictly(const struct prepare_work *work, enum list_kind kind)
 {
-    return work->self.recipe.packages.is_strict && !work->self.describe.lists[kind].is_guessed;
+    return work->self.recipe.packages.needs_all && !work->self.describe.lists[kind].is_guessed;
 }
 
-static bool is_strict(const struct prepare_work *work)
+static bool needs_all(const struct prepare_work *work)
 {
     return is_asked_strictly(work, work->self.list) || list_is_optional(work->self.list);
 }
@@ -142,7 +142,7 @@ static void bind_versions(struct prepare_work *work, const struct describe_list 
         work->plan.set_list && work->self.list == find_wanted_list(work)
             ? work->plan.set_list
             : versions_name_list(list, work->extended.versions, doc_python_minor(work->python),
-                                 work->self.recipe.packages.as_of, is_strict(work));
+                                 work->self.recipe.packages.as_of, needs_all(work));
     const struct doc_set *set = doc_find_set(doc, name, &work->is_bound_inherited);
     if (!set)
         return;
@@ -239,7 +239,7 @@ static enum stage_result acquire(struct prepare_work *work, struct env_request r
     request.python = work->python;
     request.name = work->project;
     request.submitter = work->submitter;
-    request.is_strict = is_strict(work);
+    request.needs_all = needs_all(work);
     request.as_of = packages->as_of;
     if (work->self.list == find_wanted_list(work)) {
         request.versions = packages->versions;

@@ -11,7 +11,7 @@ static enum stage_result start(struct prepare_work *work)
                           "Python %s is required, and no node that tried has it "
                           "(see the node's option --python)",
                           work->req->options.python);
-    if (python->unmet && python->is_strict)
+    if (python->unmet && python->is_required)
         return stage_fail(work, BLAME_CLUSTER,
                           "the project requires Python %s, which no node has (see "
                           "the node's option --python)",

@@ -7,7 +7,7 @@
 #include <string.h>
 
 uint64_t versions_name_list(const struct describe_list *list, const char *extended, unsigned python,
-                            const char *as_of, bool is_strict)
+                            const char *as_of, bool needs_all)
 {
     owned_buf text = BUF_INIT;
     owned_mem char *lines = mem_strdup(list->requirements);
@@ -16,7 +16,7 @@ uint64_t versions_name_list(const struct describe_list *list, const char *extend
         if (strcmp(line, "pytest") != 0) /* Every list gets it. */
             buf_printf(&text, "%s\n", line);
     }
-    buf_printf(&text, "\n3.%u %s %d\n%s\n%s", python, as_of ? as_of : "", is_strict,
+    buf_printf(&text, "\n3.%u %s %d\n%s\n%s", python, as_of ? as_of : "", needs_all,
                list->constraints, list->overrides);
     for (size_t i = 0; i < list->row_count; i++) /* indexes, and lines that a node may refuse */
         buf_printf(&text, "\n%u %s %s", list->rows[i].kind, list->rows[i].value,

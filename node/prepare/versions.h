@@ -20,7 +20,7 @@ struct versions_basis {
 /* Returns `doc_set.list`, which is the same on all nodes. `extended` are the versions of the
  * instructor's list, if `list` extends that. It and `as_of` may be NULL. */
 uint64_t versions_name_list(const struct describe_list *list, const char *extended, unsigned python,
-                            const char *as_of, bool is_strict);
+                            const char *as_of, bool needs_all);
 
 /* Says whether both lack the same packages, and have the same versions of their common ones. */
 bool versions_agree(const struct doc_set *a, const struct doc_set *b);

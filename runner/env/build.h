@@ -36,7 +36,7 @@ struct build_spec {
     const char *constraints;
     const char *indexes; /* URLs of further indexes, one on each line; only with uv */
     const char *content; /* of the entry; "" where what there will be has no name: see `chosen` */
-    bool is_strict;      /* else what cannot be installed is left out */
+    bool needs_all;      /* else what cannot be installed is left out */
     const char *leave_out; /* as in env_request; NULL: the build decides */
     const char *as_of;     /* as in env_request; only with uv */
     const char *overrides; /* these three as in env_request */

@@ -22,7 +22,7 @@
 
 bool build_may_sift(const struct build *self, const struct diagnosis *blame)
 {
-    return !self->spec.is_strict && !blame->is_cluster && self->step != BUILD_SIFT &&
+    return !self->spec.needs_all && !blame->is_cluster && self->step != BUILD_SIFT &&
            self->sifted < ROUNDS_MAX && strcmp(blame->reason, "package-hash") != 0 &&
            strcmp(blame->reason, "package-too-large") != 0;
 }

@@ -118,7 +118,7 @@ static void start_build(struct env_store *self, struct entry *entry)
         .constraints = entry->wish.constraints,
         .indexes = entry->wish.indexes,
         .content = entry->content,
-        .is_strict = entry->wish.is_strict,
+        .needs_all = entry->wish.needs_all,
         .leave_out = entry->wish.leave_out,
         .as_of = entry->wish.as_of,
         .overrides = entry->wish.overrides,
@@ -342,7 +342,7 @@ void env_make_key(const struct env_store *self, const struct wish *wanted,
     env_identity(self, python, wanted, &text);
     buf_printf(&text, "requirements:\n%sconstraints:\n%s", wanted->requirements,
                wanted->constraints);
-    buf_puts(&text, wanted->is_strict ? "strict\n" : "");
+    buf_puts(&text, wanted->needs_all ? "strict\n" : "");
     if (wanted->leave_out != NULL)
         buf_printf(&text, "leave out:\n%s", wanted->leave_out);
     if (*wanted->preferred != '\0')
@@ -361,12 +361,12 @@ void env_make_key(const struct env_store *self, const struct wish *wanted,
     hash_hex(&hash, hex);
 }
 
-int env_store_read(const struct env_store *self, const struct describe_list *list, bool is_strict,
+int env_store_read(const struct env_store *self, const struct describe_list *list, bool needs_all,
                    struct list_texts *out, struct err *err)
 {
     const struct list_policy policy = {.settings = &self->settings,
                                        .allowed_indexes = self->config.allowed_indexes,
-                                       .is_strict = is_strict};
+                                       .needs_all = needs_all};
     if (self->uv == NULL && list->overrides != NULL && *list->overrides != '\0' &&
         !list->is_resolved)
         buf_puts(&out->changes, "[tool.uv] override-dependencies is ignored: the node does not have uv\n");
@@ -383,7 +383,7 @@ static int read_request(const struct env_store *self, const struct env_request *
     const char *wanted = buf_str(&lines);
     out->indexes = mem_strdup(buf_str(&indexes));
     out->other_pythons = mem_strdup(request->other_pythons != NULL && self->uv != NULL ? request->other_pythons : "");
-    out->is_strict = request->is_strict || request->mirror != NULL;
+    out->needs_all = request->needs_all || request->mirror != NULL;
     out->mirror = request->mirror != NULL ? mem_strdup(request->mirror) : NULL;
     out->leave_out = request->leave_out != NULL ? mem_strdup(request->leave_out) : NULL;
     out->as_of = request->as_of != NULL ? mem_strdup(request->as_of) : NULL;
@@ -579,7 +579,7 @@ void env_store_redact(const struct env_store *self, const char *text, struct buf
 
 void env_store_expect(struct env_store *self)
 {
-    struct wish wanted = {.is_strict = false};
+    struct wish wanted = {.needs_all = false};
     struct err err = ERR_INIT;
     if (self->entry_count > 0)
         return;

@@ -223,7 +223,7 @@ struct env_request {
     const char *other_pythons;
     const char *name;         /* who asks, for the log ("course/alice"); may be NULL */
     uint64_t submitter;       /* on whose behalf; 0 is the node, which gets no further installer */
-    bool is_strict;           /* all of it or nothing; else what cannot be installed is left out */
+    bool needs_all;           /* all of it or nothing; else what cannot be installed is left out */
     /* NULL: this node decides. Else the `missing` of an environment for the same lists, maybe "":
      * the result has the same `missing`, or the request fails with BLAME_CLUSTER. */
     const char *leave_out;
@@ -290,7 +290,7 @@ void env_store_redact(const struct env_store *self, const char *text, struct buf
 void env_cancel(struct env_ticket *ticket_owned);
 
 /* Applies this node's list policy to `list`, for env_acquire(). Errors: ERR_UNPROCESSABLE. */
-int env_store_read(const struct env_store *self, const struct describe_list *list, bool is_strict,
+int env_store_read(const struct env_store *self, const struct describe_list *list, bool needs_all,
                    struct list_texts *out, struct err *err) ERR_CHECKED;
 
 /* Gives an environment back. It stays on disk until its room is needed. */

@@ -29,7 +29,7 @@ struct wish {
     char *overrides;
     char *fixed, *preferred; /* as in env_request; never NULL */
     bool is_resolved;
-    bool is_strict;
+    bool needs_all;
     char *leave_out; /* as in env_request */
     char *as_of;     /* likewise */
     char *versions;  /* likewise, until they become constraints */

@@ -110,7 +110,7 @@ static bool apply_offer(const struct list_policy *self, const struct describe_ro
         buf_printf(&out->requirements, "%s\n", space + 1);
     if (!is_usable && space == NULL)
         buf_printf(&out->notes, "%s: %s\n", row->place, row->words);
-    if (!is_usable && self->is_strict && row->hashes != NULL && *row->hashes != '\0') {
+    if (!is_usable && self->needs_all && row->hashes != NULL && *row->hashes != '\0') {
         buf_puts(&out->constraints, row->hashes);
         out->lacks_source = true;
     }
@@ -143,7 +143,7 @@ static int apply_row(const struct list_policy *self, const struct describe_row *
     case DESCRIBE_ROW_WRONG:
         return refuse_row(row, out, err);
     }
-    if (self->is_strict)
+    if (self->needs_all)
         return refuse_row(row, out, err);
     buf_printf(&out->changes, "%s: left out: %s\n", row->place, row->words);
     return 0;

@@ -26,7 +26,7 @@
 struct list_policy {
     const struct env_settings *settings;
     const struct opt_list *allowed_indexes; /* may be NULL */
-    bool is_strict;
+    bool needs_all;
 };
 
 /* A requirements list after the node's policy is applied. Zero the struct before use. */

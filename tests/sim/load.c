@@ -151,7 +151,7 @@ struct sim_eval *load_make(struct sim *self, unsigned projects)
         .kind = DOC_ZIP,
         .name = "projects.zip",
         .options = {.timeout_s = 10,
-                    .is_strict = self->options.mode == SIM_UPGRADE && eval->id % 3 == 0},
+                    .has_strict_requirements = self->options.mode == SIM_UPGRADE && eval->id % 3 == 0},
         .body = hash_of(&eval->id, sizeof eval->id),
         .projects = list,
         .project_count = projects};

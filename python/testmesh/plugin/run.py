@@ -191,7 +191,7 @@ class MeshRun:
         return None
 
     def _collect_on_mesh(self, session: pytest.Session) -> None:
-        self.summary = Summary(is_strict=False)
+        self.summary = Summary(fails_on_warnings=False)
         if self.remote:
             self.remote.evaluation.early_upload.close()
         if self.is_forced:

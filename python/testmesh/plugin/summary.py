@@ -8,8 +8,8 @@ from testmesh.plugin.verdict import Fault
 
 
 class Summary:
-    def __init__(self, is_strict: bool) -> None:
-        self.is_strict = is_strict  # --mesh-mode=mirror is given, so warnings are errors
+    def __init__(self, fails_on_warnings: bool) -> None:
+        self.fails_on_warnings = fails_on_warnings  # --mesh-mode=mirror is given, so warnings are errors
         self.mode = ""
         self.has_failed = False  # pytest ends with another exit code than 0
         self.facts: list[str] = []  # notes that ask for no action; only with -v
@@ -20,8 +20,8 @@ class Summary:
         self.totals = ""
 
     def warn(self, text: str) -> None:
-        """Reports that the result may differ from a local one. With `is_strict` this fails the run."""
-        if not self.is_strict:
+        """Reports that the result may differ from a local one. With `fails_on_warnings` this fails the run."""
+        if not self.fails_on_warnings:
             self.warnings.append("warning: " + text)
         elif Fault(text) not in self.faults:
             self.faults.append(Fault(text))

@@ -14,7 +14,7 @@ static void check_list(const struct describe_list *list, bool is_open)
     const struct env_settings settings = {.index = (char[]){"PIP_INDEX_URL=https://x.example/s\n"}};
     const struct opt_list allowed = {(char *[]){(char[]){"https://x.example/t"}}, 1};
     const struct list_policy policy = {
-        .settings = &settings, .allowed_indexes = is_open ? &allowed : NULL, .is_strict = !is_open};
+        .settings = &settings, .allowed_indexes = is_open ? &allowed : NULL, .needs_all = !is_open};
     owned_list_texts texts = {0};
     struct err err = ERR_INIT;
     int rc = list_policy_apply(&policy, list, &texts, &err);

@@ -79,7 +79,7 @@ static struct env_ticket *ask(const char *requirements, struct answer *answer)
     *answer = (struct answer){.is_there = false};
     const struct env_request request = {.requirements = requirements,
                                         .name = "test",
-                                        .is_strict = !may_leave_out,
+                                        .needs_all = !may_leave_out,
                                         .leave_out = leave_out};
     struct env_ticket *ticket = env_acquire(store, &request, on_answer, answer);
     assert_false(answer->is_there); /* never from within */

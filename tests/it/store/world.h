@@ -149,7 +149,7 @@ static inline const struct delta *say(struct statement *self, uint64_t id, unsig
         self->req = (struct doc_req){.created_ms = 1790000000000 + id,
                                      .kind = DOC_GIT,
                                      .name = "class",
-                                     .options = {.is_strict = world_version(id) == 2},
+                                     .options = {.has_strict_requirements = world_version(id) == 2},
                                      .projects = world_projects,
                                      .project_count = 1};
         self->fence = (struct doc_fence){

@@ -291,7 +291,7 @@ static void a_request_announces_what_is_new(void **unused)
     (void)unused;
     struct doc_req req = first_req();
     expect_version(&req, 1);
-    req.options.is_strict = true;
+    req.options.has_strict_requirements = true;
     expect_version(&req, 2);
     req.user = (struct doc_user){.id = 7, .name = "token ana", .is_limited = true};
     expect_version(&req, 4);
@@ -299,7 +299,7 @@ static void a_request_announces_what_is_new(void **unused)
     req.hand_in = (struct doc_hand_in){.assignment = 3, .student = 4, .at_ms = 5, .tests = 6};
     expect_version(&req, 4);
     req.hand_in = (struct doc_hand_in){0};
-    req.options.is_strict = false;
+    req.options.has_strict_requirements = false;
     req.grading = &random_grading;
     expect_version(&req, 2);
     req.search = &random_search;

@@ -145,7 +145,7 @@ static void what_came_along_is_noticed(void **unused)
 
 /* ---- what the node makes of other lines ---- */
 
-static int apply(enum describe_row_kind kind, const char *value, const char *index, bool is_strict,
+static int apply(enum describe_row_kind kind, const char *value, const char *index, bool needs_all,
                  struct buf *out)
 {
     const char *const environ_[] = {index, NULL};
@@ -161,7 +161,7 @@ static int apply(enum describe_row_kind kind, const char *value, const char *ind
     env_settings_init(&settings, environ_, true);
     const struct opt_list allowed = {(char *[]){(char[]){"https://t.example/whl/"}}, 1};
     const struct list_policy policy = {
-        .settings = &settings, .allowed_indexes = &allowed, .is_strict = is_strict};
+        .settings = &settings, .allowed_indexes = &allowed, .needs_all = needs_all};
     int rc = list_policy_apply(&policy, &list, &texts, &err);
     buf_puts(out, buf_str(&texts.requirements));
     buf_puts(out, rc == 0 ? buf_str(&texts.notes) : err.text);
@@ -196,7 +196,7 @@ static void the_node_decides_on_the_rest(void **unused)
         enum describe_row_kind kind;
         const char *value;
         const char *index;
-        bool is_strict;
+        bool needs_all;
         const char *wanted;
     } rows[] = {
         {DESCRIBE_ROW_INDEX, "https://pypi.org/simple/", NULL, false, "a\n"},
@@ -229,7 +229,7 @@ static void the_node_decides_on_the_rest(void **unused)
     };
     for (size_t i = 0; i < countof(rows); i++) {
         owned_buf out = BUF_INIT;
-        int rc = apply(rows[i].kind, rows[i].value, rows[i].index, rows[i].is_strict, &out);
+        int rc = apply(rows[i].kind, rows[i].value, rows[i].index, rows[i].needs_all, &out);
         assert_string_equal(buf_str(&out), rows[i].wanted);
         bool is_refused = buf_str(&out)[out.len - 1] != '\n';
         assert_int_equal(rc, is_refused ? ERR_UNPROCESSABLE : 0);

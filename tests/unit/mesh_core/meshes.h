@@ -543,7 +543,7 @@ static inline void submit_as(struct node *self, uint64_t eval, uint8_t bundle, b
     project.bundle.bytes[0] = bundle;
     struct doc_req req = {
         .created_ms = WALL_MS, .name = "e", .projects = &project, .project_count = 1};
-    req.options.is_strict = is_strict;
+    req.options.has_strict_requirements = is_strict;
     tell(self, (struct mesh_event){.kind = MESH_SUBMIT,
                                    .eval = eval,
                                    .token = 0,

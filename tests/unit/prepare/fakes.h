@@ -30,7 +30,7 @@ static struct fake {
     char requirements[64];
     char as_of[16];
     char args[4096]; /* of the job, each with a space after it */
-    bool counts_imports, is_strict, has_other_pythons;
+    bool counts_imports, needs_all, has_other_pythons;
     const char *refused; /* the requirements that env_store_read() refuses; or NULL */
     const char *uv;      /* the program; or NULL */
     bool lacks_tools;
@@ -121,10 +121,10 @@ bool env_store_has_jails(const struct env_store *self)
 
 void env_store_expect(struct env_store *self) { (void)self; }
 
-int env_store_read(const struct env_store *self, const struct describe_list *list, bool is_strict,
+int env_store_read(const struct env_store *self, const struct describe_list *list, bool needs_all,
                    struct list_texts *out, struct err *err)
 {
-    (void)self, (void)is_strict;
+    (void)self, (void)needs_all;
     out->lacks_source = doc_choice_is_equal(list->requirements, fake.refused);
     if (out->lacks_source)
         return err_set(err, ERR_INVALID, "refused");
@@ -141,7 +141,7 @@ struct env_ticket *env_acquire(struct env_store *self, const struct env_request 
     snprintf(fake.python, sizeof fake.python, "%s", request->python ? request->python : "3.11.2");
     snprintf(fake.requirements, sizeof fake.requirements, "%s", request->requirements);
     snprintf(fake.as_of, sizeof fake.as_of, "%s", request->as_of ? request->as_of : "");
-    fake.is_strict = request->is_strict;
+    fake.needs_all = request->needs_all;
     fake.has_other_pythons = request->other_pythons && *request->other_pythons;
     return (struct env_ticket *)&fake;
 }

@@ -91,7 +91,7 @@ static void install(void)
     } else if (fate < 8) {
         fake_fail_env(fate ? BLAME_PROJECT : BLAME_CLUSTER, "", name);
     } else {
-        fake_end_env(BLAME_NONE, left_out[fake.is_strict ? 0 : fate % 4]);
+        fake_end_env(BLAME_NONE, left_out[fake.needs_all ? 0 : fate % 4]);
     }
 }
 
@@ -181,12 +181,13 @@ static void open_world(unsigned seed)
                            .dir = mem_printf("%s/setups-XXXXXX", tmp ? tmp : "/tmp"),
                            .base = event_base_new()};
     unsigned rules = draw_for("rules", "", 7);
-    world.req = (struct doc_req){.switches.rules = rules,
-                                 .created_ms = UINT64_C(1) << 41,
-                                 .options = {.has_strict_verdicts = is_one_in(8, "strict"),
-                                             .is_strict = is_one_in(8, "all packages")},
-                                 .grading = is_one_in(10, "class") ? &grading : NULL,
-                                 .pythons = {pythons, rules > 0 ? countof(pythons) : 0}};
+    world.req =
+        (struct doc_req){.switches.rules = rules,
+                         .created_ms = UINT64_C(1) << 41,
+                         .options = {.has_strict_verdicts = is_one_in(8, "strict"),
+                                     .has_strict_requirements = is_one_in(8, "all packages")},
+                         .grading = is_one_in(10, "class") ? &grading : NULL,
+                         .pythons = {pythons, rules > 0 ? countof(pythons) : 0}};
     fake = (struct fake){.refused = refused[draw_for("refused", "", countof(refused))]};
     assert_non_null(mkdtemp(world.dir));
     const struct prepare_config config = {.base = world.base,

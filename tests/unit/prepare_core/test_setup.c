@@ -163,7 +163,7 @@ static void strict_mode_passes_over_optional_lists_only(void **unused)
                                   .error = "E",
                                   .list = LIST_GROUPED,
                                   .shorter_list = LIST_FULL};
-    begin((struct doc_req){.options.is_strict = true}, 0);
+    begin((struct doc_req){.options.has_strict_requirements = true}, 0);
     expect(report, SETUP_TRY_PACKAGES);
     report.list = report.shorter_list++;
     expect(report, SETUP_FAIL);

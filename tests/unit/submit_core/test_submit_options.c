@@ -53,7 +53,7 @@ static void options_are_read(void **unused)
                      0);
     assert_int_equal(options.doc.timeout_s, 30);
     assert_int_equal(options.doc.priority, -100);
-    assert_true(options.doc.is_strict);
+    assert_true(options.doc.has_strict_requirements);
     assert_int_equal(options.doc.pytest_arg_count, 2);
     assert_string_equal(options.doc.pytest_args[0], "-x");
     assert_string_equal(options.doc.pytest_args[1], "-knot slow");

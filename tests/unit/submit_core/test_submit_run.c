@@ -52,7 +52,7 @@ static void all_options_are_read(void **unused)
                                   "'as_of': '2020/2/29'"),
                      0);
     const struct doc_options *got = &options.doc;
-    assert_true(got->has_strict_verdicts && got->is_undivided && !got->is_strict);
+    assert_true(got->has_strict_verdicts && got->is_undivided && !got->has_strict_requirements);
     assert_string_equal(got->pytest_args[1], "");
     assert_string_equal(got->directory, "lib/a");
     assert_string_equal(got->python, "3.13");
