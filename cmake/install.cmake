@@ -32,9 +32,20 @@ install(FILES ${texts}/zsh DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/${zsh_folder
 install(FILES ${texts}/fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d RENAME testmesh.fish
         COMPONENT service)
 
-configure_file(deploy/testmesh.service.in testmesh.service @ONLY)
-install(FILES ${CMAKE_CURRENT_BINARY_DIR}/testmesh.service DESTINATION lib/systemd/system COMPONENT service)
-install(FILES deploy/testmesh.conf DESTINATION ${CMAKE_INSTALL_FULL_SYSCONFDIR}/testmesh COMPONENT service)
+# `cmake --install --prefix` chooses the prefix late, so the unit gets its paths when it is installed.
+set(settings_folder ${CMAKE_INSTALL_SYSCONFDIR})
+if(TESTMESH_DEBIAN)
+    set(settings_folder ${CMAKE_INSTALL_FULL_SYSCONFDIR})
+endif()
+install(FILES deploy/testmesh.conf DESTINATION ${settings_folder}/testmesh COMPONENT service)
+install(FILES deploy/testmesh.service.in DESTINATION lib/systemd/system RENAME testmesh.service COMPONENT service)
+install(CODE "
+    get_filename_component(prefix \"\${CMAKE_INSTALL_PREFIX}/\" ABSOLUTE)
+    get_filename_component(program_folder [[${CMAKE_INSTALL_BINDIR}]] ABSOLUTE BASE_DIR \"\${prefix}\")
+    get_filename_component(settings_folder [[${settings_folder}]] ABSOLUTE BASE_DIR \"\${prefix}\")
+    configure_file([[${CMAKE_CURRENT_SOURCE_DIR}/deploy/testmesh.service.in]]
+                   \"\$ENV{DESTDIR}\${prefix}/lib/systemd/system/testmesh.service\" @ONLY NO_SOURCE_PERMISSIONS)"
+        COMPONENT service)
 install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR} RENAME copyright COMPONENT service)
 install(PROGRAMS nginx/render.sh DESTINATION ${CMAKE_INSTALL_DATADIR}/testmesh/nginx COMPONENT service)
 install(FILES nginx/front.conf.in DESTINATION ${CMAKE_INSTALL_DATADIR}/testmesh/nginx COMPONENT service)
@@ -48,7 +59,7 @@ set(CPACK_PACKAGE_CONTACT "The testmesh team <testmesh@example.invalid>")
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "peer-to-peer mesh that runs the tests of Python projects")
 set(CPACK_DEBIAN_PACKAGE_DESCRIPTION "Nodes run pytest suites in sandboxes, on one machine or many, and grade them.
 This package has the node, its command-line client and a systemd service.")
-set(CPACK_PACKAGING_INSTALL_PREFIX ${CMAKE_INSTALL_PREFIX})
+set(CPACK_SET_DESTDIR ON) # otherwise the unit would name the staging folder
 set(CPACK_STRIP_FILES ON)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION devel)

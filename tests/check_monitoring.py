@@ -264,8 +264,8 @@ def test_alerts_fire_when_they_should(tmp_path):
 def test_the_unit_is_well_formed(tmp_path):
     text = read("deploy", "testmesh.service.in")
     unit = tmp_path / "testmesh.service"
-    unit.write_text(text.replace("@CMAKE_INSTALL_FULL_BINDIR@/testmesh", "/bin/true")
-                    .replace("@CMAKE_INSTALL_FULL_SYSCONFDIR@", "/etc"))
+    unit.write_text(text.replace("@program_folder@/testmesh", "/bin/true")
+                    .replace("@settings_folder@", "/etc"))
     done = subprocess.run(["systemd-analyze", "verify", str(unit)], text=True, stdout=subprocess.PIPE,
                           stderr=subprocess.STDOUT, timeout=60)
     if "Failed to initialize manager" in done.stdout:

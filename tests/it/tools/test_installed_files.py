@@ -36,9 +36,17 @@ def test_all_is_there_and_nothing_else(installed: pathlib.Path) -> None:
 
 def test_the_service_starts_what_was_installed(installed: pathlib.Path) -> None:
     unit = (installed / "lib/systemd/system/testmesh.service").read_text()
-    assert "@CMAKE" not in unit
+    assert "_folder@" not in unit
     line = next(line for line in unit.splitlines() if line.startswith("ExecStart="))
     assert line.startswith("ExecStart=/usr/local/bin/testmesh node --config /usr/local/etc/testmesh/testmesh.conf ")
+
+
+def test_a_prefix_holds_all_files(tmp_path: pathlib.Path) -> None:
+    run("cmake", "--install", str(BUILD), "--prefix", "/opt/mesh", DESTDIR=str(tmp_path))
+    there = {str(path.relative_to(tmp_path)) for path in tmp_path.rglob("*") if path.is_file()}
+    assert there == {"opt/mesh/" + name for name in FILES}
+    unit = (tmp_path / "opt/mesh/lib/systemd/system/testmesh.service").read_text()
+    assert "\nExecStart=/opt/mesh/bin/testmesh node --config /opt/mesh/etc/testmesh/testmesh.conf " in unit
 
 
 def test_the_settings_of_the_service_are_understood(installed: pathlib.Path, tmp_path: pathlib.Path) -> None:
