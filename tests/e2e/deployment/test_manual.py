@@ -53,7 +53,8 @@ def test_the_readme_installs_what_it_uses(node: Node, clone: Path) -> None:
     (clone / "build/release").mkdir(parents=True)
     (clone / "build/release/testmesh").symlink_to(os.path.abspath(PROGRAM))
     text = Path(ROOT, "README.md").read_text("utf-8")
-    transcript.check(text[text.index("## Grade a class"):], clone, {**environment(), "URL": f"http://{node.address}"})
+    transcript.check(text[text.index("## Grade a class"):text.index("## How it works")], clone,
+                     {**environment(), "URL": f"http://{node.address}"})
 
 
 def test_the_tutorial_for_teams(node: Node, clone: Path, env: dict[str, str]) -> None:
