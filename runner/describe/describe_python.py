@@ -51,7 +51,7 @@ def find_python(project: Project, request: Request, settings: Settings, declared
         found = PythonChoice(choose_python(required, date.pythons), required, False, False)
     else:
         found = choose_by_project(project, request, required, date, ci)
-    if not found.version and found.requires and "NEWEST_PYTHON" in request.rules:
+    if not found.version and found.requires and date.pythons and "NEWEST_PYTHON" in request.rules:
         newest = max(date.pythons, key=minor_of)
         if choose_python(found.requires, ["3.%d" % minor for minor in range(minor_of(newest) + 1, 100)]):
             return found._replace(version=newest, is_wish=False, is_unmet=True)

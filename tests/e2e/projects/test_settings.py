@@ -142,6 +142,16 @@ def test_inspect_shows_the_settings_and_their_file(tmp_path: pathlib.Path) -> No
 
 
 @pytest.mark.harmless
+@pytest.mark.parametrize("name, text", [("pyproject.toml", '[project]\nname = "a"\nrequires-python = ">=3.8"\n'),
+                                        ("testmesh.ini", "python = 3.11\n"), (".python-version", "3.11\n")])
+def test_inspect_needs_no_python_of_a_node(tmp_path: pathlib.Path, name: str, text: str) -> None:
+    (tmp_path / "test_a.py").write_text(TEST)
+    (tmp_path / name).write_text(text)
+    out = subprocess.check_output([PROGRAM, "inspect", tmp_path], env=environment(), text=True)
+    assert re.search(r"\n  python +[>=]=3\.", out), out
+
+
+@pytest.mark.harmless
 def test_inspect_reads_each_projects_own_file(tmp_path: pathlib.Path) -> None:
     upload = tmp_path / "class.zip"
     upload.write_bytes(zips.of_files({"a/test_a.py": TEST, "a/testmesh.ini": SETTINGS, "b/test_a.py": TEST}))
