@@ -319,8 +319,6 @@ void comparison_list_options(const struct doc_req *previous, const struct doc_gr
     if (before->is_timeout_chosen && !now->is_timeout_chosen &&
         now->test_timeout_ms != before->test_timeout_ms)
         note_option(notes, limit, "--test-timeout");
-    if (before->control_count > DOC_CONTROL_SOLUTION && now->control_count <= DOC_CONTROL_SOLUTION)
-        note_option(notes, "the solution, which decides on the weights,", "--solution");
     if (before->trusts_tests && !now->trusts_tests)
         note_option(notes, "your trust in the tests", "--trust-tests");
     if ((before->counts_own || before->keeps_own) && !now->counts_own && !now->keeps_own)
