@@ -161,20 +161,20 @@ static void put_tests(const json_t *described, bool has_given, size_t limit, str
 }
 
 /* Lists the settings that a testmesh.ini changes. `file` is as describe.py quotes it. */
-static void put_settings(const json_t *file, bool has_given, struct buf *out)
+static void put_settings(const json_t *file, enum setting_mode mode, struct buf *out)
 {
-    struct setting_sources sources = {.mode = has_given ? IN_CLASS : IN_PROJECT};
+    struct setting_sources sources = {.mode = mode};
     enum setting_source source = setting_offer_file(&sources, file);
     for (enum setting setting = 0; setting < SETTING_COUNT; setting++) {
         struct setting_value value = setting_resolve(&sources, setting);
-        if (value.origin != source)
+        const char *first = value.origin == source ? value.text + strspn(value.text, "\n") : "";
+        int len = (int)strcspn(first, "\n");
+        if (len == 0)
             continue;
         owned_mem char *text =
-            mem_printf("%s%s %.200s (%s)", setting_key(setting),
-                       setting_type(setting) == TYPE_SECTION ? ":" : " =",
-                       value.text + strspn(value.text, "\n"), json_in_str(file, "path", ""));
-        for (char *end = strchr(text, '\n'); end != NULL; end = strchr(end, '\n'))
-            *end = ' ';
+            mem_printf("%s%s %.*s%s (%s)", setting_key(setting),
+                       setting_type(setting) == TYPE_SECTION ? ":" : " =", len, first,
+                       first[len] != '\0' ? " …" : "", json_in_str(file, "path", ""));
         put_line("setting", text, out);
     }
 }
@@ -185,15 +185,16 @@ static void add_note(json_t *described, const char *text)
     json_array_append_new(json_object_get(described, "note_codes"), json_null());
 }
 
-/* Adds the fields and notes that a node would work out from the project's testmesh.ini. */
-static void resolve_settings(json_t *described, bool has_given, bool is_replaced)
+/* Adds the fields and notes that a node would work out from the project's testmesh.ini.
+ * `given_stated` has the keys of the instructor's file, and is NULL without one. */
+static void resolve_settings(json_t *described, enum setting_mode mode, const json_t *given_stated)
 {
     json_t *stated = json_object_get(json_object_get(described, "settings"), "stated");
-    if (is_replaced && json_object_size(stated) > 0) {
-        json_object_clear(stated);
+    if (given_stated && json_object_size(stated) > 0 && !json_equal(stated, given_stated))
         add_note(described, "the project's testmesh.ini is replaced by the instructor's");
-    }
-    struct setting_sources sources = {.mode = has_given ? IN_CLASS : IN_PROJECT};
+    if (given_stated)
+        json_object_clear(stated);
+    struct setting_sources sources = {.mode = mode};
     enum setting_source source = setting_offer_file(&sources, json_object_get(described, "settings"));
     uint32_t dist = setting_resolve(&sources, SETTING_DIST).number;
     uint32_t is_independent = setting_resolve(&sources, SETTING_INDEPENDENT).number;
@@ -210,9 +211,10 @@ static void resolve_settings(json_t *described, bool has_given, bool is_replaced
         add_note(described, ignored);
 }
 
-static void put_project(const char *name, const char *root, const json_t *described, bool has_given,
+static void put_project(const char *name, const char *root, const json_t *described, enum setting_mode mode,
                         size_t limit, struct buf *out)
 {
+    bool has_given = mode == IN_CLASS;
     const json_t *pytest = json_object_get(described, "pytest");
     const json_t *requirements = requirements_of(described);
     text_safe(name, LINE_SHOWN, out);
@@ -241,7 +243,7 @@ static void put_project(const char *name, const char *root, const json_t *descri
     const json_t *migrate = json_object_get(json_object_get(described, "migration"), "commands");
     if (!has_given && json_is_string(json_array_get(migrate, 0)))
         put_line("migrates", json_string_value(json_array_get(migrate, 0)), out);
-    put_settings(json_object_get(described, "settings"), has_given, out);
+    put_settings(json_object_get(described, "settings"), mode, out);
     put_tests(described, has_given, limit, out);
     size_t i;
     json_t *note;
@@ -280,7 +282,8 @@ struct inspection {
     struct buf out;
     size_t projects, modules, without_python;
     bool has_given;      /* tests of the instructor's: in the upload, or --tests */
-    bool has_given_settings; /* they have a testmesh.ini */
+    enum setting_mode mode; /* IN_CLASS, unless they have no test module */
+    json_t *given_stated; /* the keys of their testmesh.ini; or NULL */
     struct buf given;    /* lines about them */
     bool is_class;       /* the projects are rows of `list` */
     struct tabular list;
@@ -355,7 +358,7 @@ static void add_text(struct inspection *self, const json_t *project, const json_
     const char *name = json_in_str(project, "display_name", json_in_str(project, "name", ""));
     buf_puts(&self->out, self->projects > 0 ? "\n" : "");
     if (failure == NULL) {
-        put_project(name, json_in_str(project, "folder", ""), described, self->has_given,
+        put_project(name, json_in_str(project, "folder", ""), described, self->mode,
                     self->options->all ? SIZE_MAX : MODULES_SHOWN, &self->out);
         return;
     }
@@ -399,12 +402,12 @@ static int add_project(struct inspection *self, const json_t *project, struct er
     if (failure != NULL)
         described = json_pack("{s:s}", "failure", failure);
     else if (unpack_project(&self->unpack, project, err) == 0)
-        described = describe(self->options, &self->unpack, self->has_given ? "--given" : NULL,
+        described = describe(self->options, &self->unpack, self->mode == IN_CLASS ? "--given" : NULL,
                              self->parts, err);
     if (described == NULL)
         return err->code;
     if (failure == NULL)
-        resolve_settings(described, self->has_given, self->has_given_settings);
+        resolve_settings(described, self->mode, self->given_stated);
     self->modules += json_array_size(candidates_of(described));
     if (self->options->shared.json)
         add_json(self, project, described);
@@ -430,10 +433,10 @@ static void put_texts(const char *title, const json_t *texts, const char *betwee
 
 static void add_given_settings(struct inspection *self, const json_t *file)
 {
-    self->has_given_settings = file != NULL;
-    struct setting_sources sources = {.mode = IN_CLASS};
+    self->given_stated = json_incref(json_object_get(file, "stated"));
+    struct setting_sources sources = {.mode = self->mode};
     owned_mem char *ignored = setting_explain_ignored(&sources, setting_offer_file(&sources, file));
-    put_settings(file, true, &self->given);
+    put_settings(file, self->mode, &self->given);
     if (ignored != NULL)
         put_line("note", ignored, &self->given);
 }
@@ -454,7 +457,8 @@ static int add_given(struct inspection *self, struct unpack *unpack, const json_
     put_texts("format of the tests: ", json_object_get(found, "formats"), "; ", &self->given);
     put_texts("your tests run in each project: ",
               json_object_get(json_object_get(tests, "given"), "modules"), ", ", &self->given);
-    if (self->given.len == 0)
+    self->mode = self->given.len > 0 ? IN_CLASS : IN_PROJECT;
+    if (self->mode == IN_PROJECT)
         buf_puts(&self->given, "warning: no file of your tests looks like a test module\n");
     add_given_settings(self, json_object_get(found, "settings"));
     return 0;
@@ -499,12 +503,14 @@ static int inspect(struct inspection *self, struct err *err)
     json_t *project;
     json_array_foreach(projects, i, project)
     {
-        if (!json_in_bool(project, "tests", false))
+        if (!json_in_bool(project, "tests", false)) {
             count++;
-        else if (!is_text)
+        } else if (!is_text) {
             self->has_given = true;
-        else if (!self->has_given && add_given(self, &self->unpack, project, err) != 0)
+            self->mode = IN_CLASS;
+        } else if (!self->has_given && add_given(self, &self->unpack, project, err) != 0) {
             return err->code;
+        }
     }
     self->is_class = is_text && count > 1 && !self->options->all;
     if (is_text && !self->is_class)
@@ -558,6 +564,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
     }
     buf_fini(&self.out);
     buf_fini(&self.given);
+    json_decref(self.given_stated);
     tabular_fini(&self.list);
     unpack_fini(&self.unpack);
     if (rc != 0)

@@ -143,13 +143,14 @@ static void resolve_settings(struct recipe *self, const struct recipe_inputs *in
     recipe_gather(&sources, inputs->req, inputs->has_given_tests);
     /* describe.py has read a file's `setup`, which runs in that file's folder. */
     struct setting_value setup = setting_resolve(&sources, SETTING_SETUP);
-    const enum setting_source speakers[] = {setting_offer_file(&sources, inputs->project->settings),
-                                            FROM_REQUEST};
+    (void)setting_offer_file(&sources, inputs->project->settings);
     for (enum setting setting = 0; setting < SETTING_COUNT; setting++)
         self->settings[setting] = setting_resolve(&sources, setting);
     self->settings[SETTING_SETUP] = setup;
-    for (size_t i = 0; i < countof(speakers); i++) {
-        owned_mem char *note = setting_explain_ignored(&sources, speakers[i]);
+    /* An instructor gets such notes at the upload. */
+    static const enum setting_source noted[] = {FROM_PROJECT, FROM_REQUEST};
+    for (size_t i = 0; i < countof(noted); i++) {
+        owned_mem char *note = setting_explain_ignored(&sources, noted[i]);
         if (note)
             opt_list_add(notes, note);
     }

@@ -116,7 +116,7 @@ struct recipe_inputs {
 void recipe_gather(struct setting_sources *out, const struct doc_req *req, bool has_given_tests);
 
 /* Merges the inputs. `self` borrows everything that `inputs` points to, needs no freeing, and must
- * not move. Appends a note to `notes` for each source that has settings without an effect. */
+ * not move. Appends notes on the project's keys and the options that have no effect. */
 void recipe_init(struct recipe *self, const struct recipe_inputs *inputs, struct opt_list *notes);
 
 static inline bool recipe_is_undivided(const struct recipe *self)

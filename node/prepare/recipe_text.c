@@ -114,8 +114,9 @@ static void put_choice(const struct recipe *recipe, enum setting setting, const 
 
 static void put_keys(const struct recipe_text *self, const json_t *project_ini, struct buf *out)
 {
-    static const char *const copied[] = {"requirements", "dependencies",   "install",
-                                         "migrate",      "migrate_inputs", "migrate_outputs"};
+    static const char *const copied[] = {"requirements",   "dependencies", "install",
+                                         "preload",        "migrate",      "migrate_inputs",
+                                         "migrate_outputs"};
     const struct doc_choices *choices = &self->plan->recipe.choices;
     owned_mem char *services = service_name_set(self->plan->services);
     owned_mem char *versions = mem_printf("\n%s", self->versions);

@@ -215,6 +215,23 @@ static void note_unknown(struct submit_grading *self, const struct ini_row *row)
         add_note(self, self->path, mem_printf("line %u: %s", row->line, why));
 }
 
+static enum setting_mode find_mode(const struct submit_grading *self)
+{
+    return self->doc.module_count > 0 ? IN_CLASS : IN_PROJECT;
+}
+
+static void note_ignored(struct submit_grading *self, const struct ini_row *row)
+{
+    struct setting_sources alone = {.mode = find_mode(self)};
+    setting_offer(&alone, row->setting, FROM_INSTRUCTOR, row->text);
+    char *ignored = setting_explain_ignored(&alone, FROM_INSTRUCTOR);
+    if (ignored)
+        add_note(self, SUBMIT_TESTS_PATH, ignored);
+    else if (row->is_repeated && row->setting != SETTING_ACCEPT)
+        add_note(self, self->path,
+                 mem_printf("line %u: %s " INI_REPEATED, row->line, setting_key(row->setting)));
+}
+
 /* Checks one row of testmesh.ini, and applies it unless submit_grading_gather() has offered it. The
  * survey has checked the packages and the version of Python. */
 static int take_row(void *arg, const struct ini_row *row, struct err *err)
@@ -226,9 +243,8 @@ static int take_row(void *arg, const struct ini_row *row, struct err *err)
     if (mistake)
         return err_refuse(err, ERR_UNPROCESSABLE, "bad-settings", "%.200s, line %u: %s", self->path,
                           row->line, mistake);
-    if (row->is_repeated && setting != SETTING_ACCEPT)
-        add_note(self, self->path,
-                 mem_printf("line %u: %s " INI_REPEATED, row->line, setting_key(setting)));
+    if (setting < SETTING_COUNT)
+        note_ignored(self, row);
     if (setting == SETTING_POINTS)
         return take_points(self, row, err);
     if (setting == SETTING_HIDDEN)
@@ -487,7 +503,7 @@ static void resolve_marking(struct submit_grading *self, const struct given *giv
     self->doc.loads_own_plugins = setting_resolve(&sources, SETTING_OWN_PLUGINS).number;
     if (timeout.origin == FROM_EARLIER && self->earlier.is_timeout_chosen)
         note_kept_timeout(self);
-    sources.mode = self->doc.module_count > 0 ? IN_CLASS : IN_PROJECT;
+    sources.mode = find_mode(self);
     char *ignored = setting_explain_ignored(&sources, FROM_REQUEST);
     if (ignored)
         add_note(self, "", ignored);

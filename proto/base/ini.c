@@ -307,5 +307,6 @@ void ini_put_row(struct json_out *json, const struct ini_row *row)
     json_out_str(json, row->text);
     json_out_str(json, mistake);
     json_out_str(json, rule);
+    json_out_bool(json, setting_has_source(row->setting, FROM_PROJECT));
     json_out_close_array(json);
 }

@@ -27,6 +27,7 @@ class Row(NamedTuple):
     text: str
     mistake: Optional[str]  # why the value is invalid
     rule: Optional[str]  # that an evaluation needs for this value
+    is_for_project: bool  # The key is known, and is not only for an instructor's tests.
 
 
 class Settings(NamedTuple):
@@ -85,7 +86,7 @@ def note_replaced(project: Project, own: Dict[str, Any], given: Dict[str, Any]) 
     """Names what the project's file says and the instructor's does not."""
     def lines(file: Dict[str, Any]) -> Dict[Tuple[str, str], str]:
         return {(section, key): row.text for section in ("testmesh", "env")
-                for key, row in read_section(file["rows"], section).items()}
+                for key, row in read_section(file["rows"], section).items() if row.is_for_project}
 
     kept = lines(given)
     lost = list(dict.fromkeys(key if section == "testmesh" else "[env]" for (section, key), text in lines(own).items()
@@ -143,7 +144,7 @@ def read_values(project: Project, file: Dict[str, Any]) -> Tuple[Dict[str, Row],
     valid: Dict[str, Dict[str, Row]] = {"testmesh": {}, "env": {}}
     for section, rows in valid.items():
         for key, row in read_section(file["rows"], section).items():
-            why = check_value(row)
+            why = check_value(row) if row.is_for_project else None  # The parser has a note on the others.
             if row.rule and row.rule not in project.rules:
                 why = "%s has no effect, because this evaluation follows the rules of an earlier release" % (
                     "outside of pytest --mesh, dist = no" if key == "dist" else key)

@@ -31,7 +31,7 @@ static char *explain_row(const struct ini_row *row)
                           row->section);
     if (row->setting == SETTING_UNKNOWN_KEY)
         return setting_explain_unknown(row->key, "");
-    if (row->is_repeated)
+    if (row->is_repeated && setting_has_source(row->setting, FROM_PROJECT))
         return mem_printf("%s " INI_REPEATED, setting_key(row->setting));
     if (row->setting != SETTING_ENV && setting_type(row->setting) != TYPE_PACKAGES)
         return NULL;

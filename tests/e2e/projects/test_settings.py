@@ -114,7 +114,7 @@ def test_a_setting_without_an_effect_is_named(node: Node, key: str, source: str,
         assert (key, source, mode) in REFUSED and REFUSED[key, source, mode] in document["detail"]
         return
     [(name, project)] = document["projects"].items()
-    notes = project["notes"] + [remark["why"] for remark in document.get("remarks", ())]
+    notes = project.get("notes", []) + [remark["why"] for remark in document.get("remarks", ())]
     assert len([note for note in notes if key in note and re.search("no effect|apply only", note)]) == 1, notes
     assert (project["passed"], project["nota"]) == (2, 20), project
     [stored] = node.wait_until(lambda: list(pathlib.Path(node.data).glob(f"evals/*/{document['id']}.*.json")), name)
@@ -137,6 +137,9 @@ def test_inspect_shows_the_settings_and_their_file(tmp_path: pathlib.Path) -> No
     assert inspect("--tests", tmp_path / "tests") == [
         "note the project's testmesh.ini is replaced by the instructor's", "setting scale = 100 (testmesh.ini)",
         "note the instructor's testmesh.ini: tox has no effect when an instructor's tests run"]
+    (tmp_path / "tests/test_a.py").rename(tmp_path / "tests/data.txt")
+    assert inspect("--tests", tmp_path / "tests")[-2:] == ["setting tox = py (testmesh.ini)",
+                                                           "setting scale = 100 (testmesh.ini)"]
     described = json.loads(inspect("--json")[0])
     assert (described["divides"], described["undivided"], described["run"]["preload"]) == (True, False, "no")
 

@@ -19,9 +19,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const char *section = NULL, *key = NULL, *value = NULL, *quoted = NULL;
         json_t *mistake = NULL, *rule = NULL;
-        int line = 0;
-        int rc = json_unpack(json_array_get(rows, i), "[sssisoo!]", &section, &key, &value, &line,
-                             &quoted, &mistake, &rule);
+        int line = 0, is_for_project = 0;
+        int rc = json_unpack(json_array_get(rows, i), "[sssisoob!]", &section, &key, &value, &line,
+                             &quoted, &mistake, &rule, &is_for_project);
         assert(rc == 0 && *section != '\0' && *key != '\0' && line > last);
         last = line;
     }
