@@ -236,10 +236,10 @@ static const struct opt_table table = {
         "  1 some tests failed, or there is an error outside of the tests\n"
         "  2 the evaluation was cancelled\n"
         "  3 the node failed, or no project could be run\n"
-        "  4 wrong usage, or tests that give nobody a mark\n"
+        "  4 wrong usage, or tests that allow no marks\n"
         "  5 no tests were found\n"
         "  7 requirements could not be installed\n"
-        "  8 no node answered\n"
+        "  8 no node responded\n"
         "  9 --timeout expired",
     .rows = rows,
     .row_count = countof(rows),
