@@ -18,28 +18,12 @@ static_assert(VARIABLES_MAX == DOC_WORDS_MAX, "a document has the names of all v
 static_assert((int)DOC_DIST_LOADFILE == DIST_LOADFILE && (int)DOC_DIST_LOAD == DIST_LOAD,
               "a request stores the index of the choice");
 
-static bool is_same_minor(const char *left, const char *right)
-{
-    return left && right && doc_python_minor(left) == doc_python_minor(right);
-}
-
-/* Works out where `version` came from. describe.py has made the choice itself, since it can compare
- * version specifiers. */
-static enum setting_source find_python_source(const struct doc_req *req, const char *version)
-{
-    if (req->options.python || is_same_minor(req->options.prefer_python, version))
-        return FROM_REQUEST;
-    if (!version)
-        return FROM_DEFAULT;
-    return req->given_python ? FROM_INSTRUCTOR : FROM_PROJECT;
-}
-
 static struct recipe_python choose_python(const struct recipe_inputs *inputs)
 {
     const struct describe *project = inputs->project;
     const struct doc_req *req = inputs->req;
     bool is_met = project->python && !project->is_python_unmet;
-    struct recipe_python python = {.source = find_python_source(req, project->python),
+    struct recipe_python python = {.is_requested = req->options.python != NULL,
                                    .version = project->python,
                                    .is_wish = project->is_python_wish,
                                    .unmet = is_met ? NULL : project->requires_python};
@@ -66,7 +50,6 @@ static struct recipe_build choose_build(const struct describe *project)
     if (!project->editable && !project->build_makes && !project->is_build_declared)
         return (struct recipe_build){0};
     return (struct recipe_build){
-        .source = FROM_PROJECT,
         .packages = &project->build,
         .backend = project->build_backend,
         .backend_path = {(const char *const *)project->build_path, project->build_path_count},
@@ -78,9 +61,7 @@ static struct recipe_build choose_build(const struct describe *project)
 static struct recipe_services choose_services(const struct recipe_inputs *inputs)
 {
     const struct doc_req *req = inputs->req;
-    return (struct recipe_services){.source = req->options.services ? FROM_REQUEST
-                                              : req->given_services ? FROM_INSTRUCTOR
-                                                                    : FROM_PROJECT,
+    return (struct recipe_services){.is_requested = req->options.services || req->given_services,
                                     .wanted = inputs->project->services,
                                     .usable = inputs->plan.services};
 }
@@ -90,10 +71,8 @@ static struct recipe_setup choose_setup(const struct setting_value *asked,
                                         const struct describe_setup *project_setup)
 {
     if (asked->is_set)
-        return (struct recipe_setup){.source = asked->origin,
-                                     .commands = {&asked->text, *asked->text != '\0'}};
+        return (struct recipe_setup){.commands = {&asked->text, *asked->text != '\0'}};
     return (struct recipe_setup){
-        .source = project_setup->count > 0 ? FROM_PROJECT : FROM_DEFAULT,
         .commands = {(const char *const *)project_setup->commands, project_setup->count},
         .folder = project_setup->folder,
         .is_of_tox = project_setup->is_of_tox};
@@ -101,9 +80,7 @@ static struct recipe_setup choose_setup(const struct setting_value *asked,
 
 static struct recipe_pytest choose_pytest(const struct doc_options *options)
 {
-    bool is_requested = options->pytest_arg_count > 0 || options->directory;
-    return (struct recipe_pytest){.source = is_requested ? FROM_REQUEST : FROM_DEFAULT,
-                                  .args = {options->pytest_args, options->pytest_arg_count},
+    return (struct recipe_pytest){.args = {options->pytest_args, options->pytest_arg_count},
                                   .directory = options->directory,
                                   .is_command = job_options_is_command(options)};
 }

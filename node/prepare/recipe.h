@@ -3,8 +3,7 @@
  * recipe_init() merges the project's files, the instructor's settings, the request and the plan.
  * The plan is the record of the node that prepared the project first; it binds the other nodes to
  * the same choices. The later stages and the jobs of the tests read only the recipe and the set-up,
- * so a new source of settings changes none of them. Where several sources contribute to a part, its
- * `source` is the strongest. */
+ * so a new source of settings changes none of them. */
 #ifndef NODE_PREPARE_RECIPE_H
 #define NODE_PREPARE_RECIPE_H
 
@@ -17,9 +16,9 @@
 #define RECIPE_VARIABLES_MAX (2 * DOC_WORDS_MAX)
 
 struct recipe_python {
-    enum setting_source source;
-    /* "3.11" or "3.11.7". NULL selects the node's default; with FROM_REQUEST it means that the
-     * node lacks the requested version. */
+    bool is_requested; /* by the option `python` */
+    /* "3.11" or "3.11.7". NULL selects the node's default; with `is_requested` it means that the
+     * node lacks that version. */
     const char *version;
     bool is_wish;      /* only a preference: the default is used if it gets more packages */
     const char *unmet; /* the project's requirement, if no interpreter meets it; or NULL */
@@ -35,7 +34,6 @@ struct recipe_packages {
 
 /* The installation of the project itself. */
 struct recipe_build {
-    enum setting_source source;
     const struct describe_list *packages; /* for the build backend; NULL: no build */
     const char *backend;
     struct doc_words backend_path;
@@ -46,7 +44,7 @@ struct recipe_build {
 
 /* The servers, such as PostgreSQL, that run beside the tests. */
 struct recipe_services {
-    enum setting_source source;
+    bool is_requested;  /* the request or the instructor names some */
     const char *wanted; /* a JSON array of the services, with the file that names each; or NULL */
     uint32_t usable;    /* a bit for each service in the plan, or without a plan in the mesh */
 };
@@ -60,14 +58,12 @@ struct recipe_variables {
 
 /* Shell commands that run before the tests, which see the tree as the last command leaves it. */
 struct recipe_setup {
-    enum setting_source source;
     struct doc_words commands;
     const char *folder; /* the working directory, relative to the tree; NULL: its top */
     bool is_of_tox;     /* the commands are tox's `commands_pre` */
 };
 
 struct recipe_pytest {
-    enum setting_source source;
     struct doc_words args;
     const char *directory; /* the folder in which pytest starts; or NULL */
     bool is_command;       /* these settings go beyond those allowed with an instructor's tests */
@@ -75,7 +71,8 @@ struct recipe_pytest {
 
 /* A zeroed recipe asks for nothing. */
 struct recipe {
-    struct setting_value settings[SETTING_COUNT]; /* those that have no member below */
+    /* Only for the settings that have no member below, and are not for marking (doc_grading). */
+    struct setting_value settings[SETTING_COUNT];
     const char *tox; /* the tox environment that the recipe follows; or NULL */
     struct recipe_python python;
     struct recipe_packages packages;

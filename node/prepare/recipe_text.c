@@ -120,7 +120,7 @@ static void put_keys(const struct recipe_text *self, const json_t *project_ini, 
     const struct doc_choices *choices = &self->plan->recipe.choices;
     owned_mem char *services = service_name_set(self->plan->services);
     owned_mem char *versions = mem_printf("\n%s", self->versions);
-    bool names_services = self->recipe->services.source > FROM_PROJECT;
+    bool names_services = self->recipe->services.is_requested;
     put_key("python", self->plan->python, out);
     put_key("tox", choices->tox ? choices->tox : "none", out);
     put_setup(self->recipe, out);

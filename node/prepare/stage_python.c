@@ -6,7 +6,7 @@
 static enum stage_result start(struct prepare_work *work)
 {
     const struct recipe_python *python = &work->self.recipe.python;
-    if (python->source == FROM_REQUEST && !python->version)
+    if (python->is_requested && !python->version)
         return stage_fail(work, BLAME_CLUSTER,
                           "Python %s is required, and no node that tried has it "
                           "(see the node's option --python)",

@@ -459,10 +459,10 @@ static uint32_t default_timeout_ms(void)
     return setting_resolve(&(struct setting_sources){0}, SETTING_TEST_TIMEOUT).number;
 }
 
-/* An earlier release has not stored who chose its limit. Unless the format has one, any limit but
- * the default counts as the instructor's. */
-static void offer_format_timeout(struct setting_sources *sources, const json_t *survey,
-                                 const struct submit_earlier *earlier)
+/* Offers the limit of the tests' format. Without one, the limit of an earlier release's evaluation
+ * stays, although that has not stored whether the instructor chose it. */
+static void offer_unchosen_timeout(struct setting_sources *sources, const json_t *survey,
+                                   const struct submit_earlier *earlier)
 {
     int64_t format_ms = json_in_int(survey, "test_timeout_ms", 0);
     if (format_ms > 0)
@@ -491,7 +491,7 @@ static void resolve_marking(struct submit_grading *self, const struct given *giv
     struct setting_sources sources;
     submit_grading_gather(&sources, given, options);
     if (given)
-        offer_format_timeout(&sources, given->survey, &self->earlier);
+        offer_unchosen_timeout(&sources, given->survey, &self->earlier);
     struct setting_value timeout = setting_resolve(&sources, SETTING_TEST_TIMEOUT);
     struct setting_value scale = setting_resolve(&sources, SETTING_SCALE);
     uint32_t own_tests = setting_resolve(&sources, SETTING_OWN_TESTS).number;

@@ -11,20 +11,19 @@
 #include <strings.h>
 #include <time.h>
 
-#define CHOICES_MAX 3
-
 static const char source_letters[SETTING_SOURCES + 1] = "-FEPIR";
 
 static const struct row {
     const char *key;
     enum setting_type type;
     uint32_t max;
-    const char *choices[CHOICES_MAX + 1];
+    const char *const *choices; /* ends with NULL */
     const char *fallback;
     const char *sources[SETTING_MODES];
     const char *rule;
 } rows[] = {
-#define TYPE_CHOICE(...)  TYPE_CHOICE, .choices = {__VA_ARGS__}
+#define TYPE_CHOICE(...)                                                                           \
+    TYPE_CHOICE, .choices = (const char *const[]) { __VA_ARGS__, NULL }
 #define TYPE_NUMBER(max_) TYPE_NUMBER, .max = (max_)
 #define SETTING(name, key_, type_, fallback_, in_project, in_class, in_mirror, rule_, ...)         \
     {.key = (key_),                                                                                \
@@ -201,7 +200,7 @@ const char *setting_word(enum setting setting, uint32_t number)
 {
     if (setting_type(setting) == TYPE_BOOL)
         return number ? "yes" : "no";
-    assert(setting_type(setting) == TYPE_CHOICE && number < CHOICES_MAX);
+    assert(setting_type(setting) == TYPE_CHOICE);
     return rows[setting].choices[number];
 }
 
@@ -224,7 +223,7 @@ char *setting_explain_invalid(enum setting setting, const char *text)
     else
         buf_printf(&why, "%s = %.100s is not valid", row->key, word);
     buf_printf(&why, "; write %s", advice[row->type]);
-    for (size_t i = 0; row->choices[i]; i++)
+    for (size_t i = 0; row->choices && row->choices[i]; i++)
         buf_printf(&why, "%s%s",
                    i == 0                ? ""
                    : row->choices[i + 1] ? ", "
@@ -290,12 +289,14 @@ static bool is_in_vain(const struct setting_sources *self, enum setting setting,
     if (!value->is_set || has_effect(setting, source, self->mode))
         return false;
     struct setting_value resolved = setting_resolve(self, setting);
+    if (!resolved.is_set && !value->text)
+        return true;
     if (!resolved.is_set) {
         owned_mem char *word = unquote(value->text);
         return *word != '\0' && strcasecmp(word, "none") != 0;
     }
     /* The default limit is that of an instructor's tests. */
-    if (resolved.origin == FROM_DEFAULT && rows[setting].type == TYPE_DURATION)
+    if (resolved.origin == FROM_DEFAULT && setting == SETTING_TEST_TIMEOUT)
         return value->number > 0;
     return rows[setting].type >= TYPE_BOOL ? value->number != resolved.number
                                            : strcmp(value->text, resolved.text) != 0;

@@ -24,10 +24,10 @@ static void test_the_request_overrides_the_instructor(void **state)
     (void)state;
     static const char *const values[] = {"A=instructor", "A=request"};
     struct doc_req req = {.given_python = ">=3.12", .given_variables = {values, 1}};
-    assert_int_equal(make(req).python.source, FROM_INSTRUCTOR);
+    assert_false(make(req).python.is_requested);
     req.options = (struct doc_options){.python = "3.12", .variables = {values + 1, 1}};
     struct recipe recipe = make(req);
-    assert_int_equal(recipe.python.source, FROM_REQUEST);
+    assert_true(recipe.python.is_requested);
     assert_int_equal(recipe.variables.count, 2);
     assert_int_equal(recipe.variables.sources[0], FROM_INSTRUCTOR);
     assert_string_equal(recipe.variables.items[1], "A=request");
