@@ -140,6 +140,11 @@ static int judge_failure(const struct transport *self, CURLcode code, const char
         return unreachable(
             self, "repo-certificate",
             "this node does not trust its certificate (SSL_CERT_FILE adds authorities)", err);
+    case CURLE_SSL_CONNECT_ERROR: {
+        owned_mem char *why = mem_printf(
+            "no TLS connection, and even an http:// URL is cloned over HTTPS: %s", words);
+        return unreachable(self, "repo-unreachable", why, err);
+    }
     default:
         if (self->is_refused)
             return way_refuse_address(self->spec.url->host, self->address, err);

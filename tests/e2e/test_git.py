@@ -287,6 +287,12 @@ def test_addresses_that_are_not_public(server, tmp_path):
         assert "(repo-certificate)" in result["message"] and result["blame"] == "cluster"
 
 
+def test_a_server_without_tls_is_explained(tmp_path, node):
+    """Another node stands in for the git server, since it also speaks only plain HTTP."""
+    with Node(tmp_path, "--git-host", node.address, "--git-allow-address", "127.0.0.1/32", is_warm=True) as cloning:
+        assert "is cloned over HTTPS" in failure_of(cloning, f"http://{node.address}/o/calc")["message"]
+
+
 @pytest.mark.parametrize("body, code", [
     (b"{", "bad-json"), (b"[]", "bad-projects"), (b"{}", "bad-projects"),
     (b'{"projects": []}', "bad-projects"), (b'{"projects": [1]}', "bad-projects"),
