@@ -245,22 +245,33 @@ class Causes:
         if hint_for_option(error):
             return hint_for_option(error)
         name = error.name
-        exact, alike, other = [], [], 0
+        exact, alike, others = [], [], []
         for path in walk_files(self.root):
             folder, file = os.path.split(path)
             if file == name + ".py" or file == "__init__.py" and os.path.basename(folder) == name:
                 exact.append(os.path.dirname(folder) if file == "__init__.py" else folder)
             elif plain_name(file) == name.lower():
                 alike.append(path)
-            if file.endswith((".py", ".ipynb")) and not re.match(r"test_|conftest|__init__", file):
-                other += 1
+            is_of_tests = re.match(r"test_|conftest", file) or file == "__init__.py" and re.match(r"test|$", folder)
+            if file.endswith((".py", ".ipynb")) and not is_of_tests:
+                others.append(path)
         if exact and "" not in exact:
             return Known("; it is in %s" % " and in ".join(exact[:3]))
         if alike and not exact:
             return "; %s %s there" % (" and ".join(alike[:3]), "is" if len(alike) == 1 else "are")
-        alone = "" if other or exact else "; the project has no Python file except the tests"
+        alone = "" if others or exact else "; the project has no Python file except the tests"
         unlisted = self._hint_for_unlisted(error)
+        if self.is_given and len(others) == 1 and not exact and not unlisted:
+            alone = self._hint_for_lone_file(error, others[0])
         return self._hint_for_left_out(error) or type(unlisted)(alone + unlisted)
+
+    def _hint_for_lone_file(self, error: BaseException, path: str) -> str:
+        """A student's only file may have the wrong name, unless the importing test mentions it."""
+        frame = self._last_project_frame(error)
+        module = os.path.basename(os.path.dirname(path) if path.endswith("__init__.py") else os.path.splitext(path)[0])
+        if frame is None or frame[0] == path or module in "".join(linecache.getlines(self.root + "/" + frame[0])):
+            return ""
+        return "; the only Python file besides the tests is " + path
 
     def _hint_for_unlisted(self, error: ModuleNotFoundError) -> str:
         """Advises on a missing module that is neither Python's nor in the project. An import in an instructor's test

@@ -115,6 +115,8 @@ NEAR = {
     ("bank.py.txt", "work/bank_final.py"): "; bank.py.txt and work/bank_final.py are there",
     ("report.txt",): "; the project has no Python file except the tests" + UNLISTED,
     ("shop.py", "data/bank.csv"): UNLISTED,
+    ("src/shop/__init__.py",): UNLISTED,
+    ("tests/__init__.py",): "; the project has no Python file except the tests" + UNLISTED,
 }
 
 
@@ -124,6 +126,14 @@ def test_a_module_that_is_not_found_is_looked_for(jail, files):
         jail.write(name, "x = 1\n")
     result = jail.module("from bank import x\ndef test(): pass")
     assert result["message"] == "ModuleNotFoundError: No module named 'bank' at test_it.py:1" + NEAR[files]
+
+
+@pytest.mark.parametrize("head, hint", [("", "; the only Python file besides the tests is homework1.py"),
+                                        ("import homework1; ", "")])
+def test_a_students_only_file_may_have_the_wrong_name(jail: Runner, head: str, hint: str) -> None:
+    jail.write("homework1.py", "x = 1\n")
+    result = jail.module(head + "from bank import x\ndef test(): pass", "--given")
+    assert result["message"] == "ModuleNotFoundError: No module named 'bank' at test_it.py:1" + hint
 
 
 SETTINGS = {"pytest.ini": "[pytest]\n", "tox.ini": "[pytest]\n", "setup.cfg": "[tool:pytest]\n",
