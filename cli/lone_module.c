@@ -74,7 +74,7 @@ static int refuse_path(const char *root, const char *path, const char *test, con
         shell_put_word(strrchr(test, ':') + 1, &command);
     }
     return err_set(err, ERR_INVALID,
-                   "%.100s is %s; run it as a part of its project:\n"
+                   "%.100s is %s; run it as a part of its project, and add your other options:\n"
                    "  testmesh run %s",
                    path_base_name(path), kind, buf_str(&command));
 }

@@ -113,7 +113,7 @@ static const struct opt_row rows[] = {
      .flag = "strict-requirements",
      .type = OPT_BOOL,
      .help = "Fail a project if one of its required packages cannot be installed; by default the "
-             "package is left out, with a note",
+             "package is left out or installed in another version, with a note",
      .offset = offsetof(struct run_options, strict_requirements)},
     {.flag = "strict",
      .type = OPT_BOOL,

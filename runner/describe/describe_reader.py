@@ -41,7 +41,7 @@ ITEMS_MAX = 2000
 ROWS_MAX = 100
 BYTES_MAX = 4 << 20
 
-SYNTAX_HINT = '(a line reads: name[extra]>=1.0 ; python_version > "3.8")'
+SYNTAX_HINT = '(example of a valid line: name[extra]>=1.0 ; python_version > "3.8")'
 BAD_SOURCE = "packages are not installed from %s"
 OUTSIDE = "the project does not contain this file"
 INDEX = "only the operator can select the package index"
