@@ -264,6 +264,8 @@ static void watch_disk(struct host *self)
     if (store_is_hung(self->config.store) == self->is_hung)
         return;
     self->is_hung = !self->is_hung;
+    if (self->are_peers_unwritten)
+        host_write_peers(self);
     net_mute(self->net, self->is_hung);
     if (self->is_hung)
         log_error("disk_hung",

@@ -34,8 +34,12 @@ void host_join_nameless_peers(struct host *self, const struct buf *peers)
     }
 }
 
-void host_write_peers(const struct host *self)
+void host_write_peers(struct host *self)
 {
+    /* The sync would stop the event loop. A silent node loses its peers, so this does happen. */
+    self->are_peers_unwritten = self->is_hung;
+    if (self->is_hung)
+        return;
     owned_buf text = BUF_INIT;
     struct err err = ERR_INIT;
     member_list_write(host_member_list(self), clock_mono_ms(), clock_wall_ms(), &text);

@@ -163,6 +163,7 @@ def test_the_peers_take_over_from_a_hung_disk(tmp_path: Path) -> None:
         try:
             gate.open(*mesh.nodes)
             assert mesh.wait_same(id, among=mesh.nodes[1:])["projects"]["held"]["nota"] == 20
+            mesh.wait(lambda: mesh[0].tail().count("what=dead") == 2, "it has lost its peers", AGREE_S)
             refusal = mesh[0].get("/readyz")
             assert refusal.status == 503 and "a sync of this node's disk" in refusal.json()["detail"]
             assert "disk_hung" in mesh[0].tail()
