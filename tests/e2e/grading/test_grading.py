@@ -143,4 +143,4 @@ def test_settings_that_mean_nothing_are_refused_at_once(node: Node) -> None:
     tests = zips.of_files({"tests/test_calc.py": TESTS, "tests/testmesh.ini": "[testmesh]\nscale = all\n"})
     answer = node.post_zip(zips.of_files(CLASS), fields=[("tests", "t.zip", "application/zip", tests)])
     assert answer.status == 422
-    assert "tests/testmesh.ini, line 2: scale must be" in answer.json()["detail"]
+    assert "tests/testmesh.ini, line 2: scale = all is not valid" in answer.json()["detail"]
