@@ -116,7 +116,9 @@ def check_steady(mesh: Mesh, id: str) -> None:
     """Over on all nodes, which say the same; each module counts once, and its tests can be read."""
     said = mesh.wait(lambda: (all(found := [results(node.try_json(f"/evaluation/{id}")) for node in mesh.nodes])
                               and found), f"evaluation {id} done everywhere", 120)
-    assert all(one == said[0] for one in said), differences(said)
+    by_release = {node.program: one for node, one in zip(mesh.nodes, said)}
+    assert all(one == by_release[node.program] for node, one in zip(mesh.nodes, said)), differences(said)
+    assert_kept(said[0], said[-1])  # The last node has this release, which may add fields.
     (rows,) = said[0]["modules"].values()
     assert len(rows) == said[0]["executed"] == MODULES and said[0]["nota"] == 20
     assert all((row["passed"], row["failed"], row["errors"]) == (TESTS, 0, 0) for row in rows.values()), rows
