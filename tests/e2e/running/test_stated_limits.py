@@ -123,7 +123,7 @@ def test_a_student_beyond_a_limit_of_uploads_has_no_mark_and_the_others_do(node:
 
 @pytest.mark.ci
 def test_a_message_cuts_the_users_text_and_not_its_reason(node: Node) -> None:
-    assert send(node, given("as_of = " + "x" * 600))[1].endswith("write for example 2020-08-07")
+    assert send(node, given("as_of = " + "x" * 600))[1].endswith("write a date such as 2020-08-07")
 
 
 @pytest.mark.ci
