@@ -11,8 +11,8 @@
 #include <string.h>
 
 #define CONTAINER                                                                                  \
-    "In a container, give `docker run` these options, where FILE is\n"                             \
-    "deploy/seccomp/testmesh.json of the source tree:\n"                                           \
+    "In a container, run testmesh as a user other than root, and give `docker run`\n"              \
+    "these options, where FILE is deploy/seccomp/testmesh.json of the source tree:\n"              \
     "  --security-opt seccomp=FILE --security-opt apparmor=unconfined"
 #define NAMESPACES                                                                                 \
     "The sandbox needs user namespaces. If they are disabled, run as root:\n"                      \

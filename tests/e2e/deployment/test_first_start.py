@@ -64,6 +64,13 @@ def test_other_messages_get_their_remedies(public: pathlib.Path, message: str, r
     assert code == 7 and message in said and remedy in said and "doctor --apparmor" not in said, said
 
 
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
+def test_root_in_a_container_is_told_to_be_another_user() -> None:
+    """Docker takes this capability from root, and none of its security options gives it back."""
+    code, said = say("setpriv", "--bounding-set=-sys_admin", PROGRAM, "doctor")
+    assert code == 7 and "a user other than root" in said and "--security-opt seccomp=" in said, said
+
+
 def test_a_bubblewrap_whose_children_have_no_capabilities(public: pathlib.Path) -> None:
     """Imitates the AppArmor profile bwrap-userns-restrict."""
     (public / "bwrap").write_text(f'#!/bin/bash\nexec {shutil.which("bwrap")} "${{@/#--cap-add/--cap-drop}}"\n')
