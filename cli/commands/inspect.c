@@ -220,7 +220,7 @@ static void put_project(const char *name, const char *root, const json_t *descri
     text_safe(name, LINE_SHOWN, out);
     buf_putc(out, '\n');
     if (*root != '\0' && strcmp(root, name) != 0)
-        put_line("lies in", root, out);
+        put_line("folder", root, out);
     put_line("pytest reads", json_in_str(pytest, "config_file", "no settings: pytest's defaults"),
              out);
     put_line("needs", json_in_str(requirements, "why", ""), out);
