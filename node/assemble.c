@@ -11,6 +11,7 @@
 #include "proto/base/mem.h"
 #include "runner/child/cgroup.h"
 #include "runner/child/forkserver.h"
+#include "runner/child/orphans.h"
 #include "runner/env/python_installed.h"
 #include "runner/services/installed.h"
 #include "runner/egress/egress.h"
@@ -27,6 +28,8 @@
 #define TREES_MAX_BYTES (UINT64_C(4) << 30)
 
 #define EARLY_MS 1000 /* a start that takes longer is told to who asks */
+
+#define ORPHANS_MS 1000 /* the longest wait for killed sandboxes when the node stops */
 
 #define PREPARE_AT_ONCE 4
 #define PREPARE_SLOTS   (PREPARE_AT_ONCE + 1)
@@ -584,6 +587,7 @@ int node_assemble(struct node *self, struct err *err)
 
 void node_dismantle(struct node *self)
 {
+    orphans_adopt();
     http_server_free(self->early.server);
     if (self->pool)
         pool_flush(self->pool); /* it may have exchanges of the server */
@@ -608,6 +612,8 @@ void node_dismantle(struct node *self)
     way_out_close(&self->way_out);
     store_close(self->store);
     auth_free(self->auth);
+    forkserver_close();
+    orphans_await(ORPHANS_MS);
     lag_stop(&self->lag);
     struct event *events[] = {self->signals[0], self->signals[1], self->signals[2],
                               self->drain_timer, self->close_timer, self->store_check};
@@ -616,7 +622,6 @@ void node_dismantle(struct node *self)
             event_free(events[i]);
     if (self->base)
         event_base_free(self->base);
-    forkserver_close();
     scratch_close(&self->scratch);
     free(self->proxies);
     free(self->program);

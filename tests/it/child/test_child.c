@@ -3,6 +3,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "runner/child/child.h"
+#include "runner/child/orphans.h"
 #include "runner/child/pss.h"
 #include "runner/child/tree.h"
 
@@ -17,6 +18,7 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -275,6 +277,33 @@ static void a_dropped_child_is_gone_and_silent(void **unused)
     assert_false(it.is_over);
 }
 
+/* Returns the pid of a process that outlives its parent, a child that has ended. */
+static pid_t leave_orphan(const char *seconds)
+{
+    owned_outcome it;
+    owned_mem char *script =
+        mem_printf("echo $(setsid sh -c 'echo $$; exec sleep %s >&-' &)", seconds);
+    start(script, (struct child_spec){.out = keep}, &it);
+    wait_for(&it);
+    pid_t pid = (pid_t)strtol(buf_str(&it.result.out), NULL, 10);
+    assert_true(pid > 1);
+    return pid;
+}
+
+static void orphans_are_awaited_up_to_a_limit(void **unused)
+{
+    (void)unused;
+    orphans_adopt();
+    pid_t brief = leave_orphan("0.3");
+    orphans_await(30000);
+    assert_int_equal(kill(brief, 0), -1);
+    pid_t lasting = leave_orphan("300");
+    orphans_await(10);
+    assert_int_equal(kill(lasting, SIGKILL), 0);
+    assert_int_equal(waitpid(lasting, NULL, 0), lasting);
+    assert_int_equal(prctl(PR_SET_CHILD_SUBREAPER, 0), 0);
+}
+
 static void many_at_once_keep_apart(void **unused)
 {
     (void)unused;
@@ -444,6 +473,7 @@ int main(void)
         cmocka_unit_test(stopping_is_cancelled_and_twice_is_harmless),
         cmocka_unit_test(a_limit_of_the_caller_is_named),
         cmocka_unit_test(a_dropped_child_is_gone_and_silent),
+        cmocka_unit_test(orphans_are_awaited_up_to_a_limit),
         cmocka_unit_test(many_at_once_keep_apart),
         cmocka_unit_test(a_tree_is_measured_and_a_pidfd_named),
         cmocka_unit_test(who_waits_for_a_processor_is_seen),
