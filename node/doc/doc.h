@@ -662,7 +662,7 @@ void delta_each_blob(const struct delta *self, doc_blob_fn *fn, void *arg);
  * a key that only such documents have: then who may know it never changes. Those with facts have no
  * request, and are new as a whole. */
 
-#define DOC_VERSION        10 /* the newest that this release knows: WIRE_VERSION_MAX */
+#define DOC_VERSION        11 /* the newest that this release knows: WIRE_VERSION_MAX */
 #define DOC_VERSION_SEARCH 3 /* the first that knows searches */
 #define DOC_VERSION_FACTS  3 /* and facts */
 #define DOC_VERSION_RERUN  3 /* the first that knows who asked, and what was run again */

@@ -25,7 +25,7 @@ struct wire_versions {
 
 /* What a version changed is in docs/reference/messages.md. */
 #define WIRE_VERSION_MIN 1
-#define WIRE_VERSION_MAX 10
+#define WIRE_VERSION_MAX 11
 #define WIRE_VERSIONS    ((struct wire_versions){WIRE_VERSION_MIN, WIRE_VERSION_MAX})
 
 #define WIRE_VERSION_KEEPS    2 /* the first that knows `keep` of a RESULT */

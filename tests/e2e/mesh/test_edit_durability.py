@@ -64,7 +64,7 @@ def client(node: Node, *words: str) -> subprocess.CompletedProcess[str]:
 
 @pytest.mark.parametrize("release", [pytest.param("", id="same"),
                                      *released.cases(released.ASSIGNMENTS, released.RECIPES, released.LATEST,
-                                                     released.V0_4, released.V0_5)])
+                                                     released.V0_4, released.V0_5, released.V0_6)])
 def test_edits_outlive_the_disk_that_took_them(pair: Mesh, release: str) -> None:
     first, second = pair.nodes
     try:

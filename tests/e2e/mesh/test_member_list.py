@@ -128,7 +128,7 @@ def test_the_operator_retires_dead_nodes(tmp_path: Path) -> None:
         assert upload(alone).status == 202 and not is_stale(alone)
 
 
-@pytest.mark.parametrize("release", released.cases(released.V0_4, released.V0_5))
+@pytest.mark.parametrize("release", released.cases(released.V0_4, released.V0_5, released.V0_6))
 def test_a_node_of_an_earlier_release_is_a_member(tmp_path: Path, release: str) -> None:
     with mesh_with_tokens(tmp_path, 4) as mesh:
         try:

@@ -14,6 +14,7 @@ from node import PROGRAM, Node
 pytestmark = pytest.mark.ci
 
 SINCE_0_3 = released.ALL[released.ALL.index(released.LATEST):]
+SINCE_0_7 = released.ALL[released.ALL.index(released.V0_7):]
 MODULES, TESTS = 16, 2
 GRADED = {"ana/calc.py": "def add(a, b):\n    return a + b\n"}
 GIVEN = {"tests/test_calc.py": "import calc\n\n\ndef test_add():\n    assert calc.add(2, 3) == 5\n"}
@@ -59,20 +60,22 @@ class Past(NamedTuple):
     node: Node
     done: str
     said: dict  # about it
+    periods: list  # of its timeline
     half: str
     body: bytes
 
 
 @pytest.fixture(scope="module")
-def past(old_program: str, tmp_path_factory: pytest.TempPathFactory) -> Past:
+def past(release: str, old_program: str, tmp_path_factory: pytest.TempPathFactory) -> Past:
     with Node(tmp_path_factory.mktemp("old"), "--slots", "2", program=old_program) as node:
         done = node.submit(zips.of_files(MIXED))
         node.wait_done(done)
         said, body = read_all(node, done), steady(9)
+        periods = node.get_json(f"/evaluation/{done}/timeline")["periods"] if release in SINCE_0_7 else []
         half = node.submit(body, headers={"Idempotency-Key": "half"})
         node.wait_until(lambda: node.evaluation(half)["executed"] > 0, "work has begun")
         node.kill()
-    return Past(node, done, said, half, body)
+    return Past(node, done, said, periods, half, body)
 
 
 # ---- data folders ----
@@ -86,7 +89,7 @@ def test_a_data_folder_opens_whole(release: str, past: Past) -> None:
         assert [row["verdict"] for row in node.get_json("/evaluation")["items"] if row["id"] == past.done] == ["failed"]
         timeline = node.get_json(f"/evaluation/{past.done}/timeline")
         assert timeline["knows_redone"] == (release in SINCE_0_3)
-        assert timeline["periods"] == []
+        assert timeline["periods"] == past.periods and bool(past.periods) == (release in SINCE_0_7)
         assert sum(map(len, timeline["nodes"].values())) + timeline["untimed"] == 4
         assert node.submit(past.body, headers={"Idempotency-Key": "half"}) == past.half
         document = node.wait_done(past.half)

@@ -147,7 +147,7 @@ def test_both_releases_work_in_one_mesh(old_program: str, tmp_path: Path) -> Non
         wait_for_marks(mesh, here.id, {"Ana": 50, "Rui": 87.5, "Zoé": 100})
 
 
-@pytest.mark.parametrize("release", released.cases(released.LATEST, released.V0_4, released.V0_5))
+@pytest.mark.parametrize("release", released.cases(released.LATEST, released.V0_4, released.V0_5, released.V0_6))
 def test_an_assignment_of_the_latest_release_goes_on_during_the_upgrade(tmp_path: Path, release: str) -> None:
     try:
         program = released.program(release)

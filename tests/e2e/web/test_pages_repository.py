@@ -101,15 +101,15 @@ def test_forks_and_folders_stay_apart(chromium: Browser, git: GitServer, front: 
     chromium.check_quiet()
 
 
-@pytest.mark.parametrize("is_upgrade", [False, True])
+@pytest.mark.parametrize("release", [pytest.param("", id="same"), *released.cases(released.V0_6)])
 def test_the_list_names_several_urls_and_explains_missing_tests(chromium: Browser, git: GitServer, tmp_path: Path,
-                                                               is_upgrade: bool) -> None:
+                                                               release: str) -> None:
     names = ["blog", "chat", "shop", "wiki"]
     for name in names:
         git.repository(f"list/{name}", {"test_sum.py": GOOD})
     unfit = {"test_sum.py": GOOD, "testmesh.ini": "[testmesh]\nsetup = false '<b>'\n"}
     with Node(tmp_path, *git.node_options(), env=git.node_env(installs=True), is_warm=True,
-              program=released.program(released.V0_6) if is_upgrade else None) as node:
+              program=released.program(release) if release else None) as node:
         for paths in names, ["absent", "lost"]:
             body = json.dumps({"projects": [git.url("list/" + path) for path in paths]}).encode()
             node.wait_done(node.request("POST", "/evaluation", body, {"Content-Type": "application/json"}).json()["id"])

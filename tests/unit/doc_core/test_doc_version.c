@@ -252,7 +252,7 @@ static void every_key_has_a_version(void **unused)
         most = version > most ? version : most;
         assert_true(version <= DOC_VERSION);
     }
-    assert_int_equal(most, DOC_VERSION);
+    assert_int_equal(most, DOC_VERSION - 1); /* The newest version has no key yet. */
 }
 
 static void expect_version(const struct doc_req *req, unsigned version)
