@@ -266,7 +266,10 @@ static bool has_built(const char *package, int len)
 {
     static const char *const ends[][2] = {{" Built ", "\n"},
                                           {" Built `", "`"},
+                                          {" Built ", " @ "},
                                           {"Prepared metadata for: ", "\n"},
+                                          {"", " (pyproject.toml): finished"},
+                                          {"", " (setup.py): finished"},
                                           {"Created wheel for ", ":"}};
     for (size_t i = 0; i < countof(ends); i++) {
         owned_mem char *words = mem_printf("%s%.*s%s", ends[i][0], len, package, ends[i][1]);
@@ -276,6 +279,15 @@ static bool has_built(const char *package, int len)
     return false;
 }
 
+/* Tells a package from a word of a sentence, such as "Building extension modules". uv writes
+ * NAME==VERSION or NAME @ URL, and pip puts the build's file in brackets after the name. */
+static bool is_package(const char *word, int len)
+{
+    const char *after = word + len;
+    return memmem(word, (size_t)len, "==", 2) != NULL || starts_with(after, " @ ") ||
+           starts_with(after, " (pyproject.toml)") || starts_with(after, " (setup.py)");
+}
+
 char *blame_find_building(const char *output)
 {
     static const char *const starts[] = {"Building wheel for ", " Building ", "Preparing metadata for: "};
@@ -283,7 +295,7 @@ char *blame_find_building(const char *output)
         for (const char *at = output; (at = strstr(at, starts[i])) != NULL;) {
             at += strlen(starts[i]);
             int len = (int)strcspn(at, " \n");
-            if (len > 0 && len < 200 && !has_built(at, len) && strncmp(at, "wheel", 5) != 0)
+            if (len > 0 && len < 200 && is_package(at, len) && !has_built(at, len))
                 return mem_strndup(at, (size_t)len);
         }
     }

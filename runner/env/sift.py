@@ -34,7 +34,17 @@ UNSOLVED = ("No solution found when resolving", "ERROR: No matching distribution
             "Preparing metadata (pyproject.toml): finished with status 'error'",
             "Preparing metadata (setup.py): finished with status 'error'")
 PIP_BUILD_FAILED = "finished with status 'error'"
-PIP_SOURCE = re.compile(r"(?m)^ *(?:Downloading|Using cached|Processing) (?:\S*/)?([\w.-]+?)-\d\S*\.(?:tar\.gz|zip)\b")
+NAME = r"[A-Za-z0-9][\w.-]*"
+# Each pattern captures one name or a list. "Failed to build" also begins sentences, so it is not enough by itself.
+FAILED_BUILDS = (r"Failed to (?:download and )?build\s+`(%s)" % NAME,  # uv
+                 r"Failed building wheel for (%s)" % NAME,
+                 r"(?m)^ *Failed to build (%s(?: %s)*)$" % (NAME, NAME),
+                 r"Could not build wheels for (.*), which is required",  # pip 22 and 23
+                 r"pyproject\.toml based projects(?: \(|\n *╰─> )(%s(?:, %s)*)" % (NAME, NAME))
+PIP_FETCHED = re.compile(r"(?m)^ *(?:Collecting|Downloading|Using cached|Processing) (?:\S*/)?(\S+)")
+# A part of a name may begin with a digit too, as in python-3parclient-4.2.tar.gz.
+SOURCE_FILE = re.compile(r"^(%s?)-\d+(?:(?:[a-z]|rc|dev|post)\d*)?(?:[.!+]\S*)?\.(?:tar\.\w+|tgz|zip)$" % NAME)
+PIP_UNPREPARED = re.compile(r"Failed to build '(%s)' when " % NAME)
 NOT_IN_INDEX = "was not found in the package registry"
 # The index has no fitting file, in the words of uv and of pip.
 NO_FILE = re.compile(r"was not found in the|there (is|are) no versions? of|only \S+ is available"
@@ -168,7 +178,7 @@ def find_blamed(error: str, lines: List[Line]) -> List[Line]:
         return [line for line in lines if line.text == origins[-1]]
     flat = " ".join(error.split())
     reasons = re.findall(r"(?<!conclude that )you require (.*?)(?:, we can|, |\. |$)", flat) or \
-        re.findall(r"ERROR: Could not find a version .* \(from (?!versions)(.*?)\)", error) or \
+        re.findall(r"ERROR: Could not find a version .* \(from (?!versions:)(.*?)\)", error) or \
         re.findall(r"(?m)^ERROR: (.*)", error) or [flat]
     names = set(names_in(" ".join(reasons)))
     return [line for line in lines if line.name in names]
@@ -189,12 +199,13 @@ def reason(error: str) -> str:
 
 
 def failed_builds(error: str) -> List[str]:
-    found = re.findall(r"(?:Failed to (?:download and )?build|Failed building wheel for|Could not build wheels for)"
-                       r"[ `(]+([A-Za-z0-9][\w.-]*)", error)
+    """Returns the packages whose build has failed. `error` must be without the output of build scripts."""
+    found = [name for pattern in FAILED_BUILDS for names in re.findall(pattern, error) for name in names_in(names)]
     until, has_failed, _ = error.partition(PIP_BUILD_FAILED)
-    if has_failed and not found:  # If the metadata fails, pip names only the file that it has fetched last.
-        found = PIP_SOURCE.findall(until)[-1:]
-    return sorted(set(map(normalised, found)))
+    if has_failed and not found:  # If the metadata fails, an older pip names only the file that it has fetched last.
+        found = SOURCE_FILE.findall("".join(PIP_FETCHED.findall(until)[-1:]))
+    # This comes last, because pip also says it of a package whose build requirement has failed to build.
+    return sorted(set(map(normalised, found or PIP_UNPREPARED.findall(error)[:1])))
 
 
 def explain_older(name: str, chosen: str, why: str) -> str:

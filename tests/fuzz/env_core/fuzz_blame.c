@@ -18,5 +18,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     assert(blame.is_cluster || !blame_has_index_error(buf_str(&output)));
     owned_mem char *pin = blame_find_absent_pin(buf_str(&output), "a==1\n");
     assert(!pin || strcmp(pin, "a==1") == 0);
+    owned_mem char *package = blame_find_building(buf_str(&output));
+    assert(!package || !strpbrk(package, " \n"));
     return 0;
 }

@@ -121,6 +121,51 @@ def test_pip_takes_an_older_wheel_after_failed_metadata(sift: Run, fetched: str)
     assert found["older"] == ["a-b 0.9 is used, because a newer release cannot be built here: no model" + CURE]
 
 
+INSTALLABLE = "Failed to build installable wheels for some pyproject.toml based projects"
+SUMMARIES = {
+    "22.3": "ERROR: Could not build wheels for a_b, c, which is required to install pyproject.toml-based projects\n",
+    "24.2": f"ERROR: ERROR: {INSTALLABLE} (a_b, c)\n",
+    "26.3": f"error: failed-wheel-build-for-install\n\n× {INSTALLABLE}\n╰─> a_b, c\n"}
+
+
+@pytest.mark.parametrize("pip", SUMMARIES)
+def test_pips_summary_of_failed_builds_adds_no_package(sift: Run, pip: str) -> None:
+    words = "".join(quoted_by_pip(f"Building wheel for {name} (pyproject.toml)", "no " + name) +
+                    f"  ERROR: Failed building wheel for {name}\n" for name in ("a_b", "c"))
+    found = sift("a-b==1\nc==2\n", [], failed=words + SUMMARIES[pip] + "Failed to build a_b c\n")
+    assert (found["no_build"], found["left_out"]) == (["a-b", "c"], [])
+    assert found["older"] == ["a-b 1 is used, because a newer release cannot be built here: no a_b" + CURE,
+                              "c 2 is used, because a newer release cannot be built here: no c" + CURE]
+
+
+NO_METADATA = "  Preparing metadata (pyproject.toml): finished with status 'error'\n"
+
+
+@pytest.mark.parametrize("words, names", [
+    *((summary, ["a-b", "c"]) for summary in SUMMARIES.values()),  # A long output loses its middle.
+    ("Failed to build a_b c\n", ["a-b", "c"]),
+    ("Failed to build installable\n", ["installable"]),
+    ("ERROR: Failed to build one or more wheels\n", []),
+    ("error: Failed to download and build\n       `a-b==1`\n", ["a-b"]),
+    ("ERROR: Failed to build 'a_b' when calling build backend hook get_requires_for_build_wheel\n", ["a-b"]),
+    ("ERROR: Failed to build 'file:///w/a' when getting requirements to build wheel\n", []),
+    # The package `a` may still be built with an older wheel of its build requirement.
+    ("      Failed to build c\nERROR: Failed to build 'a' when installing build dependencies for a\n", ["c"]),
+    ("  Downloading python-3parclient-4.2.tar.gz (1 kB)\n" + NO_METADATA, ["python-3parclient"]),
+    ("  Downloading a-1.0-1.tar.gz (1 kB)\n" + NO_METADATA, ["a"]),
+    ("  Downloading a-2013b.zip (1 kB)\n" + NO_METADATA, ["a"]),
+    ("  Downloading a-1.tar.gz (1 kB)\nCollecting c\n  Using cached c-1.tar.bz2 (1 kB)\n" + NO_METADATA, ["c"]),
+    ("  Downloading a-1.tar.gz (1 kB)\nProcessing /w/folder\n" + NO_METADATA, [])])
+def test_only_packages_are_read_as_failed_builds(sift: Run, words: str, names: List[str]) -> None:
+    assert sift("a\n", [], failed=words)["no_build"] == names
+
+
+def test_a_package_named_like_a_word_of_the_error_stays(sift: Run) -> None:
+    words = "ERROR: No matching distribution found for gone\n"
+    found = sift("gone\ndistribution==1\n", [["gone"]], failed=words)
+    assert kept(found) == {"distribution==1"} and len(found["left_out"]) == 1  # type: ignore[arg-type]
+
+
 def test_a_build_is_known_by_all_of_an_installers_words(sift: Run) -> None:
     words = "error: Failed to download and build `pandas==1.0.0`\n cause: Failed to build `numpy==1.14.5`"
     assert sift("pandas==1.0.0\n", [], failed=words)["no_build"] == ["numpy", "pandas"]
@@ -150,10 +195,12 @@ def test_a_build_that_pip_cannot_prepare_is_found_by_its_row(sift: Run, tmp_path
     assert len((tmp_path / "asks").read_text()) == 1
 
 
-def test_pip_names_who_asks_for_what_is_not_there(sift: Run) -> None:
-    words = "ERROR: Could not find a version that satisfies the requirement plain>=7 (from picky) " \
+@pytest.mark.parametrize("picky", ["picky", "versions-picky"])
+def test_pip_names_who_asks_for_what_is_not_there(sift: Run, tmp_path: pathlib.Path, picky: str) -> None:
+    words = f"ERROR: Could not find a version that satisfies the requirement plain>=7 (from {picky}) " \
             "(from versions: 1.0)\nERROR: No matching distribution found for plain>=7\n"
-    assert kept(sift("picky\nplain==1.0\n", [["picky"]], "unnamed", failed=words)) == {"plain==1.0"}
+    assert kept(sift(f"{picky}\nplain==1.0\n", [[picky]], "unnamed", failed=words)) == {"plain==1.0"}
+    assert len((tmp_path / "asks").read_text()) == 1
 
 
 def test_what_went_for_one_that_goes_itself_comes_back(sift: Run) -> None:

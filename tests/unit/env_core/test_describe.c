@@ -165,6 +165,32 @@ static void the_log_of_retries_is_not_the_message(void **unused)
                         "error: Request failed after 3 retries\n  Caused by: three");
 }
 
+static void only_a_running_build_is_named(void **unused)
+{
+    (void)unused;
+    static const char *const rows[][2] = {
+        {"   Building a==1\n   Building b==2\n      Built a==1\n", "b==2"},
+        {"   Building wheel-filename==1\n", "wheel-filename==1"},
+        {"   Building a @ file:///a\n   Building b @ file:///b\n      Built a @ file:///a\n", "b"},
+        {"DEBUG Preparing metadata for: a==1\n", "a==1"},
+        {"DEBUG Preparing metadata for: a==1\nDEBUG Prepared metadata for: a==1\n", ""},
+        {"      Building wheels for collected packages: a\n", ""},
+        {"      Building extension modules\n", ""},
+        {"  Building wheel for wheelhouse (setup.py): started\n", "wheelhouse"},
+        {"  Building wheel for a (setup.py): started\n  Created wheel for a: filename=a\n", ""},
+        {"  Building wheel for a (pyproject.toml): started\n"
+         "  Building wheel for a (pyproject.toml): finished with status 'error'\n"
+         "  Building wheel for b (setup.py): started\n"
+         "  Building wheel for b (setup.py): finished with status 'error'\n"
+         "  Building wheel for c (pyproject.toml): started\n",
+         "c"},
+    };
+    for (size_t i = 0; i < countof(rows); i++) {
+        owned_mem char *package = blame_find_building(rows[i][0]);
+        assert_string_equal(package ? package : "", rows[i][1]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -174,6 +200,7 @@ int main(void)
         cmocka_unit_test(the_program_is_embedded),
         cmocka_unit_test(installers_words_tell_whose_fault_it_is),
         cmocka_unit_test(the_log_of_retries_is_not_the_message),
+        cmocka_unit_test(only_a_running_build_is_named),
     };
     return cmocka_run_group_tests_name("describe", tests, NULL, NULL);
 }
