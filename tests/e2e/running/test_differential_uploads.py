@@ -1,7 +1,7 @@
 """Generated suites go through `testmesh run` and through plain pytest, and the results must agree as far as
 docs/promises.md says in "What a green result means". A seed chooses the suite, the mode, the node and the paths.
 
-TESTMESH_SUITES=FIRST:END chooses other seeds.
+CI runs the seeds in tests/lib/mutants.py. TESTMESH_SUITES=FIRST:END chooses other seeds.
 """
 
 from __future__ import annotations
@@ -18,6 +18,7 @@ from typing import Any, Iterator
 
 import pytest
 from generated_suites import FOLDERS, Done, IndependentSuite, Suite, observe
+from mutants import UPLOADS, seeds_of
 from node import FULL, Node
 from plugin_runs import run, write
 from red_runs import apart, in_a_pipe
@@ -25,7 +26,7 @@ from red_runs import apart, in_a_pipe
 pytestmark = pytest.mark.ci
 
 CHOSEN = os.environ.get("TESTMESH_SUITES")
-SEEDS = range(*map(int, CHOSEN.split(":"))) if CHOSEN else range(200 if FULL else 8)
+SEEDS = range(*map(int, CHOSEN.split(":"))) if CHOSEN else sorted({*seeds_of(UPLOADS), *range(200 if FULL else 0)})
 SLEEPS = "def test_sleeps():\n    import time\n    time.sleep(0.2)\n"
 TO_THE_END = ("--maxfail=0", "--continue-on-collection-errors")
 TEARDOWN_SKIPS = r"(    yield\n).*pytest\.(skip|xfail).*\n"  # pytest then counts one test twice
@@ -54,6 +55,8 @@ class Upload:
         self.files["pytest.ini"] += f"addopts = {shlex.join(words)}\n"
         if not words and dice.random() < 0.7:  # the node may then list the modules without pytest
             del self.files["pytest.ini"]
+        if self.paths and dice.random() < 0.5:
+            self.files["test_outside_the_paths.py"] = "raise OSError\n"
 
     def _vary_modules(self) -> list[str]:
         """Gives some modules the file name of the first, and makes some slow or large. Returns their paths."""
