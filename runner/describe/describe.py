@@ -44,7 +44,8 @@
      "is_python_unmet": bool,       "requires_python" allows only newer versions
      "other_pythons": [str],        that may replace it, if more of the packages have wheels for them
      "may_need_newer": bool,        it names no Python, and has a syntax error that a newer one might accept
-     "as_of": str|null, "is_date_open": bool, "is_locked": bool,     see describe_date.py
+     "as_of": str|null, "is_date_open": bool,       see describe_date.py
+     "is_locked": bool,             a list follows a lock file
      "src_layout": bool, "editable": bool,
      "build": {"requires": {"text", "rows"}, "backend": str, "path": [str],    how it is built (PEP 517)
                "is_declared": bool, it is built even if its tests do not seem to need that
@@ -69,10 +70,11 @@ from describe_folder import describe_folder
 from describe_home import describe_upload
 from describe_mirror import describe_mirror
 from describe_project import Project
-from describe_reader import read_lines
+from describe_reader import check_items
 from describe_recipe import quote_settings
 from describe_request import read_request
 from describe_result import as_json
+from describe_rows import parse_items
 from describe_settings import find_mistake, load_files, nearest_files, promote_given, read_settings
 from describe_tests import find_candidates, pytest_settings
 
@@ -90,10 +92,11 @@ def clean(value):
 
 def more_requires(lines):
     """What a build backend asks for besides, as an installer may see it."""
-    text, rows = read_lines("".join(" ".join(str(line).split()) + "\n" for line in lines), [])
-    if rows:
-        return {"error": "its build requires something that cannot be installed here: %(place)s: %(words)s" % rows[0]}
-    return {"requires": text}
+    checked = check_items(map(str, lines))
+    if checked["rows"]:
+        return {"error": "its build requires something that cannot be installed here: %(place)s: %(words)s" %
+                checked["rows"][0]}
+    return {"requires": checked["text"]}
 
 
 def describe(root, args=(), formats=None):
@@ -105,7 +108,8 @@ def describe(root, args=(), formats=None):
         promote_given(ini_files, asked.folder)
     if asked.is_mirror:
         return clean(describe_mirror(root, asked, ini_files))
-    found = describe_upload(root, lambda project: describe_folder(project, asked, packages, ini_files), asked)
+    rows = parse_items(packages)
+    found = describe_upload(root, lambda project: describe_folder(project, asked, rows, ini_files), asked)
     run = dict(found.run, formats=names) if names else found.run
     if asked.paths and "CHOSEN_PATHS" in asked.rules:  # The plugin's are for --lf, which enters every folder.
         run = dict(run, chosen={"paths": asked.paths, "keeps_folders": asked.has_own_command})

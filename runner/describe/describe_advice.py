@@ -6,32 +6,29 @@ table for that as run["advice"]:
     {"options": {module: "--group NAME" or "--extra NAME"},     modules in lower case
      "is_url": bool}                                            the sender cannot change a file
 """
-from typing import Any, Dict, List, Set, Tuple
+from typing import Any, Dict, List, Sequence, Set, Tuple
 
 from describe_request import Request, extras_of, groups_of
 from describe_developers import EXTRA_MODULES, modules_of
 from describe_local import find_local_packages
 from describe_project import Project
+from describe_rows import Row, package_names
 from describe_tox_packages import read_active
 
 
-def find_advice(project: Project, request: Request, text: str, python: str) -> Dict[str, Any]:
+def find_advice(project: Project, request: Request, installed: Sequence[Row], python: str) -> Dict[str, Any]:
     """Maps modules to the --group or --extra option that would install them under the Python version `python`.
 
-    `text` has the requirements that are installed in any case. If several groups have a package, the smallest wins.
+    The requirements `installed` need no option. If several groups have a package, the smallest wins.
     """
     release = ".".join(((python or "3").split(".") + ["0", "0"])[:3])
-
-    def names(lines: List[str]) -> Set[str]:
-        return {found.name for found in read_active(lines, release)}
-
     note_count = len(project.notes)
     offers: List[Tuple[str, Set[str]]] = [
-        ("%s %s" % (flag, name), names(lines))
-        for owner in [project] + [part.inner for part in find_local_packages(project, "")]
-        for flag, find in (("--group", groups_of), ("--extra", extras_of)) for name, lines in find(owner).items()]
+        ("%s %s" % (flag, name), package_names(read_active(rows, release)))
+        for owner in [project] + [part.inner for part in find_local_packages(project)]
+        for flag, find in (("--group", groups_of), ("--extra", extras_of)) for name, rows in find(owner).items()]
     del project.notes[note_count:]  # These lists are not installed, so their flaws do not matter.
-    listed = names(text.splitlines()) if offers else set()
+    listed = package_names(read_active(installed, release)) if offers else set()
     direct: Dict[str, str] = {}
     indirect: Dict[str, str] = {}
     for option, packages in sorted(offers, key=lambda offer: -len(offer[1])):

@@ -11,7 +11,7 @@ from typing import Any, Dict, Iterator, List, Optional, Set, Tuple
 
 from describe_local import source_roots
 from describe_project import INPUT_ERRORS, Project, normalise, strings, table
-from describe_reader import read_lines
+from describe_reader import check_items
 from describe_requirements import own_dependencies
 from describe_run import stated_version
 from describe_tests import list_sources
@@ -62,10 +62,8 @@ def find_build(project: Project, may_require: bool, is_as_author: bool = False) 
     requires, backend, path = read_build_system(project)
     if backend == "hatchling.build":  # it would ask for this only after a first environment has been installed
         requires = [*requires, "editables~=0.3"]
-    mark = '#line 0 "pyproject.toml [build-system] requires"\n'
-    text, rows = read_lines(mark + "".join(" ".join(line.split()) + "\n" for line in requires), project.notes,
-                            locate=project.locate_item)
-    return {"requires": {"text": text, "rows": rows}, "backend": backend, "path": path,
+    checked = check_items(requires, "pyproject.toml [build-system] requires", project.notes, project.locate_item)
+    return {"requires": checked, "backend": backend, "path": path,
             "is_declared": is_as_author and has_build and is_package,
             "makes": made_by_build(project) if may_require and has_build else None}
 

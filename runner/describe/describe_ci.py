@@ -18,7 +18,7 @@ from describe_places import is_within
 from describe_project import TOP, Project, strings
 from describe_reader import mask_credentials
 from describe_request import Request, extras_of, groups_of
-from describe_sources import name_of
+from describe_rows import Row, package_names
 from describe_tests import find_pytest_settings, pytest_settings
 from describe_workflow import Job, find_test_jobs
 
@@ -89,7 +89,7 @@ def list_declared_pythons(project: Project, jobs: List[Tuple[Job, List[Command]]
     return sorted({minor for job, _ in main for minor in job.pythons})
 
 
-def find_ci(project: Project, owner: Project, modules: List[str], requested: List[str]) -> Optional[Ci]:
+def find_ci(project: Project, owner: Project, modules: List[str], requested: List[Row]) -> Optional[Ci]:
     """`owner` is the folder that has the project's lists of packages, and `modules` are its tests. The `requested`
     requirements replace those of the job."""
     is_declared = "AS_DECLARED" in project.rules
@@ -114,9 +114,9 @@ def find_ci(project: Project, owner: Project, modules: List[str], requested: Lis
     del owner.notes[note_count:]  # Most groups are not installed, so their flaws do not matter.
     installs = read_installs(commands, owner.root, extras, groups)
     named = list_named(commands, owner.root) if "STATED_SETUP" in project.rules else []
-    others = [line for line in installs.packages if line not in [each.line for each in named]]
+    others = [row for row in installs.packages if row not in [each.row for each in named]]
     return Ci(job, commands, installs._replace(packages=others), list_declared_pythons(project, jobs, modules),
-              [each for each in named if name_of(each.line) not in map(name_of, requested)])
+              [each for each in named if each.row.name not in package_names(requested)])
 
 
 def find_import_path(project: Project, ci: Ci) -> Dict[str, str]:
@@ -141,7 +141,7 @@ def note_script(project: Project, ci: Ci) -> None:
 def list_extras(project: Project, ci: Ci, listed: Set[str]) -> List[str]:
     """Returns the extras that the job installs and that have a package besides those `listed`."""
     extras = extras_of(project)
-    return [name for name in ci.installs.extras if set(map(name_of, extras.get(name, ()))) - listed - {""}]
+    return [name for name in ci.installs.extras if package_names(extras.get(name, ())) - listed]
 
 
 def note_paths(project: Project, request: Request, ci: Ci, listed: Set[str], modules: List[str]) -> None:

@@ -6,6 +6,7 @@ import re
 from typing import List, Optional, Set, Tuple
 
 from describe_project import Project, read_once, strings, table
+from describe_rows import Row, parse_items
 from describe_workflow import load_yaml
 
 # Conda packages that are not Python packages, or that every environment has anyway.
@@ -57,7 +58,7 @@ def conda_line(text: str) -> Tuple[str, Optional[str]]:
 
 
 @read_once
-def read_conda_environment(project: Project) -> Tuple[str, List[str], List[str]]:
+def read_conda_environment(project: Project) -> Tuple[str, List[str], List[Row]]:
     """Returns the file name, the Conda packages and the pip lines of environment.yml; all empty without that file."""
     name = project.find("environment.yml") or project.find("environment.yaml")
     if not name:
@@ -66,10 +67,11 @@ def read_conda_environment(project: Project) -> Tuple[str, List[str], List[str]]
     if not isinstance(items, list):
         project.note('%s has no list "dependencies", so no packages are installed from it' % name)
         return name, [], []
-    return name, strings(items), next(filter(None, (strings(table(item).get("pip")) for item in items)), [])
+    for_pip = next(filter(None, (strings(table(item).get("pip")) for item in items)), [])
+    return name, strings(items), parse_items(for_pip)
 
 
-def conda_lines(project: Project, file: str, packages: List[str], listed: Set[str]) -> List[str]:
+def conda_lines(project: Project, file: str, packages: List[str], listed: Set[str]) -> List[Row]:
     """Translates `packages`, except those of which a variant is already `listed`. The changes are combined into at most
     two notes, because an exported environment has dozens."""
     present = tuple(family for family in VARIANTS if any(name.startswith(family) for name in listed))
@@ -81,4 +83,4 @@ def conda_lines(project: Project, file: str, packages: List[str], listed: Set[st
     if absent:
         project.note("%s: these packages of Conda are not Python packages, so they are not installed: %s" % (
             file, ", ".join(absent)))
-    return [line for line, _ in found if line != "#"]
+    return parse_items(line for line, _ in found if line != "#")

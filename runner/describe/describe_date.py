@@ -7,9 +7,7 @@ from typing import List, NamedTuple, Optional, Tuple
 
 from describe_request import Request
 from describe_project import Project
-from describe_requirements import PackageList
 
-LOCK_FILES = ("uv.lock", "pylock.toml", "poetry.lock", "pdm.lock", "Pipfile.lock")
 # By minor version N, the day in October of the year 2011 + N on which Python 3.N was released.
 RELEASE_DAYS = {8: 14, 9: 5, 10: 4, 11: 24, 12: 2}
 USUAL_RELEASE_DAY = 7
@@ -33,11 +31,6 @@ def find_date(project: Project, ini_value: Optional[str], request: Request) -> D
         project.note("the pytest of %s is too old for testmesh; a version from 6.2.5 on is used, which old packages "
                      "and conftest.py files may not support" % day)
     return Date(day, False, order_pythons(request, day))
-
-
-def is_locked(lists: List[PackageList]) -> bool:
-    """Whether a lock file is a source of one of the requirement lists. An unused lock file does not count."""
-    return any(name in found.source for found in lists for name in LOCK_FILES)
 
 
 def is_later(version: str, day: str) -> bool:

@@ -11,8 +11,8 @@ import sysconfig
 from typing import List, Set
 
 from describe_project import Project
-from describe_sources import name_of
-from describe_tests import SOURCES_MAX, list_sources
+from describe_rows import Row
+from describe_tests import SOURCES_MAX, find_pytest_settings, list_sources
 
 # Packages that work without being named: plugins, drivers, and optional parts of common libraries.
 USED_IMPLICITLY = re.compile(
@@ -53,15 +53,15 @@ def list_imports(text: str) -> Set[str]:
             for part in (one or several).split(",") if part.strip()}
 
 
-def select_needed(project: Project, lines: List[str], listed: Set[str], settings: str) -> List[str]:
-    """Returns the requirement `lines` that the tests may need besides the packages already `listed`.
+def select_needed(project: Project, rows: List[Row], listed: Set[str]) -> List[Row]:
+    """Returns the requirements among `rows` that the tests may need besides the packages already `listed`.
 
-    A package is kept if it works implicitly, or if an import, a string or pytest's `settings` name one of its modules.
-    All lines are kept if a test imports a module of unknown origin, or if there are too many files to check.
+    A package is kept if it works implicitly, or if an import, a string or pytest's settings name one of its modules.
+    All rows are kept if a test imports a module of unknown origin, or if there are too many files to check.
     """
+    words = set(re.findall(r"\w+", str(find_pytest_settings(project)[2])))
     paths = list(list_sources(project))
     texts = {path: project.read(path) or "" for path in paths if path.endswith(".py") and not NOT_RUN.match(path)}
-    words = set(re.findall(r"\w+", settings))
     imported: Set[str] = set()
     for path, text in texts.items():
         modules = list_imports(text)
@@ -74,9 +74,9 @@ def select_needed(project: Project, lines: List[str], listed: Set[str], settings
         return modules_of(name) | set(EXTRA_MODULES.get(name, "").split())
 
     known = {module for name in listed | {"pytest"} for module in provided(name)}
-    kept = [line for line in lines if not name_of(line) or USED_IMPLICITLY.fullmatch(name_of(line))
-            or (modules_of(name_of(line)) | provided(name_of(line)) - known) & words]
-    known.update(*(provided(name_of(line)) for line in kept))
+    kept = [row for row in rows if not row.name or USED_IMPLICITLY.fullmatch(row.name)
+            or (modules_of(row.name) | provided(row.name) - known) & words]
+    known.update(*(provided(row.name) for row in kept))
     local_modules = {part for path in paths for part in os.path.splitext(path)[0].split("/")}
     unknown = {module.lower() for module in imported - local_modules - standard_modules()} - known
-    return lines if unknown or len(paths) >= SOURCES_MAX else kept
+    return rows if unknown or len(paths) >= SOURCES_MAX else kept

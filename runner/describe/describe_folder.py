@@ -7,8 +7,7 @@ from describe_advice import find_advice
 from describe_backend import find_metadata
 from describe_build import choose_tag, find_build, name_versions
 from describe_ci import Ci, find_ci, find_import_path, note_options, note_paths, note_script
-from describe_date import find_date, is_locked, minor_of
-from describe_full import package_names
+from describe_date import find_date, minor_of
 from describe_given import add_displaced, follows_given_list, let_given_decide, put_given_first
 from describe_lists import add_versions, choose_lists, choose_rules, in_plain_form, keep_own
 from describe_local import source_roots
@@ -21,6 +20,7 @@ from describe_recipe import quote_settings
 from describe_request import Request, add_requested, expand_self_install
 from describe_requirements import own_dependencies
 from describe_result import Description, Source, Tests
+from describe_rows import Row, package_names
 from describe_run import find_run, find_tests, manifest_command, note_load_tests, own_metadata
 from describe_services import find_services
 from describe_settings import read_settings
@@ -62,7 +62,7 @@ def choose_other_pythons(asked: Request, python: PythonChoice, ci: Optional[Ci])
     return [version for version in python.others if version in tested or not tested]
 
 
-def describe_folder(project: Project, asked: Request, packages: List[str],
+def describe_folder(project: Project, asked: Request, packages: List[Row],
                     ini_files: List[Dict[str, Any]]) -> Description:
     """`packages` are the requirements of an instructor's tests, and `ini_files` every testmesh.ini of the upload."""
     project.ini_files, project.rules, project.author_rules = ini_files, asked.rules, asked.author_rules
@@ -95,7 +95,7 @@ def describe_folder(project: Project, asked: Request, packages: List[str],
     packages, is_installed = expand_self_install(project, packages) if asked.has_real_runners else (packages, False)
     refusal = add_requested(owner, asked, lists.longest_first(), packages) or tox_refusal
 
-    services = find_services(project, testmesh.services, asked, lists.basic.text)
+    services = find_services(project, testmesh.services, asked, [row.head for row in lists.basic.rows])
     stated = tox.variables(project, services.env) if tox else services.env
     if ci and not tox and "PYTHONPATH" not in testmesh.env:
         stated = {**stated, **find_import_path(project, ci)}
@@ -120,7 +120,8 @@ def describe_folder(project: Project, asked: Request, packages: List[str],
     if asked.given:
         lists = let_given_decide(project, lists)
     plain = in_plain_form(owner, lists)
-    unsupported = "PACKAGE_ORIGINS" in asked.author_rules and find_unsupported(owner, plain.full or plain.basic)
+    unsupported = "PACKAGE_ORIGINS" in asked.author_rules and \
+        find_unsupported(owner, plain.full or plain.basic, (lists.full or lists.basic).rows)
     if unsupported:
         run["unsupported"] = unsupported
     build = find_build(project, rules.detects_packages, rules.is_as_author)
@@ -129,11 +130,10 @@ def describe_folder(project: Project, asked: Request, packages: List[str],
     if build["is_declared"] and "BUILD_CHANGES" in asked.author_rules:
         run["keeps_changes"] = True
     if rules.is_as_author:
-        run["advice"] = find_advice(owner, asked, (plain.full or plain.basic).text, in_use)
-    locked = is_locked([plain.basic, plain.full or plain.basic])
+        run["advice"] = find_advice(owner, asked, (plain.full or plain.basic).rows, in_use)
 
     modules = run["tests"] or candidates
-    listed = package_names(lists.longest_first()[0].text)
+    listed = package_names(lists.longest_first()[0].rows)
     is_as_declared = "AS_DECLARED" in asked.author_rules
     if ci and not tox:
         note_paths(project, asked, ci, listed, modules)
@@ -162,7 +162,7 @@ def describe_folder(project: Project, asked: Request, packages: List[str],
         migration=find_migration(project, testmesh, asked.given),
         setup=find_setup(project, testmesh, asked.given) or (tox.run.setup if tox else None))
     return Description(
-        source=source, tests=tests, lists=plain, is_locked=locked,
+        source=source, tests=tests, lists=plain, is_locked=bool((lists.full or lists.basic).list_locks()),
         python=python._replace(is_wish=python.is_wish and not (tox and python.version),
                                others=choose_other_pythons(asked, python, ci) if follows_wheels else ()),
         date=date, tox=tox.name if tox else None, run=run if any(run.values()) else {}, services=services.wanted,

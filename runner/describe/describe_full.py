@@ -6,7 +6,7 @@ packages. The node tries the full list first. A failure to install the additions
 """
 import os
 import re
-from typing import List, Optional, Set
+from typing import List, Optional
 
 from describe_conda import conda_lines, read_conda_environment
 from describe_developers import select_needed
@@ -14,10 +14,10 @@ from describe_local import find_local_packages
 from describe_locks import read_lock_pins
 from describe_project import Project
 from describe_requirements import (
-    NOT_INSTALLED, TEST_FILES, ListBuilder, PackageList, is_given, own_dependencies, test_groups,
+    NOT_INSTALLED, TEST_FILES, ListBuilder, PackageList, own_dependencies, place_rows, test_groups,
 )
+from describe_rows import Row, package_names, parse_items, valid_names
 from describe_run import django_settings, django_version
-from describe_sources import name_of, valid_names
 from describe_tests import find_pytest_settings
 from describe_tools import TOOL_READERS, Group
 
@@ -41,22 +41,18 @@ def find_misnamed_files(project: Project) -> List[str]:
     return found or [name for name in below if name]
 
 
-def package_names(text: str) -> Set[str]:
-    return set(map(name_of, text.splitlines())) - {""}
-
-
 class FullList:
-    """Collects the lines that are added to the basic list `found`. `names` has all packages listed so far, and `used`
+    """Collects the rows that are added to the basic list `found`. `names` has all packages listed so far, and `used`
     the sources of the additions, for display."""
 
     def __init__(self, project: Project, found: PackageList) -> None:
         self.project = project
         self.lines = ListBuilder(project)
-        self.files = set(found.files or ())
-        self.names = package_names(found.text)
-        # A student's lines for these must reach the node, which knows whether the instructor's apply.
-        self.given = {name for file in self.files if "INSTRUCTORS_SET" in project.rules and is_given(project, file)
-                      for name in package_names(project.read(file) or "")}
+        self.files = set(found.files)
+        self.names = package_names(found.rows)
+        # A student's rows for these must reach the node, which knows whether the instructor's apply.
+        self.given = package_names(row for row in found.rows + found.constraints
+                                   if "INSTRUCTORS_SET" in project.rules and row.place.is_given and row.place.number)
         self.used: List[str] = []
         self.for_developers: List[Group] = []
         self.has_test_list = any("test" in name.lower() for name in self.files)
@@ -64,7 +60,7 @@ class FullList:
     def put_file(self, name: str) -> None:
         if name not in self.files:
             self.lines.put_file(name)
-            self.names |= package_names(self.lines.text())
+            self.names |= package_names(self.lines.rows)
             self.used.append(name)
 
     def put_project(self, project: Project, prefix: str = "") -> None:
@@ -74,44 +70,42 @@ class FullList:
         standard = [group for _, group in test_groups(project, own)]
         groups = standard[:1] + [group for group in standard if group.name != "dev"][:1]
         for group in groups + [group for tool in TOOL_READERS for group in tool(project)]:
-            group = Group(prefix + group.source, own.resolve(group.lines), group.name)
+            group = Group(prefix + group.source, own.resolve(group.rows), group.name)
             if group.name and "test" not in group.name:
                 self.for_developers.append(group)
             else:
-                self.has_test_list |= bool(group.name and group.lines)
-                self.put(group.lines, group.source)
+                self.has_test_list |= bool(group.name and group.rows)
+                self.put(group.rows, group.source)
         file, packages, for_pip = read_conda_environment(project)
-        lines = conda_lines(project, file, packages, self.names | set(map(name_of, for_pip)))
-        self.put(lines + [line for line in for_pip if line[0] != "-"], prefix + file)
-        if prefix:
-            return
-        for line in for_pip:
-            include = re.match(r"-r\s*(?:file:)?(\S+)$", line)
-            if include:
-                self.put_file(os.path.normpath(include.group(1)))
-            elif line[0] == "-":
-                self.put([line], file)
+        rows = conda_lines(project, file, packages, self.names | package_names(for_pip))
+        self.put(rows + [row for row in for_pip if not row.option], prefix + file)
+        for row in for_pip if not prefix else ():
+            if row.option == "-r" and row.is_include:
+                self.put_file(os.path.normpath(re.sub("^file:", "", row.value)))
+            elif row.option:
+                self.put([row], file)
 
     def put_for_developers(self) -> None:
         """Adds the deferred development groups; call it after put_project(). If the project has a list for tests, only
         the packages that the tests may need are added."""
-        lines = [line for group in self.for_developers for line in self.unlisted(group.lines)]
-        kept = lines
-        if lines and (self.has_test_list or "pytest" in self.names):
-            kept = select_needed(self.project, lines, self.names, str(find_pytest_settings(self.project)[2]))
+        rows = [row for group in self.for_developers for row in self.unlisted(group.rows)]
+        kept = rows
+        if rows and (self.has_test_list or "pytest" in self.names):
+            kept = select_needed(self.project, rows, self.names)
         for group in self.for_developers:
-            self.put([line for line in group.lines if line in kept], group.source)
-        self.project.unneeded |= valid_names(lines) - self.names
+            self.put([row for row in group.rows if row in kept], group.source)
+        self.project.unneeded |= valid_names(rows) - self.names
 
-    def unlisted(self, items: List[str]) -> List[str]:
-        """Returns the items whose packages are not listed yet. An earlier line wins, because it may pin a version."""
-        return [item for item in items if (name_of(item) or item) not in self.names or name_of(item) in self.given]
+    def unlisted(self, rows: List[Row]) -> List[Row]:
+        """Returns the rows whose packages are not listed yet. An earlier row wins, because it may pin a version."""
+        return [row for row in rows if (row.name or row.written or row.index) not in self.names or
+                row.name in self.given]
 
-    def put(self, items: List[str], source: str) -> None:
-        unlisted = self.unlisted(items)
-        if any(not item.startswith("#") for item in unlisted):
-            self.lines.put_list(unlisted, source)
-            self.names |= {name_of(item) or item for item in unlisted}
+    def put(self, rows: List[Row], source: str, file: str = "") -> None:
+        unlisted = self.unlisted(rows)
+        if any(row.written[:1] not in ("", "#") for row in unlisted):
+            self.lines.put_list(unlisted, source, file)
+            self.names |= {row.name or row.written or row.index for row in unlisted}
             self.used.append(source)
 
 
@@ -124,31 +118,31 @@ def note_unneeded(project: Project) -> None:
 
 def find_full(project: Project, found: PackageList) -> Optional[PackageList]:
     """Returns the full list, or None if it would add nothing to the basic list `found`."""
-    full, basic_files = FullList(project, found), found.files or []
+    full, basic_files = FullList(project, found), found.files
     own = own_dependencies(project)
     if not own.base and not any(name.lower().endswith(".txt") for name in basic_files):
         for name in find_misnamed_files(project):
             full.put_file(name)
     if own.base and own.source not in full.files:
-        full.put(own.base, "%s dependencies" % own.source)
+        full.put(own.base, "%s dependencies" % own.source, own.source)
     if not any(project.find(name) for name in TEST_FILES) and project.exists(LOCAL_FILE):
         full.put_file(LOCAL_FILE)
     full.put_project(project)
-    for part in find_local_packages(project, found.text):
+    for part in find_local_packages(project, found.rows):
         full.put_project(part.inner, part.path + " ")
     full.put_for_developers()
     for_pytest = any(key.upper() == "DJANGO_SETTINGS_MODULE" for key in find_pytest_settings(project)[2])
     is_managed = django_settings(project)
     if is_managed or for_pytest:
         django = [] if "django" in full.names else ["Django" if full.names else django_version(project)]
-        full.put(django + ["pytest-django"], DJANGO_SOURCES[not is_managed])
+        full.put(parse_items(django + ["pytest-django"]), DJANGO_SOURCES[not is_managed])
     lock, pins = read_lock_pins(project)
     has_versions = any(name.lower().endswith((".txt", "uv.lock", "pylock.toml")) for name in basic_files)
-    if not full.used and (has_versions or not pins or not found.text):
+    if not full.used and (has_versions or not pins or not found.rows):
         return None
     full.lines.put_settings()
     project.notes[:] = [note for note in project.notes if NOT_INSTALLED not in note]
     named = ([found.source] if found.source != "none" else []) + full.used
-    pinned = '#line 0 "%s"\n%s\n' % (lock, "\n".join(pins)) if pins else ""
+    pinned = place_rows(project, pins, lock) if pins else ()
     return PackageList(" + ".join(named[:4] + ([lock] if pins else [])), "%s in the project" % " and ".join(named[:4]),
-                       found.text + full.lines.text(), found.constraints + pinned, basic_files + full.lines.files)
+                       (*found.rows, *full.lines.rows), found.constraints + pinned, basic_files + full.lines.files)

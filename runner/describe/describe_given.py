@@ -5,29 +5,17 @@ have no say on a package that the instructor names. Under INSTRUCTORS_SET they h
 Only the node knows those, so it gets the two lists apart, and joins them (runner/env/given_set.h).
 """
 import os
-import re
 from dataclasses import replace
-from typing import Iterator, List, Set, Tuple
+from typing import List, Set
 
-from describe_full import package_names
 from describe_imported import select_imported
 from describe_lists import Lists
 from describe_project import Project, abbreviate_list
-from describe_request import ORIGINS
 from describe_requirements import (
-    BASE_FILES, TEST_FILES, ListBuilder, PackageList, find_given_list, is_given, locate_given,
+    BASE_FILES, TEST_FILES, ListBuilder, PackageList, find_given_list, has_given_settings, is_given, locate_given,
 )
-from describe_settings import NAME, nearest_files, read_settings
-from describe_sources import name_of
-
-MARK = re.compile(r'#line \d+ "(.*)"')
-LINE = re.compile(r"(?:.*\\\n)*.*\n")  # with its continuations
-URL = re.compile(r"[\w+]+://")
-VERSIONED = re.compile(r"\s*(?P<name>[\w.-]+(\[[^]]*\])?)\s*([<>=!~(][^;#\n]*|(?=[;#]|$))(?P<marker>;[^#\\\n]*)?")
-
-
-def has_given_settings(project: Project) -> bool:
-    return any(file["is_given"] for file in nearest_files(project)[-1:])
+from describe_rows import BARE, VERSIONED, Row, package_names
+from describe_settings import read_settings
 
 
 def follows_given_list(project: Project) -> bool:
@@ -48,17 +36,16 @@ def put_given_first(project: Project, lists: Lists) -> Lists:
         lines.put_file(name)
     if not names or lines.files == lists.basic.files:
         return lists
-    given = PackageList(", ".join(names), "the instructor's " + " and ".join(names), lines.text(),
-                        "".join(line + "\n" for line in lines.constraints), lines.files)
+    given = lines.build(", ".join(names), "the instructor's " + " and ".join(names))
     full = lists.full or lists.basic
-    if not set(names) <= set(lists.basic.files or ()):
-        full.source, full.files = given.source + " + " + full.source, lines.files + (full.files or [])
-        full.text, full.constraints = given.text + full.text, given.constraints + full.constraints
+    if not set(names) <= set(lists.basic.files):
+        full.source, full.files = given.source + " + " + full.source, given.files + full.files
+        full.rows, full.constraints = given.rows + full.rows, given.constraints + full.constraints
     return Lists(given, full)
 
 
 def read_displaced(project: Project, read: List[str]) -> ListBuilder:
-    """Returns the lines of the student's files that the instructor's lists have taken the place of. The files `read`
+    """Returns the rows of the student's files that the instructor's lists have taken the place of. The files `read`
     are in a list already."""
     lines = ListBuilder(project)
     for name in find_given_lists(project):
@@ -74,59 +61,37 @@ def read_displaced(project: Project, read: List[str]) -> ListBuilder:
     return lines
 
 
-def make_constraint(line: str) -> str:
-    """Returns a constraint with the requirement's version, or else a comment. The lines keep their numbers."""
-    pin = VERSIONED.match(re.split(r"\s--|\\", line)[0])
-    first = re.sub(r"\[.*?\]", "", pin[0]).strip() if pin and pin[3] else "#"
-    return first + "\n#" * (line.count("\n") - 1) + "\n"
-
-
 def add_displaced(project: Project, lists: Lists) -> Lists:
-    """Adds the packages of those files that the student's code imports. The other lines then narrow versions, since
+    """Adds the packages of those files that the student's code imports. The other rows then narrow versions, since
     an old package may need its old dependencies. The files may be stale, so the student's other lists come first."""
     full = replace(lists.full or lists.basic)
-    lines = read_displaced(project, full.files or [])
-    if not lines.parts:
+    lines = read_displaced(project, full.files)
+    if not lines.rows:
         return lists
-    names, listed = package_names(lines.text()), package_names(full.text)
+    names, listed = package_names(lines.rows), package_names(full.rows)
     used = select_imported(project, names)
     adds = bool(used.keys() - listed)
-    given = keep_given(project, lists.basic)
-    decided = listed - package_names(given.text)
-    for line in LINE.findall(lines.text()):
-        blank = line if MARK.match(line) else "#\n" * line.count("\n")
-        is_kept = adds if line.startswith("-") else name_of(line) in used and name_of(line) not in decided
-        narrows = (adds or not decided) and not is_kept and not MARK.match(line) and name_of(line) not in decided
-        full.text += line if is_kept else blank
-        full.constraints += make_constraint(line) if narrows else blank
-    full.constraints += "".join(line + "\n" for line in lines.constraints if adds or not decided)
+    decided = listed - package_names(keep_given(project, lists.basic).rows)
+    kept = {row for row in lines.rows if (adds if row.option else row.name in used and row.name not in decided)}
+    full.rows += tuple(row for row in lines.rows if row in kept)
+    if adds or not decided:
+        full.constraints += tuple(replace(row, extras=(), hashes=(), index="") for row in lines.rows
+                                  if row.form == VERSIONED and row not in kept and row.name not in decided)
+        full.constraints += tuple(lines.constraints)
     full.is_guessed = not decided or None
     full.supplies = "".join("%s %s\n" % (name, " ".join(sorted(modules)))
                             for name, modules in sorted(used.items()) if modules and name not in listed)
-    full.source, full.files = full.source + " + " + lines.files[0], (full.files or []) + lines.files
+    full.source, full.files = full.source + " + " + lines.files[0], full.files + lines.files
     if names - used.keys() - listed or names & decided:
         project.note("beside the instructor's list, %s adds only the packages that the code imports; a pyproject.toml "
                      "can add others" % lines.files[0])
     return Lists(lists.basic, full)
 
 
-def list_lines(project: Project, text: str) -> Iterator[Tuple[str, bool]]:
-    """Yields each line with its end, and whether the instructor wrote it."""
-    is_instructors = False
-    for line in LINE.findall(text):
-        mark = MARK.match(line)
-        if mark:
-            file = mark[1].partition(" ")[0]  # a section or key may follow
-            is_instructors = mark[1] in ORIGINS or is_given(project, mark[1]) or (
-                has_given_settings(project) if file == NAME else is_given(project, file))
-        yield line, is_instructors
-
-
 def keep_given(project: Project, found: PackageList) -> PackageList:
-    """Returns the list without the student's lines."""
-    text, constraints = ("".join(line for line, is_instructors in list_lines(project, lines) if is_instructors)
-                         for lines in (found.text, found.constraints))
-    return replace(found, text=text, constraints=constraints,
+    """Returns the list without the student's rows."""
+    rows, constraints = (tuple(row for row in each if row.place.is_given) for each in (found.rows, found.constraints))
+    return replace(found, rows=rows, constraints=constraints,
                    overrides=found.overrides if is_given(project, "pyproject.toml") else None)
 
 
@@ -147,35 +112,28 @@ def let_given_decide(project: Project, lists: Lists) -> Lists:
 
 def drop_overruled(project: Project, lists: Lists) -> None:
     """Removes the student's requirements, constraints and overrides for the instructor's packages. Extras stay."""
-    basic = lists.basic
-    named = {line.strip() for line, is_instructors in list_lines(project, basic.text) if is_instructors}
-    names = {name_of(line) for line in named if not URL.match(line)} - {""}
+    named = [row for row in lists.basic.rows if row.place.is_given]
+    names = package_names(row for row in named if row.form)
     dropped: Set[str] = set()
 
-    def is_overruled(line: str, is_instructors: bool) -> bool:
-        return not is_instructors and line.strip() not in named and name_of(line) in names
+    def is_overruled(row: Row) -> bool:
+        return not row.place.is_given and row.name in names and row not in named
 
     longest = lists.longest_first()[0]
     # A plugin that was pinned for another pytest may break every test.
-    frees_plugins = any(is_overruled(*row) and name_of(row[0]) == "pytest"
-                        for row in list_lines(project, longest.text + longest.constraints))
+    frees_plugins = any(is_overruled(row) and row.name == "pytest" for row in longest.rows + longest.constraints)
 
-    def keep_others(text: str) -> str:
-        kept: List[str] = []
-        for line, is_instructors in list_lines(project, text):
-            pin = VERSIONED.match(line)
-            is_plugin = frees_plugins and pin and not is_instructors and name_of(line).startswith("pytest-")
-            if is_plugin or is_overruled(line, is_instructors):
-                dropped.add(name_of(line))
-                is_needed = pin and (is_plugin or "[" in pin["name"])
-                first = pin["name"] + (pin["marker"] or "") if pin and is_needed else "#"
-                line = first + "\n#" * (line.count("\n") - 1) + "\n"  # The following lines keep their numbers.
-            kept.append(line)
-        return "".join(kept)
+    def overrule(row: Row) -> Row:
+        is_on_index = row.form in (BARE, VERSIONED)
+        is_plugin = frees_plugins and is_on_index and not row.place.is_given and row.name.startswith("pytest-")
+        if not is_plugin and not is_overruled(row):
+            return row
+        dropped.add(row.name)
+        return row.without_versions() if is_plugin or is_on_index and row.extras else Row(place=row.place)
 
     for each in lists.longest_first() if names else ():
-        each.text, each.constraints = keep_others(each.text), keep_others(each.constraints)
-        each.overrides = each.overrides and keep_others(each.overrides).replace("#\n", "")  # already in plain form
+        each.rows, each.constraints = tuple(map(overrule, each.rows)), tuple(map(overrule, each.constraints))
+        each.overrides = each.overrides and tuple(row for row in map(overrule, each.overrides) if row.text)
         each.is_resolved = None
     if dropped:
         project.note("the instructor's list comes first, so the project's own versions of these packages are "

@@ -23,7 +23,6 @@ from describe_request import Request
 from describe_requirements import find_requirements, own_dependencies
 from describe_result import Description
 from describe_settings import read_settings
-from describe_sources import name_of
 from describe_tests import list_sources
 
 PACKAGE_LISTS = re.compile(
@@ -66,7 +65,7 @@ def describe_upload(top: str, describe: Callable[[Project], Description], asked:
         found = merge_descriptions(project, describe_with_list(project, describe(project)), found, asked.given)
     else:
         found = describe_with_list(upload, found)
-    read = (found.lists.longest_first()[0].files or []) + found.run.get("paths", [])
+    read = found.lists.longest_first()[0].files + found.run.get("paths", [])
     unread = [home + "/" for home in sorted(test_counts) if home and has_file(upload, home, PACKAGE_LISTS) and
               home != folder and not any((path + "/").startswith(home + "/") for path in read)]
     if unread:
@@ -87,7 +86,7 @@ def names_packages(project: Project) -> bool:
 def find_lender(project: Project, found: Description) -> str:
     """Returns the nearest folder with a list of packages above a linked folder that needs one; else "". `found` is its
     description without that list."""
-    is_guessed = not found.lists.full or set(found.lists.full.files or ()) <= set(DJANGO_SOURCES)
+    is_guessed = not found.lists.full or set(found.lists.full.files) <= set(DJANGO_SOURCES)
     if not project.above or has_own_packages(project, found) or not is_guessed or not lacks_package(project):
         return ""
     owners = {up: Project(os.path.join(project.root, up)) for up in project.above}
@@ -98,7 +97,7 @@ def make_droppable(borrowed: Description, alone: Description) -> Description:
     """Lets the node do without the borrowed lists. If an import then fails, the harness finds their packages missing
     (describe_origins.py), and there is no mark."""
     found = borrowed.lists.full or borrowed.lists.basic
-    names = [name_of(line) for line in found.text.splitlines() if name_of(line) and ";" not in line]
+    names = [row.name for row in found.rows if row.name and not row.marker]
     facts = borrowed.run.get("unsupported", {})
     facts["bound"] = {**dict.fromkeys(names[:BORROWED_CHECKED], found.source), **facts.get("bound", {})}
     return borrowed._replace(unborrowed=alone.lists.full or alone.lists.basic,

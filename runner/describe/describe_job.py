@@ -2,11 +2,11 @@
 import os
 import re
 import shlex
-from typing import Dict, Iterator, List, NamedTuple, Optional, Sequence, Tuple
+from typing import Any, Dict, Iterable, Iterator, List, NamedTuple, Optional, Sequence, Tuple
 
 from describe_command import Argument, Invocation, parse_invocation, split_arguments, split_script
 from describe_project import Project, normalise
-from describe_sources import name_of
+from describe_rows import Row, package_names, parse_row
 from describe_workflow import WORKFLOWS, Job, rank_script
 
 ALL = ":all"  # stands for every extra or group, as in PDM
@@ -55,13 +55,13 @@ class Command(NamedTuple):
 
 class Named(NamedTuple):
     """A requirement that the job certainly installs for its tests."""
-    line: str
+    row: Row
     later_lists: List[str]  # absolute paths of the lists that are installed with or after it; "" is the project
     is_upgrade: bool
 
 
 class Installs(NamedTuple):
-    packages: Sequence[str] = ()  # requirements
+    packages: Sequence[Row] = ()
     files: Sequence[str] = ()     # absolute paths of lists
     extras: Sequence[str] = ()
     groups: Sequence[str] = ()
@@ -124,15 +124,21 @@ def read_installer(command: Command, root: str) -> Iterator[Argument]:
             yield each._replace(name="files" if action in ("sync", "compile") else "packages")
 
 
+def parse_packages(words: Iterable[str]) -> List[Row]:
+    """Returns the requirements among the arguments of an installer, without the tools for installing."""
+    rows = (parse_row(word.replace("\n", " ")) for word in words if PACKAGE.fullmatch(word))
+    return [row for row in rows if row.name not in TOOLS]
+
+
 def read_installs(commands: List[Command], root: str, extras: List[str], groups: List[str]) -> Installs:
     """`extras` and `groups` are those of the project in `root`. A negation counts only in its own command."""
-    found: Dict[str, List[str]] = {field: [] for field in Installs._fields}
+    found: Dict[str, List[Any]] = {field: [] for field in Installs._fields}
     for command in commands:
         named: Dict[str, List[str]] = {}
         for each in read_installer(command, root):
             named.setdefault(each.name, []).append(each.value)
         lines = (line for text in named.get("packages", ()) for line in re.split(r",(?=[A-Za-z])(?![^\[]*\])", text))
-        found["packages"] += [line for line in lines if PACKAGE.fullmatch(line) and name_of(line) not in TOOLS]
+        found["packages"] += parse_packages(lines)
         found["files"] += [command.locate(path) for path in named.get("files", ())
                            if not path.endswith((".toml", ".py", ".cfg"))]
         for field, known in ("extras", extras), ("groups", groups):
@@ -151,9 +157,9 @@ def list_named(commands: List[Command], root: str) -> List[Named]:
         is_plain = PLAIN_START.match(" ".join(command.words)) and \
             (action == "run" or all(PLAIN_OPTION.fullmatch(word) for word in words if word.startswith("-")))
         if is_plain and not command.is_conditional:
-            found += [Named(line, [], not {"-U", "--upgrade"}.isdisjoint(words)) for line in installs.packages]
+            found += [Named(row, [], not {"-U", "--upgrade"}.isdisjoint(words)) for row in installs.packages]
         if "uninstall" in command.words and not command.is_conditional:
-            found = [each for each in found if name_of(each.line) not in map(name_of, command.words)]
+            found = [each for each in found if each.row.name not in package_names(map(parse_row, command.words))]
         has_project = any(re.match(r"-e|--editable|\.", word) for word in words) if tool == "pip" else \
             action in ("install", "sync", "run")
         for each in found:
@@ -178,9 +184,8 @@ def read_installs_as_released(job: Job, extras: List[str]) -> Installs:
         at = next((at for at, word in enumerate(words) if re.fullmatch(r"pip[\d.]*", word)), len(words))
         if words[at + 1:at + 2] == ["install"]:
             arguments = split_arguments(words[at + 2:], lambda option, _: VALUED_PIP.fullmatch(option))
-            packages += [each.value for each in arguments if not each.name and PACKAGE.fullmatch(each.value)]
+            packages += parse_packages(each.value for each in arguments if not each.name)
     text = "\n".join(step.script for step in job.steps)
     named = re.findall(r"(?:\.[\"']?\[|--extras?[= ][\"']?|install .*-E )([\w, -]+?)(?=\]| -|[\"']|$)", text, re.M)
     wanted = extras if "--all-extras" in text else map(normalise, re.split(r"[, ]+", " ".join(named)))
-    return Installs([line for line in dict.fromkeys(packages) if name_of(line) not in TOOLS],
-                    extras=list(dict.fromkeys(wanted)))
+    return Installs(list(dict.fromkeys(packages)), extras=list(dict.fromkeys(wanted)))

@@ -9,13 +9,14 @@ from typing import List, NamedTuple, Optional, Tuple
 from describe_ci import Ci
 from describe_full import find_full, note_unneeded
 from describe_groups import find_extended, find_grouped, find_named, find_of_job
-from describe_local import LocalPackage, drop_local_lines, find_local_packages, has_module
+from describe_local import LocalPackage, find_local_packages, has_module, resolve_folder
 from describe_origins import add_origins, yield_torch_index
 from describe_project import Project
-from describe_reader import LEAST, LEAST_OF_RECIPES, read_lines
+from describe_reader import LEAST, LEAST_OF_RECIPES, PRE, check_rows, write_row
 from describe_recipe import add_constraints
-from describe_request import ORIGINS, Request
-from describe_requirements import PackageList, find_requirements, own_dependencies, title_of
+from describe_request import Request
+from describe_requirements import ORIGINS, PackageList, find_requirements, own_dependencies, place_rows, title_of
+from describe_rows import Row
 from describe_settings import Settings
 from describe_tox import Tox
 from describe_tox_packages import tox_requirements
@@ -64,18 +65,16 @@ def choose_lists(project: Project, rules: Rules, tox: Optional[Tox], ci: Optiona
 
 def keep_own(project: Project, lists: Lists) -> List[LocalPackage]:
     """Takes the packages that the upload holds itself out of the lists, and returns those besides the project."""
-    parts = find_local_packages(project, lists.longest_first()[0].text)
+    parts = find_local_packages(project, lists.longest_first()[0].rows)
     names = [part.name for part in parts if part.name]
     own_name = own_dependencies(project).name
     if own_name and has_module(project, own_name):
         names.append(own_name)
+    needs = [row for part in parts if part.needs for row in place_rows(project, part.needs, part.path)]
     for found in lists.longest_first():
-        found.text = drop_local_lines(found.text, names, project)
-        found.constraints = drop_local_lines(found.constraints, names, project)
-        for part in parts:
-            if part.needs:
-                needs = "\n".join(line for line in part.needs if "\n" not in line)
-                found.text = drop_local_lines('%s#line 0 "%s"\n%s\n' % (found.text, part.path, needs), names, project)
+        found.rows, found.constraints = (
+            tuple(Row(place=row.place) if row.form and row.name in names or resolve_folder(project, row.folder or None)
+                  else row for row in rows) for rows in ((*found.rows, *needs), found.constraints))
     return parts
 
 
@@ -87,7 +86,7 @@ def add_versions(project: Project, rules: Rules, lists: Lists, testmesh: Setting
 
 
 def in_plain_form(project: Project, lists: Lists) -> Lists:
-    """Returns the lists as an installer may see them. A rejected line outside of the basic list costs only a note."""
+    """Returns the lists as an installer may see them. A rejected row outside of the basic list costs only a note."""
     least = LEAST_OF_RECIPES if "PACKAGE_DATES" in project.rules else LEAST
     title = partial(title_of, project)
 
@@ -96,25 +95,24 @@ def in_plain_form(project: Project, lists: Lists) -> Lists:
 
     def check(found: PackageList, notes: List[str]) -> PackageList:
         has_origins = "PACKAGE_ORIGINS" in project.rules
-        (text, rows), (constraints, more) = (
-            read_lines(yield_torch_index(lines) if has_origins else lines, notes, least, title, locate)
-            for lines in (found.text, found.constraints))
-        plain = replace(found, text=text, constraints=constraints, rows=rows + more)
+        (rows, rejected), (constraints, more) = (
+            check_rows(list(map(yield_torch_index, each)) if has_origins else each, notes, least, title, locate)
+            for each in (found.rows, found.constraints))
+        plain = replace(found, rows=rows, constraints=constraints, rejected=rejected + more)
         if has_origins:
-            add_origins(project, plain, found.text + found.constraints)
+            add_origins(project, plain, found.list_locks())
         return plain
 
     def check_longer(found: PackageList, kept: Tuple[str, ...] = ("offer",)) -> PackageList:
         plain = check(found, [])
-        return replace(plain, rows=[row if row in (basic.rows or ()) or row["kind"] in kept else
-                                    dict(row, kind="spare") for row in plain.rows or ()])
+        return replace(plain, rejected=[each if each in basic.rejected or each["kind"] in kept else
+                                        dict(each, kind="spare") for each in plain.rejected])
 
     basic = check(lists.basic, project.notes)
     full = lists.full and check_longer(lists.full)
     if full:  # If not all of its lines go together, the first ones have the most weight.
-        first = basic.text.splitlines(True)
-        lines = first + [line for line in full.text.splitlines(True) if line not in first]
-        full.text = "".join(sorted(lines, key=lambda line: line != "--pre\n"))
+        by_line = {write_row(row): row for row in basic.rows + full.rows}
+        full.rows = tuple(sorted(by_line.values(), key=lambda row: row.text != PRE))
     return Lists(basic, full, lists.grouped and check_longer(lists.grouped),
                  lists.extended and check_longer(lists.extended),
                  *(each and check_longer(each, ("offer", "index")) for each in (lists.of_job, lists.named)))

@@ -5,11 +5,12 @@ unrelated package of the same name.
 """
 import os
 import re
-from typing import Dict, List, Optional
+from typing import Dict, List, Optional, Sequence
 
 from describe_project import INPUT_ERRORS, Project, find_workspace, list_members, normalise, strings, table
-from describe_requirements import OWN_FOLDER, dependency_groups, expand_group, name_own_folder, own_dependencies
-from describe_sources import name_of, read_pipfile, with_sources
+from describe_requirements import dependency_groups, expand_group, own_dependencies
+from describe_rows import OWN_FOLDER, Row, name_own_folder
+from describe_sources import read_pipfile, with_sources
 
 MEMBERS_MAX = 100
 # `pytest --mesh` sends the dependency ../../lib as OUTSIDE/_/_/lib (python/testmesh/plugin/layout.py).
@@ -17,7 +18,7 @@ OUTSIDE = ".testmesh-outside"
 
 
 class LocalPackage:
-    """A package in a folder of the upload. `path` is its import root, `needs` has its requirement lines, and `inner`
+    """A package in a folder of the upload. `path` is its import root, `needs` has its requirements, and `inner`
     reads its files."""
 
     def __init__(self, project: Project, folder: str) -> None:
@@ -88,33 +89,22 @@ def sibling_folders(project: Project) -> List[str]:
     own, groups = own_dependencies(project), dependency_groups(project)
     places = filter(None, (resolve_folder(project, path) for path in (workspace.root, *list_members(workspace))))
     members = {part.name: part for part in (LocalPackage(project, place) for place in places)}
-    lines = own.base + [line for extra in own.extras.values() for line in extra] + \
-        [line for name in groups for line in expand_group(project, groups, name)]
+    rows = own.base + [row for extra in own.extras.values() for row in extra] + \
+        [row for name in groups for row in expand_group(project, groups, name)]
     found = []
-    for line in lines:  # The loop appends the requirements of each member.
-        part = members.pop(name_of(line), None)
+    for row in rows:  # The loop appends the requirements of each member.
+        part = members.pop(row.name, None)
         if part:
             found.append(part.inner.root)
-            lines += part.needs
+            rows += part.needs
     return found
 
 
-def parse_folder_line(line: str) -> Optional[str]:
-    """Returns the folder in a requirement line such as `-e ./lib`, `./lib[extra]` or `lib @ ./lib`; else None."""
-    named = re.match(r"[^@;#]+@ (\.{1,2}/.*?)(?: ;.*)?$", line)
-    if named:
-        return named.group(1)
-    found = re.match(r"\s*(?:(?:-e|--editable)[\s=]*)?[\"']?(?:file:)?(\.{1,2}/[^\s\"'\[]+|(?<=[\s=])[\w.-]+/?)"
-                     r"(?:\[[^\]]*\])?[\"']?\s*(?:#.*)?$", line)
-    return found.group(1) if found else None
-
-
-def find_local_packages(project: Project, text: str) -> List[LocalPackage]:
-    """Returns the upload's packages other than the project itself, from its settings and the requirement lines
-    `text`."""
+def find_local_packages(project: Project, rows: Sequence[Row] = ()) -> List[LocalPackage]:
+    """Returns the upload's packages other than the project itself, from its settings and the requirements `rows`."""
     parts: Dict[str, LocalPackage] = {}
     folders = [*member_folders(project), *sibling_folders(project), *find_sole_project(project),
-               *map(parse_folder_line, text.splitlines())]
+               *(row.folder for row in rows if row.folder)]
     for folder in folders:  # The loop appends the path dependencies of each package.
         place = resolve_folder(project, folder)
         if place is None or place == "." or place in parts:
@@ -152,15 +142,3 @@ def has_module(project: Project, name: str) -> bool:
     module = name.replace("-", "_")
     return any(os.path.exists(os.path.join(project.root, place, module + end))
                for place in ("", "src") for end in ("", ".py"))
-
-
-def drop_local_lines(text: str, names: List[str], project: Project) -> str:
-    """Returns the requirement lines `text` without those for the packages `names` or for folders of the upload."""
-    kept = []
-    for line in text.splitlines():
-        found = re.match(r"\s*([A-Za-z0-9][\w.-]*)\s*(?:[\[<>=!~;@(#]|$)", line)
-        folder = parse_folder_line(line)
-        if found and normalise(found.group(1)) in names or folder and resolve_folder(project, folder):
-            line = "#"  # The following lines keep their numbers.
-        kept.append(line)
-    return "\n".join(kept) + "\n" if kept else ""

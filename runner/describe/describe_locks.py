@@ -1,6 +1,6 @@
 """Reads the pinned versions from uv.lock, pylock.toml, poetry.lock, pdm.lock and Pipfile.lock.
 
-The modules that build requirement lists use the resulting `name==version` lines, mostly as constraints.
+The modules that build requirement lists use the resulting `name==version` rows, mostly as constraints.
 """
 import ast
 import json
@@ -9,14 +9,15 @@ from typing import Any, Dict, List, Set, Tuple, Union
 
 from describe_caveats import ChangedRequirement
 from describe_project import INPUT_ERRORS, Project, normalise, read_once, strings, table
+from describe_rows import Row, join_marker, parse_items, parse_row
 from describe_sources import tables
 
 VALUE = r"""(?:"[^"]*"|'[^']*'|\w+)"""
 COMPARISON = re.compile(r"(%s)\s*(not\s+in\b|\bin\b|[<>=!~]=*)\s*(%s)" % (VALUE, VALUE))
 
 
-def format_pin(name: str, version: str, marker: str) -> str:
-    return " ".join(("%s==%s%s" % (name, version, " ; " + marker if marker else "")).split())
+def format_pin(name: str, version: str, marker: str) -> Row:
+    return parse_row(" ".join(join_marker("%s==%s" % (name, version), marker).split()))
 
 
 def valid_packages(packages: object) -> List[Dict[str, Any]]:
@@ -24,7 +25,7 @@ def valid_packages(packages: object) -> List[Dict[str, Any]]:
             if isinstance(package.get("name"), str) and isinstance(package.get("version"), str)]
 
 
-def uv_pins(project: Project, lock: Dict[str, Any]) -> List[str]:
+def uv_pins(project: Project, lock: Dict[str, Any]) -> List[Row]:
     """Returns a pin for each package of a parsed uv.lock that comes from an index."""
     packages = valid_packages(lock.get("package"))
     from_index = [package for package in packages if "registry" in table(package, "source")]
@@ -72,8 +73,8 @@ def reduce_marker(marker: str, chosen: Dict[str, Set[str]]) -> Union[bool, str]:
         return marker  # describe_reader.py reports the invalid marker later.
 
 
-def pylock_lines(lock: Dict[str, Any], for_tests: Tuple[str, ...]) -> List[str]:
-    """Returns the requirement lines of a parsed pylock.toml: those of the default groups, and of the groups and extras
+def pylock_rows(lock: Dict[str, Any], for_tests: Tuple[str, ...]) -> List[Row]:
+    """Returns the requirements of a parsed pylock.toml: those of the default groups, and of the groups and extras
     named in `for_tests`."""
     chosen = {"extras": set(for_tests),
               "dependency_groups": {*for_tests, *map(normalise, strings(lock.get("default-groups")))}}
@@ -88,11 +89,11 @@ def pylock_lines(lock: Dict[str, Any], for_tests: Tuple[str, ...]) -> List[str]:
             archive.get("url") or archive.get("path")
         suffix = " @ %s" % place if place else "==%s" % version if isinstance(version, str) else ""
         lines.append("%s%s%s" % (name, suffix, "" if left is True else " ; %s" % left))
-    return lines
+    return parse_items(lines)
 
 
 @read_once
-def read_lock_pins(project: Project) -> Tuple[str, List[str]]:
+def read_lock_pins(project: Project) -> Tuple[str, List[Row]]:
     """Returns the file name and the pins of poetry.lock, pdm.lock or Pipfile.lock. If a package has several versions,
     only those with a marker are pinned."""
     for name in ("poetry.lock", "pdm.lock"):

@@ -22,9 +22,10 @@ from packaging.version import Version
 from describe_request import Request, requested_python
 from describe_listed import describe_listed
 from describe_project import INPUT_ERRORS, Project, normalise
-from describe_reader import INDEX_MARK, ITEMS_MAX, read_lines
+from describe_reader import ITEMS_MAX, check_rows
 from describe_recipe import quote_settings
 from describe_requirements import find_requirements
+from describe_rows import offer_index
 from describe_services import find_services
 from describe_settings import nearest_files, read_settings
 from describe_setup import find_migration, find_setup
@@ -52,7 +53,7 @@ def describe_mirror(top: str, request: Request, ini_files: List[Dict[str, Any]])
     testmesh = read_settings(project)
     if testmesh.setup:
         project.note("testmesh.ini: the key setup runs only on the mesh")
-    services = find_services(project, testmesh.services, request, requirements["text"])
+    services = find_services(project, testmesh.services, request, requirements["text"].split())
     listed = describe_listed(top)
     candidates = listed["candidates"] if "candidates" in listed else find_candidates(upload, pytest_settings(upload))[0]
     note_other_settings(project, candidates)
@@ -140,8 +141,8 @@ def list_index_rows(project: Project) -> List[Dict[str, str]]:
     urls = set()
     for up in project.ancestors:
         owner = Project(project.top, os.path.normpath("/%s/%s" % (project.folder, up)).strip("/"))
-        rows = read_lines(find_requirements(owner).text, [])[1]
+        rows = check_rows(find_requirements(owner).rows, [])[1]
         urls |= {row["value"].partition(" ")[0] for row in rows if row["kind"] in ("index", "offer")}
         urls |= {index["url"] for _, index in declared_indexes(owner)}
-    rows = read_lines("".join(INDEX_MARK + url + "\n" for url in sorted(urls) if not PUBLIC_INDEX.match(url)), [])[1]
+    rows = check_rows([row for url in sorted(urls) if not PUBLIC_INDEX.match(url) for row in offer_index(url)], [])[1]
     return [dict(row, place="the project's settings") for row in rows if row["kind"] == "offer"]

@@ -5,15 +5,19 @@ runner/env/list_policy.c decides.
 """
 import json
 import re
-from typing import Dict, Iterator, List, NamedTuple
+from dataclasses import replace
+from typing import Dict, Iterator, List, NamedTuple, Set
 
 from describe_locks import valid_packages
 from describe_project import INPUT_ERRORS, Project, abbreviate_list, normalise, read_once, strings, table
-from describe_reader import ALLOW_HINT, ALSO_PUBLIC, mask_credentials
+from describe_reader import ALSO_PUBLIC, Rejection, mask_credentials, write_row
 from describe_requirements import PackageList
-from describe_sources import PUBLIC_INDEX, name_of, tables
+from describe_rows import ALLOW_HINT, INDEX_OPTIONS, LINK_OPTIONS, Row, Rows, join_marker, parse_row
+from describe_sources import PUBLIC_INDEX, tables
 
 TORCH_BUILD = re.compile(r"==[\w.!]+\+(cpu|cu\d|rocm|xpu)")  # as in runner/env/list_policy.c
+TORCH_URL = re.compile(r"https?://download(?:-r2)?\.pytorch\.org/[^\s\"']*")
+TORCH_WHEEL = re.compile(r"[^/]*//[^/]*/whl/(?:\S+/)?(\w+)-([\d.]+)(?:(?:%2B|\+)([\w.]+))?-\S+\.whl")
 SHA256 = re.compile(r"sha256:[0-9a-f]{64}")
 # Any address that is not the public index's, or an escape that could hide one.
 MAY_HAVE_INDEX = re.compile(r"://(?!pypi\.org/|files\.pythonhosted\.org/packages/)|\\[uUx\s]")
@@ -61,56 +65,62 @@ def read_bound(project: Project) -> List[Locked]:
             and not PUBLIC_INDEX.match(package.url)]
 
 
-def bind_to_lock(project: Project, found: PackageList, marked: str) -> List[Dict[str, str]]:
-    """Returns a row for each index of the lock that the list follows. `marked` has its lines with their places."""
+def bind_to_lock(project: Project, found: PackageList, locks: Set[str]) -> List[Rejection]:
+    """Returns an offer for each index in the `locks` that the list follows."""
     by_index: Dict[str, List[Locked]] = {}
     for package in read_bound(project):
-        if '%s"' % package.lock in marked:
+        if package.lock in locks:
             by_index.setdefault(mask_credentials(str(package.url)), []).append(package)
-    rows = []
-    pins = sorted({line for line in (found.text + found.constraints).splitlines() if re.match(r"[\w-]+==", line)})
+    offers = []
+    pins = sorted({(write_row(row), row.name) for row in found.rows + found.constraints
+                   if not row.extras and row.plain_versions.startswith("==")})
     for url, packages in by_index.items():
         hashes: Dict[str, List[str]] = {}
         for package in packages:
             hashes.setdefault(package.name, []).extend(filter(SHA256.fullmatch, package.hashes))
         words = "the node's index replaces %s for %s; %s" % (url[:200], abbreviate_list(sorted(hashes)), ALLOW_HINT)
-        checked = "".join(" --hash=".join([pin, *(hashes[name_of(pin)] or [NO_HASH])]) + "\n"
-                          for pin in pins if name_of(pin) in hashes and not url.startswith(ALSO_PUBLIC))
-        rows.append({"kind": "offer", "reason": "requirement-source", "place": packages[0].lock, "words": words,
-                     "value": url, "hashes": checked})
-    return rows
+        checked = "".join(" --hash=".join([pin, *(hashes[name] or [NO_HASH])]) + "\n"
+                          for pin, name in pins if name in hashes and not url.startswith(ALSO_PUBLIC))
+        offers.append({"kind": "offer", "reason": "requirement-source", "place": packages[0].lock, "words": words,
+                       "value": url, "hashes": checked})
+    return offers
 
 
-def add_origins(project: Project, found: PackageList, marked: str) -> None:
-    """Completes the list `found`, which is in plain form. `marked` is as for bind_to_lock()."""
-    locked = bind_to_lock(project, found, marked)
-    urls = {row["value"].rstrip("/") for row in locked}
-    found.rows = [row for row in found.rows or () if row["kind"] != "offer" or row["value"].rstrip("/") not in urls]
-    found.rows += locked
-    found.has_torch_builds = bool(TORCH_BUILD.search(found.text + found.constraints)) or None
+def add_origins(project: Project, found: PackageList, locks: Set[str]) -> None:
+    """Completes the list `found`, which is in plain form, and follows the `locks`."""
+    locked = bind_to_lock(project, found, locks)
+    urls = {offer["value"].rstrip("/") for offer in locked}
+    found.rejected = [each for each in found.rejected
+                      if each["kind"] != "offer" or each["value"].rstrip("/") not in urls] + locked
+    found.has_torch_builds = any(TORCH_BUILD.search(row.plain_versions)
+                                 for row in found.rows + found.constraints) or None
 
 
-def yield_torch_index(text: str) -> str:
-    """Rewrites the options and wheel addresses that name PyTorch's index, so that a node may use its own instead."""
-    site = r"https?://download(?:-r2)?\.pytorch\.org/"
-    text = re.sub(r"(?m)^[ \t]*(?:-[if]|--(?:extra-)?index-url|--find-links)[ =]*[\"']?(%s[^\s\"']*).*" % site,
-                  r"#index \1", text)
-    return re.sub(r"(?m)^(?:[\w.-]+ ?@ ?)?%swhl/(?:\S+/)?(\w+)-([\d.]+)(?:(?:%%2B|\+)([\w.]+))?-\S+\.whl[^\s;]*" % site,
-                  lambda wheel: "%s==%s+%s" % (wheel[1], wheel[2], wheel[3] or "cpu"), text)
+def yield_torch_index(row: Row) -> Row:
+    """Replaces an option or a wheel's address that names PyTorch's index, so that a node may use its own instead."""
+    url = TORCH_URL.match(row.value if row.option in INDEX_OPTIONS + LINK_OPTIONS else row.location)
+    if url and row.option:
+        return Row(place=row.place, index=url[0])
+    wheel = url and not row.extras and TORCH_WHEEL.match(url[0])
+    if not wheel:
+        return row
+    pin = join_marker("%s==%s+%s" % (wheel[1], wheel[2], wheel[3] or "cpu"), row.marker_text)
+    return replace(parse_row(pin), place=row.place, hashes=row.hashes)
 
 
-def find_unsupported(project: Project, found: PackageList) -> Dict[str, object]:
-    """Returns run["unsupported"], by which the harness explains a failed import:
+def find_unsupported(project: Project, found: PackageList, written: Rows) -> Dict[str, object]:
+    """Returns run["unsupported"], by which the harness explains a failed import. `written` are the rows of the list
+    `found` before its check.
 
         {"sources": [str],      what no node installs, in words
          "bound": {name: URL},  packages that a node installs only if it may use their index
          "rust": true}          the project has a part in Rust
     """
-    rows = [row for row in found.rows or () if row["reason"] == "requirement-source"]
-    sources = ["the requirement in " + row["place"] for row in rows if row["kind"] != "offer"]
+    sources = ["the requirement in " + each["place"] for each in found.rejected
+               if each["reason"] == "requirement-source" and each["kind"] != "offer"]
     if project.exists("pixi.toml") or project.exists("pixi.lock") or table(project.pyproject, "tool", "pixi"):
         sources.append("the packages of pixi")
-    offers = (row["value"].partition(" ") for row in rows if row["kind"] == "offer")
-    facts = {"sources": sources[:3], "bound": {name_of(line): url for url, _, line in offers if line},
+    facts = {"sources": sources[:3],
+             "bound": {row.name: mask_credentials(row.index) for row in written if row.name and row.index},
              "rust": bool(RUST_BACKEND.search(str(table(project.pyproject, "build-system"))))}
     return {key: value for key, value in facts.items() if value}

@@ -17,7 +17,7 @@ import zlib
 from typing import Any, Dict, Optional, Sequence
 
 from describe_project import INPUT_ERRORS, Project
-from describe_reader import read_lines
+from describe_reader import check_items
 
 Answer = Dict[str, Any]
 
@@ -53,7 +53,6 @@ def ask_tool(project: Project, tool: str, purpose: str, packages: Sequence[str],
     if len(project.answers) >= ANSWERS_MAX or len(identity) > ARGUMENTS_MAX:
         return {"error": "the project exceeds the limit of %d questions of %d KiB" % (ANSWERS_MAX, ARGUMENTS_MAX >> 10)}
     if key not in project.questions:
-        text, rows = read_lines("".join(" ".join(line.split()) + "\n" for line in packages), [])
         project.questions[key] = {"key": key, "tool": tool, "folder": project.folder, "arguments": arguments,
-                                  "requires": {"text": text, "rows": rows}, "purpose": purpose}
+                                  "requires": check_items(packages), "purpose": purpose}
     return None

@@ -7,6 +7,7 @@ from typing import Any, Dict, List
 
 from describe_project import Project
 from describe_requirements import ListBuilder, PackageList
+from describe_rows import parse_lines
 from describe_settings import NAME, Settings, nearest_files, read_requirements, read_section
 
 
@@ -28,6 +29,7 @@ def add_constraints(project: Project, settings: Settings, lists: List[PackageLis
     lines = ListBuilder(project)
     for name in files:
         lines.put_file(name, into_constraints=True)
-    lines.flush(items, NAME + " constraints", 1, into_constraints=True)
+    if items:
+        lines.put(list(parse_lines(items)), NAME + " constraints", NAME, has_numbers=True, into_constraints=True)
     for each in lists:
-        each.constraints += "".join(line + "\n" for line in lines.constraints)
+        each.constraints += tuple(lines.constraints)

@@ -3,17 +3,17 @@
 The arguments carry the options of the user's request and facts about the node. Besides the project's own requirements,
 they can call for extras, dependency groups and pytest-cov.
 """
-import re
 from typing import Dict, FrozenSet, List, NamedTuple, Optional, Sequence, Tuple
 
 from describe_local import find_local_packages
 from describe_project import Project, normalise, table
-from describe_reader import choose_python, parse_self_install
-from describe_requirements import ListBuilder, PackageList, dependency_groups, expand_group, own_dependencies
+from describe_reader import choose_python
+from describe_requirements import (
+    OF_COVERAGE, OF_FORMAT, OF_OPTION, ListBuilder, PackageList, dependency_groups, expand_group, own_dependencies,
+    place_rows,
+)
+from describe_rows import Row, package_names, parse_items, parse_row
 from describe_tools import convert_table, poetry_extras
-
-# The origins of the lines that add_requested() appends.
-ORIGINS = OF_FORMAT, OF_OPTION, OF_COVERAGE = "the format of the tests", "--with", "coverage"
 
 
 class Request(NamedTuple):
@@ -43,7 +43,7 @@ class Request(NamedTuple):
     is_url: bool         # with `is_as_author`: the project was sent as the URL of a repository
     folder: str          # with `given`: the instructor's files are placed below this folder
     tags: List[str]      # with `is_url`: the git tags of its commit
-    packages: List[str]  # further requirements
+    packages: List[Row]  # further requirements
     has_arguments: bool  # with `is_as_author`: the request has arguments for pytest
 
     @property
@@ -70,7 +70,7 @@ def read_request(args: Sequence[str]) -> Request:
                    "".join(values("settings")), "".join(values("answers")),
                    frozenset("".join(values("rules")).split(",")), "--mirror" in args, "".join(values("directory")),
                    "--as-author" in args, "--url" in args, "".join(values("folder")),
-                   "".join(values("tags")).split(), values("with"), "--has-arguments" in args)
+                   "".join(values("tags")).split(), parse_items(values("with")), "--has-arguments" in args)
 
 
 def requested_python(request: Request, required: Optional[str]) -> str:
@@ -83,37 +83,37 @@ def requested_python(request: Request, required: Optional[str]) -> str:
     return choose_python(required, versions) or ""
 
 
-def groups_of(project: Project) -> Dict[str, List[str]]:
-    """Returns the requirement lines of each dependency group (PEP 735 or Poetry), by normalised name."""
+def groups_of(project: Project) -> Dict[str, List[Row]]:
+    """Returns the requirements of each dependency group (PEP 735 or Poetry), by normalised name."""
     standard = dependency_groups(project)
     poetry = table(project.pyproject, "tool", "poetry", "group")
     return {**{normalise(name): convert_table(project, table(group, "dependencies")) for name, group in poetry.items()},
             **{name: own_dependencies(project).resolve(expand_group(project, standard, name)) for name in standard}}
 
 
-def extras_of(project: Project) -> Dict[str, List[str]]:
-    """Returns the requirement lines of each extra, by normalised name."""
+def extras_of(project: Project) -> Dict[str, List[Row]]:
+    """Returns the requirements of each extra, by normalised name."""
     own = own_dependencies(project)
     return {**poetry_extras(project), **{name: own.expand(name) for name in own.extras}}
 
 
-def expand_self_install(project: Project, packages: List[str]) -> Tuple[List[str], bool]:
-    """Replaces lines such as `-e .[extra]` in `packages`, the requirements of an instructor's tests, by the project's
+def expand_self_install(project: Project, packages: List[Row]) -> Tuple[List[Row], bool]:
+    """Replaces rows such as `-e .[extra]` in `packages`, the requirements of an instructor's tests, by the project's
     dependencies.
 
-    Returns the new lines, and whether the project must be built. Like pip, it ignores an unknown extra.
+    Returns the new rows, and whether the project must be built. Like pip, it ignores an unknown extra.
     """
-    others = [line for line in packages if parse_self_install(line) is None]
+    others = [row for row in packages if not row.is_self]
     if others == packages or project.folder or not any(map(project.exists, ("pyproject.toml", "setup.py"))):
         return others, False
-    extras = [line for each in packages for name in parse_self_install(each) or ()
-              for line in extras_of(project).get(normalise(name), ())]
+    extras = [row for each in packages if each.is_self for name in each.extras
+              for row in extras_of(project).get(normalise(name), ())]
     poetry = convert_table(project, table(project.pyproject, "tool", "poetry", "dependencies"))
     return (own_dependencies(project).base or poetry) + extras + others, True
 
 
 def add_requested(project: Project, request: Request, lists: List[PackageList],
-                  packages: List[str]) -> Optional[str]:
+                  packages: List[Row]) -> Optional[str]:
     """Appends the requested extras, groups and requirements, `packages` and, for coverage, pytest-cov to each
     requirement list.
 
@@ -124,7 +124,7 @@ def add_requested(project: Project, request: Request, lists: List[PackageList],
         lines.put_list(packages, OF_FORMAT)
     if request.packages:
         lines.put_list(request.packages, OF_OPTION)
-    owners = [project] + [part.inner for part in find_local_packages(project, lists[0].text)] \
+    owners = [project] + [part.inner for part in find_local_packages(project, lists[0].rows)] \
         if request.extras or request.groups else []
     for kind, names, find in (("optional dependencies", request.extras, extras_of),
                               ("dependency group", request.groups, groups_of)):
@@ -134,10 +134,9 @@ def add_requested(project: Project, request: Request, lists: List[PackageList],
             if not found:
                 return 'the project has no %s "%s"; it has: %s' % (
                     kind, name, ", ".join(sorted({key for rows in known for key in rows})) or "none")
-            lines.put_list([line for rows in found for line in rows], "%s %s" % (kind, name))
+            lines.put_list(sum(found, []), "%s %s" % (kind, name))
     for each in lists:
-        has_cov = re.search(r"(?im)^[^\S\n]*pytest[-_.]cov\b(?![-_.])", each.text + lines.text())
-        each.text += lines.text()
-        if request.coverage and not has_cov:
-            each.text += lines.mark(0, OF_COVERAGE) + "\npytest-cov\n"
+        each.rows += tuple(lines.rows)
+        if request.coverage and "pytest-cov" not in package_names(each.rows):
+            each.rows += place_rows(project, [parse_row("pytest-cov")], OF_COVERAGE)
     return None

@@ -1,25 +1,28 @@
 """Builds the basic requirement list of a project, which describe.py always reports.
 
 find_requirements() tries the RULES in order, and the first source that exists wins: testmesh.ini, uv.lock, pylock.toml,
-requirements files, and the package metadata. Includes are expanded, and `#line` marks record the origin of each line
-for messages. The text is still untrusted; describe_reader.py checks it afterwards.
+requirements files, and the package metadata. Includes are expanded, and each row gets its place and author. The rows
+are still untrusted; describe_reader.py checks them afterwards.
 """
 import hashlib
 import os
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from typing import Any, Dict, Iterator, List, Optional, Sequence, Set, Tuple
 
 from describe_caveats import ChangedRequirement
 from describe_conda import conda_line
-from describe_locks import pylock_lines, uv_pins
+from describe_locks import pylock_rows, uv_pins
 from describe_project import (
     INPUT_ERRORS, INVISIBLE_CHARACTERS, LINES_MAX, LIST_MAX, Project, normalise, read_once, strings, table,
     text_or_none,
 )
-from describe_reader import INDEX_MARK, is_requirement, parse_self_install
-from describe_settings import read_settings
-from describe_sources import NAME, general_indexes, name_of, uv_settings, with_sources
+from describe_reader import Rejection, is_requirement
+from describe_rows import (
+    CONSTRAINT_OPTIONS, Place, Row, Rows, join_marker, make_relative, offer_index, parse_items, parse_lines, parse_row,
+)
+from describe_settings import NAME, nearest_files, read_settings
+from describe_sources import general_indexes, uv_settings, with_sources
 from describe_tests_require import add_tests_require
 from describe_tools import TEST_NAMES, Group, label_extra
 
@@ -41,6 +44,7 @@ BASE_FILES = ("requirements.txt", "requirements/base.txt", "requirements/require
 GIVEN_FILES = ("requirements.txt", "tests/requirements.txt", "test/requirements.txt")
 # Clients take these out of an instructor's folder tests, as in folders_is_read_at_top() in C.
 MOVED_TO_TOP = re.compile(r"(\./)?requirements[^/\\]*\.txt", re.I)
+LOCK_FILES = {"uv.lock", "pylock.toml", "poetry.lock", "pdm.lock", "Pipfile.lock"}
 # Lock files that no rule reads, each with advice on how to export it.
 OTHER_LOCKS = (
     ("poetry.lock", "poetry export --with dev -o requirements-test.txt"),
@@ -48,9 +52,8 @@ OTHER_LOCKS = (
     ("Pipfile.lock", "pipenv requirements --dev > requirements-test.txt"),
     ("pixi.lock", "a requirements-test.txt written by hand"),
 )
-
-
-OWN_FOLDER = re.compile(r"(?:(?:file:/*)?\{root(?::parent)*:(?:uri|real)\}|file:/*\$\{PROJECT_ROOT\})([^\s\"'#;\[]*)")
+# The sources of rows that the request or the format of the tests adds.
+ORIGINS = OF_FORMAT, OF_OPTION, OF_COVERAGE = "the format of the tests", "--with", "coverage"
 NOT_INSTALLED = "belongs to another tool, so its packages are not installed"
 
 
@@ -78,17 +81,17 @@ def make_portable(line: str) -> Tuple[str, Optional[str]]:
     return line, None
 
 
-def make_relative(project: Project, line: str) -> str:
-    """Rewrites a folder below the project's root, as Hatch and PDM write it, in the form `./core`."""
-    found = "STATED_SETUP" in project.rules and OWN_FOLDER.search(line)
-    if not found:
-        return line
-    before = re.sub(r"^\s*-e\s+(?=\S+\s*@)|(?<=@)\s*$", "", line[:found.start()]).replace("@", "@ ")
-    return before + name_own_folder(found) + re.sub(r"^#\S*", "", line[found.end():])
-
-
-def name_own_folder(found: "re.Match[str]") -> str:
-    return "./" + "../" * found[0].count(":parent") + found[1].lstrip("/")
+def repair_lines(project: Project, text: str, name: str) -> Iterator[str]:
+    """Yields the lines of the file `name` in a form that pip would accept, and notes each change."""
+    is_form_noted = False
+    for number, written in enumerate(text.translate(INVISIBLE_CHARACTERS).splitlines(), 1):
+        written = make_relative(written) if "STATED_SETUP" in project.rules else written
+        line, change = make_portable(written)
+        if line not in (written, "#") and not (change or is_form_noted) and is_requirement(line):
+            change, is_form_noted = "pip would refuse lines of this form; this one is read as " + line, True
+        if change:
+            project.note("%s line %d: %s" % (title_of(project, name), number, change))
+        yield line
 
 
 def document_kind(text: str) -> Optional[str]:
@@ -97,54 +100,69 @@ def document_kind(text: str) -> Optional[str]:
         "an old Word document" if text.startswith("\xd0\xcf\x11\xe0") else None
 
 
-# ---------------------------------------------------------------- lines for an installer
+# ---------------------------------------------------------------- lists of rows
 
 @dataclass
 class PackageList:
-    """A list of packages that a node may install. Its lines have `#line` marks until it is in plain form."""
+    """A list of packages that a node may install. After in_plain_form() it has only rows that an installer may see."""
     source: str  # its sources, for display; "none" if it has none
     why: str
-    text: str = ""
-    constraints: str = ""
-    files: Optional[List[str]] = None  # the files and settings that were read
-    overrides: Optional[str] = None    # these two come from describe_uv.py
+    rows: Rows = ()
+    constraints: Rows = ()
+    files: List[str] = field(default_factory=list)  # the files and settings that were read
+    overrides: Optional[Rows] = None    # these two come from describe_uv.py
     is_resolved: Optional[bool] = None
     has_torch_builds: Optional[bool] = None  # see describe_origins.py
     is_given: Optional[bool] = None          # these four come from describe_given.py, for runner/env/describe.h
     extends_given: Optional[bool] = None
     is_guessed: Optional[bool] = None
     supplies: Optional[str] = None
-    rows: Optional[List[Dict[str, str]]] = None  # the rejected lines, see describe_reader.py
+    rejected: List[Rejection] = field(default_factory=list)  # see describe_reader.py
+
+    def list_locks(self) -> Set[str]:
+        return {row.place.file for row in self.rows + self.constraints} & LOCK_FILES
+
+
+def place_rows(project: Project, rows: Sequence[Row], source: str, file: str = "", has_numbers: bool = False) -> Rows:
+    """Returns the rows with their place and author. `source` is a setting of `file`, or the file itself. An empty
+    setting gets a blank row, which keeps its author in the list."""
+    file = file or source
+    is_instructors = file in ORIGINS or is_given(project, file) or file == NAME and has_given_settings(project)
+    return tuple(replace(row, place=Place(source, row.place.number * has_numbers, file, is_instructors))
+                 for row in rows or [Row()])
 
 
 class ListBuilder:
-    """Collects requirement lines (`parts`) and `constraints`, with marks for their origin. `files` names the
-    sources."""
+    """Collects the `rows` and `constraints` of a list. `files` names the sources."""
 
     def __init__(self, project: Project) -> None:
         self.project = project
-        self.parts: List[str] = []
+        self.rows: List[Row] = []
+        self.constraints: List[Row] = []
         self.files: List[str] = []
-        self.constraints: List[str] = []
         self.seen: Set[Tuple[str, bool]] = set()
         self.size = 0
 
-    def mark(self, number: int, name: str) -> str:
-        return '#line %d "%s"' % (number, name.replace('"', "'").replace("\n", " "))
+    def build(self, source: str, why: str) -> PackageList:
+        return PackageList(source, why, tuple(self.rows), tuple(self.constraints), self.files)
 
-    def put(self, lines: List[str], name: str, number: int = 0) -> None:
-        self.size += sum(len(line) + 1 for line in lines)
+    def put(self, rows: Sequence[Row], source: str, file: str = "", has_numbers: bool = False,
+            into_constraints: bool = False) -> None:
+        """The arguments are as for place_rows()."""
+        self.size += sum(len(row.written) + 1 for row in rows)
         if self.size > LIST_MAX:
             self.project.note(ChangedRequirement("the requirements are larger than 8 MiB; the rest was ignored"))
-            return
-        self.parts.append(self.mark(number, name))
-        self.parts += [make_relative(self.project, line.replace("\r", "")) for line in lines]
+        elif into_constraints:
+            self.constraints += place_rows(self.project, rows, source, file, has_numbers)
+        else:
+            rows = [row.relative or row for row in rows] if "STATED_SETUP" in self.project.rules else rows
+            self.rows += place_rows(self.project, rows, source, file, has_numbers)
 
-    def put_list(self, items: List[str], name: str) -> None:
-        """Adds requirements from the setting `name`. Newlines are replaced, so that an item cannot become two lines."""
-        if name not in self.files:
-            self.files.append(name)
-        self.put([" ".join(item.split("\n")) for item in items], name)
+    def put_list(self, rows: Sequence[Row], source: str, file: str = "") -> None:
+        """Adds the requirements of a setting, and counts it among `files`."""
+        if source not in self.files:
+            self.files.append(source)
+        self.put(rows, source, file)
 
     def put_file(self, name: str, depth: int = 0, into_constraints: bool = False) -> None:
         """Adds a requirements file. Follows -r and -c inside the upload, and replaces `-e .` by the project's
@@ -172,48 +190,21 @@ class ListBuilder:
 
     def put_text(self, text: str, name: str, depth: int, into_constraints: bool) -> None:
         """Adds lines in the format of a requirements file. Its includes are relative to the folder of `name`."""
-        pending, first, is_form_noted = [], 1, False
-        for number, written in enumerate(text.translate(INVISIBLE_CHARACTERS).splitlines(), 1):
-            written = make_relative(self.project, written)
-            line, change = make_portable(written)
-            if line not in (written, "#") and not (change or is_form_noted) and is_requirement(line):
-                change, is_form_noted = "pip would refuse lines of this form; this one is read as " + line, True
-            if change:
-                self.project.note("%s line %d: %s" % (title_of(self.project, name), number, change))
-            self_extras = parse_self_install(line)
-            include = re.match(r"\s*(-r|--requirement|-c|--constraint)(?:\s*=\s*|\s+|(?<=-[rc]))"
-                               r"(\"[^\"]+\"|'[^']+'|(?:\\.|\S)+)\s*(#.*)?$", line)
-            target = self.resolve_include(name, include.group(2)) if include else None
-            if include and not target and include.group(2).startswith("..") and is_given(self.project, name):
+        for row in parse_lines(repair_lines(self.project, text, name)):
+            target = row.is_include and self.resolve_include(name, row.value)
+            if row.is_include and not target and row.value.startswith("..") and is_given(self.project, name):
                 self.project.note("%s line %d: the instructor's list is read at the project's top, so it cannot "
-                                  "include a file above; list those packages in it" % (name, number))
-            if target is None and self_extras is None:
-                pending.append(line)  # This keeps an unresolved include, which describe_reader.py refuses later.
-                continue
-            self.flush(pending, name, first, into_constraints)
-            pending, first = [], number + 1
-            if self_extras is not None:
-                if not into_constraints:
-                    self.put_project(self_extras, name, number)
-            elif include and target:
-                self.put_file(target, depth + 1, into_constraints or include.group(1) in ("-c", "--constraint"))
-        self.flush(pending, name, first, into_constraints)
-
-    def flush(self, pending: List[str], name: str, first: int, into_constraints: bool) -> None:
-        """Adds consecutive lines of the file `name`, which start at its line number `first`."""
-        if not pending:
-            return
-        if into_constraints:
-            self.size += sum(len(line) + 1 for line in pending)
-            if self.size <= LIST_MAX:
-                self.constraints += [self.mark(first, name)] + pending
-        else:
-            self.put(pending, name, first)
+                                  "include a file above; list those packages in it" % (name, row.place.number))
+            if target:
+                self.put_file(target, depth + 1, into_constraints or row.option in CONSTRAINT_OPTIONS)
+            elif not row.is_self:  # This keeps an unresolved include, which describe_reader.py refuses later.
+                self.put([row], name, has_numbers=True, into_constraints=into_constraints)
+            elif not into_constraints:
+                self.put_project(row.extras, name, row.place.number)
 
     def resolve_include(self, name: str, target: str) -> Optional[str]:
         """Returns the path of the file `target` that the file `name` includes, or None if the upload lacks it. The
-        target may be quoted, or have escaped spaces or Windows separators."""
-        target = target.strip("\"'")
+        target may have escaped spaces or Windows separators."""
         variants = [os.path.join(os.path.dirname(name), variant) for variant in
                     (target, target.replace("\\ ", " "), target.replace("\\", "/"))]
         if "://" in target or self.project.resolve(variants[0]) is None:
@@ -221,27 +212,24 @@ class ListBuilder:
         return find_former_neighbour(self.project, name, target) or \
             next((variant for variant in variants if self.project.exists(variant)), None)
 
-    def put_project(self, extras: List[str], name: str, number: int) -> None:
+    def put_project(self, extras: Sequence[str], name: str, number: int) -> None:
         self.project.facts.append("%s line %d installs the project itself: its dependencies are installed, "
                                   "and its root is on the path" % (name, number))
         own = own_dependencies(self.project)
         self.put_list(own.base, own.source)
         for extra in extras:
-            self.put_list(own.expand(extra), "%s %s" % (own.source, label_extra(self.project, extra)))
+            self.put_list(own.expand(extra), "%s %s" % (own.source, label_extra(self.project, extra)), own.source)
 
     def put_settings(self) -> None:
         """Adds the indexes and constraints from the settings of the project's tools."""
-        for place, line in general_indexes(self.project):
-            self.put([line], place)
+        for source, url in general_indexes(self.project):
+            self.put(offer_index(url), source)
         uv = uv_settings(self.project)
         bounds = [" ".join(line.split()) for line in strings(uv.get("constraint-dependencies"))]
         if bounds:
-            self.constraints += [self.mark(0, "[tool.uv] constraint-dependencies")] + bounds
+            self.put(parse_items(bounds), "[tool.uv] constraint-dependencies", into_constraints=True)
         if uv.get("override-dependencies") and "PROJECT_TOOLS" not in self.project.rules:
             self.project.note(ChangedRequirement("[tool.uv] override-dependencies is ignored"))
-
-    def text(self) -> str:
-        return "\n".join(self.parts) + "\n" if self.parts else ""
 
 
 # ---------------------------------------------------------------- package metadata
@@ -249,7 +237,7 @@ class ListBuilder:
 class Dependencies:
     """A project's declared dependencies (`base`), extras and requires-python. `source` is the file that states them."""
 
-    def __init__(self, source: str, name: object, base: List[str], extras: Dict[str, List[str]],
+    def __init__(self, source: str, name: object, base: List[Row], extras: Dict[str, List[Row]],
                  python: Optional[str]) -> None:
         self.source = source
         self.name = normalise(name) if isinstance(name, str) else None
@@ -257,22 +245,21 @@ class Dependencies:
         self.extras = {normalise(key): value for key, value in extras.items()}
         self.python = python
 
-    def expand(self, extra: str) -> List[str]:
-        """Returns the requirement lines of an extra; [] for an unknown one."""
+    def expand(self, extra: str) -> List[Row]:
+        """Returns the requirements of an extra; [] for an unknown one."""
         return self.resolve(self.extras.get(normalise(extra), []), {normalise(extra)})
 
-    def resolve(self, lines: List[str], seen: Optional[Set[str]] = None, depth: int = 0) -> List[str]:
+    def resolve(self, rows: List[Row], seen: Optional[Set[str]] = None, depth: int = 0) -> List[Row]:
         """Replaces each reference to the project itself, `name[extra]`, by the requirements of that extra,
         recursively."""
         found, seen = [], set() if seen is None else seen
-        for line in lines:
-            own = NAME.match(line)
-            if not own or not own.group(2) or name_of(line) != self.name:
-                found.append(line)
+        for row in rows:
+            if row.name != self.name or "[" not in row.head:
+                found.append(row)
                 continue
-            for extra in re.findall(r"[\w-]+", normalise(own.group(2))):
+            for extra in row.extras:
                 if extra not in seen and depth < INCLUDE_DEPTH:
-                    marker = line.partition(";")[2].strip()
+                    marker = row.marker_text
                     if not marker:
                         seen.add(extra)
                     inner = self.resolve(self.extras.get(extra, []), seen | {extra} if marker else seen, depth + 1)
@@ -280,38 +267,37 @@ class Dependencies:
         return found[:LINES_MAX]
 
 
-def add_marker(line: str, marker: str) -> str:
+def add_marker(row: Row, marker: str) -> Row:
     """Returns the requirement with `marker` joined to its own marker by `and`."""
-    if not marker or not name_of(line):
-        return line
-    text, mark, index = line.partition(" " + INDEX_MARK)
-    text, _, other = text.partition(";")
-    return "%s ; %s%s" % (text.strip(), "(%s) and (%s)" % (other, marker) if other.strip() else marker, mark + index)
+    if not marker or not row.name:
+        return row
+    marker = "(%s) and (%s)" % (row.marker_text, marker) if row.marker_text else marker
+    joined, text = parse_row(join_marker(row.name, marker)), join_marker(row.text.partition(";")[0].strip(), marker)
+    return replace(row, written=text, text=text, marker=joined.marker, marker_text=marker) if joined.marker else joined
 
 
-def extras_of(value: object) -> Dict[str, List[str]]:
-    return {key: strings(item) for key, item in value.items() if isinstance(key, str)} \
-        if isinstance(value, dict) else {}
+def extras_of(value: object) -> Dict[str, List[Row]]:
+    return {key: parse_items(strings(item)) for key, item in table(value).items() if isinstance(key, str)}
 
 
-def dynamic_list(project: Project, value: object) -> List[str]:
-    """Returns the lines of the files in a value of [tool.setuptools.dynamic], such as {file = "requirements.txt"}."""
+def dynamic_list(project: Project, value: object) -> List[Row]:
+    """Reads the files in a value of [tool.setuptools.dynamic], such as {file = "requirements.txt"}."""
     names = value.get("file") if isinstance(value, dict) else None
     found = []
     for name in strings([names] if isinstance(names, str) else names):
         found += [line for line in strings(project.read(name)) if not line.startswith(("#", "-"))]
-    return found
+    return parse_items(found)
 
 
-def cfg_list(project: Project, value: Optional[str]) -> List[str]:
+def cfg_list(project: Project, value: Optional[str]) -> List[Row]:
     """Parses a list in setup.cfg, which may be lines, items between semicolons, or `file: a.txt, b.txt`."""
     found = re.match(r"\s*file:\s*(.+)$", value or "")
     if found:
         return dynamic_list(project, {"file": [name.strip() for name in found.group(1).split(",")]})
     lines = strings(value)
     if len(lines) == 1 and re.fullmatch(r"[^'\"]+", lines[0]):  # Without quotes, a semicolon cannot start a marker.
-        return strings(lines[0].split(";"))
-    return lines
+        lines = strings(lines[0].split(";"))
+    return parse_items(lines)
 
 
 @read_once
@@ -320,14 +306,18 @@ def own_dependencies(project: Project) -> Dependencies:
     own = stated_dependencies(project)
     if not project.metadata:
         return own
-    lists = {extra: with_sources(project, lines) for extra, lines in table(project.metadata, "requires").items()}
+    lists = {extra: with_sources(project, parse_items(lines))
+             for extra, lines in table(project.metadata, "requires").items()}
     base = lists.pop("", own.base)
     return Dependencies(own.source or "pyproject.toml", project.metadata.get("name", own.name), base,
                         {**own.extras, **lists}, own.python)
 
 
-def read_usual_files(project: Project) -> List[str]:
-    return [line for name in map(project.find, BASE_FILES + TEST_FILES) if name for line in strings(project.read(name))]
+def read_setuptools(project: Project, settings: Dict[str, Any], extras: object) -> Dict[str, List[Row]]:
+    """Returns the `extras` of setup.cfg or setup.py, with the `tests_require` of its other `settings`."""
+    texts = [project.read(name) for name in map(project.find, BASE_FILES + TEST_FILES) if name]
+    return add_tests_require(project, parse_items(strings(settings.get("tests_require"))), extras_of(extras),
+                             parse_lines(line for text in texts for line in strings(text)))
 
 
 def stated_dependencies(project: Project) -> Dependencies:
@@ -338,19 +328,17 @@ def stated_dependencies(project: Project) -> Dependencies:
     config = project.setup_cfg or {}
     if "options" in config or "options.extras_require" in config:
         options = config.get("options", {})
-        extras = extras_of(config.get("options.extras_require"))
-        add_tests_require(project, strings(options.get("tests_require")), extras, read_usual_files(project))
-        base = cfg_list(project, options.get("install_requires"))
+        extras = read_setuptools(project, options, config.get("options.extras_require"))
         keywords = project.setup_py or {}
+        base = cfg_list(project, options.get("install_requires"))
         return Dependencies("setup.cfg", config.get("metadata", {}).get("name"),
-                            base or strings(keywords.get("install_requires")),
+                            base or parse_items(strings(keywords.get("install_requires"))),
                             extras or extras_of(keywords.get("extras_require")),
                             text_or_none(options.get("python_requires") or keywords.get("python_requires")))
     if project.setup_py is not None:
         keywords = project.setup_py
-        extras = extras_of(keywords.get("extras_require"))
-        add_tests_require(project, strings(keywords.get("tests_require")), extras, read_usual_files(project))
-        return Dependencies("setup.py", keywords.get("name"), strings(keywords.get("install_requires")), extras,
+        return Dependencies("setup.py", keywords.get("name"), parse_items(strings(keywords.get("install_requires"))),
+                            read_setuptools(project, keywords, keywords.get("extras_require")),
                             text_or_none(keywords.get("python_requires")))
     return Dependencies("", None, [], {}, None)
 
@@ -358,29 +346,29 @@ def stated_dependencies(project: Project) -> Dependencies:
 def pyproject_dependencies(project: Project, meta: Dict[str, Any]) -> Dependencies:
     dynamic = strings(meta.get("dynamic"))
     dynamic_table = table(project.pyproject, "tool", "setuptools", "dynamic")
-    base, extras = strings(meta.get("dependencies")), extras_of(meta.get("optional-dependencies"))
+    base, extras = parse_items(strings(meta.get("dependencies"))), extras_of(meta.get("optional-dependencies"))
     if "dependencies" in dynamic:
         base = dynamic_list(project, dynamic_table.get("dependencies")) or \
-            strings((project.setup_py or {}).get("install_requires"))
+            parse_items(strings((project.setup_py or {}).get("install_requires")))
         if not base and "requires" not in project.metadata:
             project.note("pyproject.toml computes its dependencies, and testmesh does not run that code")
     if "optional-dependencies" in dynamic:
         for key, value in table(dynamic_table, "optional-dependencies").items():
             extras[key] = dynamic_list(project, value)
     return Dependencies("pyproject.toml", meta.get("name"), with_sources(project, base),
-                        {key: with_sources(project, lines) for key, lines in extras.items()},
+                        {key: with_sources(project, rows) for key, rows in extras.items()},
                         text_or_none(meta.get("requires-python")))
 
 
-def expand_group(project: Project, groups: Dict[str, Any], name: str, depth: int = 0) -> List[str]:
-    """Returns the lines of a dependency group (PEP 735), with those of the groups that it includes."""
+def expand_group(project: Project, groups: Dict[str, Any], name: str, depth: int = 0) -> List[Row]:
+    """Returns the rows of a dependency group (PEP 735), with those of the groups that it includes."""
     found = []
     value = groups.get(normalise(name))
     if not isinstance(value, list):
         return []
     for item in value:
         if isinstance(item, str):
-            found += with_sources(project, [item])
+            found += with_sources(project, parse_items([item]))
         elif isinstance(item, dict) and isinstance(item.get("include-group"), str):
             if depth < INCLUDE_DEPTH:
                 found += expand_group(project, groups, item["include-group"], depth + 1)
@@ -420,7 +408,7 @@ def put_dependencies(project: Project, lines: ListBuilder) -> List[str]:
     found = min(test_groups(project, own), key=lambda pair: pair[1].name == "dev", default=None)
     if found:
         file, group = found
-        lines.put_list(group.lines, "%s %s" % (file, group.source))
+        lines.put_list(group.rows, "%s %s" % (file, group.source), file)
         return used + [group.source]
     return used + put_tox(project, lines)
 
@@ -437,7 +425,7 @@ def put_tox(project: Project, lines: ListBuilder) -> List[str]:
             lines.put_file(found.group(1))
     plain = [line for line in plain if not line.startswith("-")]
     if plain:
-        lines.put_list(plain, "tox.ini [testenv] deps")
+        lines.put_list(parse_items(plain), "tox.ini [testenv] deps", "tox.ini")
     return ["tox.ini [testenv] deps"] if plain or any(files) else []
 
 
@@ -453,7 +441,7 @@ def from_testmesh_ini(project: Project, lines: ListBuilder) -> Found:
     for name in settings.files:
         lines.put_file(name)
     if settings.items:
-        lines.put_list(settings.items, "testmesh.ini")
+        lines.put_list(parse_items(settings.items), NAME)
     return "testmesh.ini", "testmesh.ini names them"
 
 
@@ -465,7 +453,7 @@ def from_uv_lock(project: Project, lines: ListBuilder) -> Found:
             "dependency-groups" not in project.pyproject:
         return None
     used = put_dependencies(project, lines)
-    lines.constraints += ['#line 0 "uv.lock"'] + uv_pins(project, lock)
+    lines.put(uv_pins(project, lock), "uv.lock", into_constraints=True)
     lines.files.append("uv.lock")
     return "uv.lock", "uv.lock pins the versions of %s" % (", ".join(used) or "nothing")
 
@@ -474,7 +462,7 @@ def from_pylock(project: Project, lines: ListBuilder) -> Found:
     lock = project.toml("pylock.toml") if project.exists("pylock.toml") else None
     if lock is None:
         return None
-    lines.put_list(pylock_lines(lock, TEST_GROUPS), "pylock.toml")
+    lines.put_list(pylock_rows(lock, TEST_GROUPS), "pylock.toml")
     return "pylock.toml", "pylock.toml lists every version"
 
 
@@ -490,6 +478,10 @@ def is_given(project: Project, name: str) -> bool:
     """Whether a file of code, settings or requirements is the instructor's."""
     reserved, digest = locate_given(project, name)
     return digest in (project.read(reserved + "given") or "")
+
+
+def has_given_settings(project: Project) -> bool:
+    return any(file["is_given"] for file in nearest_files(project)[-1:])
 
 
 def title_of(project: Project, name: str) -> str:
@@ -552,9 +544,9 @@ def find_requirements(project: Project) -> PackageList:
         if found:
             if rule not in (from_testmesh_ini, from_requirements_files):  # pip does not read those settings
                 lines.put_settings()
-            return PackageList(*found, lines.text(), "".join(line + "\n" for line in lines.constraints), lines.files)
+            return lines.build(*found)
     for name, command in OTHER_LOCKS:
         if project.exists(name):
             project.note(ChangedRequirement(
                 "%s %s%s" % (name, NOT_INSTALLED, project.remedy("; export it with: " + command))))
-    return PackageList("none", "no file lists required packages; the base environment is used", files=[])
+    return PackageList("none", "no file lists required packages; the base environment is used")

@@ -4,6 +4,7 @@ from typing import Any, Dict, List, NamedTuple, Optional, Sequence
 from describe_date import Date
 from describe_lists import Lists
 from describe_python import PythonChoice
+from describe_reader import write_rows
 from describe_requirements import PackageList
 
 
@@ -49,7 +50,9 @@ class Description(NamedTuple):
 
 
 def list_as_json(found: Optional[PackageList]) -> Optional[Dict[str, Any]]:
-    return {key: value for key, value in vars(found).items() if value is not None} if found else None
+    keys = {"rows": "text", "rejected": "rows"}
+    return {keys.get(key, key): write_rows(value) if isinstance(value, tuple) else value
+            for key, value in vars(found).items() if value is not None} if found else None
 
 
 def as_json(found: Description) -> Dict[str, Any]:

@@ -22,7 +22,7 @@ EXAMPLES = ("", ".example", ".sample", ".template", ".dist")  # the suffixes of 
 REFERENCE = re.compile(r"\$\$|\$(\w+)|\$\{(\w+)(?::?-([^{}]*)|[^{}]*)\}")
 NAME = re.compile(r"(?!pg_|(public|none)$)[\w][\w.@-]{0,62}", re.A)  # a valid user or database name
 HOST = re.compile(r"\w[\w.-]{0,62}", re.A)
-DOCKER = re.compile(r"(?im)^(testcontainers|pytest[-_]docker[\w-]*)\b")
+DOCKER = re.compile(r"(?i)(testcontainers|pytest[-_]docker[\w-]*)\b")
 ACCOUNTS_MAX = 4  # each database takes 8 MB of the session's disk
 NAMES_MAX = 16
 
@@ -49,9 +49,9 @@ class Services(NamedTuple):
     stopped: List[Server]  # the servers that `services = none` has turned off
 
 
-def find_services(project: Project, key: Optional[str], request: Request, requirements: str) -> Services:
+def find_services(project: Project, key: Optional[str], request: Request, packages: List[str]) -> Services:
     """Returns the project's services. `key` is the value of `services` in testmesh.ini, or None; any value turns off
-    the detection of further services. `requirements` is the text of the requirement list."""
+    the detection of further services. `packages` are the required names, as the project spells them."""
     ini_names = read_names(key or "")
     is_class = request.given
     explicit = list(dict.fromkeys(request.services + ([] if is_class else ini_names)))[:NAMES_MAX]
@@ -67,7 +67,7 @@ def find_services(project: Project, key: Optional[str], request: Request, requir
         project.note("these containers are not supported as services, so they are not started: %s" % ", ".join(others))
     known = [server.name for server in SERVERS]
     found.wanted.extend({"name": name, "is_explicit": True} for name in explicit if name not in known)
-    needs_docker = DOCKER.search(requirements)
+    needs_docker = next(filter(None, map(DOCKER.match, packages)), None)
     if needs_docker:
         project.note("the project requires %s, but tests that need Docker are not supported" % needs_docker.group(1))
     return found

@@ -10,7 +10,7 @@ from typing import Any, Dict, List, NamedTuple, Optional, Sequence, Tuple
 
 from describe_places import REPOSITORY, SLASH, find_linked_folder
 from describe_project import Project, abbreviate_list, read_once, strings
-from describe_reader import is_requirement, read_lines
+from describe_reader import check_items, is_requirement
 from packaging.specifiers import InvalidSpecifier, SpecifierSet
 
 NAME = "testmesh.ini"
@@ -175,7 +175,7 @@ def check_packages(row: Row) -> Optional[str]:
         lines = [word for line in strings(row.text) if not is_requirement(unquote(line))
                  for word in map(unquote, re.split(r"[,\s]+", line)) if re.search("[<>=]", word)]
     return next(("%s has an invalid requirement: %s" % (row.key, found["words"])
-                 for found in read_lines("\n".join(lines), [])[1] if found["kind"] in ("syntax", "wrong")), None)
+                 for found in check_items(lines)["rows"] if found["kind"] in ("syntax", "wrong")), None)
 
 
 def find_mistake(path: str, rows: Sequence[Sequence[Any]]) -> Optional[str]:

@@ -13,7 +13,7 @@ from describe_run import find_metadata_folder
 
 ENTRIES_MAX = 2000
 # Packages that make pytest look at other files: its plugins, and tools that bring one under another name.
-PLUGIN = re.compile(r"(?im)^[^\S\n]*(pytest[-_.]|tavern|nbval|sybil|robotframework)")
+PLUGIN = re.compile(r"pytest-|tavern|nbval|sybil|robotframework")
 # Signs that a conftest.py may affect collection: a hook, an ignore list, or a star import that may bring either.
 HOOK = re.compile(r"pytest_|collect_ignore|import\s*\*")
 DOCTEST = re.compile(r"test.*\.txt", re.S)  # pytest collects these files as doctests by default.
@@ -46,7 +46,7 @@ def is_simple(project: Project, settings: Dict[str, Any], run: Dict[str, Any], l
     is_plugin = find_metadata_folder(project) or \
         any("pytest11" in package.get("entry_points", {}) for package in [run["own"], *run.get("locals", ())])
     if settings["section"] is not None or run["tests"] or is_plugin or "PYTEST_" in str(run["env"]) or \
-            run.get("command") or any(PLUGIN.search(found.text) for found in lists):
+            run.get("command") or any(PLUGIN.match(row.name) for found in lists for row in found.rows):
         return False
     if any(project.exists(up + "conftest.py") for up in project.above):
         return False

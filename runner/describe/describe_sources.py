@@ -1,31 +1,21 @@
-"""Applies the package sources in the settings of uv, Poetry, PDM and Pipenv to requirement lines.
+"""Applies the package sources in the settings of uv, Poetry, PDM and Pipenv to requirements.
 
 A package from git, a URL, a folder or another index must not be replaced silently by an unrelated package of that name
-on the node's index. So its line becomes `name @ location`, or gets the mark "#index URL". describe_reader.py passes
-such lines to the node, which allows or refuses them.
+on the node's index. So `name @ location` takes its place, or its row is bound to the index. describe_reader.py passes
+such rows to the node, which allows or refuses them.
 """
 import os
 import re
-from typing import Any, Dict, List, Set, Tuple
+from dataclasses import replace
+from typing import Any, Dict, List, Tuple
 
 from packaging.markers import Marker
 
 from describe_project import INPUT_ERRORS, Project, find_workspace, normalise, read_once, table
-from describe_reader import ALSO_PUBLIC, INDEX_MARK, is_requirement
+from describe_reader import ALSO_PUBLIC
+from describe_rows import Row, join_marker, offer_index, parse_items
 
 PUBLIC_INDEX = re.compile(r"https?://pypi\.(python\.)?org(/|$)")
-NAME = re.compile(r"\s*([A-Za-z0-9][\w.-]*)\s*(\[[^\]]*\])?")
-
-
-def name_of(line: str) -> str:
-    """Returns the normalised package name of a requirement; "" for any other line."""
-    found = NAME.match(line)
-    return normalise(found.group(1)) if found else ""
-
-
-def valid_names(lines: List[str]) -> Set[str]:
-    """Returns the names that a message may show. The first word of an invalid line may be a secret."""
-    return {name_of(line) for line in lines if is_requirement(re.split(r"\s(?:#|--)", line)[0])}
 
 
 def tables(value: object) -> List[Dict[str, Any]]:
@@ -66,25 +56,25 @@ def declared_indexes(project: Project) -> List[Tuple[str, Dict[str, Any]]]:
 
 
 def general_indexes(project: Project) -> List[Tuple[str, str]]:
-    """Returns (name of the setting, "#index URL") for each extra index that is searched for all packages."""
-    return [(place, INDEX_MARK + index["url"]) for place, index in declared_indexes(project)
+    """Returns (name of the setting, URL) for each extra index that is searched for all packages."""
+    return [(place, index["url"]) for place, index in declared_indexes(project)
             if not PUBLIC_INDEX.match(index["url"]) and index.get("explicit") is not True
             and index.get("priority") != "explicit"]
 
 
-def bind_to_index(project: Project, line: str, name: object) -> List[str]:
-    """Returns the lines for a requirement that must come from the index called `name`."""
+def bind_to_index(project: Project, row: Row, name: object) -> List[Row]:
+    """Returns the rows for a requirement that must come from the index called `name`."""
     for at, (place, index) in enumerate(declared_indexes(project)):
         is_main = at == 0 and place.startswith("Pipfile")  # Pipenv binds every package to its first source
         if str(index.get("name")).lower() == str(name).lower() and not is_main and not PUBLIC_INDEX.match(index["url"]):
-            mark = INDEX_MARK + index["url"]
-            return [line, mark] if index["url"].startswith(ALSO_PUBLIC) else ["%s %s" % (line, mark)]
-    return [line]
+            for offer in offer_index(index["url"]):
+                return [row, offer] if offer.index.startswith(ALSO_PUBLIC) else [replace(row, index=offer.index)]
+            break
+    return [row]
 
 
-def apply_source(project: Project, line: str, source: Dict[str, Any]) -> List[str]:
-    """Returns the lines for a requirement whose `source` is a table such as {git = "…", tag = "v1"} or {index =
-    "…"}."""
+def apply_source(project: Project, row: Row, source: Dict[str, Any]) -> List[Row]:
+    """Returns the rows for a requirement whose `source` is a table such as {git = "…"} or {index = "…"}."""
     texts = {key: value for key, value in source.items() if isinstance(value, str)}
     place = texts.get("url") or texts.get("file")
     if "git" in texts:
@@ -95,12 +85,10 @@ def apply_source(project: Project, line: str, source: Dict[str, Any]) -> List[st
         if place == ".":
             return []
         place = place if place.startswith(("../", "/")) else "./" + place
-    name = NAME.match(line)
-    if place and name:
-        marker = line.partition(";")[2].strip()
-        return ["%s @ %s%s" % (name.group().strip(), place, " ; " + marker if marker else "")]
+    if place and row.name:
+        return parse_items([join_marker("%s @ %s" % (row.head, place), row.marker_text)])
     index = texts.get("index") or texts.get("source")
-    return bind_to_index(project, line, index) if index else [line]
+    return bind_to_index(project, row, index) if index else [row]
 
 
 def is_applicable(source: Dict[str, Any]) -> bool:
@@ -113,10 +101,10 @@ def is_applicable(source: Dict[str, Any]) -> bool:
         return False
 
 
-def with_sources(project: Project, lines: List[str]) -> List[str]:
-    """Returns the requirement lines with the sources that [tool.uv.sources] and Poetry's dependencies give them."""
+def with_sources(project: Project, rows: List[Row]) -> List[Row]:
+    """Returns the requirements with the sources that [tool.uv.sources] and Poetry's dependencies give them."""
     poetry = table(project.pyproject, "tool", "poetry", "dependencies")
     sources = {normalise(name): value for found in (poetry, uv_settings(project)["sources"])
                for name, value in found.items()}
-    return [new for line in lines for new in
-            apply_source(project, line, next(filter(is_applicable, tables(sources.get(name_of(line)))), {}))]
+    return [new for row in rows for new in
+            apply_source(project, row, next(filter(is_applicable, tables(sources.get(row.name))), {}))]

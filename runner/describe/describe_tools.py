@@ -1,4 +1,4 @@
-"""Converts the dependency tables of Poetry, Pipenv, PDM and Hatch into standard requirement lines.
+"""Converts the dependency tables of Poetry, Pipenv, PDM and Hatch into standard requirements.
 
 Each function in TOOL_READERS yields the groups of its tools, from which describe_full.py selects.
 """
@@ -6,6 +6,7 @@ from typing import Any, Dict, Iterator, List, NamedTuple
 
 from describe_poetry import platform_marker, python_marker, to_specifier
 from describe_project import Project, normalise, read_once, strings, table
+from describe_rows import Row, join_marker, parse_items
 from describe_sources import apply_source, read_pipfile, tables
 
 TEST_NAMES = ("test", "tests", "testing")
@@ -16,14 +17,14 @@ MARKER_KEYS = ("os_name", "sys_platform", "platform_machine", "platform_python_i
 
 
 class Group(NamedTuple):
-    """A named set of requirement lines. `source` names its table, for messages."""
+    """A named set of requirements. `source` names its table, for messages."""
     source: str
-    lines: List[str]
+    rows: List[Row]
     name: str = ""  # "" for the dependencies of the project itself
 
 
-def convert_entry(project: Project, name: str, entry: Dict[str, Any]) -> List[str]:
-    """Returns the requirement lines for one entry of Poetry or Pipenv, such as {version = "^1.2", python = "<3.11"}."""
+def convert_entry(project: Project, name: str, entry: Dict[str, Any]) -> List[Row]:
+    """Returns the requirements for one entry of Poetry or Pipenv, such as {version = "^1.2", python = "<3.11"}."""
     texts = {key: value for key, value in entry.items() if isinstance(value, str)}
     extras = ",".join(strings(entry.get("extras")))
     versions, is_exact = to_specifier(texts.get("version", "*"))
@@ -37,15 +38,16 @@ def convert_entry(project: Project, name: str, entry: Dict[str, Any]) -> List[st
     except ValueError:
         project.note('%s: python = "%s" is not a valid constraint, so it was ignored' % (name, texts["python"]))
     marker = " and ".join("(%s)" % marker for marker in markers if marker)
-    return apply_source(project, name + (extras and "[%s]" % extras) + versions + (marker and " ; " + marker), entry)
+    row, = parse_items([join_marker(name + (extras and "[%s]" % extras) + versions, marker)])
+    return apply_source(project, row, entry)
 
 
-def convert_table(project: Project, found: Dict[str, Any], optional: bool = False) -> List[str]:
-    """Returns the requirement lines for a table of packages; those marked as optional only with `optional`. A package
+def convert_table(project: Project, found: Dict[str, Any], optional: bool = False) -> List[Row]:
+    """Returns the requirements for a table of packages; those marked as optional only with `optional`. A package
     may have a list of entries, for different systems or Pythons."""
-    return [line for name, value in found.items() if name.lower() != "python"
+    return [row for name, value in found.items() if name.lower() != "python"
             for entry in tables({"version": value} if isinstance(value, str) else value)
-            if optional or entry.get("optional") is not True for line in convert_entry(project, name, entry)]
+            if optional or entry.get("optional") is not True for row in convert_entry(project, name, entry)]
 
 
 def label_extra(project: Project, name: str) -> str:
@@ -54,7 +56,7 @@ def label_extra(project: Project, name: str) -> str:
 
 
 @read_once
-def poetry_extras(project: Project) -> Dict[str, List[str]]:
+def poetry_extras(project: Project) -> Dict[str, List[Row]]:
     poetry = table(project.pyproject, "tool", "poetry")
     packages = {normalise(name): value for name, value in table(poetry, "dependencies").items()}
     return {normalise(extra):
@@ -82,14 +84,18 @@ def from_pipfile(project: Project) -> Iterator[Group]:
         yield Group("Pipfile [%s]" % key, convert_table(project, table(found, key)), name)
 
 
+def read_hatch_environment(found: Dict[str, Any]) -> List[Row]:
+    return parse_items(strings(found.get("dependencies")) + strings(found.get("extra-dependencies")))
+
+
 def from_pdm_and_hatch(project: Project) -> Iterator[Group]:
     """Yields PDM's development groups, and the dependencies of Hatch's default and test environments."""
     for name, group in table(project.pyproject, "tool", "pdm", "dev-dependencies").items():
-        yield Group("[tool.pdm.dev-dependencies] %s" % name, [line for line in strings(group) if line[0] != "-"], name)
+        yield Group("[tool.pdm.dev-dependencies] %s" % name,
+                    parse_items([line for line in strings(group) if line[0] != "-"]), name)
     for name in ("default", "test", "tests", "hatch-test"):
         found = table(project.pyproject, "tool", "hatch", "envs", name)
-        yield Group("[tool.hatch.envs.%s]" % name,
-                    strings(found.get("dependencies")) + strings(found.get("extra-dependencies")), name)
+        yield Group("[tool.hatch.envs.%s]" % name, read_hatch_environment(found), name)
 
 
 TOOL_READERS = (from_poetry, from_pipfile, from_pdm_and_hatch)

@@ -1,6 +1,6 @@
 /* requirements: the check before an installer sees a list.
  *
- * Lists are read in one place, describe_reader.py. It runs in a jail over strangers' files, so what
+ * Lists are read in one place, runner/describe. It runs in a jail over strangers' files, so what
  * it answers is checked here once more, by a form that is too plain for an option, a path, a file
  * of the node's or another index to hide in:
  *

@@ -63,6 +63,17 @@ def test_includes_as_they_are_typed(project: Describe, line: str) -> None:
     assert lines(full(got)) == ["six", "tabulate"]
 
 
+def test_a_comment_says_nothing_about_the_next_line(project: Describe) -> None:
+    got = project({"requirements.txt": '#line 7 "other.txt"\n=\nsix #index https://example.org/\n'})
+    assert lines(full(got)) == ["six"] and [row["place"] for row in full(got)["rows"]] == ["requirements.txt line 2"]
+
+
+def test_a_local_package_loses_its_hashes_too(project: Describe) -> None:
+    got = project({"setup.py": "setup(name='calc')", "calc.py": "",
+                   "requirements.txt": "calc==1 \\\n  --hash=sha256:%s\nsix\n" % ("0" * 64)})
+    assert (lines(full(got)), full(got)["rows"]) == (["six"], [])
+
+
 def test_a_frozen_list_of_another_machine(project: Describe) -> None:
     got = project({"requirements.txt": "pkg-resources==0.0.0\npywin32==306\nnumpy @ file:///croot/numpy/work\nsix==1.17.0\n"
                                        "tool @ https://example.org/tool.zip\n"})

@@ -1,14 +1,22 @@
 """How requirement lines are read, and what of them no installer may see."""
 import os
+import random
+import re
 import sys
-from typing import List, Tuple
+from typing import Dict, List, Tuple
 
 import pytest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../runner/describe"))
-from describe_reader import choose_python, read_lines  # noqa: E402
+from describe_reader import check_rows, choose_python, write_rows  # noqa: E402
+from describe_rows import parse_lines, parse_row  # noqa: E402
 
 DIGITS = "0123456789abcdef0123456789ABCDEF0123456789abcdef0123456789abcdef"
+
+
+def read_lines(text: str, notes: List[str]) -> Tuple[str, List[Dict[str, str]]]:
+    accepted, rejected = check_rows(list(parse_lines(re.split(r"\r\n|\r|\n", text))), notes)
+    return write_rows(accepted), rejected
 
 
 @pytest.mark.parametrize("text, plain", [
@@ -60,9 +68,9 @@ def test_what_is_no_requirement(line: str) -> None:
 
 
 def check_refused(line: str, kind: str, reason: str) -> None:
-    text, (row,) = read_lines('#line 6 "tests/need.txt"\ngood\n%s\nmore\n' % line, [])
+    text, (row,) = read_lines("# a comment\ngood \\\n\n%s\nmore\n" % line, [])
     assert text == "good\nmore\n"
-    assert (row["kind"], row["reason"], row["place"]) == (kind, reason, "tests/need.txt line 7")
+    assert (row["kind"], row["reason"], row["place"]) == (kind, reason, "line 4")
 
 
 @pytest.mark.parametrize("line, kind, value", [
@@ -73,6 +81,23 @@ def check_refused(line: str, kind: str, reason: str) -> None:
 def test_what_the_node_decides_on(line: str, kind: str, value: str) -> None:
     text, (row,) = read_lines(line, [])
     assert (text, row["kind"], row["value"]) == ("", kind, value)
+
+
+def test_a_row_has_the_parts_of_its_line() -> None:
+    row = parse_row("Zope.Interface [B_c, a] >=1, <2 ; os_name=='x' \\\n  --hash=sha256:%s  # why" % DIGITS)
+    assert (row.name, row.extras, row.plain_versions) == ("zope-interface", ("b-c", "a"), "<2,>=1")
+    assert (str(row.marker), row.hashes) == ('os_name == "x"', ("sha256:" + DIGITS.lower(),))
+    assert write_rows([row.without_versions()]) == 'zope-interface[a,b-c] ; os_name == "x"\n'
+
+
+def test_any_text_is_accepted_only_in_plain_form() -> None:
+    pieces = [*"aB1.-[],;@#=<>~!()\\\n\t\"' \xe9/:$", "==1", " -r ", "os_name", "https://h/",
+              " --hash=sha256:" + DIGITS]
+    dice = random.Random(1)
+    for _ in range(5000):
+        plain, _ = read_lines("".join(dice.choices(pieces, k=dice.randrange(8))), [])
+        assert re.fullmatch(r"([a-z0-9][ -~]*\n)*", plain) and not re.search(r" -[^-]| [#@]|[$\\]", plain)
+        assert read_lines(plain, []) == (plain, [])
 
 
 def test_dropped_lines_leave_a_note() -> None:
