@@ -288,7 +288,8 @@ void project_find_basis(const struct project *project, struct versions_basis *ou
     size_t count = !doc ? 0 : project->own ? 2 : 1;
     *out = (struct versions_basis){0};
     for (size_t i = 0; i < count; i++) {
-        struct doc_set outcomes[] = {halves[i]->installed, halves[i]->given};
+        struct doc_set outcomes[] = {halves[i]->installed, halves[i]->bases[0],
+                                     halves[i]->bases[1]};
         for (size_t k = 0; k < countof(outcomes); k++) {
             outcomes[k].chosen_ms = clock_wall_ms();
             if (outcomes[k].versions)

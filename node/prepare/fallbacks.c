@@ -162,6 +162,11 @@ static bool do_most_fail(const struct setup_imports *imports)
     return imports->failed > imports->modules / 2;
 }
 
+static bool may_try_unpinned(const struct setup_search *search)
+{
+    return search->current->report.list == LIST_PINNED && !search->facts.keeps_list;
+}
+
 static bool may_try_first_python(const struct setup_search *search)
 {
     const struct setup_trial *trial = search->current;
@@ -187,8 +192,15 @@ static bool may_try_date(const struct setup_search *search)
 bool setup_wants_imports(const struct setup_search *self)
 {
     return !self->current->report.imports.is_counted &&
-           (fallback_find_retry(self->current) || may_try_first_python(self) ||
-            may_try_newer_python(self) || may_try_date(self));
+           (fallback_find_retry(self->current) || may_try_unpinned(self) ||
+            may_try_first_python(self) || may_try_newer_python(self) || may_try_date(self));
+}
+
+static bool try_unpinned(const struct setup_search *search, struct setup *next)
+{
+    const struct setup_report *report = &search->current->report;
+    next->list = report->shorter_list;
+    return report->imports.failed > 0 && may_try_unpinned(search);
 }
 
 static bool try_first_python(const struct setup_search *search, struct setup *next)
@@ -269,7 +281,8 @@ static void explain_python_and_date(const struct setup_search *self, setup_note_
     size_t count = 0;
     owned_buf text = BUF_INIT;
     for (const struct setup_trial *each = self->latest; each; each = each->earlier)
-        if (each->rejection && each->base == trial && (has_kept_retry || count == 0))
+        if (each->rejection && each->base == trial && !is_by(each, FALLBACK_unpinned) &&
+            (has_kept_retry || count == 0))
             rejected[count++] = each;
     if (trial->setup.python_note && !has_kept_retry)
         note(arg, MESSAGE_NONE, trial->setup.python_note);
@@ -322,6 +335,11 @@ void setup_explain(const struct setup_search *self, setup_note_fn *note, void *a
         note(arg, MESSAGE_NONE, trial->setup.tox_note);
     explain_python_and_date(self, note, arg);
     explain_lists(self, note, arg);
+    const struct setup_trial *retry = fallback_find_retry(self->current);
+    if (retry && is_by(retry, FALLBACK_unpinned) && report->imports.is_counted)
+        note(arg, MESSAGE_IGNORED_PINS,
+             format(self, "the project's pins of indirect packages do not work here: %s",
+                    retry->base->report.imports.error));
     if (has_replaced_wish(trial))
         note(arg, report->is_python_declared ? MESSAGE_OTHER_PYTHON : MESSAGE_NONE,
              format(self,

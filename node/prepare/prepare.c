@@ -245,7 +245,7 @@ static void forget_results(struct prepare_work *work)
     self->recipe = (struct recipe){0};
     work->python = NULL;
     self->list = LIST_NONE;
-    self->installed = self->given = (struct doc_set){0};
+    self->installed = self->bases[0] = self->bases[1] = (struct doc_set){0};
     describe_fini(&self->describe);
     buf_fini(&self->setup_log);
     buf_fini(&self->compared);

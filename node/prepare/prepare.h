@@ -130,7 +130,7 @@ struct prepared {
     struct buf compared;        /* as in struct doc_recipe; may be empty */
     const struct env *env;      /* NULL until it is there */
     struct doc_set installed;   /* of `env`, without id and time; zeroed if no set can bind it */
-    struct doc_set given;       /* likewise of the instructor's list, if `env` extends that */
+    struct doc_set bases[2];    /* likewise of the environments that `env` extends, in their order */
     struct doc_module *modules; /* from prepare_modules(), or the static candidates with a setup */
     size_t module_count;
     struct doc_fault fault;    /* of the collection */

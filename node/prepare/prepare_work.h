@@ -69,12 +69,18 @@ struct prepare_base {
     char *src;
 };
 
-/* The versions and omissions of the instructor's list, resolved alone. Zeroed unless a student's
- * list adds packages. The texts are in the work's arena. */
+/* How a student's lists were joined with the instructor's. The texts are lines in the work's arena,
+ * and NULL if there was no such step. */
 struct prepare_given {
+    /* These describe the environments that were extended: the instructor's set, and all omissions. */
     const char *versions;
     const char *left_out, *missing; /* as in struct env */
     bool is_inherited;
+
+    const char *needless;        /* as in struct given_set */
+    const char *ignored, *added; /* as in struct given_join */
+    const char *counted;         /* the ignored pins that count after all (given_pins.h) */
+    uint64_t pinned_list;        /* the `doc_set.list` with these pins */
 };
 
 struct prepare_work {

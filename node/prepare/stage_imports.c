@@ -1,5 +1,6 @@
 /* stage_imports: lets pytest import the test modules of an old commit or of a project with a syntax
- * error. No test runs. The search for a set-up (setup.h) decides on the counts. */
+ * error, or tries the packages that a student has pinned. No test runs. The search for a set-up
+ * (setup.h) decides on the counts. */
 #include "node/prepare/stage.h"
 
 #include "node/doc/arena.h"

@@ -3,7 +3,8 @@
  *
  * The first stage reports how the installation went. The second uses the environment, if the search
  * for a set-up (setup.h) has accepted it. Beside an instructor's list, the first stage installs
- * that list alone, and then once more with the student's packages, if there are any (given_set.h).
+ * that list alone, then with the student's packages (given_set.h), and then with the student's pins
+ * (given_pins.h). It skips a step that would change nothing.
  */
 #include "node/prepare/stage.h"
 
@@ -14,7 +15,7 @@
 #include "proto/base/str.h"
 #include "runner/cache/cache_manifest.h"
 #include "runner/env/blame.h"
-#include "runner/env/given_set.h"
+#include "runner/env/given_pins.h"
 #include "runner/env/packages.h"
 #include "runner/env/requirements.h"
 
@@ -127,7 +128,19 @@ static bool is_asked_strictly(const struct prepare_work *work, enum list_kind ki
 
 static bool needs_all(const struct prepare_work *work)
 {
-    return is_asked_strictly(work, work->self.list) || list_is_optional(work->self.list);
+    enum list_kind kind = work->self.list;
+    return kind != LIST_PINNED && (is_asked_strictly(work, kind) || list_is_optional(kind));
+}
+
+/* Returns the `doc_set.list` of the chosen list. */
+static uint64_t name_list(const struct prepare_work *work, const struct describe_list *list)
+{
+    if (work->plan.set_list && work->self.list == find_wanted_list(work))
+        return work->plan.set_list;
+    if (work->self.list == LIST_PINNED)
+        return work->extended.pinned_list;
+    return versions_name_list(list, work->extended.versions, doc_python_minor(work->python),
+                              work->self.recipe.packages.as_of, needs_all(work));
 }
 
 /* Looks up the evaluation's set of versions for the list, and copies it without the lost pins. */
@@ -138,11 +151,7 @@ static void bind_versions(struct prepare_work *work, const struct describe_list 
     work->bound = (struct doc_set){0};
     if (!doc || !work->python)
         return;
-    uint64_t name = stage_report(work)->set_list =
-        work->plan.set_list && work->self.list == find_wanted_list(work)
-            ? work->plan.set_list
-            : versions_name_list(list, work->extended.versions, doc_python_minor(work->python),
-                                 work->self.recipe.packages.as_of, needs_all(work));
+    uint64_t name = stage_report(work)->set_list = name_list(work, list);
     const struct doc_set *set = doc_find_set(doc, name, &work->is_bound_inherited);
     if (!set)
         return;
@@ -241,10 +250,11 @@ static enum stage_result acquire(struct prepare_work *work, struct env_request r
     request.submitter = work->submitter;
     request.needs_all = needs_all(work);
     request.as_of = packages->as_of;
-    if (work->self.list == find_wanted_list(work)) {
+    bool is_wanted = work->self.list == find_wanted_list(work);
+    if (is_wanted || work->self.list == LIST_FULL) /* There may be no step for pins after it. */
         request.versions = packages->versions;
+    if (is_wanted)
         request.leave_out = packages->leave_out;
-    }
     if (work->bound.versions)
         request.versions = work->bound.versions;
     if (work->bound.versions && !retries_omissions(work))
@@ -263,7 +273,7 @@ static enum stage_result start(struct prepare_work *work)
     owned_list_texts wanted = {0};
     struct err err = ERR_INIT;
     buf_fini(&work->self.compared);
-    work->self.given = (struct doc_set){0};
+    work->self.bases[0] = work->self.bases[1] = (struct doc_set){0};
     work->extended = (struct prepare_given){0};
     stage_report(work)->shortfall = 0;
     if (work->order.attempt == 0)
@@ -292,47 +302,112 @@ static const char *find_older(const struct prepare_work *work, const struct env 
     return work->bound.older ? work->bound.older : env->older;
 }
 
-/* After the instructor's list has got `env`: starts to install the student's list beside its
- * packages, unless that adds nothing. */
+static const char *keep_lines(struct prepare_work *work, const char *first, const char *more)
+{
+    owned_mem char *text = mem_printf("%s%s", first ? first : "", more);
+    return arena_text(work->arena, text, strlen(text));
+}
+
+/* Records `env` as the base of the next installation, which has the list `kind`. Releases it. */
+static void build_on(struct prepare_work *work, const struct env *env, const struct given_set *set,
+                     enum list_kind kind)
+{
+    struct prepare_given *given = &work->extended;
+    note_lines(work, MESSAGE_CHANGED_REQUIREMENT, find_older(work, env));
+    work->self.bases[work->self.list != LIST_BASIC] = work->self.installed;
+    if (!given->versions) {
+        given->versions = keep_lines(work, NULL, set->versions);
+        given->is_inherited = work->bound.versions && work->is_bound_inherited;
+    }
+    given->left_out = keep_lines(work, given->left_out, env->left_out);
+    given->missing = keep_lines(work, given->missing, env->missing);
+    choose_list(work, kind);
+}
+
+static enum stage_result acquire_joined(struct prepare_work *work, const struct given_join *joined)
+{
+    return acquire(work, (struct env_request){.requirements = buf_str(&joined->requirements),
+                                              .constraints = buf_str(&joined->constraints),
+                                              .overrides = buf_str(&joined->overrides),
+                                              .fixed = buf_str(&joined->fixed),
+                                              .preferred = buf_str(&joined->preferred)});
+}
+
+static struct given_uses find_uses(struct prepare_work *work, const struct env *env)
+{
+    const struct describe_list *list = &work->self.describe.lists[LIST_PINNED];
+    return (struct given_uses){.graph = env_store_read_graph(work->host->config.envs, env),
+                               .imports = list->imports,
+                               .given_imports = list->given_imports,
+                               .pins = work->extended.ignored};
+}
+
+/* Starts to install the student's pins that count, unless `env` has them. `lists` are those of
+ * `env`. Students with equal bases and such pins share a set, whatever else they list. */
+static enum stage_result pin(struct prepare_work *work, const struct env *env,
+                             const struct given_set *set, const struct given_join *lists)
+{
+    owned_given_join pinned = {0};
+    owned_buf versions = BUF_INIT;
+    owned_buf counted = BUF_INIT;
+    owned_buf held = BUF_INIT;
+    packages_list_pins(env, &versions);
+    const struct given_uses uses = find_uses(work, env);
+    const struct given_base base = {lists, buf_str(&versions), env->missing};
+    if (!given_pins_join(set, &base, &uses, &pinned, &counted, &held))
+        return STAGE_DONE;
+    work->extended.counted = keep_lines(work, NULL, buf_str(&counted));
+    buf_printf(&versions, "%s%s%s", env->missing, buf_str(&held), buf_str(&counted));
+    work->extended.pinned_list = versions_name_step(work->self.installed.list, buf_str(&versions));
+    build_on(work, env, set, LIST_PINNED);
+    return acquire_joined(work, &pinned);
+}
+
+/* After the instructor's list, or the student's packages beside it, have got `env`: starts the next
+ * installation that changes anything. */
 static enum stage_result extend(struct prepare_work *work, const struct env *env)
 {
     const struct describe_list *lists = work->self.describe.lists;
     const char *lost = stage_get_setup(work)->lost_pins;
-    enum list_kind kind = find_wanted_list(work);
+    bool is_first = work->self.list == LIST_BASIC;
     owned_list_texts given = {0};
     owned_list_texts student = {0};
     owned_given_join joined = {0};
-    owned_buf needless = BUF_INIT;
     owned_buf versions = BUF_INIT;
     struct err err = ERR_INIT;
-    packages_list_pins(env, &versions);
-    packages_list_needless(env, lists[kind].supplies, &needless);
+    if (is_first) {
+        owned_buf needless = BUF_INIT;
+        packages_list_pins(env, &versions);
+        packages_list_needless(env, lists[LIST_FULL].supplies, &needless);
+        work->extended.needless = keep_lines(work, NULL, buf_str(&needless));
+    }
     bool is_refused =
-        read_list(work, LIST_BASIC, &given, &err) || read_list(work, kind, &student, &err);
+        read_list(work, LIST_BASIC, &given, &err) || read_list(work, LIST_FULL, &student, &err);
     const struct given_set set = {.lists = as_given_lists(&given, &lists[LIST_BASIC]),
-                                  .versions = buf_str(&versions),
-                                  .missing = env->missing,
-                                  .needless = buf_str(&needless),
-                                  .lost = lost ? lost : ""};
-    given_set_join(&set, as_given_lists(&student, &lists[kind]), &joined);
+                                  .versions =
+                                      is_first ? buf_str(&versions) : work->extended.versions,
+                                  .missing = is_first ? env->missing : work->extended.missing,
+                                  .needless = work->extended.needless,
+                                  .lost = lost ? lost : "",
+                                  .counts_pins = lists[LIST_PINNED].requirements != NULL};
+    given_set_join(&set, as_given_lists(&student, &lists[LIST_FULL]), &joined);
     note_lines(work, MESSAGE_NONE, buf_str(&joined.notes));
-    if (!is_refused && !joined.adds)
+    if (set.counts_pins) {
+        work->extended.ignored = keep_lines(work, NULL, buf_str(&joined.ignored));
+        work->extended.added = keep_lines(work, NULL, buf_str(&joined.added));
+    }
+    if (is_first && (is_refused || joined.adds)) {
+        build_on(work, env, &set, LIST_FULL);
+        return is_refused ? fail(work, SETUP_REFUSED, err.text) : acquire_joined(work, &joined);
+    }
+    if (find_wanted_list(work) != LIST_PINNED || joined.ignored.len == 0)
         return STAGE_DONE;
-    note_lines(work, MESSAGE_CHANGED_REQUIREMENT, find_older(work, env));
-    work->self.given = work->self.installed;
-    work->extended = (struct prepare_given){
-        .versions = arena_text(work->arena, buf_str(&versions), versions.len),
-        .left_out = arena_text(work->arena, env->left_out, strlen(env->left_out)),
-        .missing = arena_text(work->arena, env->missing, DOC_LEFT_OUT_MAX),
-        .is_inherited = work->bound.versions && work->is_bound_inherited};
-    choose_list(work, kind);
-    if (is_refused)
-        return fail(work, SETUP_REFUSED, err.text);
-    return acquire(work, (struct env_request){.requirements = buf_str(&joined.requirements),
-                                              .constraints = buf_str(&joined.constraints),
-                                              .overrides = buf_str(&joined.overrides),
-                                              .fixed = buf_str(&joined.fixed),
-                                              .preferred = buf_str(&joined.preferred)});
+    if (is_first) { /* The student's other constraints would only split the class. */
+        given_join_fini(&joined);
+        joined = (struct given_join){0};
+        given_set_join(&set, (struct given_lists){"", "", ""}, &joined);
+    }
+    return pin(work, env, &set, &joined);
 }
 
 static enum setup_failure classify(const struct env_failure *failure)
@@ -447,13 +522,25 @@ static enum stage_result read_mirror_comparison(struct prepare_work *work)
     return STAGE_DONE;
 }
 
-static void note_moves(struct prepare_work *work, const struct env *env)
+/* Says how `env` differs from the instructor's set, and from the student's pins. */
+static void note_join(struct prepare_work *work, const struct env *env)
 {
+    const struct prepare_given *given = &work->extended;
     owned_buf versions = BUF_INIT;
     owned_buf notes = BUF_INIT;
+    owned_buf on_pins = BUF_INIT;
     packages_list_pins(env, &versions);
-    given_set_note_moves(work->extended.versions, buf_str(&versions), &notes);
+    if (given->versions && given->added)
+        given_set_note_added(given->versions, given->added, buf_str(&versions), &notes);
+    if (given->versions)
+        given_set_note_moves(given->versions, buf_str(&versions), &notes);
+    if (given->ignored && *given->ignored) {
+        const struct given_uses uses = find_uses(work, env);
+        given_pins_note_ignored(&uses, buf_str(&versions), given->counted ? given->counted : "",
+                                env->missing, &on_pins);
+    }
     note_lines(work, MESSAGE_NONE, buf_str(&notes));
+    note_lines(work, MESSAGE_IGNORED_PINS, buf_str(&on_pins));
 }
 
 /* A requirement on a folder or URL has been left out, but another line may have asked for its name.
@@ -490,8 +577,8 @@ static enum stage_result use_env(struct prepare_work *work)
         mem_printf("%s%s", given->versions ? given->left_out : "", env->left_out);
     owned_mem char *missing =
         mem_printf("%s%s", given->versions ? given->missing : "", env->missing);
-    if (given->versions)
-        note_moves(work, env);
+    if (given->versions || given->ignored)
+        note_join(work, env);
     note_lines(work, MESSAGE_CHANGED_REQUIREMENT, left_out);
     note_namesakes(work, env);
     note_lines(work, MESSAGE_CHANGED_REQUIREMENT, find_older(work, env));

@@ -25,6 +25,11 @@ uint64_t versions_name_list(const struct describe_list *list, const char *extend
     return hash_u64(text.data, text.len) | 1;
 }
 
+uint64_t versions_name_step(uint64_t base, const char *text)
+{
+    return (base * 31 + hash_u64(text, strlen(text))) | 1;
+}
+
 bool versions_agree(const struct doc_set *a, const struct doc_set *b)
 {
     return doc_choice_is_equal(a->left_out, b->left_out) &&

@@ -10,8 +10,8 @@
 struct versions_basis {
     struct doc_use uses[DOC_USES_MAX];
     size_t use_count;
-    /* for the instructor's tests, the instructor's list alone, and the project's own tests */
-    struct doc_set proposed[3];
+    /* for the instructor's tests, their two `prepared.bases`, and the project's own tests */
+    struct doc_set proposed[4];
     size_t proposed_count;
     bool is_outdated; /* a set contradicts the preparation, which must begin again */
     bool lacks_room;  /* the document takes no further sets, so the plan stays unbound */
@@ -21,6 +21,10 @@ struct versions_basis {
  * instructor's list, if `list` extends that. It and `as_of` may be NULL. */
 uint64_t versions_name_list(const struct describe_list *list, const char *extended, unsigned python,
                             const char *as_of, bool needs_all);
+
+/* Returns the `doc_set.list` of an installation that follows from the list `base` and from `text`.
+ */
+uint64_t versions_name_step(uint64_t base, const char *text);
 
 /* Says whether both lack the same packages, and have the same versions of their common ones. */
 bool versions_agree(const struct doc_set *a, const struct doc_set *b);

@@ -151,12 +151,17 @@ static void hide_module(struct view *self, struct summary_module *module, unsign
 static void hide_project(struct view *self, struct summary_project *project)
 {
     const char **notes = arena_take(self->arena, (project->note_count + 1) * sizeof *notes);
+    const char **codes = arena_take(self->arena, (project->note_count + 1) * sizeof *codes);
     size_t kept = 0;
-    for (size_t i = 0; i < project->note_count; i++)
-        if (!visibility_names_hidden(self->full.grading, self->audience, project->notes[i]))
-            notes[kept++] = project->notes[i];
+    for (size_t i = 0; i < project->note_count; i++) {
+        if (visibility_names_hidden(self->full.grading, self->audience, project->notes[i]))
+            continue;
+        codes[kept] = i < project->note_codes.count ? project->note_codes.items[i] : "";
+        notes[kept++] = project->notes[i];
+    }
     project->notes = notes;
     project->note_count = kept;
+    project->note_codes = (struct doc_words){codes, project->note_codes.count > 0 ? kept : 0};
     project->message = visibility_message(self->full.grading, self->audience, project);
     project->repeated = NULL;
     project->log = NULL;

@@ -8,6 +8,9 @@
 bool str_starts_with(const char *text, const char *prefix);
 bool str_ends_with(const char *text, const char *suffix);
 
+/* Whether `text` has the whole `line`, followed by a line feed. False for an empty `line`. */
+bool str_has_line(const char *text, const char *line);
+
 /* Returns an owned copy, or NULL if `text` is NULL. */
 char *str_dup_or_null(const char *text);
 

@@ -24,11 +24,14 @@
      "extended": the same with the extras of a workflow; null for no more
      "of_job": the same with its lists and groups; null for no more
      "named": the same with the packages in its commands; null for no more
+     "pinned": "full" with "imports" and "given_imports", see describe_given.py; optional
      "unborrowed": the list that is left if the others are from above a linked folder, and fail; or null
      "run": {"paths": [str],        folders of the upload with packages that others of it import
              "env": {str: str}, "tests": [str], "own": {},   see describe_run.py; null for nothing
              "locals": [{}],        like "own", for the other packages of the upload
              "keeps_changes": true, the build's changes to the project's files stay
+             "has_fixed_packages": true,    a student cannot add any
+             "imports": str,        of "pinned", for runner/harness/pins.py
              "command": {…},        see describe_tox_run.py
              "advice": {…}, "build": {…},   see describe_advice.py and describe_build.py
              "unsupported": {…},    see describe_origins.py
@@ -102,14 +105,15 @@ def more_requires(lines):
 def describe(root, args=(), formats=None):
     """`formats` is runner/formats/_survey.py, for an instructor's tests."""
     asked = read_request(args)
-    names, packages, notes = formats.survey_project(root, asked.has_real_runners) if formats else ([], [], [])
+    names, packages, notes, are_all = formats.survey_project(root, asked.has_real_runners) if formats else \
+        ([], [], [], False)
     ini_files = load_files(root, asked.settings)
     if asked.has_real_runners:
         promote_given(ini_files, asked.folder)
     if asked.is_mirror:
         return clean(describe_mirror(root, asked, ini_files))
     rows = parse_items(packages)
-    found = describe_upload(root, lambda project: describe_folder(project, asked, rows, ini_files), asked)
+    found = describe_upload(root, lambda project: describe_folder(project, asked, rows, are_all, ini_files), asked)
     run = dict(found.run, formats=names) if names else found.run
     if asked.paths and "CHOSEN_PATHS" in asked.rules:  # The plugin's are for --lf, which enters every folder.
         run = dict(run, chosen={"paths": asked.paths, "keeps_folders": asked.has_own_command})

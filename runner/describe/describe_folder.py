@@ -8,7 +8,9 @@ from describe_backend import find_metadata
 from describe_build import choose_tag, find_build, name_versions
 from describe_ci import Ci, find_ci, find_import_path, note_options, note_paths, note_script
 from describe_date import find_date, minor_of
-from describe_given import add_displaced, follows_given_list, let_given_decide, put_given_first
+from describe_given import (
+    add_displaced, drop_students_lists, find_pinned, follows_given_list, let_given_decide, put_given_first,
+)
 from describe_lists import add_versions, choose_lists, choose_rules, in_plain_form, keep_own
 from describe_local import source_roots
 from describe_origins import find_unsupported
@@ -62,9 +64,10 @@ def choose_other_pythons(asked: Request, python: PythonChoice, ci: Optional[Ci])
     return [version for version in python.others if version in tested or not tested]
 
 
-def describe_folder(project: Project, asked: Request, packages: List[Row],
+def describe_folder(project: Project, asked: Request, packages: List[Row], are_all: bool,
                     ini_files: List[Dict[str, Any]]) -> Description:
-    """`packages` are the requirements of an instructor's tests, and `ini_files` every testmesh.ini of the upload."""
+    """`packages` are the requirements of the format of an instructor's tests. With `are_all`, that format lets no
+    student add any. `ini_files` are every testmesh.ini of the upload."""
     project.ini_files, project.rules, project.author_rules = ini_files, asked.rules, asked.author_rules
     project.demotes_tests_require = "WEAK_TESTS_REQUIRE" in asked.author_rules and not asked.extras
     project.answers = load_answers(project.top, asked.answers)
@@ -85,9 +88,10 @@ def describe_folder(project: Project, asked: Request, packages: List[Row],
     has_ci = "WORKFLOWS" in asked.rules and rules.is_as_author
     ci = find_ci(project, owner, candidates, asked.packages) if has_ci else None
     lists = choose_lists(owner, rules, tox, ci)
+    are_all = are_all and "STUDENTS_PINS" in asked.rules and follows_given_list(project)
     if asked.given and follows_given_list(project):
         lists = put_given_first(project, lists)
-        lists = add_displaced(project, lists) if "INSTRUCTORS_SET" in asked.rules else lists
+        lists = add_displaced(project, lists) if "INSTRUCTORS_SET" in asked.rules and not are_all else lists
     for each in lists.longest_first() if project.lender else ():
         each.source, each.why = project.lender + ": " + each.source, "the nearest list above the folder"
     own = own_dependencies(project)
@@ -118,8 +122,13 @@ def describe_folder(project: Project, asked: Request, packages: List[Row],
     in_use = python.version or "".join(date.pythons[:1])
     add_versions(project, rules, lists, testmesh, in_use)
     if asked.given:
-        lists = let_given_decide(project, lists)
+        lists = (drop_students_lists if are_all else let_given_decide)(project, lists)
+    if are_all:
+        run["has_fixed_packages"] = True
     plain = in_plain_form(owner, lists)
+    pinned = find_pinned(project, plain.full)
+    if pinned:
+        run["imports"] = pinned.imports
     unsupported = "PACKAGE_ORIGINS" in asked.author_rules and \
         find_unsupported(owner, plain.full or plain.basic, (lists.full or lists.basic).rows)
     if unsupported:
@@ -167,4 +176,4 @@ def describe_folder(project: Project, asked: Request, packages: List[Row],
                                others=choose_other_pythons(asked, python, ci) if follows_wheels else ()),
         date=date, tox=tox.name if tox else None, run=run if any(run.values()) else {}, services=services.wanted,
         settings=quote_settings(project, testmesh, asked.given), questions=list(project.questions.values()),
-        refusal=None if project.questions else refusal, notes=project.notes, facts=project.facts)
+        refusal=None if project.questions else refusal, notes=project.notes, facts=project.facts, pinned=pinned)

@@ -2,19 +2,20 @@
 
 That list becomes the basic one, so it is installed even if the student's lists cannot be. Those may add packages, but
 have no say on a package that the instructor names. Under INSTRUCTORS_SET they have none on its dependencies either.
-Only the node knows those, so it gets the two lists apart, and joins them (runner/env/given_set.h).
+Only the node knows those, so it gets the two lists apart, and joins them (runner/env/given_set.h). Under
+STUDENTS_PINS it then applies the student's pins of the dependencies that the code needs (runner/env/given_pins.h).
 """
 import os
 from dataclasses import replace
-from typing import List, Set
+from typing import List, Optional, Set
 
-from describe_imported import select_imported
+from describe_imported import read_code, read_students_code, select_imported
 from describe_lists import Lists
 from describe_project import Project, abbreviate_list
 from describe_requirements import (
     BASE_FILES, TEST_FILES, ListBuilder, PackageList, find_given_list, has_given_settings, is_given, locate_given,
 )
-from describe_rows import BARE, VERSIONED, Row, package_names
+from describe_rows import BARE, VERSIONED, Row, package_names, valid_names
 from describe_settings import read_settings
 
 
@@ -93,6 +94,28 @@ def keep_given(project: Project, found: PackageList) -> PackageList:
     rows, constraints = (tuple(row for row in each if row.place.is_given) for each in (found.rows, found.constraints))
     return replace(found, rows=rows, constraints=constraints,
                    overrides=found.overrides if is_given(project, "pyproject.toml") else None)
+
+
+def drop_students_lists(project: Project, lists: Lists) -> Lists:
+    """For tests that bring all packages with them, as Gradescope's image does."""
+    given, full = keep_given(project, lists.basic), lists.full or lists.basic
+    listed = package_names(given.rows) | {"pytest"}
+    names = valid_names((*full.rows, *read_displaced(project, full.files).rows)) - listed
+    if names:
+        project.note("as on Gradescope, only the instructor's packages are installed, so the project's list adds none "
+                     "of these: " + abbreviate_list(sorted(names)))
+    sources = list(dict.fromkeys(row.place.source for row in given.rows)) or ["none"]
+    return Lists(replace(given, source=", ".join(sources), why="the instructor's setup.sh names all packages",
+                         is_given=True, is_resolved=None))
+
+
+def find_pinned(project: Project, full: Optional[PackageList]) -> Optional[PackageList]:
+    """Returns the complete list `full` with the imports by which the node chooses among its pins."""
+    if "STUDENTS_PINS" not in project.rules or not full or not full.extends_given:
+        return None
+    imports, given_imports = ("".join(module + "\n" for module in sorted(code.imported))
+                              for code in (read_students_code(project), read_code(project, True)))
+    return replace(full, source=full.source + " with its pins", imports=imports, given_imports=given_imports)
 
 
 def let_given_decide(project: Project, lists: Lists) -> Lists:

@@ -1,12 +1,12 @@
-"""Finds the packages of a list that a student's code uses, so that the rest of a `pip freeze` is not installed."""
+"""Finds the modules and packages that a student's code uses, so that the rest of a `pip freeze` does not count."""
 import ast
 import json
 import os
 import re
-from typing import Dict, List, Set, Tuple
+from typing import Dict, List, NamedTuple, Set, Tuple
 
 from describe_developers import EXTRA_MODULES, list_imports, modules_of, standard_modules
-from describe_project import INPUT_ERRORS, Project, abbreviate_list, strings
+from describe_project import INPUT_ERRORS, Project, abbreviate_list, read_once, strings
 from describe_requirements import is_given
 from describe_tests import SOURCES_MAX, list_sources
 
@@ -21,7 +21,13 @@ ASKED_BY_WORDS = {
 }
 
 
-def read_code(project: Project, path: str) -> str:
+class Code(NamedTuple):
+    texts: List[str]
+    imported: Set[str]  # top-level modules that are neither Python's nor the project's
+    quoted: Set[str]    # modules that strings may name
+
+
+def read_text(project: Project, path: str) -> str:
     text = project.read(path) or ""
     try:
         cells = json.loads(text)["cells"] if path.lower().endswith(".ipynb") else None
@@ -48,16 +54,29 @@ def read_names(text: str) -> Tuple[Set[str], Set[str]]:
     return {name.partition(".")[0] for name in imported}, set(quoted) - {""}
 
 
+def split_module_paths(project: Project) -> List[List[str]]:
+    return [os.path.splitext(re.sub(r"^src/", "", path))[0].split("/") for path in list_sources(project)]
+
+
+def read_code(project: Project, is_instructors: bool) -> Code:
+    """Reads the sources of the instructor, or those of the student."""
+    texts = [read_text(project, path) for path in list_sources(project) if is_given(project, path) == is_instructors]
+    found = list(map(read_names, texts))
+    imported = set().union(*(modules for modules, _ in found)) - {path[0] for path in split_module_paths(project)}
+    quoted = set().union(*(words for _, words in found))
+    return Code(texts, imported - standard_modules(), quoted - standard_modules())
+
+
+@read_once
+def read_students_code(project: Project) -> Code:
+    return read_code(project, False)
+
+
 def select_imported(project: Project, names: Set[str]) -> Dict[str, Set[str]]:
     """Maps each package of `names` that the student's code may use to the modules that it would supply; to none if the
     code uses it without an import. A module of unknown origin may come from any package but a plugin of pytest."""
-    paths = list_sources(project)
-    texts = [read_code(project, path) for path in paths if not is_given(project, path)]
-    found = list(map(read_names, texts))
-    own_paths = [os.path.splitext(re.sub(r"^src/", "", path))[0].split("/") for path in paths]
-    imported = set().union(*(modules for modules, _ in found)) - standard_modules() - {path[0] for path in own_paths}
-    quoted = set().union(*(words for _, words in found)) - standard_modules()
-
+    texts, imported, quoted = read_students_code(project)
+    own_paths = split_module_paths(project)
     used = {name: {module for module in imported if module.lower() in modules_of(name)} or quoted & modules_of(name)
             for name in names}
     unknown = imported.difference(*used.values(), *own_paths)
@@ -66,7 +85,7 @@ def select_imported(project: Project, names: Set[str]) -> Dict[str, Set[str]]:
             if module.lower() in EXTRA_MODULES.get(name, "").split():
                 used[name].add(module)
                 unknown.discard(module)
-    is_blind = len(paths) >= SOURCES_MAX or any(map(DYNAMIC_IMPORT.search, texts))
+    is_blind = len(own_paths) >= SOURCES_MAX or any(map(DYNAMIC_IMPORT.search, texts))
     asked = [pattern for pattern, words in ASKED_BY_WORDS.items() if any(re.search(words, text) for text in texts)]
     for name in [name for name in names if not used[name]]:
         is_plugin = "pytest" in name  # A frozen one may break every test, and the instructor's tests need none.

@@ -96,7 +96,8 @@ def in_plain_form(project: Project, lists: Lists) -> Lists:
     def check(found: PackageList, notes: List[str]) -> PackageList:
         has_origins = "PACKAGE_ORIGINS" in project.rules
         (rows, rejected), (constraints, more) = (
-            check_rows(list(map(yield_torch_index, each)) if has_origins else each, notes, least, title, locate)
+            check_rows(list(map(yield_torch_index, each)) if has_origins else each, notes, least, title, locate,
+                       "STUDENTS_PINS" in project.rules and bool(found.extends_given))
             for each in (found.rows, found.constraints))
         plain = replace(found, rows=rows, constraints=constraints, rejected=rejected + more)
         if has_origins:

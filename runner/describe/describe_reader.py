@@ -119,11 +119,13 @@ def mask_credentials(text: str) -> str:
 
 
 def check_rows(rows: Sequence[Row], notes: List[str], least: Dict[str, str] = LEAST, title: Callable[[str], str] = str,
-               locate: Optional[Callable[[str, str], str]] = None) -> Tuple[Rows, List[Rejection]]:
+               locate: Optional[Callable[[str, str], str]] = None,
+               ignores_pytest: bool = False) -> Tuple[Rows, List[Rejection]]:
     """Returns the distinct rows that an installer may see, in the order of the plain form, and the rejections.
 
     Harmless changes are reported in `notes`. `least` has minimum versions by package. `title` turns a source into its
-    text for messages, and `locate` is Project.locate_item() or the like.
+    text for messages, and `locate` is Project.locate_item() or the like. With `ignores_pytest`, the node only quotes a
+    student's pin of pytest, so that pin stays as it is.
     """
     accepted: Dict[str, Row] = {}
     rejected: List[Rejection] = []
@@ -140,7 +142,8 @@ def check_rows(rows: Sequence[Row], notes: List[str], least: Dict[str, str] = LE
             continue
         if row.words:
             notes.append("%s: %s" % (place, row.words))
-        if row.name in least and is_too_old(row.versions, least[row.name]):
+        is_quoted = ignores_pytest and row.name == "pytest" and not row.place.is_given
+        if row.name in least and not is_quoted and is_too_old(row.versions, least[row.name]):
             row = raise_version(row, least[row.name], place, notes)
         if row.name or row.text == PRE:
             accepted[write_row(row)] = row

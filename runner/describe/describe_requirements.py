@@ -113,10 +113,12 @@ class PackageList:
     overrides: Optional[Rows] = None    # these two come from describe_uv.py
     is_resolved: Optional[bool] = None
     has_torch_builds: Optional[bool] = None  # see describe_origins.py
-    is_given: Optional[bool] = None          # these four come from describe_given.py, for runner/env/describe.h
+    is_given: Optional[bool] = None          # these six come from describe_given.py, for runner/env/describe.h
     extends_given: Optional[bool] = None
     is_guessed: Optional[bool] = None
     supplies: Optional[str] = None
+    imports: Optional[str] = None
+    given_imports: Optional[str] = None
     rejected: List[Rejection] = field(default_factory=list)  # see describe_reader.py
 
     def list_locks(self) -> Set[str]:
@@ -195,7 +197,10 @@ class ListBuilder:
             if row.is_include and not target and row.value.startswith("..") and is_given(self.project, name):
                 self.project.note("%s line %d: the instructor's list is read at the project's top, so it cannot "
                                   "include a file above; list those packages in it" % (name, row.place.number))
-            if target:
+            if row.is_include and not target and is_students_include(self.project, name, row):
+                self.project.note("%s line %d: `%s` is left out, because the project has no such file" % (
+                    title_of(self.project, name), row.place.number, row.text))
+            elif target:
                 self.put_file(target, depth + 1, into_constraints or row.option in CONSTRAINT_OPTIONS)
             elif not row.is_self:  # This keeps an unresolved include, which describe_reader.py refuses later.
                 self.put([row], name, has_numbers=True, into_constraints=into_constraints)
@@ -503,6 +508,12 @@ def find_former_neighbour(project: Project, name: str, target: str) -> Optional[
     steps = ("", "tests", "test") if is_moved else ("", "..")
     return find_given_list(project, [os.path.normpath(os.path.join(folder, step, target.replace("\\", "/")))
                                      for step in steps])
+
+
+def is_students_include(project: Project, name: str, row: Row) -> bool:
+    """Whether the instructor's list `name` includes the student's, which a student without packages may lack."""
+    return "STUDENTS_PINS" in project.rules and row.option not in CONSTRAINT_OPTIONS and is_given(project, name) and \
+        os.path.normpath(os.path.join(os.path.dirname(name), row.value)) == BASE_FILES[0]
 
 
 def from_requirements_files(project: Project, lines: ListBuilder) -> Found:

@@ -47,6 +47,7 @@ class Description(NamedTuple):
     notes: List[str]
     facts: Sequence[str] = ()
     unborrowed: Optional[PackageList] = None
+    pinned: Optional[PackageList] = None
 
 
 def list_as_json(found: Optional[PackageList]) -> Optional[Dict[str, Any]]:
@@ -69,6 +70,7 @@ def as_json(found: Description) -> Dict[str, Any]:
         "grouped": list_as_json(lists.grouped), "extended": list_as_json(lists.extended), "is_locked": found.is_locked,
         "of_job": list_as_json(lists.of_job), "named": list_as_json(lists.named),
         "unborrowed": list_as_json(found.unborrowed),
+        **({"pinned": list_as_json(found.pinned)} if found.pinned else {}),
 
         "requires_python": python.requires, "python": python.version or None, "is_python_wish": python.is_wish,
         "other_pythons": list(python.others), "as_of": found.date.day, "is_date_open": found.date.is_open,

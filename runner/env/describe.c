@@ -87,6 +87,8 @@ static struct describe_list take_list(const json_t *from)
         .extends_given = json_in_bool(from, "extends_given", false),
         .is_guessed = json_in_bool(from, "is_guessed", false),
         .supplies = mem_strdup(json_in_str(from, "supplies", "")),
+        .imports = mem_strdup(json_in_str(from, "imports", "")),
+        .given_imports = mem_strdup(json_in_str(from, "given_imports", "")),
         .has_torch_builds = json_in_bool(from, "has_torch_builds", false),
         .mirror = take_json(json_object_get(from, "mirror"), JSON_OBJECT),
         .source = mem_strndup(json_in_str(from, "source", "none"), NOTE_MAX),
@@ -114,6 +116,8 @@ static void free_list(struct describe_list *self)
     free(self->constraints);
     free(self->overrides);
     free(self->supplies);
+    free(self->imports);
+    free(self->given_imports);
     free(self->mirror);
     free(self->source);
     free(self->why);
@@ -183,7 +187,8 @@ int describe_decode(struct describe *self, const char *json, size_t len, struct 
     self->is_python_unmet = json_in_bool(root, "is_python_unmet", false);
     self->pytest_config = dup_or_null(json_object_get(root, "pytest"), "config_file");
     static const char *const keys[LIST_KINDS] = {
-        NULL, "named", "of_job", "extended", "grouped", "full", "requirements", "unborrowed"};
+        NULL,      "pinned", "named",        "of_job",    "extended",
+        "grouped", "full",   "requirements", "unborrowed"};
     for (size_t kind = LIST_NONE + 1; kind < LIST_KINDS; kind++)
         if (json_is_object(json_object_get(root, keys[kind])))
             self->lists[kind] = take_list(json_object_get(root, keys[kind]));

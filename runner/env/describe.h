@@ -44,6 +44,7 @@ struct describe_row {
 /* A project's alternative lists of packages, the longest first. */
 enum list_kind {
     LIST_NONE,
+    LIST_PINNED,   /* a student's LIST_FULL, and the pins in it that count (given_pins.h) */
     LIST_NAMED,    /* and the packages in its workflow's commands */
     LIST_OF_JOB,   /* and the lists and groups of its workflow */
     LIST_EXTENDED, /* and the extras of its workflow */
@@ -54,13 +55,17 @@ enum list_kind {
     LIST_KINDS
 };
 
-/* Returns the number that plans store. LIST_NAMED came after the others had their numbers. */
+/* Returns the number that plans store. It follows the order in which the lists were introduced. */
 static inline uint32_t list_number(enum list_kind kind)
 {
-    return kind == LIST_NONE ? 0 : kind == LIST_NAMED ? LIST_OWN : kind - 1;
+    static const uint32_t numbers[LIST_KINDS] = {
+        [LIST_OF_JOB] = 1, [LIST_EXTENDED] = 2, [LIST_GROUPED] = 3, [LIST_FULL] = 4,
+        [LIST_BASIC] = 5,  [LIST_OWN] = 6,      [LIST_NAMED] = 7,   [LIST_PINNED] = 8};
+    return numbers[kind];
 }
 
-/* Says whether such a list is installed completely or else passed over, in any mode. */
+/* Says whether such a list is passed over if it fails, in any mode. Apart from LIST_PINNED, whose
+ * pins may be dropped one by one, it is installed completely or not at all. */
 static inline bool list_is_optional(enum list_kind kind) { return kind < LIST_FULL; }
 
 /* A list of what is needed. */
@@ -73,6 +78,8 @@ struct describe_list {
     bool extends_given;    /* it counts only as given_set.h joins it with LIST_BASIC */
     bool is_guessed;       /* then all that it adds was picked from a student's replaced file */
     char *supplies;        /* then lines "PACKAGE MODULE…": it is wanted only for these modules */
+    /* Of LIST_PINNED: the modules that the student's code and the instructor's tests import */
+    char *imports, *given_imports;
     bool has_torch_builds; /* it has versions such as 2.5.1+cpu, which may lose that label */
     char *mirror;       /* likewise; or NULL */
     char *source;       /* "requirements.txt", "pyproject.toml [dependency-groups] test", "none" */

@@ -620,6 +620,14 @@ void env_cancel(struct env_ticket *ticket_owned)
     start_queued(self);
 }
 
+const char *env_store_read_graph(struct env_store *self, const struct env *env)
+{
+    struct entry *entry = env_entry_find(self, env->key);
+    if (entry != NULL && entry->graph.len == 0)
+        packages_list_graph(env, &entry->graph);
+    return entry != NULL ? buf_str(&entry->graph) : "";
+}
+
 void env_release(struct env_store *self, const struct env *env)
 {
     struct entry *entry = env_entry_find(self, env->key);

@@ -319,6 +319,10 @@ void env_store_distrust(struct env_store *self);
  * pytest stays as it is. */
 void env_store_note_no_start(struct env_store *self, const struct env *env);
 
+/* Returns the graph (graph.h) of a held environment, borrowed until its release. The first call
+ * reads the metadata of its packages. */
+const char *env_store_read_graph(struct env_store *self, const struct env *env);
+
 /* Runs pytest without tests in `env`, and calls env_store_note_no_start() if that fails. Then it
  * calls `done` from the loop, unless the store is about to be freed. `is_sound` is false if the node
  * or the folder is damaged. */

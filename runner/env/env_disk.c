@@ -45,6 +45,7 @@ void env_entry_free(struct env_store *self, struct entry *entry)
     }
     for (size_t i = 0; i < countof(entry->texts); i++)
         free(entry->texts[i]);
+    buf_fini(&entry->graph);
     env_wish_fini(&entry->wish);
     omitted_fini(&entry->omitted);
     free(entry->dir);

@@ -81,6 +81,7 @@ struct entry {
     struct entry *home;     /* whose folder serves; NULL: its own does */
     struct env env;         /* READY; its texts are owned by `texts` */
     char *texts[4];
+    struct buf graph; /* READY; empty until it is asked for */
     char pytest[64];
     struct omitted omitted; /* READY */
     bool is_portable; /* READY: its own folder may go to other machines */

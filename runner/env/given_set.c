@@ -15,29 +15,15 @@
 struct joining {
     const struct given_set *set;
     struct opt_list ignored; /* the packages whose versions the student has chosen in vain */
+    struct buf *pins;        /* those lines */
     struct opt_list needless;
     bool frees_plugins; /* A plugin that was pinned for another pytest may break every test. */
 };
 
-static bool has_line(const char *text, const char *line)
-{
-    size_t len = strlen(line);
-    for (const char *at = text; (at = strstr(at, line)) != NULL; at += len)
-        if ((at == text || at[-1] == '\n') && at[len] == '\n')
-            return true;
-    return false;
-}
-
-/* Returns the package of a requirement, owned; "" for an option. */
-static char *copy_name(const char *line)
-{
-    return mem_strndup(line, *line == '-' ? 0 : strcspn(line, "[<>=!~ "));
-}
-
 static bool has_other_version(const struct given_set *set, const char *line)
 {
     owned_mem char *bare = mem_strndup(line, strcspn(line, " "));
-    return strpbrk(bare, "<>=") && !has_line(set->versions, bare);
+    return strpbrk(bare, "<>=") && !str_has_line(set->versions, bare);
 }
 
 static bool has_other_pytest(const struct given_set *set, const char *lines, const char *given)
@@ -45,7 +31,7 @@ static bool has_other_pytest(const struct given_set *set, const char *lines, con
     owned_mem char *text = mem_strdup(lines);
     for (char *rest = text; rest && *rest != '\0';) {
         const char *line = strsep(&rest, "\n");
-        if (requirements_have(line, "pytest") && !has_line(given, line) &&
+        if (requirements_have(line, "pytest") && !str_has_line(given, line) &&
             has_other_version(set, line))
             return true;
     }
@@ -76,11 +62,11 @@ static void put_students(struct joining *self, const char *lines, const char *gi
     owned_mem char *text = copy_without_hashes(lines);
     for (char *rest = text; rest && *rest != '\0';) {
         const char *line = strsep(&rest, "\n");
-        if (*line == '\0' || has_line(given, line) || has_line(REQUIREMENTS_PRE, line))
+        if (*line == '\0' || str_has_line(given, line) || str_has_line(REQUIREMENTS_PRE, line))
             continue;
-        owned_mem char *name = copy_name(line);
+        owned_mem char *name = requirements_copy_name(line);
         bool is_in_set = is_decided(self->set, name);
-        if (!is_in_set && *name != '\0' && has_line(self->set->needless, name)) {
+        if (!is_in_set && *name != '\0' && str_has_line(self->set->needless, name)) {
             opt_list_add(&self->needless, name);
             continue;
         }
@@ -88,44 +74,57 @@ static void put_students(struct joining *self, const char *lines, const char *gi
             buf_printf(out, "%s\n", line);
             continue;
         }
-        if (has_other_version(self->set, line))
+        if (has_other_version(self->set, line)) {
             opt_list_add(&self->ignored, name);
+            buf_printf(self->pins, "%s%s\n", name, line + strcspn(line, "<>=!~ "));
+        }
         const char *marker = strstr(line, " ; ");
         if (are_requirements && (!is_in_set || line[strlen(name)] == '['))
             buf_printf(out, "%.*s%s\n", (int)strcspn(line, "<>=!~ "), line, marker ? marker : "");
     }
 }
 
-static void put_pins(const struct given_set *self, const char *requirements, struct buf *pins,
-                     struct buf *preferred)
+void given_set_put_available(const struct given_set *self, const char *versions, struct buf *out)
 {
-    owned_mem char *text = mem_strdup(self->versions);
+    owned_mem char *text = mem_strdup(versions);
     owned_mem char *lost = mem_printf(" %s,", self->lost);
     for (char *rest = text; rest && *rest != '\0';) {
         const char *pin = strsep(&rest, "\n");
-        owned_mem char *name = copy_name(pin);
         owned_mem char *word = mem_printf(" %s,", pin);
-        if (strstr(lost, word))
-            continue;
-        buf_printf(preferred, "%s\n", pin);
-        if (requirements_have(requirements, name) && !has_line(requirements, pin))
+        if (!strstr(lost, word))
+            buf_printf(out, "%s\n", pin);
+    }
+}
+
+static void put_pins(const char *versions, const char *requirements, struct buf *pins)
+{
+    owned_mem char *text = mem_strdup(versions);
+    for (char *rest = text; rest && *rest != '\0';) {
+        const char *pin = strsep(&rest, "\n");
+        owned_mem char *name = requirements_copy_name(pin);
+        if (requirements_have(requirements, name) && !str_has_line(requirements, pin))
             buf_printf(pins, "%s\n", pin);
     }
 }
 
-/* Appends a line with `words` and the distinct `names`, unless there are none. Sorts them. */
-static void put_note(const char *words, struct opt_list *names, struct buf *out)
+void given_put_note(const char *words, const struct opt_list *items, struct buf *notes)
 {
     size_t count = 0;
-    if (names->count == 0)
+    if (items->count == 0)
         return;
-    qsort(names->items, names->count, sizeof *names->items, str_compare_items);
-    for (size_t i = 0; i < names->count; i++)
-        if ((i == 0 || strcmp(names->items[i - 1], names->items[i]) != 0) && ++count <= NAMES_SHOWN)
-            buf_printf(out, "%s%s", i == 0 ? words : ", ", names->items[i]);
+    for (size_t i = 0; i < items->count; i++)
+        if ((i == 0 || strcmp(items->items[i - 1], items->items[i]) != 0) && ++count <= NAMES_SHOWN)
+            buf_printf(notes, "%s%s", i == 0 ? words : ", ", items->items[i]);
     if (count > NAMES_SHOWN)
-        buf_printf(out, " and %zu more", count - NAMES_SHOWN);
-    buf_putc(out, '\n');
+        buf_printf(notes, " and %zu more", count - NAMES_SHOWN);
+    buf_putc(notes, '\n');
+}
+
+static void put_note(const char *words, struct opt_list *names, struct buf *notes)
+{
+    if (names->count > 0)
+        qsort(names->items, names->count, sizeof *names->items, str_compare_items);
+    given_put_note(words, names, notes);
 }
 
 static const char *skip_pre(const char *lines)
@@ -143,27 +142,30 @@ void given_set_join(const struct given_set *self, struct given_lists student,
         &(struct given_lists){requirements, constraints, self->lists.overrides};
     owned_buf pins = BUF_INIT;
     owned_buf kept = BUF_INIT;
-    owned_buf added = BUF_INIT;
     owned_buf reasons = BUF_INIT;
     struct joining joining = {
         .set = self,
+        .pins = &out->ignored,
         .frees_plugins = has_other_pytest(self, student.requirements, given->requirements) ||
                          has_other_pytest(self, student.constraints, given->constraints)};
     omitted_apply((struct omitted_lists){skip_pre(given->requirements), given->constraints},
                   self->missing, &kept, &out->constraints, &reasons);
-    put_pins(self, buf_str(&kept), &pins, &out->preferred);
+    given_set_put_available(self, self->versions, &out->preferred);
+    put_pins(buf_str(&out->preferred), buf_str(&kept), &pins);
     buf_printf(&out->fixed, "%s%s%s", buf_str(&pins), buf_str(&kept), buf_str(&out->constraints));
     buf_puts(&out->overrides, given->overrides);
-    put_students(&joining, student.requirements, given->requirements, true, &added);
+    put_students(&joining, student.requirements, given->requirements, true, &out->added);
     put_students(&joining, student.constraints, given->constraints, false, &out->constraints);
     put_students(&joining, student.overrides, given->overrides, false, &out->overrides);
     bool has_pre = str_starts_with(student.requirements, REQUIREMENTS_PRE);
     buf_printf(&out->requirements, "%s%s%s%s", has_pre ? REQUIREMENTS_PRE : "", buf_str(&pins),
-               buf_str(&kept), buf_str(&added));
-    out->adds = !requirements_have_only(buf_str(&added), "pytest");
-    put_note("the instructor's list comes first, so the project's own versions of these packages "
-             "are ignored: ",
-             &joining.ignored, &out->notes);
+               buf_str(&kept), buf_str(&out->added));
+    out->adds = !requirements_have_only(buf_str(&out->added), "pytest");
+    if (!self->counts_pins)
+        put_note(
+            "the instructor's list comes first, so the project's own versions of these packages "
+            "are ignored: ",
+            &joining.ignored, &out->notes);
     if (out->adds && (strstr(student.requirements, HASH) || strstr(student.constraints, HASH)))
         buf_puts(&out->notes, "no hashes are checked, because the project adds packages to the "
                               "instructor's list\n");
@@ -174,14 +176,28 @@ void given_set_join(const struct given_set *self, struct given_lists student,
     opt_list_fini(&joining.needless);
 }
 
+void given_set_note_added(const char *set_versions, const char *added, const char *versions,
+                          struct buf *notes)
+{
+    struct opt_list names = {0};
+    owned_mem char *text = mem_strdup(added);
+    for (char *rest = text; rest && *rest != '\0';) {
+        owned_mem char *name = requirements_copy_name(strsep(&rest, "\n"));
+        if (requirements_have(versions, name) && !requirements_have(set_versions, name))
+            opt_list_add(&names, name);
+    }
+    put_note("the project adds these packages to the instructor's: ", &names, notes);
+    opt_list_fini(&names);
+}
+
 void given_set_note_moves(const char *set_versions, const char *versions, struct buf *notes)
 {
     struct opt_list moved = {0};
     owned_mem char *text = mem_strdup(versions);
     for (char *rest = text; rest && *rest != '\0';) {
         const char *pin = strsep(&rest, "\n");
-        owned_mem char *name = copy_name(pin);
-        if (requirements_have(set_versions, name) && !has_line(set_versions, pin))
+        owned_mem char *name = requirements_copy_name(pin);
+        if (requirements_have(set_versions, name) && !str_has_line(set_versions, pin))
             opt_list_add(&moved, pin);
     }
     put_note("beside the project's own packages, these have other versions than with the "
@@ -193,7 +209,8 @@ void given_set_note_moves(const char *set_versions, const char *versions, struct
 void given_join_fini(struct given_join *self)
 {
     struct buf *const all[] = {&self->requirements, &self->constraints, &self->overrides,
-                               &self->fixed,        &self->preferred,   &self->notes};
+                               &self->fixed,        &self->preferred,   &self->notes,
+                               &self->ignored,      &self->added};
     for (size_t i = 0; i < countof(all); i++)
         buf_fini(all[i]);
 }

@@ -10,6 +10,7 @@
 #define ENV_GIVEN_SET_H
 
 #include "proto/base/buf.h"
+#include "proto/base/opt.h"
 
 #include <stdbool.h>
 
@@ -25,6 +26,7 @@ struct given_set {
     const char *missing;      /* as in struct env */
     const char *needless;     /* a line for each other package whose modules the set supplies */
     const char *lost;         /* versions that the index no longer has, with ", " between them */
+    bool counts_pins;         /* given_pins.h takes up the ignored pins, and writes their note */
 };
 
 /* Zero it before use. */
@@ -33,12 +35,25 @@ struct given_join {
     struct buf fixed;     /* the lines among them that come from the instructor's list */
     struct buf preferred; /* the set without the lost versions */
     struct buf notes;     /* for the student, a line each */
+    struct buf ignored;   /* the student's dropped pins, as constraints */
+    struct buf added;     /* the student's lines among `requirements` */
     bool adds;            /* the student asks for something that the set may lack */
 };
 
 /* `student` may also have the instructor's lines. */
 void given_set_join(const struct given_set *self, struct given_lists student,
                     struct given_join *out);
+
+/* Appends the lines of `versions` that are not among the set's lost ones. */
+void given_set_put_available(const struct given_set *self, const char *versions, struct buf *out);
+
+/* Appends a note on the packages of the lines `added` that `versions` has and the set lacks. */
+void given_set_note_added(const char *set_versions, const char *added, const char *versions,
+                          struct buf *notes);
+
+/* Appends a line with `words` and the first ten distinct `items`, unless there are none. Equal
+ * items must be neighbours. */
+void given_put_note(const char *words, const struct opt_list *items, struct buf *notes);
 
 /* Appends a note if `versions` has other versions of the set's packages. */
 void given_set_note_moves(const char *set_versions, const char *versions, struct buf *notes);

@@ -131,6 +131,12 @@ void omitted_apply(struct omitted_lists wanted, const char *lines, struct buf *r
     set_fini(&omitted);
 }
 
+bool omitted_has_constraint(const char *lines, const char *constraint)
+{
+    owned_mem char *line = format_line(constraint, CONSTRAINT);
+    return str_has_line(lines, line);
+}
+
 bool omitted_is_expired(const struct omitted *self, uint64_t now_ms)
 {
     return self->lines.len > 0 &&

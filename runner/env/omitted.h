@@ -44,6 +44,9 @@ void omitted_find(struct omitted_lists wanted, struct omitted_lists kept, struct
 void omitted_apply(struct omitted_lists wanted, const char *lines, struct buf *requirements,
                    struct buf *constraints, struct buf *notes);
 
+/* Whether the record `lines` has dropped this constraint. */
+bool omitted_has_constraint(const char *lines, const char *constraint);
+
 /* Whether the record has reached the age OMITTED_LIFE_MS, or the clock was set back to before
  * `found_ms`. An empty record never expires. */
 bool omitted_is_expired(const struct omitted *self, uint64_t now_ms);

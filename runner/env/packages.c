@@ -3,10 +3,14 @@
 
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
+#include "runner/env/graph.h"
 #include "runner/env/requirements.h"
 
 #include <dirent.h>
 #include <string.h>
+#include <sys/stat.h>
+
+#define GRAPH_READ_MAX ((size_t)16 << 20)
 
 static const char ending[] = ".dist-info";
 
@@ -54,6 +58,40 @@ void packages_list_pins(const struct env *env, struct buf *out)
     owned_buf list = BUF_INIT;
     packages_list(env, &list);
     requirements_put_pins(buf_str(&list), out);
+}
+
+/* A build script may have left anything in the folder, such as a pipe. */
+static void read_info(const char *folder, const char *name, size_t *budget, struct buf *out)
+{
+    owned_mem char *path = mem_printf("%s/%s", folder, name);
+    struct stat st;
+    if (lstat(path, &st) == 0 && S_ISREG(st.st_mode) && (size_t)st.st_size <= *budget &&
+        file_read(path, *budget, out, NULL) == 0)
+        *budget -= out->len;
+}
+
+void packages_list_graph(const struct env *env, struct buf *out)
+{
+    struct dirent **names = NULL;
+    size_t budget = GRAPH_READ_MAX;
+    owned_mem char *site = mem_printf("%s%s", env->dir, env->site_packages + strlen(env->root));
+    int count = scandir(site, &names, NULL, alphasort);
+    for (int i = 0; i < count; i++) {
+        owned_mem char *folder = mem_printf("%s/%s", site, names[i]->d_name);
+        owned_buf pin = BUF_INIT;
+        owned_buf name = BUF_INIT;
+        owned_buf metadata = BUF_INIT;
+        owned_buf record = BUF_INIT;
+        packages_put(names[i]->d_name, &pin);
+        free(names[i]);
+        requirements_put_name(buf_str(&pin), &name);
+        if (!requirements_is_name(buf_str(&name)))
+            continue;
+        read_info(folder, "METADATA", &budget, &metadata);
+        read_info(folder, "RECORD", &budget, &record);
+        graph_put_package(buf_str(&name), buf_str(&metadata), buf_str(&record), out);
+    }
+    free(names);
 }
 
 /* A namespace package has no __init__.py, and other packages add to it. */

@@ -13,6 +13,10 @@ void packages_list(const struct env *env, struct buf *out);
 /* Like packages_list(), but with normalised lines (requirements.h) and without the comment. */
 void packages_list_pins(const struct env *env, struct buf *out);
 
+/* Appends the environment's graph (graph.h). Blocks while it reads at most 16 MiB, so ask
+ * env_store_read_graph(), which keeps the result. */
+void packages_list_graph(const struct env *env, struct buf *out);
+
 /* Appends "name==version" for a folder name such as "six-1.16.0.dist-info", and nothing for any
  * other name. No I/O. */
 void packages_put(const char *folder, struct buf *out);

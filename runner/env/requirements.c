@@ -85,8 +85,7 @@ int requirements_check(const char *text, struct err *err)
     return 0;
 }
 
-/* Appends the normalised name with which `text` begins. */
-static void put_name(const char *text, struct buf *out)
+void requirements_put_name(const char *text, struct buf *out)
 {
     const unsigned char *name = (const unsigned char *)text;
     for (size_t i = 0, len = strspn(text, WORD_CHARS); i < len; i++)
@@ -100,8 +99,8 @@ bool requirements_name_same_package(const char *a, const char *b)
 {
     owned_buf name_a = BUF_INIT;
     owned_buf name_b = BUF_INIT;
-    put_name(a, &name_a);
-    put_name(b, &name_b);
+    requirements_put_name(a, &name_a);
+    requirements_put_name(b, &name_b);
     return strcmp(buf_str(&name_a), buf_str(&name_b)) == 0;
 }
 
@@ -113,7 +112,7 @@ void requirements_put_pins(const char *text, struct buf *out)
         if (!isalnum(name[0]) || !begins(&line, len, "==") || !isdigit(name[len + 2]) ||
             len + 2 + strspn(line.text + len + 2, WORD_CHARS "+!") != line.len)
             continue;
-        put_name(line.text, out);
+        requirements_put_name(line.text, out);
         buf_append(out, line.text + len, line.len - len);
         buf_putc(out, '\n');
     }
@@ -136,6 +135,11 @@ bool requirements_pins_agree(const char *a, const char *b)
 bool requirements_is_name(const char *text)
 {
     return *text != '\0' && *text != '-' && text[strspn(text, NAME_CHARS)] == '\0';
+}
+
+char *requirements_copy_name(const char *line)
+{
+    return mem_strndup(line, *line == '-' ? 0 : strcspn(line, "[<>=!~ "));
 }
 
 bool requirements_have(const char *text, const char *name)

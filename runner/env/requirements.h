@@ -25,6 +25,9 @@ int requirements_check(const char *text, struct err *err) ERR_CHECKED;
 /* Appends the lines NAME==VERSION of any text in plain form, and skips all other lines. */
 void requirements_put_pins(const char *text, struct buf *out);
 
+/* Appends the normalised name with which any `text` begins. */
+void requirements_put_name(const char *text, struct buf *out);
+
 /* Whether two results of requirements_put_pins() have the same version of each common package. */
 bool requirements_pins_agree(const char *a, const char *b);
 
@@ -32,6 +35,9 @@ bool requirements_pins_agree(const char *a, const char *b);
 
 /* Whether `text` is a name in plain form, and nothing else. For any text. */
 bool requirements_is_name(const char *text);
+
+/* Returns the package of one line, owned; "" for an option. */
+char *requirements_copy_name(const char *line);
 
 /* Whether a distribution is asked for; `name` as it stands there ("pytest"). */
 bool requirements_have(const char *text, const char *name);

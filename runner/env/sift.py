@@ -292,7 +292,10 @@ def sift(inputs: str, folder: str, command: List[str]) -> Dict[str, object]:
     # of the packages that depend on those.
     search.why.update((line, error) for line in lines
                       if line.is_constraint and "==" in line.text and line.name in failed_builds(error))
-    kept = fixed + search.fit([line for line in lines if line not in search.why])
+    # A student's pins are in order of priority, which the errors of installers do not respect.
+    are_pins = len(must_stay) > 1 and all(line.is_constraint for line in lines)
+    fit = search.fit_by_halves if are_pins else search.fit
+    kept = fixed + fit([line for line in lines if line not in search.why])
     dropped = [line for line in lines if line in search.why and line not in kept]
     from_index = any(NO_FILE.search(" ".join(search.why[line].split()))
                      for line in dropped if line.name not in no_build)

@@ -89,6 +89,7 @@ class Found(NamedTuple):
     written: Mapping[str, bytes] = {}  # new files, or new contents
     data: Any = None                 # JSON for all jobs, and for survey_project(): no answers
     packages: Sequence[str] = ()     # requirement lines
+    has_all_packages: bool = False   # The original grader installs no list of a student.
     solution: Mapping[str, bytes] = {}  # the files of a model solution; one that the instructor names wins
     submission: str = ""             # the folder for the student's files
     starters: Sequence[str] = ()     # files and folders that do not replace the student's

@@ -31,8 +31,11 @@ PLAIN_CALLS = {"discover", "JSONTestRunner", "run", "TestLoader", "open", "close
 PLAIN_IMPORTS = {"unittest", "gradescope_utils", "os", "sys", "json", "__future__"}
 PLAIN_COMMAND = re.compile(r"""(set\s+[-+][\w\s-]+ | (echo|ls|pwd)\b[^>|;&`(]*
                                 | mkdir\s+(-p\s+)?/autograder/results/? | cd\s+/autograder/source/?)""", re.VERBOSE)
+STARTS = r"(\S*/)?python[\d.]*\s+(-[uB]\s+)*(/autograder/source/|\./)?%s(\s*>\s*\S*/results\.json)?"  # run_tests.py
 # Commands of setup.sh that read_setup() accounts for, or that have no lasting effect.
 HANDLED_COMMAND = re.compile(r"(echo|cd|set|apt(-get)?( -\S+)* (update|install|clean))\b|" + _shell.PIP.pattern)
+# A package or line of setup.sh that is not installed or run here, and may give Gradescope's Python a module.
+MAY_BE_FOR_PYTHON = re.compile(r"(?i)^python|pip|conda|mamba|poetry|\buv\b|setup\.py|\.sh\b|\$|\.txt|\.whl")
 SHOWN_MAX = 80
 
 
@@ -173,6 +176,15 @@ def choose_route(tree: Tree) -> Route:
     return route._replace(why={SCRIPT: "testmesh.ini says so", TESTS: ""}.get(setting, route.why))
 
 
+def list_lines(tree: Tree, script: str) -> list[str]:
+    return list(map(str.strip, re.sub(r"(^|\s)#.*", "", tree.text(script), flags=re.MULTILINE).split("\n")))
+
+
+def is_template_line(line: str, starts: str) -> bool:
+    """`starts` is the pattern for the line that starts the tests."""
+    return bool(not line or list_copied(line) or PLAIN_COMMAND.fullmatch(line) or re.fullmatch(starts, line))
+
+
 def read_script(tree: Tree, script: str) -> Route:
     """Analyses run_autograder, and returns the route that applies unless testmesh.ini chooses one."""
     runner = read_runner(tree)
@@ -182,16 +194,15 @@ def read_script(tree: Tree, script: str) -> Route:
         return Route(script, "it is not at the top of the tests")
     reasons = [runner.deviation]
     replaced: list[str] = []
-    starts = r"(\S*/)?python[\d.]*\s+(-[uB]\s+)*(/autograder/source/|\./)?%s(\s*>\s*\S*/results\.json)?" % re.escape(
-        runner.path)
+    starts = STARTS % re.escape(runner.path)
     helpers = [path for path in tree.paths if path.endswith(".py") and path != runner.path
                and path not in (runner.modules or ()) and
                not path.startswith((runner.folder or "/", "gradescope_utils/"))]
-    lines = list(map(str.strip, re.sub(r"(^|\s)#.*", "", tree.text(script), flags=re.MULTILINE).split("\n")))
+    lines = list_lines(tree, script)
     route = follow_script(Route(script), lines, starts)
     for line in lines:
         copied = list_copied(line)
-        if not (copied or not line or PLAIN_COMMAND.fullmatch(line) or re.fullmatch(starts, line)):
+        if not is_template_line(line, starts):
             reasons.insert(0, "it has the line %s" % shorten(line))
             route = Route(script)
             break
@@ -282,20 +293,33 @@ def read_beside(tree: Tree, script: str, name: str) -> str:
     return tree.text(path) if path in tree.paths else ""
 
 
+def find_enclosing(tree: Tree, name: str) -> str:
+    """Returns the outermost file `name` whose folder has all test modules; or ""."""
+    return min((path for path in tree.paths if posixpath.basename(path) == name and
+                all(module.startswith(path[:-len(name)]) for module in tree.modules)), key=len, default="")
+
+
 def list_compilers(tree: Tree) -> set[str]:
     return {name for text in list_python(tree).values() for name in COMPILES.findall(text)}
 
 
-def read_setup(tree: Tree, script: str) -> tuple[list[str], list[str]]:
-    """Returns the requirement lines that setup.sh and `script` would install, and warnings. setup.sh is never run, so
-    the warnings name its other effects."""
-    setup = read_beside(tree, script, "setup.sh")
-    installs = _shell.list_installs(list(_shell.split_commands(setup + "\n" + read_beside(tree, script, SCRIPT))))
+class Setup(NamedTuple):
+    packages: list[str]  # requirement lines
+    warnings: list[str]
+    is_complete: bool    # Gradescope has no further package for Python, not even from a student's list.
+
+
+def read_setup(tree: Tree, script: str) -> Setup:
+    """Returns the packages that setup.sh and run_autograder would install. setup.sh is never run, so the warnings name
+    its other effects."""
+    anchor = script or find_enclosing(tree, "setup.sh")
+    setup = read_beside(tree, anchor, "setup.sh")
+    installs = _shell.list_installs(list(_shell.split_commands(setup + "\n" + read_beside(tree, anchor, SCRIPT))))
     names = [re.sub(r"^/autograder/(source/)?|^source/", "", name) for name in installs.files]
     for name in dict.fromkeys(["requirements.txt", *names]):
-        text = read_beside(tree, script, name)
+        text = read_beside(tree, anchor, name)
         # The usual detection already reads a requirements.txt at the top.
-        if name != "requirements.txt" or "/" in script:
+        if name != "requirements.txt" or "/" in anchor:
             if not text and name == "requirements.txt":
                 continue
             for line in text.split("\n") if text else [name]:
@@ -315,7 +339,10 @@ def read_setup(tree: Tree, script: str) -> tuple[list[str], list[str]]:
     if any(map(IMPORTS_UTILS.search, list_python(tree).values())) and not any(
             "/gradescope_utils/" in "/" + path for path in tree.paths):
         packages.append("gradescope-utils")
-    return packages, warnings
+    starts = STARTS % re.escape(posixpath.basename(read_runner(tree).path))
+    is_template = not script or all(is_template_line(line, starts) for line in list_lines(tree, script))
+    may_lack = any(map(MAY_BE_FOR_PYTHON.search, skipped + rest))
+    return Setup(packages, warnings, bool(setup) and is_template and not may_lack)
 
 
 def has_home() -> bool:

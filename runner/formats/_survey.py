@@ -5,7 +5,7 @@ The survey also rewrites the files that projects will get. Expected answers move
 a job deletes before any student code runs. It contains:
 
     formats.json   {"formats": {NAME: {"data", "is_isolated"}}, "modules": {PATH: number}, "given": [PATH],
-                    "packages": [str], "has_real_runners": bool, or missing for false,
+                    "packages": [str], "has_all_packages": bool and "has_real_runners": bool, each missing for false,
                     "runs": [[the PATHs of a complete run, in its order]], or missing}
     NUMBER.json    one module: {"parts": {NAME: Module}, "hidden": [names of the tests in its hidden part]}
 
@@ -198,6 +198,7 @@ def fill_vault(files: Files, found: Mapping[str, Found], named: Mapping[str, Map
                     "given": files.list_given(),
                     "runs": list_runs(found, named),
                     "has_real_runners": has_real_runners,
+                    "has_all_packages": any(each.has_all_packages for each in found.values()),
                     "packages": [line for each in found.values() for line in each.packages]})
     for number, (path, parts) in enumerate(named.items()):
         hidden_part = named.get(path if path.startswith(TWIN) else TWIN + path, {})
@@ -309,8 +310,9 @@ def name_formats(root: str, question: Mapping[str, Any]) -> dict[str, Any]:
         return report_error(tree, error)
 
 
-def survey_project(root: str, has_real_runners: bool = True) -> tuple[list[str], list[str], list[str]]:
-    """Returns the names of the formats that this project adds, the packages of all formats, and notes."""
+def survey_project(root: str, has_real_runners: bool = True) -> tuple[list[str], list[str], list[str], bool]:
+    """Returns the names of the formats that this project adds, the packages of all formats, notes, and whether the
+    student may add no package."""
     index: dict[str, Any] = {"formats": {}, "packages": []}
     tree = Tree(root, has_real_runners=has_real_runners)
     if os.path.isfile(os.path.join(root, VAULT, "formats.json")):
@@ -319,4 +321,4 @@ def survey_project(root: str, has_real_runners: bool = True) -> tuple[list[str],
                for name, each in FORMATS.items() if hasattr(each, "survey_project")}
     found = {name: result for name, result in results.items() if result}
     return (list(found), index["packages"] + [line for each in found.values() for line in each.packages],
-            [text for each in found.values() for text in each.warnings])
+            [text for each in found.values() for text in each.warnings], index.get("has_all_packages", False))

@@ -39,7 +39,7 @@ def survey(tree: Tree) -> Found | None:
     expected = Expected(tree) if tree.has_real_runners and gradescope.is_used(tree) else None
     weights = expected.find_maximum(route.script) if expected and not (maximum or tree.has_solution) else None
     text = tree.text(route.script)
-    packages, warnings = _gradescope.read_setup(tree, route.script)
+    packages, warnings, is_complete = _gradescope.read_setup(tree, route.script)
     pythons = sorted(set(PYTHONS.findall(text)))
     if pythons:
         warnings.append("run_autograder gets the Python of the evaluation for %s; `python =` in testmesh.ini sets its "
@@ -57,7 +57,7 @@ def survey(tree: Tree) -> Found | None:
         data={"pythons": pythons, "programs": sorted({*commands, *installed, *_gradescope.list_compilers(tree)})},
         warnings=["run_autograder runs as it is, because %s. A submission can read the answers and forge results.json, "
                   "so students see only their points until you export the feedback" % route.why, *warnings],
-        is_exclusive=True, is_isolated=True)
+        has_all_packages=is_complete, is_exclusive=True, is_isolated=True)
 
 
 def cases(job: Job, module: Module) -> Iterator[Case]:

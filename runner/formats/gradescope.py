@@ -74,7 +74,7 @@ def survey(tree: Tree) -> Found | None:
              if not is_library(path) and path != runner.path]
     has_weights = any(map(HAS_WEIGHTS.search, texts))
     found, reader = (read_for_unittest if uses_unittest(tree) else read_for_pytest)(tree, route, runner, has_weights)
-    packages, warnings = _gradescope.read_setup(tree, route.script)
+    packages, warnings, is_complete = _gradescope.read_setup(tree, route.script)
     if runner.deviation:
         warnings.append("%s is not run, so the marks may differ from Gradescope's: %s" % (
             runner.path, runner.deviation))
@@ -96,7 +96,7 @@ def survey(tree: Tree) -> Found | None:
     return found._replace(
         title="Gradescope tests" + (" (run directly, as run_autograder only starts them)" if route.script else ""),
         not_modules=[path for path in tree.modules if path not in paths], removed=[*route.replaced, *archives],
-        packages=packages, warnings=[*warnings, *found.warnings],
+        packages=packages, has_all_packages=is_complete, warnings=[*warnings, *found.warnings],
         maximum=(_gradescope.read_maximum(tree) or unknown) if tree.has_real_runners else None,
         data={"has_weights": has_weights, "visibility": runner.visibility, "is_buffered": runner.is_buffered,
               "needs_home": any(map(NEEDS_HOME.search, texts)), **found.data})

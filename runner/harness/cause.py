@@ -302,6 +302,8 @@ class Causes:
             return Known("; %s seems to be generated (see %s): name the command %s" % (name, path, how))
         if re.sub(r"[-.]", "_", installed.read_run(self.root).get("own", {}).get("name", "")).lower() == name.lower():
             return "; that is the project's own package, which is not among its files"
+        if installed.read_run(self.root).get("has_fixed_packages"):
+            return "; only the instructor's packages are installed, and a project's list cannot add any"
         path = self._find_sign(LISTED, re.escape(name).replace("_", "[-_.]"))
         if path:
             remedy = ": --with PACKAGE adds it" if is_url() else \

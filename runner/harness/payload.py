@@ -406,6 +406,10 @@ def run_together(job, root, stream):
 def discover(job, root, stream):
     from . import plugin
 
+    if job["asked"]["imports"] and "imports" in read_run(root):
+        from . import pins
+
+        return pins.probe(read_run(root)["imports"].split(), stream)
     if job["asked"]["imports"]:
         from .imports import Importer as kind
     else:

@@ -83,7 +83,8 @@ class Surveyed:
 
     def run(self, project: Files, python: object = sys.executable, is_second: bool = False) -> dict[str, Result]:
         """By test id. `python` has pytest, and the packages of the formats. `is_second`: only the visible modules."""
-        _, self.packages, self.notes = load("_survey").survey_project(str(self.lay_out(project)), self.has_real_runners)
+        _, self.packages, self.notes, _ = load("_survey").survey_project(str(self.lay_out(project)),
+                                                                         self.has_real_runners)
         rows = {row["what"]: row["milli"] / 1000 for row in self.report.get("points", ())}
         results = {}
         left_out = [row["what"] for row in self.report.get("hidden", ()) if is_second]

@@ -14,6 +14,7 @@
 #include "proto/base/grade.h"
 #include "proto/base/json.h"
 #include "proto/base/mem.h"
+#include "proto/base/message.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -366,6 +367,13 @@ static void put_argument(const char *id, struct buf *to)
     buf_putc(to, '\'');
 }
 
+static void put_ignored_pins(const struct summary_project *project, struct buf *to)
+{
+    for (size_t i = 0; i < project->note_count && i < project->note_codes.count; i++)
+        if (message_identify(project->note_codes.items[i], NULL) == MESSAGE_IGNORED_PINS)
+            buf_printf(to, "\nNote: %s\n", project->notes[i]);
+}
+
 void feedback_end(struct feedback *self)
 {
     for (size_t p = 0; p < self->scores->summary->project_count; p++) {
@@ -379,6 +387,7 @@ void feedback_end(struct feedback *self)
             buf_putc(&page->text, '\n');
         }
         buf_puts(&page->text, buf_str(&page->passed));
+        put_ignored_pins(&self->scores->summary->projects[p], &page->text);
         if (!self->hides_any) /* an error outside of the tests may quote a hidden one */
             put_faults(&self->scores->summary->projects[p], &page->text);
         if (page->own_failed_test) {

@@ -1,7 +1,8 @@
 /* Text that is taken has no option but a hash, no control character and no place, whatever way
  * an installer splits its lines. */
 #include "proto/base/mem.h"
-#include "runner/env/given_set.h"
+#include "runner/env/given_pins.h"
+#include "runner/env/graph.h"
 #include "runner/env/omitted.h"
 #include "runner/env/pytest_bound.h"
 #include "runner/env/requirements.h"
@@ -10,6 +11,8 @@
 #include <ctype.h>
 #include <stdint.h>
 #include <string.h>
+
+#define GRAPH_CHARS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-. \n"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -47,10 +50,22 @@ static void join_with_given(const char *text, const char *pins)
 {
     const char *given = text + strlen(text) / 2;
     owned_given_join joined = {0};
-    given_set_join(&(struct given_set){{given, given, given}, pins, given, given, given},
-                   (struct given_lists){text, text, text}, &joined);
+    const struct given_set set = {{given, given, given}, pins, given, given, given, false};
+    given_set_join(&set, (struct given_lists){text, text, text}, &joined);
     given_set_note_moves(pins, pins, &joined.notes);
     assert(requirements_pins_agree(buf_str(&joined.preferred), pins));
+
+    owned_given_join pinned = {0};
+    owned_buf graph = BUF_INIT;
+    owned_buf counted = BUF_INIT;
+    owned_buf held = BUF_INIT;
+    graph_put_package("pytest", text, given, &graph);
+    assert(strspn(buf_str(&graph), GRAPH_CHARS) == graph.len);
+    const struct given_uses uses = {buf_str(&graph), text, given, buf_str(&joined.ignored)};
+    (void)given_pins_join(&set, &(struct given_base){&joined, pins, given}, &uses, &pinned,
+                          &counted, &held);
+    assert(!requirements_have(buf_str(&counted), "pytest"));
+    given_pins_note_ignored(&uses, pins, buf_str(&counted), given, &pinned.notes);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

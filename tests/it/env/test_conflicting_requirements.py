@@ -31,11 +31,11 @@ CURE = "; another Python may have a wheel (--python)"
 @pytest.fixture
 def sift(tmp_path: pathlib.Path) -> Run:
     def run(requirements: str, forbidden: List[List[str]], words: str = "named", constraints: str = "",
-            failed: str = "", index_errors: str = "") -> Dict[str, object]:
+            failed: str = "", index_errors: str = "", fixed: str = "") -> Dict[str, object]:
         for folder in ("in", "temp"):
             (tmp_path / folder).mkdir(exist_ok=True)
         for name, text in (("requirements", requirements), ("constraints", constraints), ("failed", failed),
-                           ("index-errors", index_errors)):
+                           ("index-errors", index_errors), ("fixed", fixed)):
             (tmp_path / "in" / (name + ".txt")).write_text(text)
         temp = str(tmp_path / "temp")
         done = subprocess.run([sys.executable, "-I", "-S", SIFT, str(tmp_path / "in"), temp, sys.executable, "-c",
@@ -60,6 +60,11 @@ def test_what_is_not_there_is_left_out(sift: Run, tmp_path: pathlib.Path, words:
         "older==1 is taken in another version: " +
         ("older==1 do not go together" if words == "named" else "some of it do not go together")]
     assert len((tmp_path / "asks").read_text()) < (10 if words == "named" else 40)
+
+
+def test_a_students_pins_stay_in_their_order_whichever_the_error_names(sift: Run) -> None:
+    found = sift("x\n", [["b==1", ".==2"]], constraints="b==1\na==2\n", fixed="x\n")
+    assert found["constraints"] == "b==1\n"
 
 
 @pytest.mark.parametrize("words", ["named", "unnamed"])

@@ -101,6 +101,20 @@ def test_packages_and_other_lines_of_the_setup(tmp_path: pathlib.Path) -> None:
         "valgrind", "`echo key > /root/key`, `curl example.invalid | sh`"]
 
 
+@pytest.mark.parametrize("change, has_all", [
+    ({}, True), ({"run_autograder": None}, True), ({"setup.sh": "apt-get install -y valgrind\nchmod 600 key\n"}, True),
+    ({"setup.sh": None}, False), ({"run_autograder": SCRIPT + "pip install -r /autograder/submission/a.txt\n"}, False),
+    *(({"setup.sh": line}, False) for line in (
+        "apt-get install python3-yaml", "pip install $PACKAGES", "conda install numpy", "bash more.sh")),
+])
+@pytest.mark.parametrize("folder", ["", "tests/"])
+def test_a_known_image_leaves_no_room_for_a_students_packages(tmp_path: pathlib.Path, folder: str,
+                                                              change: dict[str, str | None], has_all: bool) -> None:
+    surveyed = formats.survey(tmp_path, {folder + path: text for path, text in {**ZIP, **change}.items()
+                                         if text is not None})
+    assert json.loads(surveyed.tests[".testmesh-formats/formats.json"])["has_all_packages"] == has_all
+
+
 def test_without_a_sandbox_there_is_no_mark(tmp_path: pathlib.Path) -> None:
     result, = formats.survey(tmp_path, {"run_autograder": "true"}).run({}).values()
     assert result.is_withheld and "without a sandbox" in result.text

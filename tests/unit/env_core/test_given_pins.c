@@ -1,0 +1,111 @@
+#include "runner/env/given_pins.h"
+#include "runner/env/graph.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+/* The instructor names loom and constrains dye. The student has added scarf and shawl. */
+#define GRAPH                                                                                      \
+    "loom yarn\nloom dye\nyarn wool\nwool yarn\nscarf wool\nshawl loom\npytest pluggy\n"           \
+    ".loom loom\n.Yarn yarn\n.wool wool\n.dye dye\n.scarf scarf\n.shawl shawl\n.pluggy pluggy\n"
+#define SET  "dye==2\nloom==2\npluggy==2\npytest==2\nwool==2\nyarn==2\n"
+#define PINS "dye==1\nloom==1\npluggy==1\npytest==1\nscarf==1\nwool==1\nyarn<2 ; os_name == \"a\"\n"
+#define YARN "yarn<2 ; os_name == \"a\"\n"
+
+static const struct given_set set = {
+    .lists = {"loom\n", "dye<9\n", ""}, .versions = SET, .missing = "", .needless = "", .lost = ""};
+
+static void a_pin_counts_if_the_code_needs_its_package(void **unused)
+{
+    (void)unused;
+    static const struct {
+        const char *imports, *given_imports, *pins, *held;
+    } cases[] = {
+        {"", "", "", ""},
+        {"loom\ndye\npluggy\nunknown\nyarn\n", "", "", ""},
+        {"shawl\n", "", "", ""},
+        {"Yarn\n", "", YARN "wool==1\n", "pluggy==2\npytest==2\n"},
+        {"scarf\n", "loom\n", "wool==1\n" YARN, "loom==2\npluggy==2\npytest==2\n"},
+        {"Yarn\n", "Yarn\n", "wool==1\n", "pluggy==2\npytest==2\nyarn==2\n"},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        owned_given_join base = {0};
+        owned_given_join pinned = {0};
+        owned_buf pins = BUF_INIT;
+        owned_buf held = BUF_INIT;
+        given_set_join(&set, (struct given_lists){"scarf\nshawl\n", "", ""}, &base);
+        const struct given_uses uses = {GRAPH, cases[i].imports, cases[i].given_imports, PINS};
+        assert_int_equal(given_pins_join(&set, &(struct given_base){&base, SET, ""}, &uses, &pinned,
+                                         &pins, &held),
+                         *cases[i].pins != '\0');
+        assert_string_equal(buf_str(&pins), cases[i].pins);
+        assert_string_equal(buf_str(&held), cases[i].held);
+    }
+}
+
+static void only_the_pins_may_be_dropped(void **unused)
+{
+    (void)unused;
+    struct given_set later = set;
+    later.lost = "pluggy==2";
+    owned_given_join base = {0};
+    owned_given_join pinned = {0};
+    owned_buf pins = BUF_INIT;
+    owned_buf held = BUF_INIT;
+    given_set_join(&later, (struct given_lists){"gone\nscarf\nwool[a]==1\n", "", ""}, &base);
+    const struct given_uses uses = {GRAPH, "scarf\n", "", buf_str(&base.ignored)};
+    assert_false(given_pins_join(&later, &(struct given_base){&base, "wool==1\n", ""}, &uses,
+                                 &pinned, &pins, &held));
+    assert_true(given_pins_join(&later, &(struct given_base){&base, SET, "gone\n"}, &uses, &pinned,
+                                &pins, &held));
+    assert_string_equal(buf_str(&pinned.requirements), "loom==2\nloom\nscarf\nwool[a]\n");
+    assert_string_equal(buf_str(&pinned.constraints), "dye<9\npytest==2\nwool==1\n");
+    assert_string_equal(buf_str(&pinned.fixed),
+                        "loom==2\nloom\nscarf\nwool[a]\ndye<9\npytest==2\n");
+    assert_null(strstr(buf_str(&pinned.preferred), "pluggy"));
+}
+
+static void the_note_quotes_ten_pins_and_imported_ones_first(void **unused)
+{
+    (void)unused;
+    struct given_uses uses = {GRAPH, "Yarn\n", "", "a==1\nb==1\nc==1\nd==1\ne==1\nf==1\n" PINS};
+    owned_buf note = BUF_INIT;
+    given_pins_note_ignored(&uses, "a==1\n", "wool==1\n" YARN, "", &note);
+    assert_non_null(strstr(buf_str(&note), ": b==1, c==1, d==1, e==1, f==1, dye==1, loom==1, "
+                                           "pluggy==1, pytest==1, scarf==1\n"));
+    given_pins_note_ignored(&uses, "", YARN, "yarn<2 ; os_name == \"a\" # constraint\n", &note);
+    assert_non_null(strstr(buf_str(&note), ": yarn<2, a==1, "));
+    assert_non_null(strstr(buf_str(&note), ", pluggy==1 and 3 more\n"));
+}
+
+static void the_graph_comes_from_the_metadata(void **unused)
+{
+    (void)unused;
+    owned_buf graph = BUF_INIT;
+    graph_put_package("py-yaml",
+                      "Name: Py_YAML\r\nRequires-Dist: Zope.Interface (>=1)\r\n"
+                      "requires-dist: b[x]; python_version < '3.9'\r\n"
+                      "Requires-Dist: c ; extra == 'test'\r\nRequires-Dist: ?\r\n\r\n"
+                      "Requires-Dist: in-the-description\n",
+                      "../../bin/yaml,,\nPy_YAML-1.dist-info/RECORD,,\n_yaml.abi3.so,,\n"
+                      "yaml/__init__.py,,\nyaml/a.py,,\nyam.py",
+                      &graph);
+    assert_string_equal(buf_str(&graph), "py-yaml zope-interface\npy-yaml b\n._yaml py-yaml\n"
+                                         ".yaml py-yaml\n.yam py-yaml\n");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_pin_counts_if_the_code_needs_its_package),
+        cmocka_unit_test(only_the_pins_may_be_dropped),
+        cmocka_unit_test(the_note_quotes_ten_pins_and_imported_ones_first),
+        cmocka_unit_test(the_graph_comes_from_the_metadata),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
