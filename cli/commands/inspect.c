@@ -97,7 +97,7 @@ static const json_t *candidates_of(const json_t *described)
 
 static const json_t *requirements_of(const json_t *described)
 {
-    static const char *const longer[] = {"extended", "grouped", "full"};
+    static const char *const longer[] = {"whole", "named", "of_job", "extended", "grouped", "full"};
     for (size_t i = 0; i < countof(longer); i++)
         if (json_is_object(json_object_get(described, longer[i])))
             return json_object_get(described, longer[i]);

@@ -101,6 +101,24 @@ static bool has_arguments(const struct prepare_work *work)
     return found || options->pytest_arg_count > 0;
 }
 
+/* A test job's variables count only if its servers start, and the request's come first. */
+static void put_facts_for_job(const struct prepare_work *work, struct buf *out)
+{
+    const struct doc_words *variables = &work->req->options.variables;
+    size_t count;
+    const struct service *all = service_all(&count);
+    for (size_t i = 0; i < count; i++)
+        if (!(work->plan.services >> i & 1))
+            buf_printf(out, "--absent-service=%s\n", all[i].name);
+    buf_puts(out, "--variables=");
+    for (size_t i = 0; i < variables->count; i++)
+        buf_printf(out, "%.*s ", (int)strcspn(variables->items[i], "="), variables->items[i]);
+    for (size_t at = 0; at < work->secrets.len; at += strlen(work->secrets.bytes + at) + 1)
+        buf_printf(out, "%.*s ", (int)strcspn(work->secrets.bytes + at, "="),
+                   work->secrets.bytes + at);
+    buf_putc(out, '\n');
+}
+
 static void put_rules(const struct prepare_work *work, struct buf *out)
 {
     buf_puts(out, "--rules=");
@@ -108,6 +126,8 @@ static void put_rules(const struct prepare_work *work, struct buf *out)
     buf_puts(out, "\n");
     if (work->is_as_author && has_arguments(work))
         buf_puts(out, "--has-arguments\n");
+    if (work->is_as_author && rules_have(work->rules, RULE_WHOLE_JOB))
+        put_facts_for_job(work, out);
 }
 
 /* Appends the arguments of describe.py, one on each line: the available interpreters, then the

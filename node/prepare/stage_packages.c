@@ -559,6 +559,20 @@ static void note_namesakes(struct prepare_work *work, const struct env *env)
                            row->place, row->name));
 }
 
+/* A fallback may have changed the Python, so describe.py cannot write this note. */
+static void note_untested_pythons(struct prepare_work *work, const struct env *env)
+{
+    owned_buf names = BUF_INIT;
+    for (unsigned minor = 0; minor < 64; minor++)
+        if ((work->self.describe.workflow_pythons >> minor & 1) &&
+            minor != doc_python_minor(env->python_version))
+            buf_printf(&names, "%s3.%u", names.len > 0 ? ", " : "", minor);
+    if (names.len > 0)
+        stage_note(work, mem_printf("these Pythons of the project's workflow were not tested: %s; "
+                                    "--python chooses one",
+                                    names.data));
+}
+
 static enum stage_result use_env(struct prepare_work *work)
 {
     const char *unmet = work->self.recipe.python.unmet;
@@ -567,6 +581,7 @@ static enum stage_result use_env(struct prepare_work *work)
     if (!env->hit && stage_count_builds(work))
         stage_warm(work, env); /* during the build */
     stage_name_python(work, env->python_version);
+    note_untested_pythons(work, env);
     if (unmet)
         stage_note_as(work, MESSAGE_OTHER_PYTHON,
                       mem_printf("the project asks for Python %s, which %s; %s is used", unmet,

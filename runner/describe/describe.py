@@ -24,6 +24,7 @@
      "extended": the same with the extras of a workflow; null for no more
      "of_job": the same with its lists and groups; null for no more
      "named": the same with the packages in its commands; null for no more
+     "whole": the same with all of the lists that it always installs; optional
      "pinned": "full" with "imports" and "given_imports", see describe_given.py; optional
      "unborrowed": the list that is left if the others are from above a linked folder, and fail; or null
      "run": {"paths": [str],        folders of the upload with packages that others of it import
@@ -46,6 +47,7 @@
      "is_python_declared": bool,    a pin or the workflow names it
      "is_python_unmet": bool,       "requires_python" allows only newer versions
      "other_pythons": [str],        that may replace it, if more of the packages have wheels for them
+     "workflow_pythons": [int],     the minor versions that the workflow tests; optional
      "may_need_newer": bool,        it names no Python, and has a syntax error that a newer one might accept
      "as_of": str|null, "is_date_open": bool,       see describe_date.py
      "is_locked": bool,             a list follows a lock file

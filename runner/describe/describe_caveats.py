@@ -13,6 +13,10 @@ class OtherOptions(str):
     code = "other-options"
 
 
+class OtherVariables(str):
+    code = "other-variables"
+
+
 class UncalledHook(str):
     code = "uncalled-hook"
 

@@ -19,6 +19,7 @@ from describe_project import TOP, Project, strings
 from describe_reader import mask_credentials
 from describe_request import Request, extras_of, groups_of
 from describe_rows import Row, package_names
+from describe_services import has_only_supported
 from describe_tests import find_pytest_settings, pytest_settings
 from describe_workflow import Job, find_test_jobs
 
@@ -30,12 +31,22 @@ HARMLESS = re.compile(r"(-s|--(capture|cov-config|no-cov|cache-clear|full-trace|
 
 
 class Ci(NamedTuple):
-    """The first job that tests the project."""
+    """The main job that tests the project; without the rule WHOLE_JOB, the first."""
     job: Job
     commands: List[Command]
     installs: Installs
     declared_pythons: List[int]  # minor versions, of this job and of others
     named: Sequence[Named] = ()  # `installs` lacks these
+    whole_lists: Sequence[str] = ()  # those of `installs.files` that it installs in any case
+    all_pythons: Sequence[int] = ()  # minor versions, of all jobs that must pass
+
+    @property
+    def calls_runner(self) -> bool:
+        """Whether it calls pytest or the like itself, and not through tox or a script."""
+        return any(command.rank == 2 for command in self.commands)
+
+
+JobCommands = Tuple[Job, List[Command]]
 
 
 def read_arguments(command: Command, call: Invocation) -> List[Argument]:
@@ -69,20 +80,24 @@ def covers(project: Project, command: Command) -> bool:
                for path in (re.sub(r"/[^/]*[$*].*", "", each) for each in paths or [start]))
 
 
-def list_declared_pythons(project: Project, jobs: List[Tuple[Job, List[Command]]], modules: List[str]) -> List[int]:
-    """Only the jobs that must pass and run the most `modules` count. If one of them leaves its version open, as with
-    "3.x", nothing is declared."""
+def select_main_jobs(project: Project, jobs: List[JobCommands], modules: List[str]) -> List[JobCommands]:
+    """Returns the jobs that must pass and run the most `modules`."""
     def count_modules(commands: List[Command]) -> int:
         paths = [path for each in commands if each.rank for path in each.rank == 2 and list_paths(each) or
                  [each.locate(".")]]
         return sum(any(is_within(os.path.join(project.root, module), path) for path in paths) for module in modules)
 
+    counted = [(count_modules(commands), job, commands) for job, commands in jobs if commands and not job.may_fail]
+    return [each[1:] for each in counted if each[0] == max(count for count, _, _ in counted)]
+
+
+def list_declared_pythons(project: Project, main: List[JobCommands]) -> List[int]:
+    """If one of the `main` jobs leaves its version open, as with "3.x", nothing is declared."""
     def is_open(job: Job, commands: List[Command]) -> bool:
         return not job.versions or not all(re.match(r"3\.\d|2\.|[a-z]", each) for each in job.versions) or \
-            any(re.search(r"\buv .*(--python|-p)[ =]3", " ".join(each.words)) for each in commands)
+            not is_whole and any(re.search(r"\buv .*(--python|-p)[ =]3", " ".join(each.words)) for each in commands)
 
-    counted = [(count_modules(commands), job, commands) for job, commands in jobs if commands and not job.may_fail]
-    main = [each[1:] for each in counted if each[0] == max(count for count, _, _ in counted)]
+    is_whole = "WHOLE_JOB" in project.author_rules
     is_known = "STATED_SETUP" in project.rules or any(commands[-1].rank == 2 for _, commands in main)
     if any(is_open(*each) for each in main) or not is_known:
         return []
@@ -92,7 +107,7 @@ def list_declared_pythons(project: Project, jobs: List[Tuple[Job, List[Command]]
 def find_ci(project: Project, owner: Project, modules: List[str], requested: List[Row]) -> Optional[Ci]:
     """`owner` is the folder that has the project's lists of packages, and `modules` are its tests. The `requested`
     requirements replace those of the job."""
-    is_declared = "AS_DECLARED" in project.rules
+    is_declared, is_whole = "AS_DECLARED" in project.rules, "WHOLE_JOB" in project.author_rules
 
     def is_near(job: Job, commands: List[Command]) -> bool:
         if is_declared:
@@ -105,18 +120,27 @@ def find_ci(project: Project, owner: Project, modules: List[str], requested: Lis
     jobs = [pair for pair in jobs if is_near(*pair)]
     if not jobs:
         return None
-    job, commands = jobs[0]
+    main = select_main_jobs(project, jobs, modules) if is_declared else []
+    job, commands = min(main, key=lambda pair: not has_only_supported(pair[0])) if is_whole and main else jobs[0]
     extras = list(extras_of(owner))
+    unwanted = set() if is_whole else {"setuptools"}
     if not is_declared:
-        return Ci(job, commands, read_installs_as_released(job, extras), [])
+        installs = read_installs_as_released(job, extras)
+        return Ci(job, commands, installs._replace(packages=[row for row in installs.packages
+                                                             if row.name not in unwanted]), [])
     note_count = len(owner.notes)
     groups = list(groups_of(owner))
     del owner.notes[note_count:]  # Most groups are not installed, so their flaws do not matter.
     installs = read_installs(commands, owner.root, extras, groups)
     named = list_named(commands, owner.root) if "STATED_SETUP" in project.rules else []
-    others = [row for row in installs.packages if row not in [each.row for each in named]]
-    return Ci(job, commands, installs._replace(packages=others), list_declared_pythons(project, jobs, modules),
-              [each for each in named if each.row.name not in package_names(requested)])
+    others = [row for row in installs.packages if row not in [each.row for each in named] and row.name not in unwanted]
+    ci = Ci(job, commands, installs._replace(packages=others), list_declared_pythons(project, main),
+            [each for each in named if each.row.name not in package_names(requested) | unwanted])
+    if not is_whole:
+        return ci
+    certain = read_installs([each for each in commands if not each.is_conditional], owner.root, [], [])
+    return ci._replace(whole_lists=certain.files, all_pythons=sorted(
+        {minor for each, _ in jobs if not each.may_fail for minor in each.pythons}))
 
 
 def find_import_path(project: Project, ci: Ci) -> Dict[str, str]:

@@ -11,6 +11,7 @@ from describe_date import find_date, minor_of
 from describe_given import (
     add_displaced, drop_students_lists, find_pinned, follows_given_list, let_given_decide, put_given_first,
 )
+from describe_job_variables import find_job_variables, note_missing
 from describe_lists import add_versions, choose_lists, choose_rules, in_plain_form, keep_own
 from describe_local import source_roots
 from describe_origins import find_unsupported
@@ -24,8 +25,8 @@ from describe_requirements import own_dependencies
 from describe_result import Description, Source, Tests
 from describe_rows import Row, package_names
 from describe_run import find_run, find_tests, manifest_command, note_load_tests, own_metadata
-from describe_services import find_services
-from describe_settings import read_settings
+from describe_services import Services, find_services
+from describe_settings import Settings, read_settings
 from describe_setup import find_migration, find_setup
 from describe_simple import count_source_bytes, is_simple
 from describe_tests import explain_no_tests, find_candidates, find_error_filter, find_test_files, pytest_settings
@@ -64,6 +65,22 @@ def choose_other_pythons(asked: Request, python: PythonChoice, ci: Optional[Ci])
     return [version for version in python.others if version in tested or not tested]
 
 
+def gather_variables(project: Project, asked: Request, testmesh: Settings, tox: Optional[Tox], ci: Optional[Ci],
+                     services: Services, for_django: Dict[str, str]) -> Dict[str, str]:
+    stated, job = tox.variables(project, services.env) if tox else services.env, None
+    if ci and not tox and "PYTHONPATH" not in testmesh.env:
+        stated = {**stated, **find_import_path(project, ci)}
+    # A job that calls tox gives the tests only some of its variables.
+    if ci and not tox and "WHOLE_JOB" in asked.rules and (ci.calls_runner or not find_file(project)):
+        job = find_job_variables(project, ci, services, asked, {*for_django, *stated, *testmesh.env})
+        stated = {**stated, **job.taken}
+    env = {**for_django, **find_variables(project, stated, testmesh, asked.given, services.stopped,
+                                          tox.passes if tox else None, job.withheld if job else set())}
+    if job:
+        note_missing(project, job, env)
+    return env
+
+
 def describe_folder(project: Project, asked: Request, packages: List[Row], are_all: bool,
                     ini_files: List[Dict[str, Any]]) -> Description:
     """`packages` are the requirements of the format of an instructor's tests. With `are_all`, that format lets no
@@ -100,11 +117,7 @@ def describe_folder(project: Project, asked: Request, packages: List[Row], are_a
     refusal = add_requested(owner, asked, lists.longest_first(), packages) or tox_refusal
 
     services = find_services(project, testmesh.services, asked, [row.head for row in lists.basic.rows])
-    stated = tox.variables(project, services.env) if tox else services.env
-    if ci and not tox and "PYTHONPATH" not in testmesh.env:
-        stated = {**stated, **find_import_path(project, ci)}
-    run["env"].update(find_variables(project, stated, testmesh, asked.given, services.stopped,
-                                     tox.passes if tox else None))
+    run["env"] = gather_variables(project, asked, testmesh, tox, ci, services, run["env"])
     parts = keep_own(owner, lists)
     for part in parts:
         part.path = os.path.normpath(project.lender + part.path)
@@ -176,4 +189,5 @@ def describe_folder(project: Project, asked: Request, packages: List[Row], are_a
                                others=choose_other_pythons(asked, python, ci) if follows_wheels else ()),
         date=date, tox=tox.name if tox else None, run=run if any(run.values()) else {}, services=services.wanted,
         settings=quote_settings(project, testmesh, asked.given), questions=list(project.questions.values()),
-        refusal=None if project.questions else refusal, notes=project.notes, facts=project.facts, pinned=pinned)
+        refusal=None if project.questions else refusal, notes=project.notes, facts=project.facts, pinned=pinned,
+        workflow_pythons=ci.all_pythons if ci and not tox and not asked.python else ())

@@ -1,11 +1,12 @@
 """Builds the "grouped" requirement list, with all groups and extras that the project's own tool installs for tests.
 
-The "extended" list adds the extras of a workflow, "of_job" its lists and groups, and "named" the packages in its
-commands. A node installs each of them completely, or else falls back to a shorter list (node/prepare/setup.h).
+The "extended" list adds the extras of a workflow, "of_job" its lists and groups, "named" the packages in its
+commands, and "whole" the rest of its lists. A node installs each of them completely, or else falls back to a shorter
+list (node/prepare/setup.h).
 """
 import os
 from dataclasses import replace
-from typing import Dict, Iterator, List, Optional, Sequence
+from typing import Dict, Iterator, List, Optional, Sequence, Set
 
 from describe_ci import Ci, list_extras
 from describe_developers import select_needed
@@ -171,13 +172,33 @@ def find_named(project: Project, fullest: PackageList, ci: Ci) -> Optional[Packa
     nothing. The versions of a lock stay."""
     new = {row: is_last for row, is_last in choose_named(project, fullest.rows, ci).items()
            if not is_satisfied(row, fullest.rows)}
-    replaced = {row.name for row, is_last in new.items() if is_last and row.versions and "uv.lock" not in fullest.files}
     lines = ListBuilder(project)
     if new:
         lines.put_list(list(new), "the job %s of %s" % (ci.job.name, ci.job.file))
-    rows = tuple(replace(row.without_versions(), marker=None) if row.form == VERSIONED and row.name in replaced else row
-                 for row in fullest.rows)
-    return extend(project, replace(fullest, rows=rows), lines)
+    replaced = {row.name for row, is_last in new.items() if is_last and row.versions}
+    return extend(project, without_versions(fullest, replaced), lines)
+
+
+def find_whole(project: Project, fullest: PackageList, ci: Ci) -> Optional[PackageList]:
+    """Returns `fullest` with all rows of the lists that the job always installs, or None if they change nothing. Their
+    versions replace conflicting ones, unless a later command of the job names the package."""
+    lines = ListBuilder(project)
+    named = {row.name for row, is_last in choose_named(project, fullest.rows, ci).items() if is_last and row.versions}
+    for name in (os.path.relpath(path, project.root) for path in ci.whole_lists):
+        rows = [row for row in read_list(project, name).rows
+                if row.name not in named and not is_satisfied(row, fullest.rows)]
+        if package_names(rows):
+            lines.put_list(rows, "all of " + name)
+    replaced = {row.name for row in lines.rows for other in fullest.rows if other.name == row.name and
+                not row.marker and conflicts(row, other)}
+    return extend(project, without_versions(fullest, replaced), lines)
+
+
+def without_versions(found: PackageList, names: Set[str]) -> PackageList:
+    """Returns the list without the versions of these packages, unless it follows uv.lock."""
+    names = set() if "uv.lock" in found.files else names
+    return replace(found, rows=tuple(replace(row.without_versions(), marker=None)
+                                     if row.form == VERSIONED and row.name in names else row for row in found.rows))
 
 
 def extend(project: Project, fullest: PackageList, lines: ListBuilder) -> Optional[PackageList]:

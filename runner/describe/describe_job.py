@@ -12,7 +12,7 @@ from describe_workflow import WORKFLOWS, Job, rank_script
 ALL = ":all"  # stands for every extra or group, as in PDM
 PACKAGE = re.compile(r"[A-Za-z0-9][\w.-]*(?<!\.whl)(?<!\.gz)(?<!\.txt)(\[[\w, -]*\])?\s*([<>=!~][\w.*,<>=!~ ]+)?")
 LOCAL_EXTRAS = re.compile(r"((?:[.$]|.*/).*)\[([\w, .-]+)\]")  # .[web], ./app[web], dist/a.whl[web]
-TOOLS = ("pip", "setuptools", "wheel", "build", "uv", "poetry", "pdm", "hatch", "pipenv", "flit", "tox", "nox")
+TOOLS = ("pip", "wheel", "build", "uv", "poetry", "pdm", "hatch", "pipenv", "flit", "tox", "nox")
 INSTALLER = re.compile(r"(?:-m|\$\{?)?(pip|pipenv|uv|poetry|pdm|flit)[\d.}]*", re.I)
 ACTIONS = ("install", "sync", "add", "export", "compile", "run")
 PROGRAM = re.compile(r"py\.?test|python[\d.]*|coverage|make|.*\.(py|sh)")  # which ends the options of `uv run`
@@ -43,11 +43,7 @@ class Command(NamedTuple):
     words: List[str]  # An expression of the workflow is "$VALUE".
     folder: str       # absolute
     is_conditional: bool = False  # its step has `if:`, or it is in a branch of the shell
-
-    @property
-    def rank(self) -> int:
-        text = " ".join(self.words)
-        return 0 if NO_TEST.search(text) else rank_script(text)
+    rank: int = 0     # as of rank_script()
 
     def locate(self, path: str) -> str:
         return os.path.normpath(os.path.join(self.folder, path))
@@ -80,7 +76,8 @@ def list_commands(project: Project, job: Job) -> List[Command]:
     for step in (step for step in job.steps if not OTHER_SYSTEM.match(step.condition)):
         folder = os.path.join(top, expand(step.folder))
         for words, is_in_branch in split_script(expand(step.script)):
-            found.append(Command(words, folder, bool(step.condition) or is_in_branch))
+            rank = 0 if NO_TEST.search(" ".join(words)) else rank_script(" ".join(words), project.author_rules)
+            found.append(Command(words, folder, bool(step.condition) or is_in_branch, rank))
             folder = found[-1].locate(words[1]) if words[1:] and words[0] == "cd" else folder
     last = max(reversed(range(len(found))), key=lambda at: found[at].rank, default=0)
     return found[:last + 1]

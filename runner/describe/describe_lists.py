@@ -8,7 +8,7 @@ from typing import List, NamedTuple, Optional, Tuple
 
 from describe_ci import Ci
 from describe_full import find_full, note_unneeded
-from describe_groups import find_extended, find_grouped, find_named, find_of_job
+from describe_groups import find_extended, find_grouped, find_named, find_of_job, find_whole
 from describe_local import LocalPackage, find_local_packages, has_module, resolve_folder
 from describe_origins import add_origins, yield_torch_index
 from describe_project import Project
@@ -45,6 +45,7 @@ class Lists(NamedTuple):
     extended: Optional[PackageList] = None
     of_job: Optional[PackageList] = None
     named: Optional[PackageList] = None
+    whole: Optional[PackageList] = None
 
     def longest_first(self) -> List[PackageList]:
         return [each for each in reversed(self) if each]
@@ -55,12 +56,15 @@ def choose_lists(project: Project, rules: Rules, tox: Optional[Tox], ci: Optiona
         return Lists(tox_requirements(project, tox))
     basic = find_requirements(project)
     full = find_full(project, basic) if rules.detects_packages else None
-    grouped = find_grouped(project, basic, full or basic, ci) if rules.is_as_author else None
-    extended = find_extended(project, grouped or full or basic, ci) if ci and "AS_IN_CI" in project.rules else None
-    of_job = find_of_job(project, extended or grouped or full or basic, ci) if ci else None
-    named = find_named(project, of_job or extended or grouped or full or basic, ci) if ci else None
+    lists = Lists(basic, full)
+    if rules.is_as_author:
+        lists = lists._replace(grouped=find_grouped(project, basic, full or basic, ci))
+    finders = {"extended": find_extended, "of_job": find_of_job, "named": find_named, "whole": find_whole}
+    for kind, find in finders.items():
+        if ci and (kind != "extended" or "AS_IN_CI" in project.rules):
+            lists = lists._replace(**{kind: find(project, lists.longest_first()[0], ci)})
     note_unneeded(project)
-    return Lists(basic, full, grouped, extended, of_job, named)
+    return lists
 
 
 def keep_own(project: Project, lists: Lists) -> List[LocalPackage]:
@@ -116,4 +120,5 @@ def in_plain_form(project: Project, lists: Lists) -> Lists:
         full.rows = tuple(sorted(by_line.values(), key=lambda row: row.text != PRE))
     return Lists(basic, full, lists.grouped and check_longer(lists.grouped),
                  lists.extended and check_longer(lists.extended),
-                 *(each and check_longer(each, ("offer", "index")) for each in (lists.of_job, lists.named)))
+                 *(each and check_longer(each, ("offer", "index"))
+                   for each in (lists.of_job, lists.named, lists.whole)))

@@ -45,6 +45,8 @@ class Request(NamedTuple):
     tags: List[str]      # with `is_url`: the git tags of its commit
     packages: List[Row]  # further requirements
     has_arguments: bool  # with `is_as_author`: the request has arguments for pytest
+    absent_services: List[str]  # with the rule WHOLE_JOB: those that the evaluation cannot start,
+    variables: List[str]        # and the names of the request's variables and secrets
 
     @property
     def author_rules(self) -> FrozenSet[str]:
@@ -70,7 +72,8 @@ def read_request(args: Sequence[str]) -> Request:
                    "".join(values("settings")), "".join(values("answers")),
                    frozenset("".join(values("rules")).split(",")), "--mirror" in args, "".join(values("directory")),
                    "--as-author" in args, "--url" in args, "".join(values("folder")),
-                   "".join(values("tags")).split(), parse_items(values("with")), "--has-arguments" in args)
+                   "".join(values("tags")).split(), parse_items(values("with")), "--has-arguments" in args,
+                   values("absent-service"), "".join(values("variables")).split())
 
 
 def requested_python(request: Request, required: Optional[str]) -> str:

@@ -48,6 +48,7 @@ class Description(NamedTuple):
     facts: Sequence[str] = ()
     unborrowed: Optional[PackageList] = None
     pinned: Optional[PackageList] = None
+    workflow_pythons: Sequence[int] = ()
 
 
 def list_as_json(found: Optional[PackageList]) -> Optional[Dict[str, Any]]:
@@ -58,6 +59,8 @@ def list_as_json(found: Optional[PackageList]) -> Optional[Dict[str, Any]]:
 
 def as_json(found: Description) -> Dict[str, Any]:
     source, tests, lists, python = found.source, found.tests, found.lists, found.python
+    optional = {"pinned": list_as_json(found.pinned), "whole": list_as_json(lists.whole),
+                "workflow_pythons": list(found.workflow_pythons)}
     return {
         "name": source.name, "python_bytes": source.python_bytes, "src_layout": source.has_src_layout,
         "may_need_newer": source.may_need_newer, "editable": source.is_editable, "build": source.build,
@@ -70,7 +73,7 @@ def as_json(found: Description) -> Dict[str, Any]:
         "grouped": list_as_json(lists.grouped), "extended": list_as_json(lists.extended), "is_locked": found.is_locked,
         "of_job": list_as_json(lists.of_job), "named": list_as_json(lists.named),
         "unborrowed": list_as_json(found.unborrowed),
-        **({"pinned": list_as_json(found.pinned)} if found.pinned else {}),
+        **{key: value for key, value in optional.items() if value},
 
         "requires_python": python.requires, "python": python.version or None, "is_python_wish": python.is_wish,
         "other_pythons": list(python.others), "as_of": found.date.day, "is_date_open": found.date.is_open,

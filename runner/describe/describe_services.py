@@ -12,8 +12,8 @@ from urllib.parse import quote
 from describe_request import Request
 from describe_project import Project, strings, table
 from describe_servers import SERVERS, Server
-from describe_variables import EXAMPLES_MAX, list_examples, read_dotenv
-from describe_workflow import find_test_jobs, as_list, load_yaml, text_of
+from describe_variables import EXAMPLES_MAX, list_examples, read_dotenv, server_variables
+from describe_workflow import Job, as_list, find_test_jobs, load_yaml, text_of
 
 COMPOSE_FOLDERS = ("", "tests", "test", "docker", ".devcontainer")
 COMPOSE = re.compile(r"(?i)(?!.*(prod|stag|deploy))((docker-)?compose([._-].*)?|local)\.ya?ml")
@@ -23,6 +23,10 @@ REFERENCE = re.compile(r"\$\$|\$(\w+)|\$\{(\w+)(?::?-([^{}]*)|[^{}]*)\}")
 NAME = re.compile(r"(?!pg_|(public|none)$)[\w][\w.@-]{0,62}", re.A)  # a valid user or database name
 HOST = re.compile(r"\w[\w.-]{0,62}", re.A)
 DOCKER = re.compile(r"(?i)(testcontainers|pytest[-_]docker[\w-]*)\b")
+# Databases and brokers that no node starts, as an image or a variable names them.
+OTHER_SERVER = re.compile(r"(?i)mysql|mariadb|mongo|mssql|sqlserver|oracle|(elastic|open)search|cassandra|clickhouse"
+                          r"|cockroach|neo4j|couch(db|base)|influxdb|dynamodb|memcache|rabbitmq|amqps?://|kafka")
+OF_DATABASE = re.compile(r"DB|DATABASE|SQL|POSTGRES|^PG")
 ACCOUNTS_MAX = 4  # each database takes 8 MB of the session's disk
 NAMES_MAX = 16
 
@@ -59,10 +63,11 @@ def find_services(project: Project, key: Optional[str], request: Request, packag
     is_none = "RECIPES" in project.rules and key is not None and not ini_names
     found = Services([], {}, [server for server in SERVERS if is_none and server.name not in explicit])
     for server in SERVERS:
-        matching = [container for container in containers if server_of(container) is server]
+        matching = [container for container in containers if server_of(container.image) is server]
         if server.name in explicit or (matching and key is None):
             add_service(project, found, server, matching, server.name in explicit)
-    others = sorted({image_name(one.image) for one in containers if one.image and not (one.is_built or server_of(one))})
+    others = sorted({image_name(one.image) for one in containers
+                     if one.image and not (one.is_built or server_of(one.image))})
     if others and key is None and (found.wanted or not COMPOSE.fullmatch(os.path.basename(containers[0].file))):
         project.note("these containers are not supported as services, so they are not started: %s" % ", ".join(others))
     known = [server.name for server in SERVERS]
@@ -124,8 +129,25 @@ def image_name(image: str) -> str:
     return re.split("[:@]", re.sub(r"\$\{\{.*?\}\}", "", image).rpartition("/")[2])[0].strip().lower()
 
 
-def server_of(container: Container) -> Optional[Server]:
-    return next((server for server in SERVERS if re.fullmatch(server.images, image_name(container.image))), None)
+def server_of(image: str) -> Optional[Server]:
+    return next((server for server in SERVERS if re.fullmatch(server.images, image_name(image))), None)
+
+
+def has_only_supported(job: Job) -> bool:
+    return all(server_of(service.image) for service in job.services)
+
+
+def list_unstarted(job: Job, values: Dict[str, str], services: Services, request: Request) -> List[str]:
+    """Returns the servers that the job has, or that its variables `values` name, and that will not run."""
+    started = {each["name"] for each in services.wanted} - set(request.absent_services)
+    images = [service.image for service in job.services]
+    if any("sqlite" in value for value in values.values()):  # Templates keep DB_HOST and the like beside it.
+        values = {name: value for name, value in values.items() if "://" in value or not OF_DATABASE.search(name)}
+    texts = images + ["%s=%s" % row for row in values.items()]
+    others = {found[0].lower().rstrip(":/") for found in map(OTHER_SERVER.search, texts) if found}
+    supported = {server.name for server in SERVERS
+                 if server in map(server_of, images) or server_variables(values, [server])}
+    return sorted(others or supported - started)
 
 
 def find_containers(project: Project) -> List[Container]:

@@ -6,11 +6,11 @@ NEEDED_VARIABLES, a variable that only switches to another branch is not taken.
 """
 import os
 import re
-from typing import Callable, Dict, Iterable, List, NamedTuple, Optional, Sequence, Set
+from typing import AbstractSet, Callable, Dict, Iterable, List, NamedTuple, Optional, Sequence, Set
 
 from describe_above import read_imported
 from describe_environ import TESTED, DEFAULT, NEEDED, SWITCH, Code, find_uses
-from describe_project import Project, strings, table
+from describe_project import Project, read_once, strings, table
 from describe_servers import Server
 from describe_settings import Settings
 from describe_switches import find_switches
@@ -41,24 +41,26 @@ class Source(NamedTuple):
 
 
 def find_variables(project: Project, stated: Dict[str, str], own: Settings, is_given: bool,
-                   stopped: Sequence[Server], passes: Optional[Callable[[str], bool]]) -> Dict[str, str]:
+                   stopped: Sequence[Server], passes: Optional[Callable[[str], bool]],
+                   in_caveat: AbstractSet[str] = frozenset()) -> Dict[str, str]:
     """Returns the variables for the tests. The project's [env] (in `own`) wins over the values `stated` by tox and the
     services, and those win over guesses.
 
     `is_given` means that an instructor's tests run. `stopped` are the servers that `services = none` has turned off.
-    `passes` says which variables of a CI job reach the tests; None for all.
+    `passes` says which variables of a CI job reach the tests; None for all. The variables `in_caveat` need no note
+    if they are left out.
     """
     sources = [source for source in find_sources(project, passes) if source.values]
     found = {**class_variables(project, set(stated)), **stated} if is_given else {**stated, **own.env}
     if sources:
-        found.update(guess_values(project, sources, set(found), is_given, stopped))
+        found.update(guess_values(project, sources, set(found), is_given, stopped, in_caveat))
     return found
 
 
 def guess_values(project: Project, sources: List[Source], known: Set[str], is_given: bool,
-                 stopped: Sequence[Server]) -> Dict[str, str]:
+                 stopped: Sequence[Server], in_caveat: AbstractSet[str]) -> Dict[str, str]:
     """Returns values for the needed variables that are not `known` yet, and adds notes on those taken and left out."""
-    code = Code(python_texts(project), "\n".join(python_texts(project, "conftest.py")), "STATED_SETUP" in project.rules)
+    code = read_code(project)
     uses = find_uses(code, {name for source in sources for name in source.values} - known)
     own = set_by_project(project, code) if uses else set()
     needed, switches, tested, optional = ({name for name in uses if uses[name] == use} - own
@@ -88,13 +90,18 @@ def guess_values(project: Project, sources: List[Source], known: Set[str], is_gi
                           (branches, "read only to choose a branch and not guessed"),
                           (switches, "read by a skip condition and not guessed"),
                           (optional & from_jobs, "read with a default and not taken from the CI workflow")):
-        note_names(project, left_out, "{names} %s; to set a value, use %s" % (
+        note_names(project, left_out - in_caveat, "{names} %s; to set a value, use %s" % (
             why, project.remedy("[env] in testmesh.ini", "--env")))
     return found
 
 
 def server_variables(values: Dict[str, str], servers: Sequence[Server]) -> Set[str]:
     return {name for name, value in values.items() for server in servers if re.search(server.signs, name + "=" + value)}
+
+
+@read_once
+def read_code(project: Project) -> Code:
+    return Code(python_texts(project), "\n".join(python_texts(project, "conftest.py")), "STATED_SETUP" in project.rules)
 
 
 def python_texts(project: Project, end: str = ".py") -> List[str]:
@@ -112,10 +119,12 @@ def find_sources(project: Project, passes: Optional[Callable[[str], bool]]) -> L
     sources = [Source("the job %s of %s" % (job.name, job.file), True,
                       {name: job.env[name] for name in filter(passes, job.env)}) for job in jobs]
     sources += [Source(name, False, read_dotenv(project, name)) for name in example_files(project)]
-    return [source._replace(values={key: value for key, value in project.first(list(source.values.items()), NAMES_MAX,
-                                                                               "variables of a file")
-                                    if len(value) <= VALUE_MAX and re.fullmatch(r"[A-Za-z_]\w*", key, re.A)})
-            for source in sources]
+    return [source._replace(values=keep_valid(project, source.values)) for source in sources]
+
+
+def keep_valid(project: Project, values: Dict[str, str]) -> Dict[str, str]:
+    return {key: value for key, value in project.first(list(values.items()), NAMES_MAX, "variables of a file")
+            if len(value) <= VALUE_MAX and re.fullmatch(r"[A-Za-z_]\w*", key, re.A)}
 
 
 def list_folder(project: Project, folder: str) -> List[str]:

@@ -7,7 +7,7 @@ import functools
 import os
 import re
 from itertools import takewhile
-from typing import Any, Dict, Iterator, List, NamedTuple, Optional, Sequence, Tuple
+from typing import Any, Dict, FrozenSet, Iterator, List, NamedTuple, Optional, Sequence, Tuple
 
 from describe_command import split_script
 from describe_project import INPUT_ERRORS, Project, strings, table
@@ -20,10 +20,14 @@ WORKFLOWS = ".github/workflows"
 GITLAB = ".gitlab-ci.yml"
 RUNS_PYTHON_TESTS = re.compile(r"(?<![\w.-])(py\.?test|unittest|(manage\.py|django-admin|django)\s+test|coverage\s+run)"
                                r"(?![\w.=<>-])")
+RUNS_NOSE = re.compile(r"(?<![\w.-])(nosetests|nose2)(?![\w.=<>-])")
 RUNS_TESTS = re.compile(r"(?<![\w.-])(tox|nox)(?![\w.=<>-])|test[\w-]{0,40}\.(sh|py)\b|(scripts?|bin)/tests?\b|"
                         r"\b(make|just|task|poe|inv|invoke|hatch|pdm|pipenv|rye|pixi)\s.{0,80}(test|cov)")
 IN_ENV = re.compile(r"\$\{\{ *env\.(\w+) *\}\}")  # these two refer to a variable
 IN_SHELL = re.compile(r"\$(?:\{(\w+)(?::?-([^$}]*))?[^}]*\}+|(\w*))")
+TO_LATER_STEPS = re.compile(r"""(>>|\| *tee +-a) *["']?\$\{?GITHUB_ENV\}?["']?""")
+UV_PYTHON = re.compile(r"""\buv (?!tool install).*?(?:--python|-p)[ =]["']?(3\.\d[\w.]*|\$\{\{.*?\}\})""")
+PYTHON_IMAGE = re.compile(r"(?:.*/)?python:(.+)")
 WORKSPACE = "${{ github.workspace }}"
 # Commands that may mention a test tool without running it.
 NO_RUN = re.compile(r"\s*(#|echo\b)|.*\b(install|add)\s")
@@ -55,6 +59,7 @@ class Job(NamedTuple):
     versions: Sequence[str] = ()  # of Python, as they are written
     may_fail: bool = False
     import_paths: Sequence[str] = ()  # its PYTHONPATH, relative to the checkout
+    secrets: Sequence[str] = ()       # the names of the variables that get a secret
 
     @property
     def pythons(self) -> List[int]:
@@ -118,14 +123,14 @@ def find_test_jobs(project: Project, sign: str = "env|variables|services") -> Li
     come before jobs that call tox, make or a script; otherwise the order is that of the files. Only files that
     have the pattern `sign` are parsed."""
     found: List[Ranked] = []
-    is_expanded = "STATED_SETUP" in project.author_rules
-    if is_expanded and sign != "":
+    rules = project.author_rules
+    if "STATED_SETUP" in rules and sign != "":
         return find_test_jobs(project, "")  # Any command may set a variable.
     for name in workflow_files(project):
         text = project.read(name) or ""
-        if re.search(sign, text) and rank_script(text):
+        if re.search(sign, text) and rank_script(text, rules):
             loaded = load_yaml(project, name)
-            found += github_jobs(name, loaded, is_expanded) if WORKFLOWS in name else gitlab_jobs(name, loaded)
+            found += github_jobs(name, loaded, rules) if WORKFLOWS in name else gitlab_jobs(name, loaded, rules)
     return [one.job for one in sorted(found, key=lambda one: -one.rank) if one.rank]
 
 
@@ -144,10 +149,10 @@ class Ranked(NamedTuple):
     job: Job
 
 
-def rank_script(script: str) -> int:
+def rank_script(script: str, rules: FrozenSet[str]) -> int:
     """Returns 2 for a script that runs Python tests, 1 for a script that probably does, and otherwise 0."""
     commands = [command for command in re.split(r"\n|&&|;", script.replace("\\\n", " ")) if not NO_RUN.match(command)]
-    if any(map(RUNS_PYTHON_TESTS.search, commands)):
+    if any(map(RUNS_PYTHON_TESTS.search, commands)) or "WHOLE_JOB" in rules and any(map(RUNS_NOSE.search, commands)):
         return 2
     return 1 if any(map(RUNS_TESTS.search, commands)) else 0
 
@@ -175,26 +180,37 @@ def expand_variables(node: Any, env: Dict[str, Any]) -> Any:
     return {key: own if key == "env" else expand_variables(value, {**env, **own}) for key, value in node.items()}
 
 
-def run_assignments(step: Step, env: Dict[str, str]) -> Tuple[Dict[str, str], List[str]]:
-    """Returns the variables that the step's test command gets after `export NAME=value` and `NAME=value pytest`, and
-    the folders of its PYTHONPATH. A value that cannot be computed contains "${{", and replaces no other."""
+def unify(text: str) -> str:
+    text = re.sub(r"\$\(pwd\)|`pwd`", "$PWD", text)
+    return re.sub(r"\$\{\{ *github\.workspace *\}\}", "$GITHUB_WORKSPACE", text)
+
+
+def list_handed_on(steps: Sequence[Step]) -> List[str]:
+    """Returns each NAME=value that the steps certainly write to $GITHUB_ENV."""
+    scripts = (TO_LATER_STEPS.sub(" GITHUB_ENV", unify(step.script)) for step in steps if not step.condition)
+    return [" ".join(words[1:-1]) for script in scripts for words, is_conditional in split_script(script)
+            if words[0] == "echo" and words[-1] == "GITHUB_ENV" and not is_conditional]
+
+
+def run_assignments(step: Step, env: Dict[str, str], handed_on: List[str],
+                    rules: FrozenSet[str]) -> Tuple[Dict[str, str], List[str]]:
+    """Returns the variables that the step's test command gets after the assignments `handed_on`, `export NAME=value`
+    and `NAME=value pytest`, and the folders of its PYTHONPATH. A value that cannot be computed contains "${{", and
+    replaces no other."""
     def expand(text: str) -> str:
         known = {"PYTHONPATH": "", **env, "PWD": os.path.join(WORKSPACE, folder), "GITHUB_WORKSPACE": WORKSPACE}
         return IN_SHELL.sub(lambda name: known.get(name[1] or name[3], name[2] or "${{"), text, 32)
-
-    def unify(text: str) -> str:
-        text = re.sub(r"\$\(pwd\)|`pwd`", "$PWD", text)
-        return re.sub(r"\$\{\{ *github\.workspace *\}\}", "$GITHUB_WORKSPACE", text)
 
     def in_checkout(path: str) -> str:
         is_from_top = path.startswith(WORKSPACE)
         return os.path.normpath("./" + path[len(WORKSPACE):] if is_from_top else os.path.join(folder, path))
 
-    env, folder, rank = dict(env), ".", rank_script(step.script)
+    env, folder, rank = dict(env), ".", rank_script(step.script, rules)
     folder = in_checkout(expand(unify(step.folder)))
     env["PYTHONPATH"] = expand(unify(env.pop("PYTHONPATH", "").replace("${{ env.PYTHONPATH }}", "")))
-    for words, is_conditional in split_script(unify(step.script)):
-        is_test = rank_script(" ".join(takewhile(lambda word: word != "export", words))) == rank
+    exports = [(["export", each], False) for each in handed_on]
+    for words, is_conditional in [*exports, *split_script(unify(step.script))]:
+        is_test = rank_script(" ".join(takewhile(lambda word: word != "export", words)), rules) == rank
         if is_test or words[0] == "export" and not is_conditional:
             for word in takewhile(re.compile(r"\w+=").match, words[words[0] in ("export", "env"):]):
                 name, value = word.partition("=")[0], expand(word.partition("=")[2])[:VALUE_MAX + 1]
@@ -205,11 +221,12 @@ def run_assignments(step: Step, env: Dict[str, str]) -> Tuple[Dict[str, str], Li
     return env, list(map(in_checkout, filter(None, env.pop("PYTHONPATH").split(":"))))
 
 
-def github_jobs(file: str, workflow: Dict[str, Any], is_expanded: bool) -> Iterator[Ranked]:
+def github_jobs(file: str, workflow: Dict[str, Any], rules: FrozenSet[str]) -> Iterator[Ranked]:
+    is_expanded, is_whole = "STATED_SETUP" in rules, "WHOLE_JOB" in rules
     workflow = expand_variables(workflow, {}) if is_expanded else workflow
     for name, job in table(workflow, "jobs").items():
         job = table(job)
-        step = max(map(table, as_list(job.get("steps"))), key=lambda step: rank_script(text_of(step, "run")),
+        step = max(map(table, as_list(job.get("steps"))), key=lambda step: rank_script(text_of(step, "run"), rules),
                    default={})
         levels = workflow.get("env"), table(job, "container", "env"), job.get("env"), step.get("env")
         env = {key: value for level in levels for key, value in table(level).items() if isinstance(value, str)}
@@ -218,27 +235,34 @@ def github_jobs(file: str, workflow: Dict[str, Any], is_expanded: bool) -> Itera
         folder = text_of({**table(workflow, "defaults", "run"), **table(job, "defaults", "run")}, "working-directory")
         test, *steps = (Step(text_of(each, "run"), text_of(each, "working-directory") or folder, text_of(each, "if"))
                         for each in map(table, [step, *as_list(job.get("steps"))]))
-        env, paths = run_assignments(test, env) if is_expanded else (env, [])
-        yield Ranked(rank_script(test.script), Job(
+        handed_on = [each for each in list_handed_on(list(takewhile(test.__ne__, steps)) if is_whole else ())
+                     if each.partition("=")[0] not in table(step, "env")]
+        secrets = [key for key, value in env.items() if re.search(r"\$\{\{ *secrets\.", value)]
+        env, paths = run_assignments(test, env, handed_on, rules) if is_expanded else (env, [])
+        yield Ranked(rank_script(test.script, rules), Job(
             file, name, literal_values(env, computed="${{"), services, steps, test.script, test.folder,
-            list_pythons(workflow, job, is_expanded), job.get("continue-on-error") == "true", paths))
+            list_pythons(workflow, job, rules), job.get("continue-on-error") == "true", paths, secrets))
 
 
-def list_pythons(workflow: Dict[str, Any], job: Dict[str, Any], takes_last: bool) -> List[str]:
-    """Returns the versions that the job's steps set up, literally or from its matrix or its variables. Of several
-    lines, setup-python makes the last one the default."""
-    matrix = table(job, "strategy", "matrix")
-    sources = [matrix, *map(table, as_list(matrix.get("include"))), table(job, "env"), table(workflow, "env")]
-    versions = []
-    for step in map(table, as_list(job.get("steps"))):
-        text = text_of(table(step, "with"), "python-version")
-        text = "".join(strings(text)[-1:]) if takes_last and not re.search(r"\{\{[^}]*\n", text) else text
+def list_pythons(workflow: Dict[str, Any], job: Dict[str, Any], rules: FrozenSet[str]) -> List[str]:
+    """Returns the versions that the job gives to uv, or else sets up, or else has in its container. They may come from
+    its matrix or its variables. Of several lines, setup-python makes the last one the default."""
+    def resolve(text: str) -> List[str]:
+        text = "".join(strings(text)[-1:]) if "STATED_SETUP" in rules and not re.search(r"\{\{[^}]*\n", text) else text
         key = re.search(r"\b(?:matrix|env)\.([\w-]+)", text)
-        versions += [each for source in sources for each in strings(source.get(key[1]))] if key else text.split()
-    return versions
+        return [each for source in sources for each in strings(source.get(key[1]))] if key else text.split()
+
+    matrix, steps = table(job, "strategy", "matrix"), list(map(table, as_list(job.get("steps"))))
+    sources = [matrix, *map(table, as_list(matrix.get("include"))), table(job, "env"), table(workflow, "env")]
+    set_up = [each for step in steps for each in resolve(text_of(table(step, "with"), "python-version"))]
+    if "WHOLE_JOB" not in rules:
+        return set_up
+    of_uv = [each for step in steps for text in UV_PYTHON.findall(text_of(step, "run")) for each in resolve(text)]
+    image = PYTHON_IMAGE.fullmatch(text_of(job.get("container"), "image"))
+    return [each for each in of_uv if each.startswith("3.")] or set_up or resolve(image[1] if image else "")
 
 
-def gitlab_jobs(file: str, pipeline: Dict[str, Any]) -> Iterator[Ranked]:
+def gitlab_jobs(file: str, pipeline: Dict[str, Any], rules: FrozenSet[str]) -> Iterator[Ranked]:
     for name in pipeline:
         if name.startswith("."):
             continue
@@ -248,7 +272,7 @@ def gitlab_jobs(file: str, pipeline: Dict[str, Any]) -> Iterator[Ranked]:
                      for level in levels]
         services = list(filter(None, (gitlab_service(service, variables) for service in as_list(job.get("services")))))
         script = "\n".join(line for part in as_list(job.get("script")) for line in strings(part))
-        yield Ranked(rank_script(script), Job(file, name, literal_values(*variables, computed="$"), services))
+        yield Ranked(rank_script(script, rules), Job(file, name, literal_values(*variables, computed="$"), services))
 
 
 def inheritance_chain(pipeline: Dict[str, Any], name: str) -> List[Dict[str, Any]]:

@@ -187,11 +187,14 @@ int describe_decode(struct describe *self, const char *json, size_t len, struct 
     self->is_python_unmet = json_in_bool(root, "is_python_unmet", false);
     self->pytest_config = dup_or_null(json_object_get(root, "pytest"), "config_file");
     static const char *const keys[LIST_KINDS] = {
-        NULL,      "pinned", "named",        "of_job",    "extended",
-        "grouped", "full",   "requirements", "unborrowed"};
+        NULL,       "pinned",  "whole", "named",        "of_job",
+        "extended", "grouped", "full",  "requirements", "unborrowed"};
     for (size_t kind = LIST_NONE + 1; kind < LIST_KINDS; kind++)
         if (json_is_object(json_object_get(root, keys[kind])))
             self->lists[kind] = take_list(json_object_get(root, keys[kind]));
+    const json_t *minors = json_object_get(root, "workflow_pythons");
+    for (size_t i = 0; i < json_array_size(minors); i++)
+        self->workflow_pythons |= UINT64_C(1) << (json_integer_value(json_array_get(minors, i)) & 63);
     self->facts = dup_or_null(root, "facts");
     self->run = take_json(json_object_get(root, "run"), JSON_OBJECT);
     self->services = take_json(json_object_get(root, "services"), JSON_ARRAY);

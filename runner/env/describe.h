@@ -45,6 +45,7 @@ struct describe_row {
 enum list_kind {
     LIST_NONE,
     LIST_PINNED,   /* a student's LIST_FULL, and the pins in it that count (given_pins.h) */
+    LIST_WHOLE,    /* and all of the lists that its workflow installs */
     LIST_NAMED,    /* and the packages in its workflow's commands */
     LIST_OF_JOB,   /* and the lists and groups of its workflow */
     LIST_EXTENDED, /* and the extras of its workflow */
@@ -60,7 +61,7 @@ static inline uint32_t list_number(enum list_kind kind)
 {
     static const uint32_t numbers[LIST_KINDS] = {
         [LIST_OF_JOB] = 1, [LIST_EXTENDED] = 2, [LIST_GROUPED] = 3, [LIST_FULL] = 4,
-        [LIST_BASIC] = 5,  [LIST_OWN] = 6,      [LIST_NAMED] = 7,   [LIST_PINNED] = 8};
+        [LIST_BASIC] = 5,  [LIST_OWN] = 6,      [LIST_NAMED] = 7,   [LIST_PINNED] = 8, [LIST_WHOLE] = 9};
     return numbers[kind];
 }
 
@@ -109,6 +110,7 @@ struct describe_question {
 struct describe {
     char *name;                /* the distribution's own name, normalised, or NULL */
     struct describe_list lists[LIST_KINDS]; /* zeroed if absent; LIST_BASIC never is */
+    uint64_t workflow_pythons; /* bit N: its workflow tests Python 3.N */
     char *facts;           /* lines for the recipe; or NULL */
     char *run;             /* JSON for payload.py: what a run of the tests needs besides; or NULL */
     char *services;        /* JSON: the list of describe_services.py; or NULL */

@@ -19,7 +19,7 @@ sys.path.insert(0, str(ROOT / "runner" / "describe"))
 RULES = re.findall(r"^RULE\((\w+), +(\w+),", (ROOT / "node/doc/rules.tbl").read_text(), re.M)
 # In tests, each word stands for the rules that a release added.
 RELEASES = {"--recipes": "V0_2B", "--fitting": "V0_4", "--origins": "V0_5", "--declared": "V0_6",
-            "--newest": "V0_7"}
+            "--newest": "V0_7", "--whole": "V0_8"}
 
 
 def name_rules(args: Sequence[str]) -> list[str]:

@@ -107,6 +107,17 @@ def test_servers():
     assert "postgres:16-alpine in compose.yaml" in notes and "port 5433" in notes and "hunter2" not in notes
 
 
+def test_a_jobs_variables_count_only_where_its_server_starts(serving: Node, tmp_path: Path) -> None:
+    files = {"p/test_a.py": "import os\ndef test_it(): assert os.getenv('DATABASE_URL', 'sqlite://') == 'sqlite://'\n",
+             "p/.github/workflows/ci.yml": "jobs:\n  test:\n    services: {db: {image: postgres}}\n"
+             "    env: {DATABASE_URL: 'postgresql://localhost/a'}\n    steps:\n      - run: pytest\n"}
+    served = run(serving, files)["p"]
+    with Node(tmp_path, "--services", "none", is_warm=True) as bare:
+        unserved = run(bare, files)["p"]
+    assert (served["nota"], unserved["nota"]) == (0, 20)
+    assert ["other-variables" in each["note_codes"] for each in (served, unserved)] == [False, True]
+
+
 def test_projects_that_run_at_the_same_time_never_see_each_others_data(serving: Node) -> None:
     """Each writes, then waits until this test has seen both at that point."""
     test = CLIENTS + '''

@@ -1,6 +1,7 @@
-"""A test job's packages are the last list that a node tries, and a namesake from the index is never silent."""
+"""A test job's packages are the last lists that a node tries, and a namesake from the index is never silent."""
 from __future__ import annotations
 
+import re
 from typing import Any, Iterator
 
 import pytest
@@ -36,6 +37,21 @@ def test_the_packages_of_the_job(node: Node, named: str, passed: int) -> None:
     assert document["projects"]["shop"]["passed"] == passed
     assert ["of .github/workflows/ci.yml could not be installed" in each["why"]
             for each in document["caveats"]] == [True] * (2 - passed)
+
+
+@pytest.mark.parametrize("listed, passed", [("xuser", 3), ("xuser\nxabsent", 2)])
+def test_a_failure_of_the_jobs_whole_list_drops_nothing_else(node: Node, listed: str, passed: int) -> None:
+    document = run(node, {**FILES, ".github/workflows/ci.yml": JOB % "'xlisted<2'", "ci.txt": "xlisted\n" + listed,
+                          "test_b.py": "def test_unseen(): __import__('xus' + 'er')\n"})
+    assert (document["projects"]["shop"]["passed"], len(document["caveats"])) == (passed, 3 - passed)
+
+
+def test_a_note_names_the_untested_pythons(node: Node) -> None:
+    versions = [f"3.{minor}" for minor in range(8, 20)]
+    step = "      - with: {python-version: '${{ matrix.py }}'}\n    strategy: {matrix: {py: %s}}\n" % versions
+    project = run(node, {**FILES, ".github/workflows/ci.yml": JOB % "" + step})["projects"]["shop"]
+    note, = (note for note in project["notes"] if "were not tested" in note)
+    assert re.findall(r"3\.\d+", note) == [each for each in versions if f"Python {each};" not in project["recipe"]]
 
 
 @pytest.mark.parametrize("other", ["xuser", ""])

@@ -1,0 +1,138 @@
+"""A repository gets the whole configuration of its main test job, or else guesses and a caveat."""
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+from describing import describe
+from plugin_runs import write
+
+pytestmark = pytest.mark.harmless
+
+EARLIER = "3.11 3.12 3.9 --recipes --as-author --fitting --origins --declared --newest"
+FLAGS = EARLIER + " --whole"
+CODE = "import os\ndef test_it(): os.environ['KEY'], os.getenv('DB_HOST', 'db'), os.getenv('MODE', 'live')\n"
+POSTGRES = {"services": {"db": {"image": "postgres:16"}}}
+
+
+def job(*steps: Any, **keys: Any) -> dict[str, Any]:
+    return {**keys, "steps": [step if isinstance(step, dict) else {"run": step} for step in steps]}
+
+
+def with_jobs(root: Path, *jobs: Any, files: dict[str, str] | None = None, flags: str = FLAGS) -> Any:
+    workflow = json.dumps({"jobs": {f"job{number}": each for number, each in enumerate(jobs)}}, indent=1)
+    write(root, {"tests/test_a.py": CODE, "tests/old/test_b.py": "", ".github/workflows/ci.yml": workflow,
+                 **(files or {})})
+    return describe(str(root), flags.split())
+
+
+def list_packages(found: Any) -> str:
+    longest = next(filter(None, map(found.get, ("whole", "named", "of_job", "grouped", "full", "requirements"))))
+    return " ".join(longest["text"].split())
+
+
+def variables(found: Any) -> dict[str, str]:
+    return dict((found["run"] or {}).get("env", {}))
+
+
+@pytest.mark.parametrize("first, is_main", [
+    (job("pip install six==1", "pytest"), True), (job("pip install six==1", "pytest", **POSTGRES), True),
+    (job("pip install six==1", "pytest", **{"continue-on-error": True}), False),
+    (job("pip install six==1", "pytest tests/old"), False),
+    (job("pip install six==1", "pytest", services={"db": {"image": "mysql:8"}}), False)])
+def test_the_main_job_gives_the_packages(tmp_path: Path, first: Any, is_main: bool) -> None:
+    second = job("pip install six==2", "pytest")
+    assert list_packages(with_jobs(tmp_path, first, second)) == ("six==1" if is_main else "six==2")
+    assert list_packages(with_jobs(tmp_path, first, second, flags=EARLIER)) == "six==1"
+
+
+@pytest.mark.parametrize("command", ["nosetests -v", "python -m nose2"])
+def test_nose_makes_a_test_job(tmp_path: Path, command: str) -> None:
+    assert with_jobs(tmp_path, job("pip install nose2", command, **POSTGRES))["services"]
+    assert not with_jobs(tmp_path, job("pip install nose2", command, **POSTGRES), flags=EARLIER)["services"]
+
+
+MATRIX = {"strategy": {"matrix": {"py": ["3.9", "3.12"]}}}
+
+
+@pytest.mark.parametrize("stated, python, tested", [
+    (job("pytest", container="python:3.9-slim"), "3.9", [9]),
+    (job("pytest", container={"image": "python:${{ matrix.py }}"}, **MATRIX), "3.12", [9, 12]),
+    (job("pytest", container="python:latest"), "3.11", None), (job("pytest", container="node:3.9"), "3.11", None),
+    (job("uv sync --python 3.9", "uv run pytest -p no:a"), "3.9", [9]),
+    (job({"with": {"python-version": "3.11"}}, "uv run -p ${{ matrix.py }} pytest", **MATRIX), "3.12", [9, 12]),
+    (job("uv tool install --python 3.9 ruff", "pytest"), "3.11", None)])
+def test_the_python(tmp_path: Path, stated: Any, python: str, tested: list[int] | None) -> None:
+    found = with_jobs(tmp_path, stated)
+    assert (found["python"], found.get("workflow_pythons")) == (python, tested)
+    assert "workflow_pythons" not in with_jobs(tmp_path, stated, flags=FLAGS + " --python=3.11")
+
+
+def test_all_literal_variables_count(tmp_path: Path) -> None:
+    env = {"KEY": "k", "DB_HOST": "localhost", "UNREAD": "u", "OWN": "job", "ASKED": "job", "TOKEN": "${{ secrets.T }}",
+           "FORCE_COLOR": "1", "PY_COLORS": "1", "PYTHONWARNINGS": "error", "SLOW": "1"}
+    writes = ('echo "MODE=$KEY-test" >> $GITHUB_ENV\necho STEP=early >> "${GITHUB_ENV}"\n'
+              'echo "NOW=$(date)" >> $GITHUB_ENV\nif true; then echo A=1 >> $GITHUB_ENV; fi\necho B=1')
+    found = with_jobs(tmp_path, job(writes, {"if": "x", "run": "echo C=1 >> $GITHUB_ENV"},
+                                    {"run": "pytest", "env": {"STEP": "own"}}, "echo D=1 >> $GITHUB_ENV",
+                                    env=env, **POSTGRES), flags=FLAGS + " --variables=ASKED", files={
+        "testmesh.ini": "[env]\nOWN = ini\n",
+        "tests/test_c.py": "import os, pytest\n@pytest.mark.skipif(not os.getenv('SLOW'))\ndef test(): ...\n"})
+    assert variables(found) == {"KEY": "k", "DB_HOST": "localhost", "UNREAD": "u", "OWN": "ini", "MODE": "k-test",
+                                "STEP": "own"}
+    assert "other-variables" not in found["note_codes"]
+
+
+@pytest.mark.parametrize("keys, more, flags, server", [
+    (POSTGRES, {}, "--absent-service=postgresql", "postgresql"), (POSTGRES, {}, "--absent-service=redis", ""),
+    ({}, {}, "", "postgresql"), ({}, {"DB_ENGINE": "django.db.backends.sqlite3"}, "", ""),
+    (POSTGRES, {"CACHE": "redis://localhost"}, "", "redis"), (POSTGRES, {"URL": "mysql://a"}, "", "mysql"),
+    ({"services": {"db": {"image": "mongo:7"}}}, {}, "", "mongo"),
+    ({"services": {**POSTGRES["services"], "mail": {"image": "mailhog/mailhog"}}}, {}, "", "")])
+def test_without_its_servers_the_job_gives_only_guesses(tmp_path: Path, keys: Any, more: Any, flags: str,
+                                                        server: str) -> None:
+    env = {"KEY": "k", "DB_HOST": "localhost", "UNREAD": "u", **more}
+    found = with_jobs(tmp_path, job("pytest", env=env, **keys), flags=f"{FLAGS} {flags}")
+    caveats = [note for note, code in zip(found["notes"], found["note_codes"], strict=True) if code]
+    assert variables(found) == ({"KEY": "k"} if server else env)
+    assert caveats == ["the tests run without DB_HOST of the job job0 of .github/workflows/ci.yml, because these "
+                       "servers are not started: " + server] * bool(server)
+    assert str(found["notes"]).count("DB_HOST") == 1
+
+
+@pytest.mark.parametrize("flags, files, command", [
+    (FLAGS + " --given", {}, "pytest"), (EARLIER, {}, "pytest"),
+    (FLAGS + " --tox=none", {"tox.ini": "[testenv]\n"}, "tox")])
+def test_where_the_rule_does_not_apply(tmp_path: Path, flags: str, files: Any, command: str) -> None:
+    assert "MODE" not in variables(with_jobs(tmp_path, job(command, env={"MODE": "a"}), files=files, flags=flags))
+
+
+@pytest.mark.parametrize("step, wanted", [
+    ("cp -f ci/example .env", {"KEY": "job", "MODE": "test"}),
+    ("cd ci && mv example ../.env", {"KEY": "job", "MODE": "test"}),
+    ({"if": "x", "run": "cp ci/example .env"}, {"KEY": "job"}), ("cp ci/example copy.txt", {"KEY": "job"})])
+def test_a_copied_example_counts(tmp_path: Path, step: Any, wanted: Any) -> None:
+    files = {"ci/example": "KEY=file\nMODE=test\nOWN=file\n", "conftest.py": "import os\nos.environ['OWN'] = 'x'\n"}
+    assert variables(with_jobs(tmp_path, job(step, "pytest", env={"KEY": "job"}), files=files)) == wanted
+
+
+@pytest.mark.parametrize("flags, is_noted", [("", True), ("--variables=KEY", False)])
+def test_one_note_names_the_needed_secrets(tmp_path: Path, flags: str, is_noted: bool) -> None:
+    env = dict.fromkeys(("KEY", "MODE", "UNREAD"), "${{ secrets.X }}")
+    notes = with_jobs(tmp_path, job("pytest", env=env), flags=f"{FLAGS} {flags}")["notes"]
+    assert [note.rpartition(", and add ")[2] for note in notes if "secrets" in note] == ["--env KEY"] * is_noted
+
+
+@pytest.mark.parametrize("steps, whole, shorter", [
+    (["pip install -r ci.txt"], "dnspython six six==2", "six==1"),
+    ([{"if": "x", "run": "pip install -r ci.txt"}], None, "six==1"),
+    (["pip install -r ci.txt", "pip install six==3"], "dnspython six six==3", "six six==3"),
+    (["pip install -r requirements.txt"], None, "six==1"),
+    (["pip install -U pip setuptools wheel"], None, "setuptools six==1")])
+def test_the_lists_of_the_job_are_installed_whole(tmp_path: Path, steps: Any, whole: str | None, shorter: str) -> None:
+    files = {"requirements.txt": "six==1\n", "ci.txt": "six==2\ndnspython\n"}
+    found = with_jobs(tmp_path, job(*steps, "pytest"), files=files)
+    assert ("whole" in found and list_packages(found)) == (whole or False)
+    assert list_packages({**found, "whole": None}) == shorter
