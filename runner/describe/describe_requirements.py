@@ -194,13 +194,15 @@ class ListBuilder:
         """Adds lines in the format of a requirements file. Its includes are relative to the folder of `name`."""
         for row in parse_lines(repair_lines(self.project, text, name)):
             target = row.is_include and self.resolve_include(name, row.value)
-            if row.is_include and not target and row.value.startswith("..") and is_given(self.project, name):
-                self.project.note("%s line %d: the instructor's list is read at the project's top, so it cannot "
-                                  "include a file above; list those packages in it" % (name, row.place.number))
-            if row.is_include and not target and is_students_include(self.project, name, row):
+            is_missing = row.is_include and not target and is_given(self.project, name)
+            if is_missing and is_students_include(self.project, name, row):
                 self.project.note("%s line %d: `%s` is left out, because the project has no such file" % (
                     title_of(self.project, name), row.place.number, row.text))
-            elif target:
+                continue
+            if is_missing and row.value.startswith(".."):
+                self.project.note("%s line %d: the instructor's list is read at the project's top, so it cannot "
+                                  "include a file above; list those packages in it" % (name, row.place.number))
+            if target:
                 self.put_file(target, depth + 1, into_constraints or row.option in CONSTRAINT_OPTIONS)
             elif not row.is_self:  # This keeps an unresolved include, which describe_reader.py refuses later.
                 self.put([row], name, has_numbers=True, into_constraints=into_constraints)
@@ -512,7 +514,7 @@ def find_former_neighbour(project: Project, name: str, target: str) -> Optional[
 
 def is_students_include(project: Project, name: str, row: Row) -> bool:
     """Whether the instructor's list `name` includes the student's, which a student without packages may lack."""
-    return "STUDENTS_PINS" in project.rules and row.option not in CONSTRAINT_OPTIONS and is_given(project, name) and \
+    return "STUDENTS_PINS" in project.rules and row.option not in CONSTRAINT_OPTIONS and \
         os.path.normpath(os.path.join(os.path.dirname(name), row.value)) == BASE_FILES[0]
 
 
