@@ -4,6 +4,7 @@ from __future__ import annotations
 import re
 import shutil
 import subprocess
+from typing import Any
 
 import pytest
 from installs.files import mark_for
@@ -23,14 +24,14 @@ RELEASE, DAY = Event("release", Release("birch", 3)), Event("hours", count=25)
 UNFIT = Unfit(0, "birch", 2, "fails-in-build")
 
 
-def marked(versions: dict[str, int], notes: str = "") -> Result:
-    return Result(mark_for(versions, ()), versions, notes)
+def marked(versions: dict[str, int], notes: str = "", ignored: tuple[str, ...] = ()) -> Result:
+    return Result(mark_for(versions, ()), versions, notes, ignored)
 
 
 def faults(*steps: Event | list[tuple[Project, Result]], nodes: int = 1, **settings: object) -> list[str]:
     scenario = Scenario(0)
     vars(scenario).update({"kind": "class", "first": INDEX, "installers": ["uv"] * nodes, "given": (), "unfit": None,
-                           **settings})
+                           "tests": BARE, **settings})
     judge, found = Judge(scenario), []
     for step in steps:
         if isinstance(step, Event):
@@ -83,4 +84,38 @@ def test_the_instructors_list_decides() -> None:
     assert faults([(pins, marked(OLD))], given=ALDER) == ["wrong versions"]
     extra = Project(("alder", "daphne"), "requirements.txt", (Line("cedar"), Line("daphne")))
     assert faults([(extra, marked(NEW))], given=ALDER) == ["wrong versions"]
-    assert not faults([(pins, marked(NEW)), (extra, marked({**NEW, "daphne": 1}))], given=ALDER)
+    noted = marked(NEW, ignored=("birch==1.0",))
+    assert not faults([(pins, noted), (extra, marked({**NEW, "daphne": 1}))], given=ALDER)
+    assert faults([(pins, marked(NEW))], given=ALDER) == ["wrong note on pins"]
+
+
+def test_an_attempt_replaces_a_deleted_version() -> None:
+    first, second = (Event("deletion", each) for each in sorted(INDEX)[:2])
+    unmarked = [(PLAIN, Result(None, {}))]
+    assert faults([], second, unmarked, kind="assignment", given=ALDER) == ["no mark without a fault"]
+    assert not faults([], first, second, unmarked, kind="assignment", given=ALDER)
+
+
+@pytest.mark.parametrize("imports, changes, cedar, daphne", [
+    ("alder", {}, 3, 3),  # the instructor names alder
+    ("birch", {}, 1, 1),  # the student's own package needs both
+    ("birch", {"dynamic": ("birch",)}, 3, 3),
+    ("birch", {"tests": Project(("daphne",), "", ())}, 3, 3),  # cedar 1 needs an older daphne than the tests keep
+    ("birch", {"tests": Project(("daphne",), "", (), ("daphne",))}, 1, 1),
+    ("birch", {"pin": 2}, 1, 1),  # the pins conflict, and the earlier one stays
+    ("birch daphne", {"pin": 2}, 3, 2),  # the imported one stays
+    ("birch", {"pin": 3}, 1, 1),  # the set's own version is only preferred
+    ("birch daphne", {"pin": 4}, 1, 1),  # the index lacks it
+    ("birch", {"is_broken": True}, 3, 3),
+])
+def test_which_pins_count(imports: str, changes: dict[str, Any], cedar: int, daphne: int) -> None:
+    index = frozenset({Release("alder", 1, (Line("cedar"),)), Release("birch", 1, (Line("cedar"),)),
+                       Release("cedar", 1, (Line("daphne", "<", 2),), is_broken="is_broken" in changes),
+                       Release("cedar", 3, (Line("daphne"),)), *(Release("daphne", version) for version in (1, 2, 3))})
+    pins = (Line("cedar", "==", 1), Line("daphne", "==", changes.get("pin", 1)))
+    project = Project(tuple(imports.split()), "setup.cfg", (Line("birch"), *pins), changes.get("dynamic", ()))
+    for seen in ({"cedar": 1, "daphne": 1}, {"cedar": 3, "daphne": 2}, {"cedar": 3, "daphne": 3}):
+        ignored = tuple(str(pin) for pin in pins if not pin.allows(seen[pin.name]))
+        result = marked({project.imports[0]: 1, **seen}, ignored=ignored)
+        found = faults([(project, result)], first=index, given=ALDER, tests=changes.get("tests", BARE))
+        assert found == ([] if seen == {"cedar": cedar, "daphne": daphne} else ["wrong versions"])

@@ -11,7 +11,7 @@ FORMS = ("requirements.txt", "requirements-dev.txt", "requirements/base.txt", "t
          "dependency-groups", "setup.cfg", "setup.py", "Pipfile", "environment.yml", "testmesh.ini")
 
 # The first test prints the versions. Each other test passes with every second release of its package.
-TESTS = {"test_work.py": """import json, pytest, work
+TESTS = """import json, pytest, work
 
 SEEN, ERRORS = {}, []
 for use in work.USES:
@@ -28,7 +28,7 @@ def check(name):
         raise ERRORS[0]
     if SEEN.get(name, 1) % 2 == 0:
         pytest.fail("an even version", pytrace=False)
-""" + "".join(f"\ndef test_{name}():\n    check({name!r})\n" for name in PACKAGES)}
+""" + "".join(f"\ndef test_{name}():\n    check({name!r})\n" for name in PACKAGES)
 
 
 def mark_for(versions: dict[str, int], imports: tuple[str, ...]) -> float:
@@ -37,9 +37,18 @@ def mark_for(versions: dict[str, int], imports: tuple[str, ...]) -> float:
     return 20 * (1 + sum(passed)) / (1 + len(PACKAGES))
 
 
-def code(imports: tuple[str, ...]) -> str:
-    return ("".join(f"def use_{name}():\n    import {name}\n    return {name}.versions()\n\n" for name in imports)
+def code(imports: tuple[str, ...], dynamic: tuple[str, ...]) -> str:
+    """Those of `imports` that are `dynamic` get no import statement."""
+    def load(name: str) -> str:
+        return f"{name} = __import__({name!r})" if name in dynamic else f"import {name}"
+
+    return ("".join(f"def use_{name}():\n    {load(name)}\n    return {name}.versions()\n\n" for name in imports)
             + f"USES = [dict{''.join(f', use_{name}' for name in imports)}]\n")
+
+
+def suite(imports: tuple[str, ...] = (), dynamic: tuple[str, ...] = ()) -> dict[str, str]:
+    """The tests never call their own functions that import packages, so only the student's imports can fail."""
+    return {"test_work.py": f"{TESTS}\n{code(imports, dynamic)}"}
 
 
 def rows(lines: Lines, prefix: str = "") -> str:

@@ -6,7 +6,10 @@ import re
 from typing import Iterator, NamedTuple
 
 from .files import mark_for
-from .model import Installation, Line, Lines, Releases, closure, install, may_fail_to_build, versions_of, visible
+from .model import (
+    Installation, Line, Lines, Releases, choose_pins, closure, install, may_fail_to_build, pins_of, resolve,
+    versions_of, visible,
+)
 from .scenario import BAD_FOR_PYTEST, Event, Project, Run, Scenario
 
 MAX_AGE_H = 24
@@ -17,6 +20,7 @@ class Result(NamedTuple):
     mark: float | None
     versions: dict[str, int]  # as the tests have seen them
     notes: str = ""
+    ignored: tuple[str, ...] = ()  # the pins that the note "ignored-pins" quotes
 
 
 class Moment(NamedTuple):
@@ -29,10 +33,25 @@ def own_lists(project: Project, given: Lines, base: Releases, index: Releases) -
     """Returns the right readings of a project's list, beside the instructor's list and its resolved set."""
     decided = {*versions_of(base), *(line.name for line in given)}
     lines = tuple(line for line in project.lines if line.name not in decided)
-    if not given or project.form != "requirements.txt":
+    if not given or project.form != "requirements.txt" or project.dynamic:
         return {lines}
     imported = {line.name for line in lines} & set(project.imports)
     return {tuple(line for line in lines if line.name in names) for names in (imported, closure(index, imported))}
+
+
+def own_pins(project: Project, base: Releases) -> Lines:
+    """Returns the project's lines that ask for other versions of the packages in the instructor's set."""
+    names = versions_of(base)
+    same = pins_of(base, names)
+    return tuple(line for line in project.lines if line.operator and line.name in names and line not in same)
+
+
+def has_right_note(project: Project, result: Result, base: Releases) -> bool:
+    """The note must quote each pin that the tests see violated, and no pin of a version that they see."""
+    seen = result.versions
+    violated = {str(pin) for pin in own_pins(project, base) if pin.name in seen and not pin.allows(seen[pin.name])}
+    unmet = {str(line) for line in project.lines if line != Line(line.name, "==", seen.get(line.name, 0))}
+    return violated <= set(result.ignored) <= unmet
 
 
 class Judge:
@@ -40,6 +59,7 @@ class Judge:
 
     def __init__(self, scenario: Scenario) -> None:
         self.kind, self.given, self.unfit = scenario.kind, scenario.given, scenario.unfit
+        self.named, self.tested = {line.name for line in self.given}, scenario.tests.static
         self.is_alone = len(scenario.installers) == 1
         self.moments = [Moment(0, scenario.first)]
         self.first_use: dict[frozenset[Line], int] = {frozenset(): 0}  # no node has a choice from an earlier moment
@@ -59,14 +79,14 @@ class Judge:
                       if is_aged or each.hour + MAX_AGE_H >= self.moments[self.begin].hour)
         return range(max(first, oldest), len(self.moments))
 
-    def installations(self, at: int, lines: Lines, fixed: Lines = (),
-                      earlier: Releases = frozenset()) -> set[Installation]:
+    def installations(self, at: int, lines: Lines, fixed: Lines = (), earlier: Releases = frozenset(),
+                      are_pins: bool = False) -> set[Installation]:
         """An unfit node counts if it is alone, or if a build fails on the other nodes too."""
         index, unfit, is_alone = self.moments[at].index, self.unfit, self.is_alone
         views = [unfit.view(index)] if unfit and (is_alone or may_fail_to_build(index, fixed + lines)) else []
         views += [] if unfit and is_alone else [index]
         is_recent = self.moments[at].hour >= self.moments[self.begin].hour  # omissions expire within the hour
-        return {each for view in views for each in install(view, lines, fixed, earlier)
+        return {each for view in views for each in install(view, lines, fixed, earlier, are_pins)
                 if each.is_complete or is_recent}
 
     def bases(self, window: range) -> set[Releases]:
@@ -79,13 +99,26 @@ class Judge:
                               for each in self.installations(later, self.given, (), base.releases)}
         return {each.releases for each in found}
 
+    def pinned(self, project: Project, base: Releases, added: Installation, window: range) -> Iterator[Releases]:
+        """Yields the right outcomes of the project's pins. `added` has its packages beside the instructor's set."""
+        def count_imports(releases: Releases) -> int:
+            return len(project.static & set(visible(releases, project.static)))
+
+        before = added.releases
+        pins = choose_pins(own_pins(project, base), before, project.static, self.named, self.tested)
+        if set(pins) <= set(pins_of(before, versions_of(before))):
+            yield before
+            return
+        for at in window:
+            for each in self.installations(at, pins, added.lines + pins_of(before, self.tested), before, True):
+                yield before if count_imports(before) > count_imports(each.releases) else each.releases
+
     def expected(self, project: Project, base: Releases, window: range) -> Iterator[dict[str, int]]:
-        fixed = tuple(Line(each.name, "==", each.version) for each in sorted(base)
-                      if each.name in {line.name for line in self.given})
+        fixed = pins_of(base, self.named)
         for at in window:
             for lines in own_lists(project, self.given, base, self.moments[at].index):
-                found = [each.releases for each in self.installations(at, lines, fixed, base)] if lines else [base]
-                yield from (visible(releases, project.imports) for releases in found)
+                for added in self.installations(at, lines, fixed, base) if lines else [Installation(base, True, fixed)]:
+                    yield from (visible(each, project.imports) for each in self.pinned(project, base, added, window))
 
     def check(self, run: Run, results: dict[str, Result]) -> Iterator[str]:
         """Yields the faults of a run. Each begins with its kind."""
@@ -108,30 +141,33 @@ class Judge:
             own = window if self.given else self.window(project.lines, is_aged)
             fitting = {base for base in bases if result.versions in self.expected(project, base, own)}
             shared &= fitting or shared
-            fault = name in run.projects and self.check_project(run, project, result, own, bool(fitting))
+            fault = name in run.projects and self.check_project(run, project, result, own, fitting)
             if fault:
                 right = {str(each) for base in bases for each in self.expected(project, base, own)}
                 yield f"{fault}: {name} has {result}; right: {' or '.join(sorted(right))}"
         self.working |= {project for project, result in self.results.values() if result.mark and not result.notes}
         yield from self.check_equality(bool(shared))
 
-    def check_project(self, run: Run, project: Project, result: Result, window: range, is_fitting: bool) -> str:
+    def check_project(self, run: Run, project: Project, result: Result, window: range, fitting: set[Releases]) -> str:
         unfit = self.unfit
         moments = [self.moments[at] for at in window]
         breaks_pytest = any(BAD_FOR_PYTEST in each.index for each in moments)
         if result.mark is None:
-            shares_versions = not self.is_alone or self.kind != "lone"
+            # An attempt replaces a deleted version, unless the instructor's list has no other solution.
+            may_lack_version = not self.is_alone or self.kind == "class" or not resolve(moments[-1].index, self.given)
             has_lost = "deletion" in [each.cause for each in moments[1:]]
-            has_fault = run.event and run.event.kind in ("outage", "deletion") or has_lost and shares_versions
+            has_fault = run.event and run.event.kind in ("outage", "deletion") or has_lost and may_lack_version
             return "" if has_fault or unfit or breaks_pytest else "no mark without a fault"
         if result.mark == 0:
             has_added = any(any(own_lists(project, self.given, base, moments[-1].index)) for base in self.bases(window))
             has_earlier_choice = self.is_alone and project in self.working and self.kind != "assignment"
             return "" if breaks_pytest and has_added and not has_earlier_choice else "zero"
-        if not is_fitting:
+        if not fitting:
             return "wrong versions"
         if abs(result.mark - mark_for(result.versions, project.imports)) > 0.01:
             return "wrong mark"
+        if not any(has_right_note(project, result, base) for base in fitting):
+            return "wrong note on pins"
         if unfit and self.is_alone and not re.search(f"{unfit.name}|left out|another version", result.notes):
             fit = copy.copy(self)
             fit.unfit = None

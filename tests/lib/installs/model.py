@@ -42,6 +42,7 @@ Releases = FrozenSet[Release]
 class Installation(NamedTuple):
     releases: Releases = frozenset()
     is_complete: bool = True  # nothing was left out or replaced
+    lines: Lines = ()  # those that were installed
 
 
 def closure(index: Releases, names: Iterable[str]) -> set[str]:
@@ -52,6 +53,10 @@ def closure(index: Releases, names: Iterable[str]) -> set[str]:
 
 def versions_of(releases: Iterable[Release]) -> dict[str, int]:
     return {release.name: release.version for release in releases}
+
+
+def pins_of(releases: Releases, names: Iterable[str]) -> Lines:
+    return tuple(Line(name, "==", version) for name, version in sorted(versions_of(releases).items()) if name in names)
 
 
 def solutions(index: Releases, lines: Lines, earlier: Releases = frozenset()) -> Iterator[Releases]:
@@ -104,8 +109,17 @@ def may_fail_to_build(index: Releases, lines: Lines) -> set[str]:
         may_unpin or all(line.allows(each.version) for line in lines if line.name == each.name))}
 
 
+def put_back(index: Releases, pins: Lines, fixed: Lines, earlier: Releases) -> Iterator[Lines]:
+    """Yields the one list with each of `pins` that can be installed beside those before it."""
+    for pin in pins:
+        if next(solutions(index, (*fixed, pin), earlier), None) is not None:
+            fixed += (pin,)
+    yield fixed
+
+
 @lru_cache(maxsize=4096)
-def install(index: Releases, lines: Lines, fixed: Lines = (), earlier: Releases = frozenset()) -> set[Installation]:
+def install(index: Releases, lines: Lines, fixed: Lines = (), earlier: Releases = frozenset(),
+            are_pins: bool = False) -> set[Installation]:
     """Returns each right outcome. After a failed build, a node may take only wheels of that package."""
     failing = sorted(may_fail_to_build(index, fixed + lines))
     found = set()
@@ -113,9 +127,18 @@ def install(index: Releases, lines: Lines, fixed: Lines = (), earlier: Releases 
         for names in itertools.combinations(failing, count):
             usable = frozenset(each for each in index if each.form == "wheel"
                                or each.form == "source" and each.name not in names)
-            found |= {Installation(releases, kept == fixed + lines) for kept in sift(usable, lines, fixed, earlier)
+            found |= {Installation(releases, kept == fixed + lines, kept)
+                      for kept in (put_back if are_pins else sift)(usable, lines, fixed, earlier)
                       for releases in resolve(usable, kept, earlier)}
     return found
+
+
+def choose_pins(pins: Lines, base: Releases, imports: set[str], named: set[str], tested: set[str]) -> Lines:
+    """Returns the student's pins that count, imported ones first. The instructor lists the packages `named`, and the
+    instructor's tests import those `tested`."""
+    needed = closure(frozenset(each for each in base if each.name not in named), imports)
+    counting = (needed & set(versions_of(base))) - named - tested
+    return tuple(sorted((pin for pin in pins if pin.name in counting), key=lambda pin: pin.name not in imports))
 
 
 def visible(releases: Releases, imports: Iterable[str]) -> dict[str, int]:

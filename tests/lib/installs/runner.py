@@ -17,12 +17,13 @@ from course import STAFF, Course, ask, mesh_with_tokens
 from mesh import OVER
 from node import UID_BASE, Node
 
-from .files import TESTS, code, list_files
+from .files import code, list_files, suite
 from .index import ModelIndex, node_variables
 from .judge import Judge, Result
 from .scenario import BAD_FOR_PYTEST, Event, Project, Run, Scenario
 
 NODE_UIDS = 1024
+ADDED = "the project adds these packages"  # this note tells of no problem
 BUSY = rb'testmesh_environments\{state="(building|waiting)"\} [1-9]'
 
 first_uid = UID_BASE
@@ -43,7 +44,7 @@ def get(node: Node, path: str) -> Any:
 
 
 def files_of(project: Project) -> dict[str, str]:
-    return {"work.py": code(project.imports), **list_files(project.form, project.lines)}
+    return {"work.py": code(project.imports, project.dynamic), **list_files(project.form, project.lines)}
 
 
 def read_results(node: Node, id: str) -> dict[str, Result]:
@@ -53,8 +54,12 @@ def read_results(node: Node, id: str) -> dict[str, Result]:
     for name, row in document["projects"].items():
         versions = next((json.loads(test["stdout"]) for test in passed
                          if test["project"] == name and test["test"].endswith("test_versions")), {})
-        notes = [row.get("message"), row.get("notes"), row.get("caveats"), document.get("warnings")]
-        results[name] = Result(row["nota"], dict(sorted(versions.items())), " ".join(map(str, filter(None, notes))))
+        coded = zip(row.get("notes", ()), row.get("note_codes", ()))
+        ignored = [note for note, kind in coded if kind == "ignored-pins"]
+        others = [note for note in row.get("notes", ()) if note not in ignored and ADDED not in note]
+        notes = [row.get("message"), others, row.get("caveats"), document.get("warnings")]
+        results[name] = Result(row["nota"], dict(sorted(versions.items())), " ".join(map(str, filter(None, notes))),
+                               tuple(re.findall(r"\w+[<>=]+[\d.]+", " ".join(ignored))))
     return results
 
 
@@ -66,7 +71,8 @@ class Play:
         self.countdown = self.failures = self.hours = 0
         self.indexes = [ModelIndex(tools, self.on_request) for _ in range(1 + bool(scenario.unfit))]
         self.mesh = mesh_with_tokens(folder, len(scenario.installers), "--slots", "2")
-        self.tests = {**TESTS, **list_files("requirements.txt", scenario.given)}
+        self.tests = {**suite(scenario.tests.imports, scenario.tests.dynamic),
+                      **list_files(scenario.tests.form, scenario.given)}
         self.clock.write_text("+0\n")
         for node, installer in zip(self.mesh.nodes, scenario.installers):
             node.is_warm = False
@@ -126,7 +132,7 @@ class Play:
     def evaluate(self, node: Node, run: Run) -> dict[str, Result]:
         is_lone = self.scenario.kind == "lone"
         files = {f"{name}/{path}": text for name, project in run.projects.items()
-                 for path, text in {**files_of(project), **(TESTS if is_lone else {})}.items()}
+                 for path, text in {**files_of(project), **(suite() if is_lone else {})}.items()}
         tests = [] if is_lone else [("tests", "tests.zip", zips.of_files(self.tests))]
         response = ask(node, STAFF, "POST", "/evaluation", [("file", "work.zip", zips.of_files(files)), *tests])
         assert response.status == 202, response

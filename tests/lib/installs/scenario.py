@@ -14,6 +14,11 @@ class Project(NamedTuple):
     imports: tuple[str, ...]
     form: str
     lines: Lines
+    dynamic: tuple[str, ...] = ()  # those of `imports` that have no import statement
+
+    @property
+    def static(self) -> set[str]:
+        return set(self.imports) - set(self.dynamic)
 
 
 class Event(NamedTuple):
@@ -54,18 +59,27 @@ class Unfit(NamedTuple):
 class Scenario:
     def __init__(self, seed: int) -> None:
         self.random = draw = random.Random(seed)
-        self.kind = draw.choice(["lone", "class", "class", "assignment"])
+        # These seeds have more indirect packages and more pins of them, which seldom count in the other seeds.
+        self.has_pins = has_pins = seed % 7 in (2, 5)
+        self.kind = draw.choice(["lone", "class", "class", "assignment"][has_pins:])
         usual = "pip" if draw.random() < 0.08 else "uv"  # pip costs several times more
         self.installers = [usual, *(draw.choice([usual, "uv"]) for _ in range(draw.choice([0, 0, 0, 0, 1, 1, 1, 2])))]
-        self.needs = {name: [other for other in PACKAGES[at + 1:] if draw.random() < 0.4]
+        self.needs = {name: [other for other in PACKAGES[at + 1:] if draw.random() < (0.7 if has_pins else 0.4)]
                       for at, name in enumerate(PACKAGES)}
         self.newest = dict.fromkeys(PACKAGES, 0)
         self.first = self.index = frozenset(self.draw_release(name) for name in reversed(PACKAGES)
-                                            for _ in range(draw.choice([1, 2, 2, 3])))
+                                            for _ in range(draw.choice([1, 2, 2, 3][has_pins:])))
         self.topic = tuple(sorted(draw.sample(PACKAGES[:3], draw.choice([1, 1, 2]))))  # what most projects import
+        if has_pins:
+            self.topic = (draw.choice(["alder", "alder", "birch"]),)
         self.given: Lines = ()
-        if self.kind != "lone" and draw.random() < 0.75:
+        if self.kind != "lone" and (has_pins or draw.random() < 0.75):
             self.given = self.draw_lines(self.topic, draw.choice(["unpinned", "unpinned", "unpinned", "pinned"]))
+        self.tests = Project((), "requirements.txt", self.given)  # the instructor's
+        if has_pins:
+            self.first = self.index = frozenset(map(self.spoil, sorted(self.first)))
+            imports = tuple(draw.sample(PACKAGES[1:], draw.choice([0, 1, 1])))
+            self.tests = self.tests._replace(imports=imports, dynamic=imports * (draw.random() < 0.3))
         self.unfit = self.draw_unfit() if draw.random() < (0.6 if len(self.installers) > 1 else 0.15) else None
         self.projects: list[Project] = []
         self.steps: list[Event | Run] = [Run(0, {})] if self.kind == "assignment" else []
@@ -82,12 +96,21 @@ class Scenario:
     def draw_release(self, name: str, form: str = "", is_broken: bool = False) -> Release:
         def need(other: str) -> Line:
             newest = self.newest[other]
+            if self.has_pins and self.random.random() < 0.7:  # leaves the student a choice, but lets pins conflict
+                return Line(other, "<", 2) if self.newest[name] == 1 else Line(other)
             return self.random.choice([Line(other), Line(other, ">=", newest), Line(other, ">=", newest),
                                        Line(other, "<", max(newest, 2))] if self.newest[name] > 1 else [Line(other)])
 
         self.newest[name] += 1
         form = form or ("source" if self.random.random() < 0.1 else "wheel")
         return Release(name, self.newest[name], tuple(map(need, self.needs[name])), form, is_broken)
+
+    def spoil(self, release: Release) -> Release:
+        """An old release may not work with today's Python."""
+        if release.name in self.topic or release.version == self.newest[release.name] or self.random.random() < 0.75:
+            return release
+        return self.random.choice([release._replace(is_broken=True),
+                                   release._replace(form=self.random.choice(UNBUILDABLE))])
 
     def draw_used(self) -> str:
         return self.random.choice(sorted(closure(self.first, self.topic)))
@@ -130,10 +153,28 @@ class Scenario:
         return draw.choice([rest, (*rest, Line(name, "==", self.newest[name] + 1)), (*plain, Line("aldre")),
                             (*(line for line in pins if line.name != other), Line(other, "<", 2))])
 
+    def draw_pinning_project(self) -> Project:
+        """Each version is drawn by itself, so the pins may conflict, and the index may lack one."""
+        draw = self.random
+        others = draw.sample([name for name in PACKAGES if name not in self.topic], draw.choice([0, 1, 1, 2, 2, 3]))
+        imports = tuple(sorted({*self.topic, *others}))
+        operators = draw.choice([["=="], ["==", "==", "<", ">="]])
+        indirect = closure(self.first, self.topic)
+        lines = tuple(Line(name, draw.choice(operators), draw.randint(1, self.newest[name] + (draw.random() < 0.15)))
+                      if name in indirect else Line(name) for name in sorted(closure(self.first, imports)))
+        if draw.random() < 0.25:
+            lines = self.draw_lines(imports, "frozen")
+        is_locked = all(line.operator == "==" for line in lines)
+        form = "requirements.txt" if draw.random() < 0.35 else draw.choice(FORMS + LOCKS * 2 * is_locked)
+        return Project(imports, form, lines, tuple(others[:draw.random() < 0.2]))
+
     def draw_project(self) -> Project:
         draw = self.random
         if self.projects and draw.random() < 0.35:
             return draw.choice(self.projects)
+        if self.has_pins:
+            self.projects.append(self.draw_pinning_project())
+            return self.projects[-1]
         imports = tuple(sorted({*self.topic, *draw.sample(PACKAGES, draw.random() < 0.4)}))
         style = draw.choice(["none", "unpinned", "pinned", "frozen", "frozen", "wrong"])
         if style == "none" and not self.given:
@@ -154,5 +195,5 @@ class Scenario:
         return Run(draw.randrange(len(self.installers)), projects, event, draw.randrange(12) if event else 0)
 
     def __str__(self) -> str:
-        return "\n".join([f"{self.kind} on {self.installers}, {self.unfit}, instructor's list: {self.given}",
+        return "\n".join([f"{self.kind} on {self.installers}, {self.unfit}, instructor's tests: {self.tests}",
                           f"index: {sorted(self.first)}", *map(str, self.steps)])
