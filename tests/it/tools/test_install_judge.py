@@ -61,6 +61,7 @@ def test_a_failed_build_counts_only_on_a_single_node_and_with_a_note() -> None:
     assert faults([(PLAIN, marked(OLD, "birch"))], unfit=UNFIT, nodes=2) == ["wrong versions"]
     assert faults([(PLAIN, marked(OLD))], unfit=UNFIT) == ["no note"]
     assert not faults([(PLAIN, marked(OLD, "birch"))], unfit=UNFIT)
+    assert not faults(Event("release", BAD_FOR_PYTEST), [(PLAIN, marked(OLD, "birch"))], unfit=UNFIT, nodes=2)
 
 
 def test_a_choice_holds_for_its_list_and_for_a_day() -> None:
@@ -87,6 +88,14 @@ def test_the_instructors_list_decides() -> None:
     noted = marked(NEW, ignored=("birch==1.0",))
     assert not faults([(pins, noted), (extra, marked({**NEW, "daphne": 1}))], given=ALDER)
     assert faults([(pins, marked(NEW))], given=ALDER) == ["wrong note on pins"]
+
+
+def test_only_marked_projects_must_share_the_instructors_set() -> None:
+    settings = {"given": ALDER, "unfit": Unfit(0, "birch", 1, "missing"), "nodes": 2}
+    bad = Event("release", BAD_FOR_PYTEST)  # the other node may be sick, so a set without alder is right too
+    other = (PLAIN._replace(form="setup.cfg"), marked(NEW))
+    assert not faults(bad, [(PLAIN, Result(None, {})), other], **settings)
+    assert faults(bad, [(PLAIN, Result(4, {})), other], **settings) == ["unequal instructor's packages"]
 
 
 def test_an_attempt_replaces_a_deleted_version() -> None:

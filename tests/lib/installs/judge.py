@@ -81,9 +81,10 @@ class Judge:
 
     def installations(self, at: int, lines: Lines, fixed: Lines = (), earlier: Releases = frozenset(),
                       are_pins: bool = False) -> set[Installation]:
-        """An unfit node counts if it is alone, or if a build fails on the other nodes too."""
+        """An unfit node counts if it is alone, or if the other nodes may be sick or fail to build too."""
         index, unfit, is_alone = self.moments[at].index, self.unfit, self.is_alone
-        views = [unfit.view(index)] if unfit and (is_alone or may_fail_to_build(index, fixed + lines)) else []
+        may_be_alone = is_alone or any(BAD_FOR_PYTEST in each.index for each in self.moments[self.begin:])
+        views = [unfit.view(index)] if unfit and (may_be_alone or may_fail_to_build(index, fixed + lines)) else []
         views += [] if unfit and is_alone else [index]
         is_recent = self.moments[at].hour >= self.moments[self.begin].hour  # omissions expire within the hour
         return {each for view in views for each in install(view, lines, fixed, earlier, are_pins)
@@ -140,7 +141,8 @@ class Judge:
         for name, (project, result) in self.results.items():
             own = window if self.given else self.window(project.lines, is_aged)
             fitting = {base for base in bases if result.versions in self.expected(project, base, own)}
-            shared &= fitting or shared
+            if result.mark:  # otherwise no test has seen any versions
+                shared &= fitting or shared
             fault = name in run.projects and self.check_project(run, project, result, own, fitting)
             if fault:
                 right = {str(each) for base in bases for each in self.expected(project, base, own)}
