@@ -7,6 +7,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 UPLOADS = "tests/e2e/running/test_differential_uploads.py::test_an_upload_is_judged_as_promised"
+INSTALLS = "tests/e2e/projects/test_random_installs.py::test_marks_follow_the_model"
 
 
 class Mutant(NamedTuple):
@@ -35,6 +36,27 @@ MUTANTS = [
     Mutant("dist-no-ignored", "node/eval/project.c",
            "fits && (is_asked || own->is_undivided)", "fits && own->is_undivided",
            UPLOADS, 141, "assert found == expected"),
+    Mutant("no-second-node-after-a-failed-build", "node/prepare/stage_packages.c",
+           "env->has_missing_from_index || env->has_failed_build", "env->has_missing_from_index",
+           INSTALLS, 21, "wrong versions: s0a"),
+    Mutant("lock-as-lower-bounds", "runner/describe/describe_locks.py",
+           'join_marker("%s==%s"', 'join_marker("%s>=%s"',
+           INSTALLS, 57, "wrong versions: s1a"),
+    Mutant("outage-blamed-on-the-project", "runner/env/build.c",
+           "fail(self, BLAME_CLUSTER, blame->reason)", "fail(self, BLAME_PROJECT, blame->reason)",
+           INSTALLS, 364, "zero: s0a"),
+    Mutant("deleted-version-not-replaced", "node/prepare/fallbacks.c",
+           "report->failure != SETUP_LOST_PIN", "true",
+           INSTALLS, 1133, "no mark without a fault: s0a"),
+    Mutant("pin-counts-through-a-named-package", "runner/env/given_pins.c",
+           "named, &needed", '"", &needed',
+           INSTALLS, 25, "wrong versions: s0a"),
+    Mutant("pin-counts-although-the-tests-import-it", "runner/env/given_pins.c",
+           "uses->given_imports", '""',
+           INSTALLS, 103, "wrong versions: s0a"),
+    Mutant("pin-of-a-needed-package-ignored", "runner/env/given_pins.c",
+           "buf_str(&needed)", "buf_str(&imported)",
+           INSTALLS, 79, "wrong versions: s0c"),
 ]
 
 

@@ -14,6 +14,7 @@ import pytest
 from checker.cluster import FAKETIME
 from installs.runner import play, take_uids
 from installs.scenario import Scenario
+from mutants import INSTALLS, seeds_of
 from node import FULL, SANITIZED
 
 pytestmark = [
@@ -24,9 +25,10 @@ pytestmark = [
 
 # In this order: pip, a pin of an indirect package, a new release, a release that breaks pytest, a student's
 # requirements.txt, and an older wheel on one of two nodes and on the only node. Choose again if Scenario changes.
-CI_SEEDS = "15,25,28,34,38,80,525"
-RANGES = os.environ.get("TESTMESH_INSTALLS", "1-120" if FULL else CI_SEEDS).split(",")
-SEEDS = [seed for text in RANGES for seed in range(int(text.split("-")[0]), int(text.split("-")[-1]) + 1)]
+FEATURE_SEEDS = [15, 25, 28, 34, 38, 80, 525]
+RANGES = [text.split("-") for text in os.environ.get("TESTMESH_INSTALLS", "").split(",") if text]
+SEEDS = ([seed for ends in RANGES for seed in range(int(ends[0]), int(ends[-1]) + 1)]
+         or sorted({*seeds_of(INSTALLS), *FEATURE_SEEDS, *(range(1, 121) if FULL else ())}))
 JOBS = int(os.environ.get("TESTMESH_INSTALLS_JOBS", "3"))
 
 
