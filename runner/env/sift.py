@@ -25,7 +25,7 @@ import re
 import subprocess
 import sys
 import textwrap
-from typing import Callable, Dict, List, NamedTuple, Optional, Tuple
+from typing import Callable, Dict, List, NamedTuple, Optional, Sequence, Tuple
 
 RUNS_MAX = 300
 # These errors arise during resolution, so resolving the same lists again would only repeat them.
@@ -273,10 +273,11 @@ class Installer:
         return self.errors[lists]
 
 
-def sift(inputs: str, folder: str, command: List[str]) -> Dict[str, object]:
+def sift(inputs: str, folder: str, command: List[str], unbuildable: Sequence[str] = ()) -> Dict[str, object]:
     rows = read(inputs, "requirements.txt").splitlines()
     error, scripts = without_scripts(without_log(expand_rows(read(inputs, "failed.txt"), rows)))
-    no_build = sorted({row.split()[1] for row in rows if row.startswith("--only-binary ")} | set(failed_builds(error)))
+    no_build = sorted({*(row.split()[1] for row in rows if row.startswith("--only-binary ")), *failed_builds(error),
+                       *unbuildable})
     lines = [Line(row, False) for row in rows if row and not row.startswith("--")]
     lines += [Line(row, True) for row in read(inputs, "constraints.txt").splitlines() if row]
     installer = Installer(folder, command, no_build, read(inputs, "index-errors.txt").splitlines())
@@ -295,7 +296,14 @@ def sift(inputs: str, folder: str, command: List[str]) -> Dict[str, object]:
     # A student's pins are in order of priority, which the errors of installers do not respect.
     are_pins = len(must_stay) > 1 and all(line.is_constraint for line in lines)
     fit = search.fit_by_halves if are_pins else search.fit
-    kept = fixed + fit([line for line in lines if line not in search.why])
+    try:
+        kept = fixed + fit([line for line in lines if line not in search.why])
+    except ValueError as failure:
+        # Preferred versions may have avoided a failed build of the fixed lines. A dry run of pip ignores them.
+        more = set(failed_builds(str(failure))) - set(no_build)
+        if not more or len(must_stay) == 1:
+            raise
+        return sift(inputs, folder, command, [*unbuildable, *more])
     dropped = [line for line in lines if line in search.why and line not in kept]
     from_index = any(NO_FILE.search(" ".join(search.why[line].split()))
                      for line in dropped if line.name not in no_build)

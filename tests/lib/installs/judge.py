@@ -178,7 +178,8 @@ class Judge:
         return ""
 
     def check_equality(self, has_shared_base: bool) -> Iterator[str]:
-        """The index can force attempts apart: by losing a version, or by gaining one that was missing."""
+        """The index can force attempts apart: by losing a version, or by gaining one that was missing. Each node
+        chooses the versions of an attempt's own packages when it first needs them."""
         later = self.moments[self.begin + 1:] if self.kind == "assignment" else []
         if any(each.cause == "deletion" for each in later):
             return
@@ -186,6 +187,8 @@ class Judge:
         if not has_shared_base:
             yield f"unequal instructor's packages: { {name: row[1].versions for name, row in marked.items()} }"
         for name, (project, result) in marked.items():
+            if later and not self.is_alone and not {line.name for line in project.lines} <= self.named:
+                continue
             for other, (same, its) in marked.items():
                 if name < other and project == same and result.versions != its.versions:
                     yield f"unequal marks: {name} has {result}, but {other} has {its}"
