@@ -36,12 +36,22 @@ def restart(job: Dict[str, Any], fds: Tuple[int, ...], root: str) -> None:
 
         preload.move(fds[0])
     data = marshal.dumps((job, fds, root, loader.compiled))
-    file = os.memfd_create("job", 0)
+    file = os.memfd_create("job", 0) if hasattr(os, "memfd_create") else memfd_create(b"job")
     os.write(file, data)
     for fd in fds:
         os.set_inheritable(fd, True)
     variables = {"PYTHONHASHSEED": warm.HASH_SEED, **os.environ}  # the job removes the server's seed again
     os.execve(sys.executable, [sys.executable, loader.__file__, str(file), "--anew"], variables)
+
+
+def memfd_create(name: bytes) -> int:
+    """For a Python that was built for an old C library, as conda-forge's are. The descriptor survives exec."""
+    import ctypes
+
+    fd: int = ctypes.CDLL(None, use_errno=True).memfd_create(name, 0)
+    if fd < 0:
+        raise OSError("memfd_create: " + os.strerror(ctypes.get_errno()))
+    return fd
 
 
 def has_shadowing_module(root: str, first: List[str]) -> bool:
