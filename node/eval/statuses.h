@@ -29,7 +29,7 @@ struct status_spec {
     const struct git_url *url; /* of the repository; copied, as is all below */
     const char *commit;        /* 40 hex digits */
     enum status_state state;
-    const char *context;     /* "testmesh/<project>" */
+    const char *context;     /* "testmesh/<project>", "testmesh/<project> (3.10)" */
     const char *description; /* "17.5/20, 35 of 40 passed" */
     const char *target_url;  /* for people; NULL: none */
     const char *token;       /* the caller has made sure that it is for this host */

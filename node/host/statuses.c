@@ -10,6 +10,7 @@
 #include <event2/event.h>
 #include <inttypes.h>
 #include <string.h>
+#include <strings.h>
 
 #define LEAVE_MS 5000 /* that a node which leaves gives to what is still to be told */
 #define PAUSE_MS 50   /* between two looks at one document, at least */
@@ -54,6 +55,12 @@ static bool find_repository(const struct host *self, const struct doc *doc, uint
            strcmp(out->host, secret->host) == 0;
 }
 
+/* Returns the tox environment that the request names, or else its Python, or NULL. */
+static const char *find_variant(const struct doc_options *options)
+{
+    return options->tox && strcasecmp(options->tox, "none") != 0 ? options->tox : options->python;
+}
+
 static void tell_project(struct host *self, const struct doc *doc,
                          const struct summary_project *project, const struct secret *secret,
                          const struct status_spec *what)
@@ -76,6 +83,13 @@ static void tell_project(struct host *self, const struct doc *doc,
     spec.context = context;
     spec.target_url = target;
     spec.token = secret->token;
+    statuses_tell(self->statuses, &spec);
+    /* The host keeps one state for each name, so each variant needs a name of its own. */
+    const char *variant = find_variant(&doc->req->options);
+    if (!variant)
+        return;
+    owned_mem char *variant_context = mem_printf("%s (%s)", context, variant);
+    spec.context = variant_context;
     statuses_tell(self->statuses, &spec);
 }
 

@@ -20,6 +20,8 @@ if gitserver.missing():
 
 FAILING = "def test_one():\n    pass\n\n\ndef test_two():\n    assert 1 == 2\n"
 PUBLIC = "https://marks.example.org/mesh"
+PYTHON = subprocess.check_output(["python3", "-c", "import sys; print('%d.%d' % sys.version_info[:2])"],
+                                 text=True).strip()  # the node's only one
 
 
 @pytest.fixture(scope="module")
@@ -272,3 +274,19 @@ def test_a_node_that_comes_back_tells_the_rest(server, tmp_path):
         node.wait_done(answer.json()["id"])
         node.wait_until(lambda: api.states("o/later")[-1:] == ["success"], "success", 60)
         assert set(api.states("o/later")[:-1]) == {"pending"}
+
+
+@pytest.mark.parametrize("options, suffix", [
+    ({"python": PYTHON}, f" ({PYTHON})"),
+    ({"python": PYTHON, "tox": "unit"}, " (unit)"),
+    ({"python": PYTHON, "tox": "none"}, f" ({PYTHON})"),
+    ({"prefer_python": PYTHON, "tox": "none"}, ""),
+], ids=["python", "tox", "python-without-tox", "neither"])
+def test_a_named_python_or_tox_environment_has_its_own_status(node: Node, server: gitserver.GitServer, api: StatusApi,
+                                                              options: dict[str, str], suffix: str) -> None:
+    run(node, server, ["o/bad"], options=options)
+    run(node, server, ["o/good"])  # its statuses are sent after all those of o/bad
+    node.wait_until(lambda: "success" in api.states("o/good"), "the success of o/good", 50)
+    last = {body["context"]: state for _, state, body in api.told("o/bad")}
+    assert set(last) == {"testmesh/bad", "testmesh/bad" + suffix}
+    assert last["testmesh/bad" + suffix] == last["testmesh/bad"] != "pending"
