@@ -794,3 +794,15 @@ def test_an_option_of_several_verbs_is_the_same_in_all():
     assert {name: len(shape) for name, shape in shapes.items()} == {"node": 1, "json": 1, "timeout": 1}
     assert shapes["node"] == {"-n, --node": ["run", "show", "watch", "tests", "logs", "ls", "cancel", "rm", "mesh",
                                              "join", "drain", "leave", "doctor"]}
+
+
+@pytest.mark.parametrize("words, warning", [
+    (["--python", "3.13"], []),
+    (["--python", "3.10", "--python=3.13"], ["testmesh: warning: --python is repeated, and only the last one counts"]),
+], ids=["once", "twice"])
+def test_a_repeated_python_gets_a_warning(project: pathlib.Path, words: list[str], warning: list[str]) -> None:
+    with FakeNode([document(GOOD)]) as node:
+        done = client("run", str(project), *words, node=node)
+    assert done.returncode == 0, done.stderr
+    assert [line for line in done.stderr.splitlines() if "--python" in line] == warning
+    assert json.loads(node.parts["options"][1])["python"] == "3.13"
