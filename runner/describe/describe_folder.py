@@ -8,6 +8,7 @@ from describe_backend import find_metadata
 from describe_build import choose_tag, find_build, name_versions
 from describe_ci import Ci, find_ci, find_import_path, note_options, note_paths, note_script
 from describe_date import find_date, minor_of
+from describe_django import find_django_path
 from describe_given import (
     add_displaced, drop_students_lists, find_pinned, follows_given_list, let_given_decide, put_given_first,
 )
@@ -127,6 +128,7 @@ def describe_folder(project: Project, asked: Request, packages: List[Row], are_a
     if project.lender:
         run["paths"] += [project.lender + path for path in ["src"] * has_src_layout(owner) + source_roots(owner)]
         run["locals"] = list(filter(None, [own_metadata(owner), *run.get("locals", ())]))
+    run["paths"] += find_django_path(project, run, settings["addopts"])
     if (settings["config_file"] or "").startswith("../"):
         run["inherits_settings"] = True
 

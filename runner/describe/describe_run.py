@@ -51,8 +51,8 @@ def settings_of_tox_script(project: Project) -> Optional[str]:
     return next((each[1] for each in found if each and is_module(project, each[1])), None)
 
 
-def is_module(project: Project, name: str) -> bool:
-    return any(project.exists(name.replace(".", "/") + end) for end in (".py", "/__init__.py"))
+def is_module(project: Project, name: str, folder: str = "") -> bool:
+    return any(project.exists(os.path.join(folder, name.replace(".", "/") + end)) for end in (".py", "/__init__.py"))
 
 
 def settings_of_workflow(project: Project) -> Optional[str]:

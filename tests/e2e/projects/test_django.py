@@ -1,9 +1,12 @@
 """Django projects, as they come from a repository."""
 import pathlib
-from typing import Dict
+import subprocess
+from typing import Dict, Iterator, Tuple
 
+import pytest
 import zips
-from node import Node
+from node import PROGRAM, Node, environment
+from plugin_runs import write
 
 SETTINGS = """
 from pathlib import Path
@@ -44,11 +47,38 @@ def shop(name: str, settings: str) -> Dict[str, str]:
     return {f"{name}/{path}": text for path, text in files.items()}
 
 
-def test_static_files_are_collected_where_pages_need_their_manifest(tmp_path: pathlib.Path) -> None:
+@pytest.fixture(scope="module")
+def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
+    with Node(tmp_path_factory.mktemp("node"), is_warm=True) as started:
+        yield started
+
+
+def test_static_files_are_collected_where_pages_need_their_manifest(node: Node) -> None:
     files = {**shop("good", 'STATIC_ROOT = BASE_DIR / "collected"'), **shop("bad", "")}
-    with Node(tmp_path, is_warm=True) as node:
-        rows = node.wait_done(node.submit(zips.of_files(files)))["projects"]
+    rows = node.wait_done(node.submit(zips.of_files(files)))["projects"]
     assert (rows["good"]["passed"], rows["good"]["failed"], rows["good"]["notes"]) == (2, 0, []), rows
     assert (rows["bad"]["passed"], rows["bad"]["failed"]) == (1, 1), rows
     (note,) = rows["bad"]["notes"]
     assert note.startswith("collectstatic: ") and "STATIC_ROOT" in note
+
+
+PAPER_TEST = "from papers.models import Paper\ndef test_saved(db): Paper.objects.create()\n"
+KIOSK = {
+    "requirements.txt": "Django==4.2.*\n", "pytest.ini": "[pytest]\nDJANGO_SETTINGS_MODULE = kiosk.settings\n",
+    "web/manage.py": MANAGE.replace("shop", "kiosk"), "web/kiosk/__init__.py": "", "web/papers/__init__.py": "",
+    "web/kiosk/settings.py": 'INSTALLED_APPS = ["papers"]\n'
+                             'DATABASES = {"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": "db"}}\n',
+    "web/papers/models.py": "from django.db import models\nclass Paper(models.Model): pass\n",
+    "web/papers/tests/test_a.py": PAPER_TEST, "web/papers/tests/test_b.py": PAPER_TEST}
+
+
+def run(node: Node, folder: pathlib.Path, files: Dict[str, str], *words: str) -> Tuple[int, str]:
+    write(folder, files)
+    ran = subprocess.run([PROGRAM, "run", str(folder), "--node", f"http://{node.address}", *words], text=True,
+                         capture_output=True, env=environment(), timeout=120, check=False)
+    return ran.returncode, ran.stdout + ran.stderr
+
+
+def test_manage_py_may_be_below_the_pytest_settings(node: Node, tmp_path: pathlib.Path) -> None:
+    code, text = run(node, tmp_path, KIOSK)
+    assert code == 0 and text.count(" 1 passed") == 2, text
