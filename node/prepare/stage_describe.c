@@ -110,6 +110,8 @@ static void put_facts_for_job(const struct prepare_work *work, struct buf *out)
     for (size_t i = 0; i < count; i++)
         if (!(work->plan.services >> i & 1))
             buf_printf(out, "--absent-service=%s\n", all[i].name);
+    if (!work->req->options.setup && !work->req->given_setup)
+        buf_puts(out, "--lacks-setup\n");
     buf_puts(out, "--variables=");
     for (size_t i = 0; i < variables->count; i++)
         buf_printf(out, "%.*s ", (int)strcspn(variables->items[i], "="), variables->items[i]);

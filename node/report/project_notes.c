@@ -36,6 +36,18 @@ static void put_date_note(struct notes *self, const struct summary_project *proj
         put_note(self, message, buf_str(&note));
 }
 
+static void put_plan_notes(struct notes *self, const struct summary_project *project)
+{
+    bool has_failed = project->fault_count > 0 ||
+                      (summary_is_bad(project->outcome) && project->blame != BLAME_CLUSTER);
+    for (size_t i = 0; i < project->note_count; i++) {
+        const char *code = i < project->note_codes.count ? project->note_codes.items[i] : NULL;
+        enum message message = message_identify(code, project->notes[i]);
+        if (message != MESSAGE_JOB_STEPS || has_failed)
+            put_note(self, message, project->notes[i]);
+    }
+}
+
 /* `seen` has the lines that have been written, because modules often have the same note. */
 static void put_new_lines(struct notes *self, const struct doc_rec *rec, const char *lines,
                           struct buf *seen)
@@ -104,10 +116,7 @@ void project_notes_put(const struct view *view, const struct summary_project *pr
     if (!view->is_student)
         put_unchecked(&self, summary, project);
     put_date_note(&self, project);
-    for (size_t i = 0; i < project->note_count; i++) {
-        const char *code = i < project->note_codes.count ? project->note_codes.items[i] : NULL;
-        put_note(&self, message_identify(code, project->notes[i]), project->notes[i]);
-    }
+    put_plan_notes(&self, project);
     put_module_notes(&self, summary, project);
     if (project->repeated)
         put_owned(&self, MESSAGE_NONE, mem_printf("tests ran again because %s", project->repeated));

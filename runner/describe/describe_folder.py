@@ -8,7 +8,7 @@ from describe_backend import find_metadata
 from describe_build import choose_tag, find_build, name_versions
 from describe_ci import Ci, find_ci, find_import_path, note_options, note_paths, note_script
 from describe_date import find_date, minor_of
-from describe_django import find_django_path
+from describe_django import find_django_path, note_steps
 from describe_given import (
     add_displaced, drop_students_lists, find_pinned, follows_given_list, let_given_decide, put_given_first,
 )
@@ -185,6 +185,7 @@ def describe_folder(project: Project, asked: Request, packages: List[Row], are_a
         manage=manifest_command(project) if not tox or tox.leaves_out_collectstatic else None,
         migration=find_migration(project, testmesh, asked.given),
         setup=find_setup(project, testmesh, asked.given) or (tox.run.setup if tox else None))
+    note_steps(project, asked, ci, source.setup)
     return Description(
         source=source, tests=tests, lists=plain, is_locked=bool((lists.full or lists.basic).list_locks()),
         python=python._replace(is_wish=python.is_wish and not (tox and python.version),

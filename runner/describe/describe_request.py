@@ -47,6 +47,7 @@ class Request(NamedTuple):
     has_arguments: bool  # with `is_as_author`: the request has arguments for pytest
     absent_services: List[str]  # with the rule WHOLE_JOB: those that the evaluation cannot start,
     variables: List[str]        # and the names of the request's variables and secrets
+    lacks_setup: bool    # with `is_as_author`: the request has no set-up command, so a note may suggest one
 
     @property
     def author_rules(self) -> FrozenSet[str]:
@@ -73,7 +74,7 @@ def read_request(args: Sequence[str]) -> Request:
                    frozenset("".join(values("rules")).split(",")), "--mirror" in args, "".join(values("directory")),
                    "--as-author" in args, "--url" in args, "".join(values("folder")),
                    "".join(values("tags")).split(), parse_items(values("with")), "--has-arguments" in args,
-                   values("absent-service"), "".join(values("variables")).split())
+                   values("absent-service"), "".join(values("variables")).split(), "--lacks-setup" in args)
 
 
 def requested_python(request: Request, required: Optional[str]) -> str:

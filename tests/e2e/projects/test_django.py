@@ -1,5 +1,7 @@
 """Django projects, as they come from a repository."""
+import json
 import pathlib
+import shlex
 import subprocess
 from typing import Dict, Iterator, Tuple
 
@@ -82,3 +84,20 @@ def run(node: Node, folder: pathlib.Path, files: Dict[str, str], *words: str) ->
 def test_manage_py_may_be_below_the_pytest_settings(node: Node, tmp_path: pathlib.Path) -> None:
     code, text = run(node, tmp_path, KIOSK)
     assert code == 0 and text.count(" 1 passed") == 2, text
+
+
+STEPS = [{"run": "python manage.py makemigrations --name 'first_one'\npython manage.py migrate",
+          "working-directory": "web"}, {"run": "pytest web"}]
+JOB = {".github/workflows/ci.yml": json.dumps({"jobs": {"test": {"steps": STEPS}}}, indent=1)}
+
+
+def test_only_a_red_run_without_a_setup_quotes_the_steps_of_its_job(node: Node, tmp_path: pathlib.Path) -> None:
+    code, text = run(node, tmp_path, {**KIOSK, **JOB})
+    assert code == 0 and "--setup" not in text, text
+    code, text = run(node, tmp_path, {"web/papers/migrations/__init__.py": ""})
+    assert code == 1 and "no such table" in text and "--setup" in text, text
+    pasted = shlex.split(text[text.index("--setup"):].partition("\n")[0])
+    code, text = run(node, tmp_path, {}, *pasted)
+    assert code == 0, text
+    code, text = run(node, tmp_path, {}, "--setup", "true")
+    assert code == 1 and "--setup" not in text, text
