@@ -348,7 +348,7 @@ void setup_explain(const struct setup_search *self, setup_note_fn *note, void *a
                     report->default_python, report->described_python));
     if (report->is_locked && do_most_fail(&report->imports) && may_try_date(self) &&
         self->facts.chooses_python && report->imports.may_need_older_python)
-        note(arg, MESSAGE_NONE,
+        note(arg, self->facts.has_date_code ? MESSAGE_TRY_DATE : MESSAGE_NONE,
              format(self,
                     "most test modules cannot be imported; try --as-of %s, which keeps the "
                     "locked versions and prefers a Python of that time",

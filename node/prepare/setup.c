@@ -20,6 +20,7 @@ void setup_init(struct setup_search *self, struct arena *arena, const struct doc
                                                     !req->options.has_strict_verdicts,
                                        .chooses_python = as_of_chooses_python(req),
                                        .committed_s = committed_s};
+    self->facts.has_date_code = doc_installs_as_author(req) && rules_apply(req, RULE_WHOLE_JOB);
     (void)as_of_commit(committed_s, req->created_ms, self->facts.date);
 }
 

@@ -13,13 +13,22 @@ struct notes {
     struct json_out *out;
     struct buf messages; /* a byte for each note written: its enum message */
     bool has_code;
+    struct opt_list last; /* notes with MESSAGE_TRY_DATE: a guess, which other advice precedes */
 };
 
-static void put_note(struct notes *self, enum message message, const char *text)
+static void write_note(struct notes *self, enum message message, const char *text)
 {
     json_out_str(self->out, text);
     buf_putc(&self->messages, (char)message);
     self->has_code |= message != MESSAGE_NONE;
+}
+
+static void put_note(struct notes *self, enum message message, const char *text)
+{
+    if (message == MESSAGE_TRY_DATE)
+        opt_list_add(&self->last, text);
+    else
+        write_note(self, message, text);
 }
 
 static void put_owned(struct notes *self, enum message message, char *text_owned)
@@ -135,6 +144,9 @@ void project_notes_put(const struct view *view, const struct summary_project *pr
                    "with other modules and passed when their module ran alone");
     put_order_note(&self, project->only_together,
                    "without other modules and passed together with them");
+    for (size_t i = 0; i < self.last.count; i++)
+        write_note(&self, MESSAGE_TRY_DATE, self.last.items[i]);
+    opt_list_fini(&self.last);
     json_out_close_array(out);
     if (self.has_code)
         put_codes(&self);

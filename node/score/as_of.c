@@ -158,5 +158,7 @@ enum message as_of_put_note(const struct summary_project *project, struct buf *o
                    date);
     if (*date != '\0' && !project->is_url && !project->is_aged)
         buf_printf(out, ", or as_of = %s in testmesh.ini", date);
-    return project->as_of && project->todays_error ? MESSAGE_AS_OF : MESSAGE_NONE;
+    if (project->as_of && project->todays_error)
+        return MESSAGE_AS_OF;
+    return *date != '\0' ? MESSAGE_TRY_DATE : MESSAGE_NONE;
 }

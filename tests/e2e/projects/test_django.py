@@ -101,3 +101,9 @@ def test_only_a_red_run_without_a_setup_quotes_the_steps_of_its_job(node: Node, 
     assert code == 0, text
     code, text = run(node, tmp_path, {}, "--setup", "true")
     assert code == 1 and "--setup" not in text, text
+
+
+def test_the_advice_on_a_date_comes_last(node: Node, tmp_path: pathlib.Path) -> None:
+    files = {path: "import os\nos.removed\n" + text if "/tests/" in path else text for path, text in KIOSK.items()}
+    _, text = run(node, tmp_path, {**files, **JOB})
+    assert 0 < text.find("--setup") < text.find("try --as-of"), text

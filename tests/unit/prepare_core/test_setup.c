@@ -50,7 +50,8 @@ static struct setup_report with_syntax_error(void)
 
 static void add_note(void *arg, enum message message, const char *text)
 {
-    (void)message;
+    if (message != MESSAGE_NONE)
+        buf_printf(arg, "[%s] ", message_code(message));
     buf_puts(arg, text);
 }
 
@@ -139,6 +140,11 @@ static void a_lock_gets_advice_only_if_another_python_could_help(void **unused)
         begin(req, AUGUST_2020_S);
         expect(report, SETUP_ACCEPT);
         assert_int_equal(has_note("try --as-of"), cases[i].is_suggested);
+        assert_false(has_note("[try-date]"));
+        req.switches.rules = DOC_RULES_WHOLE_JOB;
+        begin(req, AUGUST_2020_S);
+        expect(report, SETUP_ACCEPT);
+        assert_int_equal(has_note("[try-date]"), cases[i].is_suggested);
     }
 }
 
