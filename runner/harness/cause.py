@@ -124,6 +124,11 @@ class Causes:
         except Exception:
             return message, ""
 
+    def hide_frames(self, details: str) -> str:
+        """Returns a traceback without the frames outside of the project, except the last of each exception."""
+        return re.sub(r'(?m)^  File "(.*)", line .*\n(?:    .*\n)*(?=  File ")',
+                      lambda frame: frame[0] if self._project_path(frame[1]) else "", details)
+
     def explain_collect_error(self, error: BaseException) -> Optional[str]:
         """Returns the one-line explanation of a collector's error, or None if pytest's own message is better."""
         if type(error.__cause__).__name__ == "ImportPathMismatchError" and not self.is_given:

@@ -244,6 +244,8 @@ class Watcher:
                 mismatch.end_if_ours(self.stream, error)
             self.error = error
             message, detail = self.causes.of(error)
+            if not self.collected and causes.adviser and causes.adviser.hides_frames:
+                detail = self.causes.hide_frames(detail)
             causes.send_code(self.stream, message)
             self.say("%s\n\n%s" % (message, detail))
 

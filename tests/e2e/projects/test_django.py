@@ -107,3 +107,14 @@ def test_the_advice_on_a_date_comes_last(node: Node, tmp_path: pathlib.Path) -> 
     files = {path: "import os\nos.removed\n" + text if "/tests/" in path else text for path, text in KIOSK.items()}
     _, text = run(node, tmp_path, {**files, **JOB})
     assert 0 < text.find("--setup") < text.find("try --as-of"), text
+
+
+def test_an_error_at_start_up_shows_only_the_frames_of_the_project(node: Node, tmp_path: pathlib.Path) -> None:
+    models = "from django.apps import apps\napps.get_model('absent.Paper')\n"
+    code, text = run(node, tmp_path, {**KIOSK, "web/papers/models.py": models})
+    assert code == 1 and 'models.py", line 2' in text and "AppRegistryNotReady" in text, text
+    assert "in check_models_ready" in text and "in get_model" not in text and "in populate" not in text, text
+    shown = subprocess.run([PROGRAM, "logs", text.partition("evaluation ")[2].split()[0], "--node",
+                            f"http://{node.address}"], text=True, capture_output=True, env=environment(), timeout=60,
+                           check=False)
+    assert "in get_model" in shown.stdout, shown
