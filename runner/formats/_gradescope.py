@@ -34,8 +34,8 @@ PLAIN_COMMAND = re.compile(r"""(set\s+[-+][\w\s-]+ | (echo|ls|pwd)\b[^>|;&`(]*
 STARTS = r"(\S*/)?python[\d.]*\s+(-[uB]\s+)*(/autograder/source/|\./)?%s(\s*>\s*\S*/results\.json)?"  # run_tests.py
 # Commands of setup.sh that read_setup() accounts for, or that have no lasting effect.
 HANDLED_COMMAND = re.compile(r"(echo|cd|set|apt(-get)?( -\S+)* (update|install|clean))\b|" + _shell.PIP.pattern)
-# A package or line of setup.sh that is not installed or run here, and may give Gradescope's Python a module.
-MAY_BE_FOR_PYTHON = re.compile(r"(?i)^python|pip|conda|mamba|poetry|\buv\b|setup\.py|\.sh\b|\$|\.txt|\.whl")
+SYSTEM_PACKAGE = re.compile(r"(?!python)[a-z\d][\w.+=-]*(?<!\.txt)(?<!\.whl)(?<!\.gz)(?<!\.zip)")  # not for Python
+MAY_INSTALL = re.compile(r"(?i)pip|conda|mamba|poetry|\buv\b|setup\.py|\.sh\b|\$")  # in a line of setup.sh
 SHOWN_MAX = 80
 
 
@@ -341,7 +341,7 @@ def read_setup(tree: Tree, script: str) -> Setup:
         packages.append("gradescope-utils")
     starts = STARTS % re.escape(posixpath.basename(read_runner(tree).path))
     is_template = not script or all(is_template_line(line, starts) for line in list_lines(tree, script))
-    may_lack = any(map(MAY_BE_FOR_PYTHON.search, skipped + rest))
+    may_lack = any(map(MAY_INSTALL.search, rest)) or not all(map(SYSTEM_PACKAGE.fullmatch, skipped))
     return Setup(packages, warnings, bool(setup) and is_template and not may_lack)
 
 

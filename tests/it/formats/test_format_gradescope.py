@@ -105,7 +105,8 @@ def test_packages_and_other_lines_of_the_setup(tmp_path: pathlib.Path) -> None:
     ({}, True), ({"run_autograder": None}, True), ({"setup.sh": "apt-get install -y valgrind\nchmod 600 key\n"}, True),
     ({"setup.sh": None}, False), ({"run_autograder": SCRIPT + "pip install -r /autograder/submission/a.txt\n"}, False),
     *(({"setup.sh": line}, False) for line in (
-        "apt-get install python3-yaml", "pip install $PACKAGES", "conda install numpy", "bash more.sh")),
+        "apt-get install python3-yaml", "pip install $PACKAGES", "conda install numpy", "bash more.sh",
+        "pip install .", "pip install git+https://example.invalid/a.git", "pip install -r absent.txt")),
 ])
 @pytest.mark.parametrize("folder", ["", "tests/"])
 def test_a_known_image_leaves_no_room_for_a_students_packages(tmp_path: pathlib.Path, folder: str,
