@@ -32,7 +32,7 @@
              "locals": [{}],        like "own", for the other packages of the upload
              "keeps_changes": true, the build's changes to the project's files stay
              "has_fixed_packages": true,    a student cannot add any
-             "imports": str,        of "pinned", for runner/harness/pins.py
+             "imports": [str],      of "pinned", for runner/harness/pins.py
              "command": {…},        see describe_tox_run.py
              "advice": {…}, "build": {…},   see describe_advice.py and describe_build.py
              "unsupported": {…},    see describe_origins.py

@@ -106,10 +106,13 @@ def describe_folder(project: Project, asked: Request, packages: List[Row], are_a
     has_ci = "WORKFLOWS" in asked.rules and rules.is_as_author
     ci = find_ci(project, owner, candidates, asked.packages) if has_ci else None
     lists = choose_lists(owner, rules, tox, ci)
-    are_all = are_all and "STUDENTS_PINS" in asked.rules and follows_given_list(project)
-    if asked.given and follows_given_list(project):
-        lists = put_given_first(project, lists)
-        lists = add_displaced(project, lists) if "INSTRUCTORS_SET" in asked.rules and not are_all else lists
+    follows_given = asked.given and follows_given_list(project)
+    lists = put_given_first(project, lists) if follows_given else lists
+    # A student's line may have to stand in for one of the instructor's that a node cannot install.
+    are_all = are_all and follows_given and "STUDENTS_PINS" in asked.rules and \
+        not any(row.problem and row.place.is_given for row in lists.basic.rows)
+    if follows_given and "INSTRUCTORS_SET" in asked.rules and not are_all:
+        lists = add_displaced(project, lists)
     for each in lists.longest_first() if project.lender else ():
         each.source, each.why = project.lender + ": " + each.source, "the nearest list above the folder"
     own = own_dependencies(project)
@@ -141,9 +144,7 @@ def describe_folder(project: Project, asked: Request, packages: List[Row], are_a
     if are_all:
         run["has_fixed_packages"] = True
     plain = in_plain_form(owner, lists)
-    pinned = find_pinned(project, plain.full)
-    if pinned:
-        run["imports"] = pinned.imports
+    pinned = find_pinned(project, plain.full, run)
     unsupported = "PACKAGE_ORIGINS" in asked.author_rules and \
         find_unsupported(owner, plain.full or plain.basic, (lists.full or lists.basic).rows)
     if unsupported:

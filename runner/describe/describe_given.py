@@ -7,7 +7,7 @@ STUDENTS_PINS it then applies the student's pins of the dependencies that the co
 """
 import os
 from dataclasses import replace
-from typing import List, Optional, Set
+from typing import Any, Dict, List, Optional, Set
 
 from describe_imported import read_code, read_students_code, select_imported
 from describe_lists import Lists
@@ -100,21 +100,24 @@ def drop_students_lists(project: Project, lists: Lists) -> Lists:
     """For tests that bring all packages with them, as Gradescope's image does."""
     given, full = keep_given(project, lists.basic), lists.full or lists.basic
     listed = package_names(given.rows) | {"pytest"}
-    names = valid_names((*full.rows, *read_displaced(project, full.files).rows)) - listed
+    names = valid_names(row for row in (*full.rows, *read_displaced(project, full.files).rows)
+                        if row not in given.rows and (row.versions or row.name not in listed))
     if names:
-        project.note("as on Gradescope, only the instructor's packages are installed, so the project's list adds none "
-                     "of these: " + abbreviate_list(sorted(names)))
+        project.note("as on Gradescope, only the instructor's packages are installed, so the project's lines for these "
+                     "have no effect: " + abbreviate_list(sorted(names)))
     sources = list(dict.fromkeys(row.place.source for row in given.rows)) or ["none"]
     return Lists(replace(given, source=", ".join(sources), why="the instructor's setup.sh names all packages",
                          is_given=True, is_resolved=None))
 
 
-def find_pinned(project: Project, full: Optional[PackageList]) -> Optional[PackageList]:
-    """Returns the complete list `full` with the imports by which the node chooses among its pins."""
+def find_pinned(project: Project, full: Optional[PackageList], run: Dict[str, Any]) -> Optional[PackageList]:
+    """Returns the complete list `full` with the imports by which the node chooses among its pins. Adds to `run` the
+    imports by which it tries them."""
     if "STUDENTS_PINS" not in project.rules or not full or not full.extends_given:
         return None
-    imports, given_imports = ("".join(module + "\n" for module in sorted(code.imported))
-                              for code in (read_students_code(project), read_code(project, True)))
+    own, given = read_students_code(project), read_code(project, True)
+    run["imports"] = sorted(own.imports | given.imports)
+    imports, given_imports = ("".join(module + "\n" for module in sorted(code.imported)) for code in (own, given))
     return replace(full, source=full.source + " with its pins", imports=imports, given_imports=given_imports)
 
 

@@ -24,6 +24,7 @@ ASKED_BY_WORDS = {
 class Code(NamedTuple):
     texts: List[str]
     imported: Set[str]  # top-level modules that are neither Python's nor the project's
+    imports: Set[str]   # their imports in full, as MODULE or MODULE:NAME
     quoted: Set[str]    # modules that strings may name
 
 
@@ -37,7 +38,7 @@ def read_text(project: Project, path: str) -> str:
 
 
 def read_names(text: str) -> Tuple[Set[str], Set[str]]:
-    """Returns the top-level modules that the code imports, and those that its strings may name."""
+    """Returns the imports of the code, as MODULE or MODULE:NAME, and the modules that its strings may name."""
     try:
         tree = ast.parse(text)
     except (SyntaxError, *INPUT_ERRORS):
@@ -48,10 +49,10 @@ def read_names(text: str) -> Tuple[Set[str], Set[str]]:
         if isinstance(node, ast.Import):
             imported += [alias.name for alias in node.names]
         elif isinstance(node, ast.ImportFrom) and not node.level:
-            imported.append(node.module or "")
+            imported += ["%s:%s" % (node.module, alias.name) for alias in node.names]
         elif isinstance(node, ast.Constant) and isinstance(node.value, str):
             quoted += re.split(r"[.:]", node.value)[0].split("+")  # "app.config", "sqlite+aiosqlite://"
-    return {name.partition(".")[0] for name in imported}, set(quoted) - {""}
+    return set(imported), set(quoted) - {""}
 
 
 def split_module_paths(project: Project) -> List[List[str]]:
@@ -62,9 +63,10 @@ def read_code(project: Project, is_instructors: bool) -> Code:
     """Reads the sources of the instructor, or those of the student."""
     texts = [read_text(project, path) for path in list_sources(project) if is_given(project, path) == is_instructors]
     found = list(map(read_names, texts))
-    imported = set().union(*(modules for modules, _ in found)) - {path[0] for path in split_module_paths(project)}
-    quoted = set().union(*(words for _, words in found))
-    return Code(texts, imported - standard_modules(), quoted - standard_modules())
+    tops = {each: re.split(r"[.:]", each)[0] for imports, _ in found for each in imports}
+    imported = set(tops.values()) - {path[0] for path in split_module_paths(project)} - standard_modules()
+    quoted = set().union(*(words for _, words in found)) - standard_modules()
+    return Code(texts, imported, {each for each in tops if tops[each] in imported}, quoted)
 
 
 @read_once
@@ -75,7 +77,7 @@ def read_students_code(project: Project) -> Code:
 def select_imported(project: Project, names: Set[str]) -> Dict[str, Set[str]]:
     """Maps each package of `names` that the student's code may use to the modules that it would supply; to none if the
     code uses it without an import. A module of unknown origin may come from any package but a plugin of pytest."""
-    texts, imported, quoted = read_students_code(project)
+    texts, imported, _, quoted = read_students_code(project)
     own_paths = split_module_paths(project)
     used = {name: {module for module in imported if module.lower() in modules_of(name)} or quoted & modules_of(name)
             for name in names}

@@ -21,18 +21,22 @@ static void put_selected(const char *lines, const char *names, bool is_among, st
     }
 }
 
-/* Whether `versions` certainly satisfy the pin, which may have a marker. */
-static bool is_met(const char *versions, const char *pin)
+/* An older version may not need a package that the code imports, so all packages are required. */
+static void put_names(const char *versions, struct buf *requirements)
 {
-    owned_mem char *bare = mem_strndup(pin, strcspn(pin, " "));
-    return str_has_line(versions, bare);
+    owned_mem char *text = mem_strdup(versions);
+    for (char *rest = text; rest && *rest != '\0';) {
+        owned_mem char *name = requirements_copy_name(strsep(&rest, "\n"));
+        if (!str_has_line(buf_str(requirements), name))
+            buf_printf(requirements, "%s\n", name);
+    }
 }
 
 static bool are_met(const char *versions, const char *pins)
 {
     owned_mem char *text = mem_strdup(pins);
     for (char *rest = text; rest && *rest != '\0';)
-        if (!is_met(versions, strsep(&rest, "\n")))
+        if (!requirements_is_met(versions, strsep(&rest, "\n")))
             return false;
     return true;
 }
@@ -74,6 +78,7 @@ bool given_pins_join(const struct given_set *set, const struct given_base *base,
     omitted_apply((struct omitted_lists){buf_str(&base->lists->requirements),
                                          buf_str(&base->lists->constraints)},
                   base->missing, &out->requirements, &out->constraints, &reasons);
+    put_names(buf_str(&out->preferred), &out->requirements);
     buf_puts(&out->constraints, buf_str(held));
     buf_printf(&out->fixed, "%s%s", buf_str(&out->requirements), buf_str(&out->constraints));
     buf_puts(&out->constraints, buf_str(pins));
@@ -92,7 +97,7 @@ void given_pins_note_ignored(const struct given_uses *uses, const char *versions
     put_selected(uses->pins, buf_str(&imported), false, &ordered);
     for (char *rest = ordered.data; rest && *rest != '\0';) {
         char *pin = strsep(&rest, "\n");
-        if (is_met(versions, pin) ||
+        if (requirements_is_met(versions, pin) ||
             (str_has_line(counted, pin) && !omitted_has_constraint(missing, pin)))
             continue;
         opt_list_add(&ignored, strsep(&pin, " "));

@@ -1,8 +1,11 @@
 #include "runner/env/requirements.h"
 
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 
 #include <ctype.h>
+#include <stdint.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define NAME_CHARS "abcdefghijklmnopqrstuvwxyz0123456789-"
@@ -148,6 +151,55 @@ bool requirements_have(const char *text, const char *name)
     while (next_line(&text, &line)) {
         if (line.name_len == strlen(name) && begins(&line, 0, name))
             return true;
+    }
+    return false;
+}
+
+/* Compares the first `count` numbers of two releases. A missing number is 0. */
+static int compare_releases(const char *a, const char *b, size_t count)
+{
+    for (char *end; count > 0 && (isdigit((unsigned char)*a) || isdigit((unsigned char)*b)); count--) {
+        unsigned long first = strtoul(a, &end, 10);
+        a = end + (*end == '.');
+        unsigned long second = strtoul(b, &end, 10);
+        b = end + (*end == '.');
+        if (first != second)
+            return first < second ? -1 : 1;
+    }
+    return 0;
+}
+
+/* `clause` is an operator and a version, such as ">=1.2" or "==1.*". */
+static bool meets_clause(const char *version, const char *clause)
+{
+    const char *wanted = clause + strspn(clause, "<>=!~");
+    if (str_starts_with(clause, "==") && strcmp(version, wanted) == 0)
+        return true;
+    if (version[strspn(version, "0123456789.")] || wanted[strspn(wanted, "0123456789.*")])
+        return false;
+    size_t dots = 0;
+    for (const char *at = wanted; *at != '\0'; at++)
+        dots += *at == '.';
+    int order = compare_releases(version, wanted, strchr(wanted, '*') ? dots : SIZE_MAX);
+    if (*clause == '~')
+        return order >= 0 && compare_releases(version, wanted, dots) == 0;
+    if (*clause == '!')
+        return order != 0;
+    return order == 0 ? clause[1] == '=' : *clause == (order < 0 ? '<' : '>');
+}
+
+bool requirements_is_met(const char *versions, const char *line)
+{
+    owned_mem char *name = requirements_copy_name(line);
+    owned_mem char *clauses = mem_strndup(line + strlen(name), strcspn(line + strlen(name), " "));
+    for (struct line pin; next_line(&versions, &pin);) {
+        if (pin.name_len != strlen(name) || !begins(&pin, 0, name) || !begins(&pin, pin.name_len, "=="))
+            continue;
+        owned_mem char *version = mem_strndup(pin.text + pin.name_len + 2, pin.len - pin.name_len - 2);
+        for (char *rest = clauses; rest;)
+            if (!meets_clause(version, strsep(&rest, ",")))
+                return false;
+        return true;
     }
     return false;
 }

@@ -409,7 +409,7 @@ def discover(job, root, stream):
     if job["asked"]["imports"] and "imports" in read_run(root):
         from . import pins
 
-        return pins.probe(read_run(root)["imports"].split(), stream)
+        return pins.probe(read_run(root)["imports"], stream)
     if job["asked"]["imports"]:
         from .imports import Importer as kind
     else:

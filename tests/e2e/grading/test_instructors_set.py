@@ -62,9 +62,9 @@ CASES = {
     "no-doubt": ({"requirements.txt": "dye\n", "work.py": "import yarn\n"}, SET, "not added: dye"),
 }
 # Beside these, the instructor names only `rack`, which needs `beam`, `bolt`, `peg` and `rod`.
-FRAMES = {"rack": {1: ["beam", "bolt", "peg", "rod"]}, "beam": {1: ["nail<3"], 2: ["nail"], 3: ["nail"]},
+FRAMES = {"rack": {1: ["beam", "bolt", "peg", "rod"]}, "beam": {1: ["nail<3"], 2: ["nail"], 3: ["nail", "hook"]},
           "nail": {1: [], 2: [], 3: []}, "bolt": {1: [], 2: []}, "peg": {1: [], 2: []}, "shelf": {1: ["bolt"]},
-          "crate": {1: ["rack"]}}
+          "crate": {1: ["rack"]}, "hook": {1: []}}
 RACK = {"requirements-dev.txt": "rack\n", "conftest.py": "import peg\n",
         "test_it.py": TELLS.replace(repr([name.split("-")[0] for name in RELEASES]),
                                     "['beam', 'bolt', 'nail', 'peg', 'rod']")}
@@ -72,6 +72,7 @@ NEWEST = {"beam": 3, "bolt": 2, "nail": 3, "peg": 2, "rod": 2}
 # A student's list and code, the versions that differ from NEWEST, and the pins that the feedback quotes.
 PINS = {
     "imported": ("beam==2.0 bolt==1.0 nail==2.0", "import beam", {"beam": 2, "nail": 2}, "bolt==1.0"),
+    "no-longer-needed": ("beam==2.0 pytest>=7", "import beam, hook", {"beam": 2}, ""),
     "range": ("beam<2", "from beam import main", {"beam": 1, "nail": 2}, ""),
     "needed-by-added": ("shelf bolt==1.0 nail==1.0", "import shelf", {"bolt": 1}, "nail==1.0"),
     "needed-by-named": ("crate bolt==1.0", "import crate, rack", {}, "bolt==1.0"),
@@ -81,7 +82,7 @@ PINS = {
     "conflict": ("beam==1.0 nail>2", "import nail", {}, "beam==1.0"),
     "conflict-of-needed": ("beam==1.0 nail>2", "import beam", {"beam": 1, "nail": 2}, "nail>2"),
     "absent": ("beam==2.0 bolt==9.0", "import beam, bolt", {"beam": 2}, "bolt==9.0"),
-    "too-old": ("rod==1.0", "import other_name", {}, "rod==1.0"),
+    "too-old": ("rod==1.0", "from other_name import part", {}, "rod==1.0"),
     "broken-anyway": ("beam==2.0", "import beam\ndef never(): import no_display", {"beam": 2}, ""),
 }
 
@@ -101,7 +102,8 @@ def index(tool_wheels: dict[str, bytes]) -> Iterator[Index]:
         index.add_wheel("moth", more={"moth.py": "raise SystemExit('an old plugin')\n",
                                       "moth-1.0.dist-info/entry_points.txt": "[pytest11]\nmoth = moth\n"})
         for version, text in ("1.0", "from collections import Mapping"), ("2.0", ""):
-            index.add_wheel("rod", version, more={"other_name.py": text, "no_display.py": "raise OSError"})
+            index.add_wheel("rod", version, more={"other_name/__init__.py": "", "other_name/part.py": text,
+                                                  "no_display.py": "raise OSError"})
         yield index
 
 
@@ -218,8 +220,11 @@ def test_no_student_adds_to_the_packages_of_gradescope(tmp_path: Path, index: In
         for name, files in lists.items():
             notes = " ".join(desk.document["projects"][name].get("notes", ()))
             text = node.get(f"/evaluation/{desk.id}/feedback.txt?project={name}").body.decode()
-            assert notes.endswith("adds none of these: scarf") == bool(files)
+            assert notes.endswith("have no effect: scarf") == bool(files)
             assert "a project's list cannot add any" in text and not re.search("requirements|pyproject", notes + text)
+        desk.write({"given/requirements.txt": "loom\nscarf @ git+https://example.invalid/scarf.git\n"})
+        desk.type("run all --tests given")
+        assert desk.document["projects"]["toml"]["nota"] == 20
 
 
 def test_a_students_replaced_list_cannot_fail_a_strict_class(tmp_path: Path, index: Index) -> None:

@@ -1,5 +1,6 @@
 #include "runner/env/given_pins.h"
 #include "runner/env/graph.h"
+#include "runner/env/requirements.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -63,10 +64,12 @@ static void only_the_pins_may_be_dropped(void **unused)
                                  &pinned, &pins, &held));
     assert_true(given_pins_join(&later, &(struct given_base){&base, SET, "gone\n"}, &uses, &pinned,
                                 &pins, &held));
-    assert_string_equal(buf_str(&pinned.requirements), "loom==2\nloom\nscarf\nwool[a]\n");
+    assert_string_equal(buf_str(&pinned.requirements),
+                        "loom==2\nloom\nscarf\nwool[a]\ndye\npytest\nwool\nyarn\n");
     assert_string_equal(buf_str(&pinned.constraints), "dye<9\npytest==2\nwool==1\n");
-    assert_string_equal(buf_str(&pinned.fixed),
-                        "loom==2\nloom\nscarf\nwool[a]\ndye<9\npytest==2\n");
+    assert_string_equal(
+        buf_str(&pinned.fixed),
+        "loom==2\nloom\nscarf\nwool[a]\ndye\npytest\nwool\nyarn\ndye<9\npytest==2\n");
     assert_null(strstr(buf_str(&pinned.preferred), "pluggy"));
 }
 
@@ -81,6 +84,19 @@ static void the_note_quotes_ten_pins_and_imported_ones_first(void **unused)
     given_pins_note_ignored(&uses, "", YARN, "yarn<2 ; os_name == \"a\" # constraint\n", &note);
     assert_non_null(strstr(buf_str(&note), ": yarn<2, a==1, "));
     assert_non_null(strstr(buf_str(&note), ", pluggy==1 and 3 more\n"));
+}
+
+static void a_range_that_holds_is_no_ignored_pin(void **unused)
+{
+    (void)unused;
+    static const char *const met[] = {"a>=2", "a<10,>2.9", "a==2.10", "a==2.*",    "a~=2.3",
+                                      "a!=3", "a<=2.10.0", "a!=1.*",  "b==1.0rc1", "a>1 ; b"};
+    static const char *const unmet[] = {"a>2.10", "a<2.10.0", "a<3,>=2.11", "a==2.1.*", "a~=2.3.0",
+                                        "a~=1.3", "a!=2.*",   "a>=1rc1",    "b>=0",     "c>=0"};
+    for (size_t i = 0; i < sizeof met / sizeof *met; i++) {
+        assert_true(requirements_is_met("ab==0\na==2.10.0\nb==1.0rc1\n", met[i]));
+        assert_false(requirements_is_met("ab==0\na==2.10.0\nb==1.0rc1\n", unmet[i]));
+    }
 }
 
 static void the_graph_comes_from_the_metadata(void **unused)
@@ -105,6 +121,7 @@ int main(void)
         cmocka_unit_test(a_pin_counts_if_the_code_needs_its_package),
         cmocka_unit_test(only_the_pins_may_be_dropped),
         cmocka_unit_test(the_note_quotes_ten_pins_and_imported_ones_first),
+        cmocka_unit_test(a_range_that_holds_is_no_ignored_pin),
         cmocka_unit_test(the_graph_comes_from_the_metadata),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
