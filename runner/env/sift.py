@@ -25,7 +25,7 @@ import re
 import subprocess
 import sys
 import textwrap
-from typing import Callable, Dict, List, NamedTuple, Optional, Sequence, Tuple
+from typing import Callable, Dict, List, NamedTuple, Optional, Sequence, Set, Tuple
 
 RUNS_MAX = 300
 # These errors arise during resolution, so resolving the same lists again would only repeat them.
@@ -79,7 +79,8 @@ class Sift:
 
     def fit(self, lines: List[Line]) -> List[Line]:
         """Returns the lines that can be installed together, some perhaps unpinned. Earlier lines take priority."""
-        kept, conflicts = lines, {}
+        kept = lines
+        conflicts: Dict[Line, Set[Line]] = {}
         error = self.resolve(kept)
         while error:
             named = find_blamed(error, kept)
@@ -88,8 +89,8 @@ class Sift:
             line = min(named, key=lambda line: (not line.is_constraint, not strip_version(line), -kept.index(line)))
             other = None if NOT_IN_INDEX in error else strip_version(line)
             self.why.setdefault(line, error)
-            conflicts[line] = set(named) - {line}
             instead = [other] if other else []
+            conflicts.update(dict.fromkeys([line, *instead], conflicts.get(line, set()) | set(named) - {line}))
             kept = [one for found in kept for one in (instead if found == line else [found])]
             error = self.resolve(kept)
         others = [other for other in map(strip_version, lines) if other]

@@ -62,6 +62,11 @@ def test_what_is_not_there_is_left_out(sift: Run, tmp_path: pathlib.Path, words:
     assert len((tmp_path / "asks").read_text()) < (10 if words == "named" else 40)
 
 
+def test_an_unpinned_line_returns_when_the_line_that_it_conflicted_with_is_dropped(sift: Run) -> None:
+    """The second error names only d, as that of a failed build does."""
+    assert kept(sift("a\nd==3\n", [["d==3", "a"], ["d", "[^d]"], ["a"], ["d==3"]])) == {"d"}
+
+
 def test_a_students_pins_stay_in_their_order_whichever_the_error_names(sift: Run) -> None:
     found = sift("x\n", [["b==1", ".==2"]], constraints="b==1\na==2\n", fixed="x\n")
     assert found["constraints"] == "b==1\n"
