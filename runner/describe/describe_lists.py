@@ -59,10 +59,12 @@ def choose_lists(project: Project, rules: Rules, tox: Optional[Tox], ci: Optiona
     lists = Lists(basic, full)
     if rules.is_as_author:
         lists = lists._replace(grouped=find_grouped(project, basic, full or basic, ci))
-    finders = {"extended": find_extended, "of_job": find_of_job, "named": find_named, "whole": find_whole}
-    for kind, find in finders.items():
-        if ci and (kind != "extended" or "AS_IN_CI" in project.rules):
-            lists = lists._replace(**{kind: find(project, lists.longest_first()[0], ci)})
+    if ci:
+        if "AS_IN_CI" in project.rules:
+            lists = lists._replace(extended=find_extended(project, lists.longest_first()[0], ci))
+        lists = lists._replace(of_job=find_of_job(project, lists.longest_first()[0], ci))
+        lists = lists._replace(named=find_named(project, lists.longest_first()[0], ci))
+        lists = lists._replace(whole=find_whole(project, lists.longest_first()[0], ci))
     note_unneeded(project)
     return lists
 
