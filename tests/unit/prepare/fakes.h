@@ -189,6 +189,12 @@ const struct capture *job_printed(const struct job *self, size_t module)
     abort();
 }
 
+const char *env_store_read_graph(struct env_store *self, const struct env *env)
+{
+    (void)self, (void)env;
+    return "";
+}
+
 void env_cancel(struct env_ticket *ticket_owned)
 {
     assert(ticket_owned && fake.env_done);
