@@ -52,7 +52,8 @@ def test_the_instructors_list_is_always_installed(desk: Desk, tests: str, folder
     desk.write({f"all/{name}/{folder}{path}": text for name, files in lists.items()
                 for path, text in {"plot.py": GOOD, **files}.items()})
     desk.type(f"run all --tests {tests}")
-    found = {name: (project["nota"], any(note.endswith("ignored: more-itertools") for note in project.get("notes", ())))
+    ignored = "ignored: more-itertools==8.14.0"
+    found = {name: (project["nota"], any(note.endswith(ignored) for note in project.get("notes", ())))
              for name, project in desk.document["projects"].items()}
     assert found == dict.fromkeys(lists, (20, True))
 
