@@ -134,10 +134,20 @@ static void tell_all(struct host *self, struct telling *telling, const struct do
     telling->next_ms = now_ms + PAUSE_MS + PAUSE_OF * (now_ms - began_ms);
 }
 
+/* Whether a project's commit is known, and its first status is still to be told. */
+static bool has_untold(const struct telling *telling, const struct doc *doc)
+{
+    for (uint32_t p = 0; p < doc_student_count(doc->req) && !telling->has_complained; p++)
+        if (!telling->told[p] && !doc_is_uncloned(doc, p))
+            return true;
+    return false;
+}
+
+/* Pauses between two looks, but not before a first status: a short evaluation would skip it. */
 static void look(struct host *self, struct telling *telling, const struct doc *doc)
 {
     telling->is_dirty = true;
-    if (clock_mono_ms() >= telling->next_ms)
+    if (clock_mono_ms() >= telling->next_ms || has_untold(telling, doc))
         tell_all(self, telling, doc);
     else if (!evtimer_pending(self->statuses_timer, NULL))
         event_add(self->statuses_timer, &(struct timeval){.tv_usec = PAUSE_MS * 1000});

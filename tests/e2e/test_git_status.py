@@ -97,6 +97,14 @@ def test_each_project_is_told(node, server, api):
                         "target_url": f"{PUBLIC}/evaluation/{document['id']}"}
 
 
+def test_a_short_evaluation_is_pending_too(node: Node, server: gitserver.GitServer, api: StatusApi) -> None:
+    """It may end within the pause between two looks at its document."""
+    for _ in range(20):
+        run(node, server, ["o/none"])
+    node.wait_until(lambda: api.states("o/none").count("error") == 20, "the last status", 50)
+    assert api.states("o/none") == ["pending", "error"] * 20
+
+
 def test_the_client_asks_for_it(node, server, api, tmp_path):
     token = tmp_path / "token"
     token.write_text(server.token)
