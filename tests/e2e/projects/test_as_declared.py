@@ -106,7 +106,9 @@ def test_a_plain_syntax_error_gets_no_retry_and_no_advice(run: Run) -> None:
 def test_the_advice_on_options_ends_their_caveat(run: Run) -> None:
     files = {**job("3.11", "pytest -Werror"), "test_a.py": "import warnings\ndef test_it(): warnings.warn('old')\n"}
     project = run(files)
-    assert project["result"] == ("3.11", 20, "other-options") and "PYTEST_ADDOPTS=-Werror" in project["notes"][0]
+    assert project["result"] == ("3.11", 20, "other-options")
+    on_variables, on_options = project["notes"]
+    assert on_variables.startswith("KEY is from the job test") and "PYTEST_ADDOPTS=-Werror" in on_options
     assert run(files, variables={"PYTEST_ADDOPTS": "-Werror"})["result"] == ("3.11", 0)
 
 
