@@ -38,10 +38,16 @@ void packages_put(const char *folder, struct buf *out)
     buf_putc(out, '\n');
 }
 
+/* Returns the owned path of site-packages on the node, outside of a sandbox. */
+static char *locate_site(const struct env *env)
+{
+    return mem_printf("%s%s", env->dir, env->site_packages + strlen(env->root));
+}
+
 void packages_list(const struct env *env, struct buf *out)
 {
     struct dirent **names = NULL;
-    owned_mem char *path = mem_printf("%s%s", env->dir, env->site_packages + strlen(env->root));
+    owned_mem char *path = locate_site(env);
     int count = scandir(path, &names, NULL, alphasort);
     if (count < 0)
         return;
@@ -74,7 +80,7 @@ void packages_list_graph(const struct env *env, struct buf *out)
 {
     struct dirent **names = NULL;
     size_t budget = GRAPH_READ_MAX;
-    owned_mem char *site = mem_printf("%s%s", env->dir, env->site_packages + strlen(env->root));
+    owned_mem char *site = locate_site(env);
     int count = scandir(site, &names, NULL, alphasort);
     for (int i = 0; i < count; i++) {
         owned_mem char *folder = mem_printf("%s/%s", site, names[i]->d_name);
@@ -97,9 +103,9 @@ void packages_list_graph(const struct env *env, struct buf *out)
 /* A namespace package has no __init__.py, and other packages add to it. */
 static bool has_module(const struct env *env, const char *name)
 {
-    const char *site = env->site_packages + strlen(env->root);
-    owned_mem char *file = mem_printf("%s%s/%s.py", env->dir, site, name);
-    owned_mem char *package = mem_printf("%s%s/%s/__init__.py", env->dir, site, name);
+    owned_mem char *site = locate_site(env);
+    owned_mem char *file = mem_printf("%s/%s.py", site, name);
+    owned_mem char *package = mem_printf("%s/%s/__init__.py", site, name);
     return !strpbrk(name, "./") && (file_exists(file) || file_exists(package));
 }
 
