@@ -43,8 +43,8 @@ def convert_entry(project: Project, name: str, entry: Dict[str, Any]) -> List[Ro
 
 
 def convert_table(project: Project, found: Dict[str, Any], optional: bool = False) -> List[Row]:
-    """Returns the requirements for a table of packages; those marked as optional only with `optional`. A package
-    may have a list of entries, for different systems or Pythons."""
+    """Returns the requirements for a table of packages. Optional packages are included only with `optional`. A
+    package may have a list of entries, for different systems or Pythons."""
     return [row for name, value in found.items() if name.lower() != "python"
             for entry in tables({"version": value} if isinstance(value, str) else value)
             if optional or entry.get("optional") is not True for row in convert_entry(project, name, entry)]

@@ -38,7 +38,7 @@ def mark_for(versions: dict[str, int], imports: tuple[str, ...]) -> float:
 
 
 def code(imports: tuple[str, ...], dynamic: tuple[str, ...]) -> str:
-    """Those of `imports` that are `dynamic` get no import statement."""
+    """Returns code that loads the modules `imports`. It loads a module in `dynamic` with __import__()."""
     def load(name: str) -> str:
         return f"{name} = __import__({name!r})" if name in dynamic else f"import {name}"
 
