@@ -42,8 +42,11 @@ def find_job_variables(project: Project, ci: Ci, services: Services, asked: Requ
     secrets = set(ci.job.secrets) - known
     own = set_by_project(project, read_code(project)) if copied or secrets else set()
     stated = {**{name: value for name, value in copied.items() if name not in own}, **ci.job.env}
-    values = {name: value for name, value in keep_valid(project, stated).items()
-              if name not in known and not RESERVED.match(name) and not COLOUR.fullmatch(name)}
+    values = {name: value for name, value in keep_valid(project, stated).items() if name not in known}
+    ignored = {name for name in values if RESERVED.match(name) or COLOUR.fullmatch(name)}
+    note_names(project, ignored, "{names} not taken from %s; to set a value, use %s" % (
+        title, project.remedy("[env] in testmesh.ini", "--env")))
+    values = {name: value for name, value in values.items() if name not in ignored}
     uses = find_uses(read_code(project), set(values) | secrets) if values or secrets else {}
     values = {name: value for name, value in values.items() if uses.get(name) != SWITCH}
     secrets = {name for name in secrets - own if uses.get(name) == NEEDED}

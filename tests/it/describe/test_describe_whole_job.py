@@ -83,6 +83,7 @@ def test_all_literal_variables_count(tmp_path: Path) -> None:
     assert variables(found) == {"KEY": "k", "DB_HOST": "localhost", "UNREAD": "u", "OWN": "ini", "MODE": "k-test",
                                 "STEP": "own"}
     assert "other-variables" not in found["note_codes"]
+    assert any(note.startswith("FORCE_COLOR, PYTHONWARNINGS and PY_COLORS are not taken") for note in found["notes"])
 
 
 @pytest.mark.parametrize("keys, more, flags, server", [
