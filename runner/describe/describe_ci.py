@@ -80,14 +80,26 @@ def covers(project: Project, command: Command) -> bool:
                for path in (re.sub(r"/[^/]*[$*].*", "", each) for each in paths or [start]))
 
 
+def selects_few(command: Command) -> bool:
+    """Whether the command runs only the tests with some marker or keyword, as `pytest -m e2e` does."""
+    call = find_invocation(command)
+    return any(each.name in ("-m", "-k", "--tag") and not each.value.startswith("not ")
+               for each in (read_arguments(command, call) if call else ()))
+
+
 def select_main_jobs(project: Project, jobs: List[JobCommands], modules: List[str]) -> List[JobCommands]:
-    """Returns the jobs that must pass and run the most `modules`."""
+    """Returns the jobs that must pass and run the most `modules`. With WHOLE_JOB, those that test every change on
+    Linux, and not just a selection, come first."""
     def count_modules(commands: List[Command]) -> int:
         paths = [path for each in commands if each.rank for path in each.rank == 2 and list_paths(each) or
                  [each.locate(".")]]
         return sum(any(is_within(os.path.join(project.root, module), path) for path in paths) for module in modules)
 
-    counted = [(count_modules(commands), job, commands) for job, commands in jobs if commands and not job.may_fail]
+    jobs = [(job, commands) for job, commands in jobs if commands and not job.may_fail]
+    if "WHOLE_JOB" in project.author_rules:
+        jobs = [(job, commands) for job, commands in jobs if not job.is_side and
+                not all(selects_few(each) for each in commands if each.rank == commands[-1].rank)] or jobs
+    counted = [(count_modules(commands), job, commands) for job, commands in jobs]
     return [each[1:] for each in counted if each[0] == max(count for count, _, _ in counted)]
 
 
@@ -138,7 +150,9 @@ def find_ci(project: Project, owner: Project, modules: List[str], requested: Lis
             [each for each in named if each.row.name not in package_names(requested) | unwanted])
     if not is_whole:
         return ci
-    certain = read_installs([each for each in commands if not each.is_conditional], owner.root, [], [])
+    # A program in another folder, such as .lint/bin/pip, installs into another environment.
+    certain = read_installs([each for each in commands if not each.is_conditional and os.path.dirname(each.words[0])
+                             in ("", os.path.dirname(commands[-1].words[0]))], owner.root, [], [])
     return ci._replace(whole_lists=certain.files, all_pythons=sorted(
         {minor for each, _ in jobs if not each.may_fail for minor in each.pythons}))
 

@@ -4,7 +4,7 @@ import os
 import re
 import shlex
 from itertools import dropwhile
-from typing import Any, Dict, List, Optional
+from typing import Any, Dict, List, Optional, Tuple
 
 from describe_ci import Ci
 from describe_command import Invocation, parse_invocation, split_lines
@@ -17,9 +17,12 @@ from describe_run import is_module
 from describe_tests import find_pytest_settings, list_sources
 
 LAUNCHER = re.compile(r"(?s)\w+=.*|-.*|env|poetry|pipenv|pdm|uv|hatch|run")
-NO_SETUP = re.compile(r"(migrate|check|test|runserver\w*)( |$)|.* --(check|dry-run)( |$)")
+NO_SETUP = re.compile(r"(check|test|runserver\w*)( |$)|.* --(check|dry-run)( |$)")
 # The values of expressions and variables are unknown here, and those of such options may be secrets.
 UNQUOTABLE = re.compile(r"(?i)[$`\x00-\x1f]|(^| )(-[\w-]*|\w*(?=\w*=))(pass|secret|token|key|credential)")
+# Any argument of another command may be a password, unless it is a flag or a small number.
+PLAIN_CALL = re.compile(r"(makemigrations|migrate|loaddata|collectstatic|compilemessages|createcachetable) .*"
+                        r"|\w+( (--[\w-]+|-\w|\d{1,3}))*")
 PATTERN = re.compile(r"[\w./*-]+")
 
 
@@ -49,13 +52,27 @@ def quote_step(project: Project, command: Command, call: Invocation, script: str
     variables = [word for word in command.words[:-len(call.words)] if re.match(r"\w+=", word)]
     words = [*variables, "python", os.path.normpath(call.program), *call.words]
     text, name = " ".join(words), re.compile(r"manage\.py\s+%s(?!\w)" % re.escape(call.words[0]))
-    if UNQUOTABLE.search(text) or mask_credentials(text) != text or \
+    if UNQUOTABLE.search(text) or mask_credentials(text) != text or not PLAIN_CALL.fullmatch(" ".join(call.words)) or \
             not all(re.fullmatch(r"DJANGO_SETTINGS_MODULE=[\w.]+", each) for each in variables) or \
             any(re.search(r"[<>|&]", part) for part in re.split(r"\n|&&", script) if name.search(part)):
         return ""
     text = " ".join(word if PATTERN.fullmatch(word) and " " + word in script else shlex.quote(word) for word in words)
     folder = os.path.relpath(command.folder, project.top)
     return text if folder == "." else "(cd %s && %s)" % (shlex.quote(folder), text)
+
+
+def list_steps(project: Project, ci: Ci) -> List[Tuple[Command, Invocation]]:
+    """Returns the job's calls of manage.py that may prepare the tests. Only a later step can need `migrate`."""
+    found = []
+    for command in ci.commands:
+        call = parse_invocation(list(dropwhile(LAUNCHER.fullmatch, command.words)))
+        path = command.locate(call.program)
+        if not command.is_conditional and call.name == "manage.py" and call.words and \
+                not NO_SETUP.match(" ".join(call.words)) and is_within(path, project.top) and os.path.isfile(path):
+            found.append((command, call))
+    while found and found[-1][1].words[0] == "migrate":
+        found.pop()
+    return found
 
 
 def note_steps(project: Project, asked: Request, ci: Optional[Ci], setup: Optional[Dict[str, Any]]) -> None:
@@ -66,12 +83,7 @@ def note_steps(project: Project, asked: Request, ci: Optional[Ci], setup: Option
     script = "\n".join(line for step in ci.job.steps for line in split_lines(step.script))
     quoted: List[str] = []
     left_out: List[str] = []
-    for command in ci.commands:
-        call = parse_invocation(list(dropwhile(LAUNCHER.fullmatch, command.words)))
-        path = command.locate(call.program)
-        if command.is_conditional or call.name != "manage.py" or not call.words or \
-                NO_SETUP.match(" ".join(call.words)) or not is_within(path, project.top) or not os.path.isfile(path):
-            continue
+    for command, call in list_steps(project, ci):
         step = quote_step(project, command, call, script)
         if step and len(shlex.quote(" && ".join([*quoted, step])).encode()) <= TEXT_MAX // 2:  # Longer notes are cut.
             quoted.append(step)

@@ -73,7 +73,8 @@ def gather_variables(project: Project, asked: Request, testmesh: Settings, tox: 
         stated = {**stated, **find_import_path(project, ci)}
     # A job that calls tox gives the tests only some of its variables.
     if ci and not tox and "WHOLE_JOB" in asked.rules and (ci.calls_runner or not find_file(project)):
-        job = find_job_variables(project, ci, services, asked, {*for_django, *stated, *testmesh.env})
+        job = find_job_variables(project, ci, services, asked, {*for_django, *stated, *testmesh.env},
+                                 bool(testmesh.setup) or not asked.lacks_setup)
         stated = {**stated, **job.taken}
     env = {**for_django, **find_variables(project, stated, testmesh, asked.given, services.stopped,
                                           tox.passes if tox else None, job.withheld if job else set())}

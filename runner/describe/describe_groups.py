@@ -181,12 +181,15 @@ def find_named(project: Project, fullest: PackageList, ci: Ci) -> Optional[Packa
 
 def find_whole(project: Project, fullest: PackageList, ci: Ci) -> Optional[PackageList]:
     """Returns `fullest` with all rows of the lists that the job always installs, or None if they change nothing. Their
-    versions replace conflicting ones, unless a later command of the job names the package."""
+    versions replace conflicting ones, unless a later list of the job conflicts too, or a command names the package."""
     lines = ListBuilder(project)
     named = {row.name for row, is_last in choose_named(project, fullest.rows, ci).items() if is_last and row.versions}
-    for name in (os.path.relpath(path, project.root) for path in ci.whole_lists):
-        rows = [row for row in read_list(project, name).rows
-                if row.name not in named and not is_satisfied(row, fullest.rows)]
+    names = [os.path.relpath(path, project.root) for path in ci.whole_lists]
+    listed = [read_list(project, name).rows for name in names]
+    last = {row.name: (at, row) for at, rows in enumerate(listed) for row in rows if row.versions and not row.marker}
+    for at, name in enumerate(names):
+        rows = [row for row in listed[at] if row.name not in named and not is_satisfied(row, fullest.rows) and
+                not (row.name in last and last[row.name][0] > at and conflicts(row, last[row.name][1]))]
         if package_names(rows):
             lines.put_list(rows, "all of " + name)
     replaced = {row.name for row in lines.rows for other in fullest.rows if other.name == row.name and

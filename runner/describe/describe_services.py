@@ -145,6 +145,9 @@ def list_unstarted(job: Job, values: Dict[str, str], services: Services, request
         values = {name: value for name, value in values.items() if "://" in value or not OF_DATABASE.search(name)}
     texts = images + ["%s=%s" % row for row in values.items()]
     others = {found[0].lower().rstrip(":/") for found in map(OTHER_SERVER.search, texts) if found}
+    words = set(re.findall(r"[\w-]+", " ".join(values.values())))
+    others.update(image_name(service.image) for service in job.services if not server_of(service.image) and
+                  not words.isdisjoint([service.host, *re.findall(r"\d+", " ".join(service.ports))]))
     supported = {server.name for server in SERVERS
                  if server in map(server_of, images) or server_variables(values, [server])}
     return sorted(others or supported - started)

@@ -15,6 +15,7 @@ from describe_project import INPUT_ERRORS, Project, strings, table
 YAML_MAX = 128 << 10  # characters
 NODES_MAX = 50000  # with aliases expanded
 DEPTH_MAX = 40
+TEST_STEPS_MAX = 8  # of one job, whose variables are compared
 VALUE_MAX = 8192  # characters of a variable
 WORKFLOWS = ".github/workflows"
 GITLAB = ".gitlab-ci.yml"
@@ -26,7 +27,10 @@ RUNS_TESTS = re.compile(r"(?<![\w.-])(tox|nox)(?![\w.=<>-])|test[\w-]{0,40}\.(sh
 IN_ENV = re.compile(r"\$\{\{ *env\.(\w+) *\}\}")  # these two refer to a variable
 IN_SHELL = re.compile(r"\$(?:\{(\w+)(?::?-([^$}]*))?[^}]*\}+|(\w*))")
 TO_LATER_STEPS = re.compile(r"""(>>|\| *tee +-a) *["']?\$\{?GITHUB_ENV\}?["']?""")
-UV_PYTHON = re.compile(r"""\buv (?!tool install).*?(?:--python|-p)[ =]["']?(3\.\d[\w.]*|\$\{\{.*?\}\})""")
+ECHO_GROUP = re.compile(r"(?m)^ *\{ *\n((?: *echo .*\n)+) *\} +GITHUB_ENV")
+UV_PYTHON = re.compile(r"""\buv .*?(?:--python|-p)[ =]["']?(3\.\d[\w.]*|\$\{\{.*?\}\})""")
+UV_SETUP = re.compile(r"\buv (sync|venv|pip) ")
+ON_CHANGES = ("push", "pull_request", "pull_request_target", "merge_group", "workflow_call")
 PYTHON_IMAGE = re.compile(r"(?:.*/)?python:(.+)")
 WORKSPACE = "${{ github.workspace }}"
 # Commands that may mention a test tool without running it.
@@ -60,6 +64,8 @@ class Job(NamedTuple):
     may_fail: bool = False
     import_paths: Sequence[str] = ()  # its PYTHONPATH, relative to the checkout
     secrets: Sequence[str] = ()       # the names of the variables that get a secret
+    unknown: Sequence[str] = ()       # of those that are computed, or differ between its test steps
+    is_side: bool = False             # it runs on Windows or macOS, or not for a change
 
     @property
     def pythons(self) -> List[int]:
@@ -187,7 +193,9 @@ def unify(text: str) -> str:
 
 def list_handed_on(steps: Sequence[Step]) -> List[str]:
     """Returns each NAME=value that the steps certainly write to $GITHUB_ENV."""
-    scripts = (TO_LATER_STEPS.sub(" GITHUB_ENV", unify(step.script)) for step in steps if not step.condition)
+    scripts = (ECHO_GROUP.sub(lambda group: group[1].replace("\n", " GITHUB_ENV\n"),
+                              TO_LATER_STEPS.sub(" GITHUB_ENV", unify(step.script)))
+               for step in steps if not step.condition)
     return [" ".join(words[1:-1]) for script in scripts for words, is_conditional in split_script(script)
             if words[0] == "echo" and words[-1] == "GITHUB_ENV" and not is_conditional]
 
@@ -221,27 +229,44 @@ def run_assignments(step: Step, env: Dict[str, str], handed_on: List[str],
     return env, list(map(in_checkout, filter(None, env.pop("PYTHONPATH").split(":"))))
 
 
+def read_variables(levels: Sequence[object], step: Step, before: Sequence[Step],
+                   rules: FrozenSet[str]) -> Tuple[Dict[str, str], List[str]]:
+    """Like run_assignments(). `levels` are the `env` mappings around the step, and last its own."""
+    env = {key: value for level in levels for key, value in table(level).items() if isinstance(value, str)}
+    handed_on = [each for each in list_handed_on(before if "WHOLE_JOB" in rules else ())
+                 if each.partition("=")[0] not in table(levels[-1])]
+    return run_assignments(step, env, handed_on, rules) if "STATED_SETUP" in rules else (env, [])
+
+
+def is_side_job(workflow: Dict[str, Any], job: Dict[str, Any]) -> bool:
+    events = list(table(workflow, "on")) or strings(workflow.get("on"))
+    return text_of(job, "runs-on").lower().startswith(("windows", "macos")) or \
+        bool(events) and set(events).isdisjoint(ON_CHANGES)
+
+
 def github_jobs(file: str, workflow: Dict[str, Any], rules: FrozenSet[str]) -> Iterator[Ranked]:
-    is_expanded, is_whole = "STATED_SETUP" in rules, "WHOLE_JOB" in rules
-    workflow = expand_variables(workflow, {}) if is_expanded else workflow
+    workflow = expand_variables(workflow, {}) if "STATED_SETUP" in rules else workflow
     for name, job in table(workflow, "jobs").items():
         job = table(job)
-        step = max(map(table, as_list(job.get("steps"))), key=lambda step: rank_script(text_of(step, "run"), rules),
-                   default={})
-        levels = workflow.get("env"), table(job, "container", "env"), job.get("env"), step.get("env")
-        env = {key: value for level in levels for key, value in table(level).items() if isinstance(value, str)}
+        written = list(map(table, as_list(job.get("steps")))) or [{}]
         services = [Service(host, text_of(service, "image"), literal_values(table(service, "env"), computed="${{"),
                             strings(table(service).get("ports"))) for host, service in table(job, "services").items()]
         folder = text_of({**table(workflow, "defaults", "run"), **table(job, "defaults", "run")}, "working-directory")
-        test, *steps = (Step(text_of(each, "run"), text_of(each, "working-directory") or folder, text_of(each, "if"))
-                        for each in map(table, [step, *as_list(job.get("steps"))]))
-        handed_on = [each for each in list_handed_on(list(takewhile(test.__ne__, steps)) if is_whole else ())
-                     if each.partition("=")[0] not in table(step, "env")]
+        steps = [Step(text_of(each, "run"), text_of(each, "working-directory") or folder, text_of(each, "if"))
+                 for each in written]
+        ranks = [rank_script(step.script, rules) for step in steps]
+        rank = max(ranks)
+        tests = [at for at in range(len(steps)) if ranks[at] == rank][:TEST_STEPS_MAX if rank else 1]
+        around = workflow.get("env"), table(job, "container", "env"), job.get("env")
+        (env, paths), *others = (read_variables([*around, written[at].get("env")], steps[at], steps[:at], rules)
+                                 for at in tests)
+        unknown = [key for key, value in env.items()
+                   if "${{" in value or any(other.get(key) != value for other, _ in others)]
         secrets = [key for key, value in env.items() if re.search(r"\$\{\{ *secrets\.", value)]
-        env, paths = run_assignments(test, env, handed_on, rules) if is_expanded else (env, [])
-        yield Ranked(rank_script(test.script, rules), Job(
-            file, name, literal_values(env, computed="${{"), services, steps, test.script, test.folder,
-            list_pythons(workflow, job, rules), job.get("continue-on-error") == "true", paths, secrets))
+        yield Ranked(rank, Job(
+            file, name, literal_values(env, computed="${{"), services, steps, steps[tests[0]].script,
+            steps[tests[0]].folder, list_pythons(workflow, job, rules), job.get("continue-on-error") == "true", paths,
+            secrets, unknown, is_side_job(workflow, job)))
 
 
 def list_pythons(workflow: Dict[str, Any], job: Dict[str, Any], rules: FrozenSet[str]) -> List[str]:
@@ -257,7 +282,9 @@ def list_pythons(workflow: Dict[str, Any], job: Dict[str, Any], rules: FrozenSet
     set_up = [each for step in steps for each in resolve(text_of(table(step, "with"), "python-version"))]
     if "WHOLE_JOB" not in rules:
         return set_up
-    of_uv = [each for step in steps for text in UV_PYTHON.findall(text_of(step, "run")) for each in resolve(text)]
+    lines = [line for step in steps for line in text_of(step, "run").splitlines()
+             if UV_SETUP.search(line) or rank_script(line, rules)]
+    of_uv = [each for line in lines for text in UV_PYTHON.findall(line) for each in resolve(text)]
     image = PYTHON_IMAGE.fullmatch(text_of(job.get("container"), "image"))
     return [each for each in of_uv if each.startswith("3.")] or set_up or resolve(image[1] if image else "")
 

@@ -45,7 +45,8 @@ def quote_steps(root: Path, *steps: Any, flags: str = FLAGS) -> str:
     ([{"run": "python manage.py a", "working-directory": "web"}, "python web/manage.py b"],
      "(cd web && python manage.py a) && python web/manage.py b"),
     (["cd web && poetry run python manage.py a"], "(cd web && python manage.py a)"),
-    (["python manage.py a 'b c' data/*.json -i '*.css'"], "python manage.py a 'b c' data/*.json -i '*.css'"),
+    (["./manage.py loaddata 'b c' a/*.json -i '*.css'"], "python manage.py loaddata 'b c' a/*.json -i '*.css'"),
+    (["./manage.py migrate", "./manage.py a", "./manage.py migrate"], "python manage.py migrate && python manage.py a"),
     (["DJANGO_SETTINGS_MODULE=ci python manage.py a"], "DJANGO_SETTINGS_MODULE=ci python manage.py a")])
 def test_steps_become_one_setup(tmp_path: Path, steps: list[Any], setup: str) -> None:
     assert shlex.split(quote_steps(tmp_path, *steps).partition("--setup")[2]) == [setup]
@@ -64,7 +65,7 @@ def test_other_steps_get_no_note(tmp_path: Path, step: Any) -> None:
     "KEY=hunter2 python manage.py b", "python manage.py b --password hunter2", "python manage.py b --api-key=hunter2",
     "python manage.py b https://ana:hunter2@host/", "python manage.py b ${{ secrets.hunter2 }}",
     "python manage.py b $hunter2", "python manage.py b < hunter2", "echo hunter2 | python manage.py b",
-    "python manage.py b " + "hunter2" * 70])
+    "python manage.py b admin hunter2", "python manage.py b -p hunter2", "python manage.py b " + "hunter2" * 70])
 def test_a_step_that_cannot_be_quoted_is_only_named(tmp_path: Path, step: str) -> None:
     note = quote_steps(tmp_path, step, "python manage.py a")
     assert "hunter2" not in note and "`b`" in note and note.endswith("--setup 'python manage.py a'")

@@ -40,12 +40,21 @@ def variables(found: Any) -> dict[str, str]:
 @pytest.mark.parametrize("first, is_main", [
     (job("pip install six==1", "pytest"), True), (job("pip install six==1", "pytest", **POSTGRES), True),
     (job("pip install six==1", "pytest", **{"continue-on-error": True}), False),
-    (job("pip install six==1", "pytest tests/old"), False),
+    (job("pip install six==1", "pytest tests/old"), False), (job("pip install six==1", "pytest -m e2e"), False),
+    (job("pip install six==1", "pytest -m 'not e2e'"), True),
+    (job("pip install six==1", "pytest", **{"runs-on": "windows-latest"}), False),
     (job("pip install six==1", "pytest", services={"db": {"image": "mysql:8"}}), False)])
 def test_the_main_job_gives_the_packages(tmp_path: Path, first: Any, is_main: bool) -> None:
     second = job("pip install six==2", "pytest")
     assert list_packages(with_jobs(tmp_path, first, second)) == ("six==1" if is_main else "six==2")
     assert list_packages(with_jobs(tmp_path, first, second, flags=EARLIER)) == "six==1"
+
+
+@pytest.mark.parametrize("events, is_main", [({"schedule": []}, False), (["schedule", "push"], True), ("push", True)])
+def test_a_nightly_job_is_not_the_main_one(tmp_path: Path, events: Any, is_main: bool) -> None:
+    nightly = json.dumps({"on": events, "jobs": {"a": job("pip install six==1", "pytest")}}, indent=1)
+    found = with_jobs(tmp_path, job("pip install six==2", "pytest"), files={".github/workflows/test.yml": nightly})
+    assert list_packages(found) == ("six==1" if is_main else "six==2")
 
 
 @pytest.mark.parametrize("command", ["nosetests -v", "python -m nose2"])
@@ -63,6 +72,7 @@ MATRIX = {"strategy": {"matrix": {"py": ["3.9", "3.12"]}}}
     (job("pytest", container="python:latest"), "3.11", None), (job("pytest", container="node:3.9"), "3.11", None),
     (job("uv sync --python 3.9", "uv run pytest -p no:a"), "3.9", [9]),
     (job({"with": {"python-version": "3.11"}}, "uv run -p ${{ matrix.py }} pytest", **MATRIX), "3.12", [9, 12]),
+    (job("uv tool run --python 3.9 ruff", "pytest"), "3.11", None),
     (job("uv tool install --python 3.9 ruff", "pytest"), "3.11", None)])
 def test_the_python(tmp_path: Path, stated: Any, python: str, tested: list[int] | None) -> None:
     found = with_jobs(tmp_path, stated)
@@ -74,14 +84,15 @@ def test_all_literal_variables_count(tmp_path: Path) -> None:
     env = {"KEY": "k", "DB_HOST": "localhost", "UNREAD": "u", "OWN": "job", "ASKED": "job", "TOKEN": "${{ secrets.T }}",
            "FORCE_COLOR": "1", "PY_COLORS": "1", "PYTHONWARNINGS": "error", "SLOW": "1"}
     writes = ('echo "MODE=$KEY-test" >> $GITHUB_ENV\necho STEP=early >> "${GITHUB_ENV}"\n'
-              'echo "NOW=$(date)" >> $GITHUB_ENV\nif true; then echo A=1 >> $GITHUB_ENV; fi\necho B=1')
+              'echo "NOW=$(date)" >> $GITHUB_ENV\nif true; then echo A=1 >> $GITHUB_ENV; fi\necho B=1\n'
+              '{\n  echo E=1\n  echo "F=2"\n} >> "$GITHUB_ENV"')
     found = with_jobs(tmp_path, job(writes, {"if": "x", "run": "echo C=1 >> $GITHUB_ENV"},
                                     {"run": "pytest", "env": {"STEP": "own"}}, "echo D=1 >> $GITHUB_ENV",
                                     env=env, **POSTGRES), flags=FLAGS + " --variables=ASKED", files={
         "testmesh.ini": "[env]\nOWN = ini\n",
         "tests/test_c.py": "import os, pytest\n@pytest.mark.skipif(not os.getenv('SLOW'))\ndef test(): ...\n"})
     assert variables(found) == {"KEY": "k", "DB_HOST": "localhost", "UNREAD": "u", "OWN": "ini", "MODE": "k-test",
-                                "STEP": "own"}
+                                "STEP": "own", "E": "1", "F": "2"}
     assert "other-variables" not in found["note_codes"]
     assert any(note.startswith("FORCE_COLOR, PYTHONWARNINGS and PY_COLORS are not taken") for note in found["notes"])
 
@@ -91,6 +102,7 @@ def test_all_literal_variables_count(tmp_path: Path) -> None:
     ({}, {}, "", "postgresql"), ({}, {"DB_ENGINE": "django.db.backends.sqlite3"}, "", ""),
     (POSTGRES, {"CACHE": "redis://localhost"}, "", "redis"), (POSTGRES, {"URL": "mysql://a"}, "", "mysql"),
     ({"services": {"db": {"image": "mongo:7"}}}, {}, "", "mongo"),
+    ({"services": {"s3": {"image": "bitnami/minio", "ports": ["9000:9000"]}}}, {"S3": "localhost:9000"}, "", "minio"),
     ({"services": {**POSTGRES["services"], "mail": {"image": "mailhog/mailhog"}}}, {}, "", "")])
 def test_without_its_servers_the_job_gives_only_guesses(tmp_path: Path, keys: Any, more: Any, flags: str,
                                                         server: str) -> None:
@@ -103,6 +115,25 @@ def test_without_its_servers_the_job_gives_only_guesses(tmp_path: Path, keys: An
     assert str(found["notes"]).count("DB_HOST") == 1
 
 
+@pytest.mark.parametrize("step, more, cause", [
+    ("psql -c 'CREATE DATABASE a'", {}, "psql"), ("psql -f schema.sql", {}, "psql"), ("psql -c 'select 1'", {}, ""),
+    ("python -m http.server &", {}, "background"), ("true &&\ntrue 2>&1", {}, ""),
+    ("mkdir -p data", {"FILE": "data/a.db"}, "folder"), ("mkdir -p reports tests", {"FILE": "tests/a.db"}, ""),
+    ("true", {"DB_HOST": "${{ secrets.A }}"}, "secrets DB_HOST")])
+def test_variables_that_may_depend_on_a_step_are_withheld(tmp_path: Path, step: str, more: Any, cause: str) -> None:
+    stated = job(step, "pytest", env={"MODE": "test", **more}, **POSTGRES)
+    found = with_jobs(tmp_path, stated, flags=FLAGS + " --lacks-setup")
+    assert ("MODE" in variables(found)) == (not cause)
+    assert not cause or cause in found["notes"][found["note_codes"].index("other-variables")]
+    assert "MODE" in variables(with_jobs(tmp_path, stated, flags=FLAGS + " --variables=DB_HOST"))
+
+
+def test_a_variable_of_one_test_step_is_not_for_all_tests(tmp_path: Path) -> None:
+    first = {"run": "pytest tests/old", "env": {"MODE": "smoke", "BOTH": "1"}}
+    found = with_jobs(tmp_path, job(first, "BOTH=1 pytest"))
+    assert variables(found) == {"BOTH": "1"} and "MODE is not taken" in str(found["notes"])
+
+
 @pytest.mark.parametrize("flags, files, command", [
     (FLAGS + " --given", {}, "pytest"), (EARLIER, {}, "pytest"),
     (FLAGS + " --tox=none", {"tox.ini": "[testenv]\n"}, "tox")])
@@ -113,10 +144,15 @@ def test_where_the_rule_does_not_apply(tmp_path: Path, flags: str, files: Any, c
 @pytest.mark.parametrize("step, wanted", [
     ("cp -f ci/example .env", {"KEY": "job", "MODE": "test"}),
     ("cd ci && mv example ../.env", {"KEY": "job", "MODE": "test"}),
+    ("cp ci/example .env\nsed -i s/a/b/ .env", {"KEY": "job"}), ("cp ci/example .env; echo A=1 >>.env", {"KEY": "job"}),
+    ("cp ci/example .env\necho MODE=$HOME >> $GITHUB_ENV", {"KEY": "job"}),
     ({"if": "x", "run": "cp ci/example .env"}, {"KEY": "job"}), ("cp ci/example copy.txt", {"KEY": "job"})])
 def test_a_copied_example_counts(tmp_path: Path, step: Any, wanted: Any) -> None:
-    files = {"ci/example": "KEY=file\nMODE=test\nOWN=file\n", "conftest.py": "import os\nos.environ['OWN'] = 'x'\n"}
-    assert variables(with_jobs(tmp_path, job(step, "pytest", env={"KEY": "job"}), files=files)) == wanted
+    files = {"ci/example": "KEY=file\nMODE=test\nOWN=file\nWEAK=file\n",
+             "conftest.py": "import os\nos.environ['OWN'] = 'x'\nos.environ.setdefault('WEAK', 'x')\n"}
+    stated = job(step, "pytest", env={"KEY": "job"})
+    assert variables(with_jobs(tmp_path, stated, files=files)) == wanted
+    assert variables(with_jobs(tmp_path, stated, files={"tests/test_c.py": "S(_env_file=None)"})) == {"KEY": "job"}
 
 
 @pytest.mark.parametrize("flags, is_noted", [("", True), ("--variables=KEY", False)])
@@ -130,6 +166,8 @@ def test_one_note_names_the_needed_secrets(tmp_path: Path, flags: str, is_noted:
     (["pip install -r ci.txt"], "dnspython six six==2", "six==1"),
     ([{"if": "x", "run": "pip install -r ci.txt"}], None, "six==1"),
     (["pip install -r ci.txt", "pip install six==3"], "dnspython six six==3", "six six==3"),
+    (["pip install -r ci.txt", "pip install -r requirements.txt"], "dnspython six==1", "six==1"),
+    ([".lint/bin/pip install -r ci.txt"], None, "six==1"),
     (["pip install -r requirements.txt"], None, "six==1"),
     (["pip install -U pip setuptools wheel"], None, "setuptools six==1")])
 def test_the_lists_of_the_job_are_installed_whole(tmp_path: Path, steps: Any, whole: str | None, shorter: str) -> None:
