@@ -166,8 +166,7 @@ void recipe_fill_job(const struct recipe *self, const struct doc_options *option
     for (spec->arg_count = 0; spec->arg_count < self->pytest.args.count; spec->arg_count++)
         spec->args[spec->arg_count] = self->pytest.args.items[spec->arg_count];
     spec->asked = (struct job_asked){.is_strict = options->has_strict_verdicts,
-                                     .is_as_pytest =
-                                         options->has_strict_verdicts && recipe_is_undivided(self),
+                                     .is_as_pytest = recipe_is_as_pytest(self, options),
                                      .avoids_preload = !self->settings[SETTING_PRELOAD].number,
                                      .is_command = self->pytest.is_command,
                                      .is_mirror = options->is_mirror,

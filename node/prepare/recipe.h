@@ -121,6 +121,12 @@ static inline bool recipe_is_undivided(const struct recipe *self)
     return self->settings[SETTING_DIST].is_set && self->settings[SETTING_DIST].number == DIST_NO;
 }
 
+/* Whether the run is that of plain pytest: one process, whose verdict counts. */
+static inline bool recipe_is_as_pytest(const struct recipe *self, const struct doc_options *options)
+{
+    return options->has_strict_verdicts && recipe_is_undivided(self);
+}
+
 /* Sets the arguments and options (`args`, `asked`) of a job that runs pytest. They borrow from the
  * other arguments. */
 void recipe_fill_job(const struct recipe *self, const struct doc_options *options,

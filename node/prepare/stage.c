@@ -189,10 +189,21 @@ enum stage_result stage_acquire_tools(struct prepare_work *work, const char *req
     return STAGE_PENDING;
 }
 
+/* All jobs of a project use the kind of server that its tests need, so that only one starts. */
+static struct job_environment describe_environment(const struct prepare_work *work,
+                                                   const struct env *env, struct job_bind *binds)
+{
+    const struct doc_options *options = &work->req->options;
+    struct job_environment environment = stage_environment(env, binds);
+    environment.is_lean = !doc_has_given_tests(work->req) &&
+                          (options->is_mirror || recipe_is_as_pytest(&work->self.recipe, options));
+    return environment;
+}
+
 void stage_warm(struct prepare_work *work, const struct env *env)
 {
     struct job_bind binds[ENV_BINDS_MAX];
-    const struct job_environment environment = stage_environment(env, binds);
+    const struct job_environment environment = describe_environment(work, env, binds);
     engine_warm_if_free(work->host->config.engine, &environment);
 }
 
@@ -320,7 +331,7 @@ struct job_environment stage_environment(const struct env *env, struct job_bind 
 
 static struct job_environment choose_environment(struct prepare_work *work, const struct env *env)
 {
-    return env ? stage_environment(env, work->env_binds) : work->host->bare;
+    return env ? describe_environment(work, env, work->env_binds) : work->host->bare;
 }
 
 struct job_spec stage_job(struct prepare_work *work, enum job_kind kind, const struct env *env)

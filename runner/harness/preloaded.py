@@ -24,8 +24,7 @@ import time
 import types
 import warnings
 from importlib.machinery import PathFinder
-from typing import Any, Callable, Iterator, Sequence
-from unittest import mock
+from typing import Any, Callable, Iterator, Sequence, cast
 
 from . import preload
 
@@ -102,16 +101,20 @@ class Preloaded:
 
     @contextlib.contextmanager
     def _note_reads(self) -> Iterator[None]:
-        get = type(os.environ).__getitem__
+        environ_type: Any = type(os.environ)
+        get = environ_type.__getitem__
 
         def note(environ: Any, name: str) -> str:
             self.read.add(os.fsdecode(name))
-            return get(environ, name)
+            return cast(str, get(environ, name))
 
         finder: Any = types.SimpleNamespace(find_spec=lambda name, path=None, target=None: self.sought.add(name))
         sys.meta_path.insert(0, finder)
-        with mock.patch.object(type(os.environ), "__getitem__", note):
+        environ_type.__getitem__ = note
+        try:
             yield
+        finally:
+            environ_type.__getitem__ = get
         sys.meta_path.remove(finder)
 
     @contextlib.contextmanager

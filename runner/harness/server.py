@@ -1,6 +1,6 @@
 """The fork server of one environment: imports pytest once, then forks a process for each job.
 
-    python loader.py CONTROL_FD [--confine LIBRARY] [--once] [--bare] [--preload WORDS]
+    python loader.py CONTROL_FD [--confine LIBRARY] [--once] [--bare] [--lean] [--preload WORDS]
     python loader.py JOB_FD --anew          one job in an interpreter of its own, see fresh.py
 
 No code of a project ever runs here. Jobs come as packets over a SOCK_SEQPACKET with descriptors
@@ -81,12 +81,12 @@ class Confine:
 
 
 class Server:
-    def __init__(self, control, library, once, bare, words):
+    def __init__(self, control, library, once, bare, is_lean, words):
         self.control = control
         self.once = once
         self.jobs = {}  # pid of init -> id of the job
         # First, so that what we import does not count as pytest's.
-        self.pytest = None if bare else warm.import_pytest(not once)
+        self.pytest = None if bare else warm.import_pytest(not once, is_lean)
         self.confine = Confine(library) if library else None
         from . import payload  # noqa: F401  # with all that a job needs besides pytest
 
@@ -305,4 +305,4 @@ def main():
     control = socket.socket(fileno=int(sys.argv[1]))
     control.set_inheritable(False)
     library = sys.argv[sys.argv.index("--confine") + 1] if "--confine" in sys.argv else None
-    Server(control, library, "--once" in sys.argv, "--bare" in sys.argv, words).serve()
+    Server(control, library, "--once" in sys.argv, "--bare" in sys.argv, "--lean" in sys.argv, words).serve()

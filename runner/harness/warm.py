@@ -18,8 +18,10 @@ from .loader import STARTED
 # a job that needs them need not load them again.
 EARLY = ("_pytest._argcomplete _pytest.config.compat cmd code codeop email.parser faulthandler "
          "getpass pdb pwd termios tomllib "
-         "asyncio concurrent.futures contextvars doctest fractions hashlib pickle pkgutil queue ssl "
-         "unittest.mock").split()
+         "contextvars doctest fractions hashlib pickle pkgutil queue").split()
+# A test can notice these: `import unittest` then suffices for unittest.mock, and gevent warns that it patches ssl too
+# late. A lean server omits them. The others keep them, because a divided suite may rely on another file's import.
+NOTICEABLE = "asyncio concurrent.futures ssl unittest.mock".split()
 
 # What scripts import. The server that has no pytest has them instead.
 FOR_SCRIPTS = ("bisect collections copy csv dataclasses datetime decimal enum fractions functools heapq io itertools "
@@ -36,7 +38,7 @@ can_preload = False  # jobs may ask for a server with heavy packages (preload.py
 preloaded: Any = None  # in such a server, its Preloaded
 
 
-def import_pytest(will_serve: bool) -> Optional[str]:
+def import_pytest(will_serve: bool, is_lean: bool) -> Optional[str]:
     """Imports pytest and the modules that most of its runs import. Returns its version, or None if that failed."""
     global of_pytest
     last: Any = types.SimpleNamespace(find_spec=lambda name, path=None, target=None: missed.add(name))
@@ -51,7 +53,7 @@ def import_pytest(will_serve: bool) -> Optional[str]:
         sys.meta_path.remove(last)
     of_pytest = frozenset(sys.modules)
     if will_serve:
-        import_early(EARLY)
+        import_early(EARLY if is_lean else EARLY + NOTICEABLE)
     return pytest.__version__
 
 

@@ -221,6 +221,7 @@ static struct server *warm_server(struct engine *self, const struct job_environm
         struct server *server = self->servers[i];
         if (!server_is_once(server) && !server_is_stopping(server) &&
             server_is_seeded(server) == is_seeded &&
+            server_is_lean(server) == environment->is_lean &&
             strcmp(server_preload(server), preload ? preload : "") == 0 &&
             strcmp(server_key(server), environment->key) == 0)
             return server;

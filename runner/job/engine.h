@@ -78,6 +78,7 @@ struct job_environment {
     const char *python; /* interpreter as the job sees it: /env/bin/python, or a host path */
     const struct job_bind *binds; /* all that the interpreter needs beside /usr, /env included */
     size_t bind_count;
+    bool is_lean; /* its server omits imports that hide a forgotten one (runner/harness/warm.py) */
 };
 
 struct job_limits {

@@ -17,6 +17,7 @@ void environment_copy(struct job_environment *out, const struct job_environment 
         .python = copy_text(from->python),
         .binds = binds,
         .bind_count = from->bind_count,
+        .is_lean = from->is_lean,
     };
 }
 

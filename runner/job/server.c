@@ -152,7 +152,7 @@ static void on_hello_due(evutil_socket_t unused, short what, void *arg)
     server_stop(self);
 }
 
-#define ARGUMENTS_MAX 10
+#define ARGUMENTS_MAX 11
 
 static void fill_arguments(const struct server *self, const char *python, const char *runtime,
                            char *script, const char **argv)
@@ -167,6 +167,8 @@ static void fill_arguments(const struct server *self, const char *python, const 
     }
     if (server_is_bare(self))
         *argv++ = "--bare";
+    if (server_is_lean(self))
+        *argv++ = "--lean";
     if (self->once)
         *argv++ = "--once";
     if (*self->preload) {
@@ -336,6 +338,8 @@ bool server_is_stopping(const struct server *self) { return self->stopping; }
 bool server_is_once(const struct server *self) { return self->once; }
 
 bool server_is_seeded(const struct server *self) { return self->is_seeded; }
+
+bool server_is_lean(const struct server *self) { return self->environment.is_lean; }
 
 bool server_is_bare(const struct server *self) { return !self->environment.dir; }
 

@@ -46,6 +46,7 @@ bool server_is_ready(const struct server *self);
 bool server_is_stopping(const struct server *self);
 bool server_is_once(const struct server *self);
 bool server_is_seeded(const struct server *self);
+bool server_is_lean(const struct server *self);
 bool server_is_bare(const struct server *self); /* without packages: it never imports pytest */
 const char *server_key(const struct server *self);
 const char *server_preload(const struct server *self); /* "" for an ordinary server */
