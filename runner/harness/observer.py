@@ -14,7 +14,7 @@ import sys
 from _thread import get_ident
 from os import access, fsdecode, getcwd, readlink  # bound now: a suite may replace these names in `os`
 from os.path import basename, dirname, join, normpath
-from types import FrameType
+from types import BuiltinFunctionType, FrameType
 from typing import Any, Callable, Iterator, Sequence
 
 from . import withheld
@@ -70,21 +70,33 @@ def is_deliberate(is_read: bool) -> bool:
 
 
 class Probe:
-    """Wraps a function such as os.stat(), which has no audit event. Like a built-in, it never becomes a method."""
+    """Wraps a function such as os.stat(), which has no audit event. Like a built-in, it never becomes a method.
+
+    It also passes for the built-in under inspection: flexmock checks calls against the signature, and pyfakefs replaces
+    the name that `from os import stat` has bound only if inspect.isbuiltin() accepts it.
+    """
+
+    __class__ = BuiltinFunctionType  # type: ignore[assignment]
 
     def __init__(self, function: Any, on_miss: Callable[[Any, Any], None]) -> None:
         functools.update_wrapper(self, function)
         self.__module__, self.function, self.on_miss = "os", function, on_miss
 
-    def __call__(self, path: Any, *more: Any, **options: Any) -> Any:
+    def __call__(self, *args: Any, **options: Any) -> Any:
         try:
-            result = self.function(path, *more, **options)
+            result = self.function(*args, **options)
         except FileNotFoundError:
-            self.on_miss(path, options.get("dir_fd"))
+            self.on_miss(args[0] if args else options["path"], options.get("dir_fd"))
             raise
         if result is False:
-            self.on_miss(path, options.get("dir_fd"))
+            self.on_miss(args[0] if args else options["path"], options.get("dir_fd"))
         return result
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self.function, name)
+
+    def __repr__(self) -> str:
+        return repr(self.function)
 
     def __reduce__(self) -> str:
         return str(self.function.__name__)

@@ -52,6 +52,7 @@ CASES = {
     "os.path.isfile(root + '/.env')": ".env",
     "Path('.env').exists()": ".env",
     "os.access('.env', os.R_OK)": ".env",
+    "os.lstat(path='.env')": ".env",
     "os.path.isdir('deep')": "deep/er/x.bin",
     "os.stat('big.csv', dir_fd=os.open('data', os.O_RDONLY))": "data/big.csv",
     "shutil.copy('.env', other)": ".env",
@@ -107,6 +108,26 @@ CASES = {
     "os.environ.pop('TOKEN', None); os.getenv('TOKEN')": "",
     "with mock.patch.dict(os.environ, clear=True): os.getenv('TOKEN')": "",
 }
+# Prints the view that libraries for mocks have of the wrapped functions, before and after the observer is installed.
+INSPECTOR = """
+import inspect, os, sys
+from unittest import mock
+sys.path.append(os.path.dirname(sys.argv[1]))
+import harness
+def call(function, *args, **options):
+    try:
+        return function(*args, **options)
+    except (TypeError, OSError) as error:
+        return error
+def describe():
+    print([(inspect.getfullargspec(each), inspect.signature(each), inspect.isbuiltin(each), inspect.isfunction(each),
+            each, each.__name__, each.__doc__, call(each), call(each, path="absent"),
+            call(mock.create_autospec(each, return_value=1))) for each in (os.stat, os.lstat, os.access)])
+    return os.stat
+original = describe()
+harness.load("observer").Observer(os.getcwd(), {"files": [".env"]}, print).install()
+assert describe() is not original
+"""
 
 
 def observe(python: str, folder: Path) -> dict[str, str]:
@@ -120,3 +141,11 @@ def observe(python: str, folder: Path) -> dict[str, str]:
 
 def test_uses_are_noticed_and_nothing_else(tmp_path: Path) -> None:
     assert observe(sys.executable, tmp_path) == CASES
+
+
+def test_wrapped_functions_look_like_the_built_in_ones(tmp_path: Path) -> None:
+    done = subprocess.run([sys.executable, "-B", "-c", INSPECTOR, harness.__file__], cwd=tmp_path, capture_output=True,
+                          text=True, check=False, timeout=120)
+    assert done.returncode == 0, done.stderr
+    before, after = done.stdout.splitlines()
+    assert after == before
