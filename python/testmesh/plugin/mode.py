@@ -53,8 +53,9 @@ def join_names(names: Iterable[str], limit: int = NAMES_MAX) -> str:
     return ", ".join(ordered[:limit]) + (f" and {len(ordered) - limit} more" if ordered[limit:] else "")
 
 
-def by_options(option: Any, python: str) -> str | None:
-    """Finds an option that only detect mode supports. `python` is the local version, such as "3.12"."""
+def by_options(option: Any, python: str | None) -> str | None:
+    """Finds an option that only detect mode supports. `python` is the local version of CPython, such as "3.12", or None
+    on another implementation."""
     given = {"--mesh-mode=detect": option.mesh_mode == "detect", "--noconftest": option.noconftest,
              "--mesh-extra": option.mesh_extra, "--mesh-group": option.mesh_group,
              "--mesh-with": option.mesh_with, "--mesh-lenient": option.mesh_lenient,

@@ -2,14 +2,15 @@
 
 A run usually begins in mirror mode (mirror/run.py): pytest collects here, and the mesh runs those tests with this
 machine's packages. If that proves impossible before the first test is reported, the run falls back to detect mode
-(detect.py), in which the mesh installs the project's packages and collects itself. Options such as --pdb make all tests
-run here instead. The last hooks set the exit status and print the summary.
+(detect.py), in which the mesh installs the project's packages and collects itself. With options such as --pdb, or under
+PyPy, all tests run here instead. The last hooks set the exit status and print the summary.
 """
 
 from __future__ import annotations
 
 import contextlib
 import os
+import platform
 import re
 import sys
 from collections import Counter
@@ -37,6 +38,7 @@ from testmesh.plugin.summary import Summary
 INTERNAL_ERROR = 3
 MAX_WARNINGS_ERROR = 6
 PYTHON = "%d.%d" % sys.version_info[:2]
+CPYTHON = "CPython"  # the only implementation that nodes run
 
 
 @contextlib.contextmanager
@@ -84,7 +86,10 @@ class MeshRun:
         self.has_workers = False
         self.outcomes: dict[str, str] = {}  # of the reported tests and collectors, wherever they ran
         self.skipped_checks: set[str] = set()  # plugins whose checks at the session's end were disabled here
-        self._fall_back(mode.by_options(config.known_args_namespace, PYTHON))
+        self.implementation = platform.python_implementation()
+        version = PYTHON if self.implementation == CPYTHON else None
+        self._fall_back(mode.by_options(config.known_args_namespace, version))
+        self.is_detect_chosen = bool(self.reason)  # by an option, as opposed to a fallback
         if not self.reason:
             environ.apply(config)
             self.collection_watch = CollectionWatch(config, self._fall_back)
@@ -147,16 +152,22 @@ class MeshRun:
         yield
 
     def _choose_where_to_run(self) -> None:
-        """Handles the options that need this terminal or rewrite this checkout. Called again after a fallback."""
+        """Handles the options that need this terminal or rewrite this checkout, and an interpreter that no node has.
+        Called again after a fallback."""
         interactive, update = self.command.find_interactive_option(), self.command.find_update_option()
-        if not interactive and not update:
+        if interactive:
+            need, obstacle = f"{interactive} needs this terminal", f"{interactive} does not work on a mesh"
+        elif self.implementation != CPYTHON and not self.is_detect_chosen:
+            need = obstacle = f"no node has {self.implementation}"
+        elif update:
+            need, obstacle = f"{update} rewrites this checkout", ""
+        else:
             return
         objection = why_not_local(self.config) if self.mirror else self.reason
-        need = f"{interactive} needs this terminal" if interactive else f"{update} rewrites this checkout"
         self.local_line = "" if objection else f"mesh: the tests run here, because {need}"
-        if objection and interactive:
-            raise pytest.UsageError(f"--mesh: {interactive} does not work on a mesh, and the tests cannot run here, "
-                                    f"because {objection}")
+        if objection and obstacle:
+            remedy = "" if interactive else f"; to test on {CPYTHON} instead, add --mesh-mode=detect"
+            raise pytest.UsageError(f"--mesh: {obstacle}, and the tests cannot run here, because {objection}{remedy}")
         if objection:
             self.config.option.mesh_dist = "no"
             self.summary.notes.append(f"{update} ran on the mesh, in one process, because {objection}" + (
@@ -199,14 +210,15 @@ class MeshRun:
         self.summary.mode = f"detect mode, because {self.reason}"
         self.command.is_mirror = False
         self._choose_where_to_run()
+        if self.implementation != CPYTHON:
+            self.summary.notes.append(f"the mesh uses {CPYTHON}, not {self.implementation}")
         self.remote = self._make_remote(Ordering(self.config))
         self.remote.layout.add_dependencies()
         self._keep_groups_together(self.remote, xdist.find_in_sources(self.remote.layout.files))
         skipped = checks.skip(self.remote, None)
         # Except in lenient mode, the processes on the mesh report the skipped checks themselves.
         self.skipped_checks = skipped if self.config.option.mesh_lenient else set()
-        is_chosen = bool(mode.by_options(self.config.known_args_namespace, PYTHON))
-        for warning in namesakes.check(self.config, self.remote.layout, is_chosen):
+        for warning in namesakes.check(self.config, self.remote.layout, self.is_detect_chosen):
             self.summary.warn(warning)
         self.detect = Detect(self.remote)
         with exit_on_mesh_error():

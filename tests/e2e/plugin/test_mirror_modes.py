@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import subprocess
+import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -139,6 +140,24 @@ def test_no_node_has_a_free_threaded_python(caller: Caller, node: Node, tmp_path
     pose = "import sysconfig\n\nsysconfig.get_config_vars()['Py_GIL_DISABLED'] = 1\n"
     folder = write(tmp_path, {**SKIPPED, "test_a.py": FINE, "conftest.py": pose})
     check_fallback(caller, node, folder, "no node has a free-threaded Python")
+
+
+def test_another_implementation_is_not_replaced_in_silence(caller: Caller, node: Node, tmp_path: Path) -> None:
+    write(tmp_path, {"pose.py": "import platform\n\nplatform.python_implementation = lambda: 'PyPy'\n",
+                     "test_a.py": f"def test_is_here():\n    assert __file__.startswith({str(tmp_path)!r})\n"})
+    words = ("-q", f"--mesh={node.address}", "-p", "pose")
+    done = caller.run(tmp_path, *words)
+    assert done.returncode == 0, done
+    assert re.findall("^mesh: (.*)", done.stdout, re.M) == ["the tests run here, because no node has PyPy"]
+    for option in ("--mesh-python=%d.%d" % sys.version_info[:2], "--mesh-mode=detect"):
+        done = caller.run(tmp_path, *words, option)
+        assert mode_of(done) == f"detect mode, because {option} is given"
+        assert "\n1 failed in " in done.stdout, done
+        assert done.stdout.count("mesh: the mesh uses CPython, not PyPy\n") == 1, done
+    refused = [caller.run(tmp_path, *words, more) for more in ("--mesh-no-local", "--mesh-service=redis")]
+    refused.append(caller.run(write(tmp_path, {"test_b.py": "import six\n", "requirements.txt": "six\n"}), *words))
+    assert all(done.returncode == 4 and "no node has PyPy, and the tests cannot run here" in done.stderr
+               for done in refused), refused
 
 
 @pytest.mark.soak
