@@ -32,8 +32,10 @@ def count_connections() -> tuple[int, int, int]:
         rows = [line.split() for line in read(fd, 1 << 14).splitlines()]
     finally:
         close(fd)
-    counts = {name: value for names, values in zip(rows[::2], rows[1::2]) for name, value in zip(names, values)}
-    return int(counts[b"ActiveOpens"]), int(counts[b"AttemptFails"]), sum(int(counts[name]) for name in FAILURES)
+    cells = [cell for names, values in zip(rows[::2], rows[1::2]) for cell in zip(names, values)]
+    counts = dict(cells)
+    failures = sum(int(value) for name, value in cells if name in FAILURES)  # Udp and UdpLite have the same names
+    return int(counts[b"ActiveOpens"]), int(counts[b"AttemptFails"]), failures
 
 
 class Signs:
