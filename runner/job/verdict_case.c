@@ -52,7 +52,9 @@ static void hold_more(struct verdict_case *self, enum case_text which, struct cu
 size_t verdict_case_log(struct verdict_case *self, struct cursor_text text, size_t room)
 {
     size_t before = self->texts[CASE_LOG] ? strlen(self->texts[CASE_LOG]) : 0;
-    hold_more(self, CASE_LOG, text, room);
+    /* Unlike printed output, pytest's log of a phase has no newline at its end. */
+    owned_mem char *line = mem_printf("%s%.*s", before ? "\n" : "", (int)text.len, text.data);
+    hold_more(self, CASE_LOG, (struct cursor_text){.data = line, .len = strlen(line)}, room);
     return (self->texts[CASE_LOG] ? strlen(self->texts[CASE_LOG]) : 0) - before;
 }
 

@@ -73,7 +73,7 @@ struct verdict_case *verdict_add_case(struct verdict *verdict, const char *id, s
 /* Folds one phase into the test; a text longer than `room` is left out. */
 void verdict_case_fold(struct verdict_case *self, const struct record *phase, size_t room);
 
-/* Adds what it logged, unless that is longer than `room`. Returns by how many bytes it grows. */
+/* Adds a phase's log on a new line, unless that needs more than `room`. Returns bytes added. */
 size_t verdict_case_log(struct verdict_case *self, struct cursor_text text, size_t room);
 
 /* Takes a credit record; a text longer than `room` is left out. */

@@ -97,6 +97,13 @@ def test_a_file_of_another_module_is_a_matter_of_copies(jail):
     assert outside.endswith("'/nothing/there'")
 
 
+def test_the_logs_of_the_phases_are_on_separate_lines(jail: Runner) -> None:
+    result = jail.module("import logging, pytest\n@pytest.fixture\ndef noisy():\n"
+                         "    logging.error('setup'); yield; logging.error('teardown')\n"
+                         "def test(noisy): logging.error('call'); assert False")
+    assert [line.split()[-1] for line in result["cases"][0]["log"].split("\n")] == ["setup", "call", "teardown"]
+
+
 def test_a_script_that_is_not_executable_is_named(jail: Runner) -> None:
     jail.write("hi.py", "#!/bin/sh\n")
     result = jail.module("import subprocess\ndef test_shell(): assert subprocess.getstatusoutput('./hi.py')[0] == 0\n"
