@@ -3,8 +3,8 @@
 plugin.py and payload.py use it for errors that stop pytest or the import of a module. The explanation comes from the
 exception and its frames, never from printed output.
 
-The hint_for_*() functions recognise common causes, also for failed tests: a missing module, file, variable or server,
-or a limit of the node. Each returns a text to append to the message, which begins with "; ", or "".
+The hint_for_*() functions recognise common causes, also for failed tests: a missing module, file, program, variable or
+server, or a limit of the node. Each returns a text to append to the message, which begins with "; ", or "".
 """
 import errno
 import linecache
@@ -137,7 +137,7 @@ class Causes:
         return None if has_pytest_message else self.of(error)[0]
 
     def hint_for_missing(self, error: BaseException) -> str:
-        """Returns a hint on a missing file, module or variable, or on an unsuitable Python; "" for any other error."""
+        """Returns a hint on a missing file, program, module or variable, or on an unsuitable Python; else ""."""
         python_hint = interpreter.explain_import(chain(error)) or interpreter.explain_syntax(error, self.is_given)
         if python_hint:
             return python_hint
@@ -147,8 +147,9 @@ class Causes:
         if isinstance(error, ModuleNotFoundError):
             return hint_for_option(error) or self._hint_for_left_out(error) or self._hint_for_unlisted(error)
         path = error.filename if isinstance(error, FileNotFoundError) else None
-        if not isinstance(path, str) or self._project_path(path) is None:
-            return self._hint_for_file(error) or self._hint_for_script(error) or self._hint_for_variables(error)
+        if not isinstance(path, str) or self._project_path(path) is None or find_program(error):
+            return self._hint_for_program(error) or self._hint_for_file(error) or self._hint_for_script(error) or \
+                self._hint_for_variables(error)
         return self._hint_for_file(error) or \
             "; the project does not contain it, and a file of tests that runs alone starts with a fresh copy"
 
@@ -186,6 +187,20 @@ class Causes:
             return ""
         return "; not executable: %s (a setup command can run chmod +x)" % ", ".join(found[:3]) if found else ""
 
+    def _hint_for_program(self, error: BaseException) -> str:
+        """Names a program that an exception, or one in its chain, did not find on PATH."""
+        try:
+            name = next(filter(None, map(find_program, chain(error))), "")
+            # A name with a space is a whole command. An installed program is missed if the test has replaced PATH.
+            folders = [os.path.dirname(sys.executable), "/usr/local/bin", "/usr/bin", "/bin", *os.get_exec_path()]
+            if not name or " " in name or any(os.path.isfile(os.path.join(each, name)) for each in folders):
+                return ""
+            own = [path for path in self._read_scripts() if os.path.basename(path) == name]
+        except Exception:  # a test may have replaced the functions for files
+            return ""
+        return "; the project's %s is not on PATH" % own[0] if own else \
+            "; the node has no program %s, which the operator can install unless a Python package provides it" % name
+
     def _hint_for_file(self, error: BaseException) -> str:
         """Names the project's files that have the name of a missing one, but lie in another folder."""
         try:
@@ -214,8 +229,8 @@ class Causes:
         first = text.split("\n")[0]
         hint = Known(interpreter.explain_import(chain(error))) or self._hint_for_unsupported(error) or \
             self._hint_for_module(error) or \
-            Known(hint_for_limit(error) or hint_for_service(error)) or self._hint_for_file(error) or \
-            Known(self._hint_for_variables(error)) or ""
+            Known(hint_for_limit(error) or hint_for_service(error)) or self._hint_for_program(error) or \
+            self._hint_for_file(error) or Known(self._hint_for_variables(error)) or ""
         return type(hint)("".join((self._explain_shadowing(error), name, ": " + first if first else "", location,
                                    hint)))
 
@@ -462,6 +477,22 @@ def find_elsewhere(root: str, error: BaseException) -> Tuple[str, List[str]]:
         return "", []
     return path, [each for each in walk_files(root) if os.path.basename(each) == os.path.basename(path) and
                   os.path.join(root, each) != os.path.abspath(path)]
+
+
+def find_program(error: BaseException) -> str:
+    """If `error` is the failure to start a program whose name has no slash, returns that name; else ""."""
+    trace = error.__traceback__
+    if not isinstance(error, FileNotFoundError) or not isinstance(error.filename, (str, bytes, os.PathLike)) or \
+            not trace:
+        return ""
+    while trace.tb_next:
+        trace = trace.tb_next
+    frame, name = trace.tb_frame, os.fsdecode(error.filename)
+    if frame.f_code.co_name == "_execute_child":  # of subprocess, which raises the same error for a missing `cwd`
+        is_start = error.filename == frame.f_locals.get("orig_executable")
+    else:
+        is_start = "posix_spawnp" in frame.f_code.co_names
+    return name if is_start and "/" not in name else ""
 
 
 def demanded_variables(error: BaseException) -> List[str]:

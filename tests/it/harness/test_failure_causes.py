@@ -97,6 +97,41 @@ def test_a_file_of_another_module_is_a_matter_of_copies(jail):
     assert outside.endswith("'/nothing/there'")
 
 
+NO_PROGRAM = "; the node has no program no-such-tool, which the operator can install " \
+             "unless a Python package provides it"
+# A statement that fails, and the end of its message.
+STARTS = {
+    "subprocess.run(['no-such-tool', '-v'])": NO_PROGRAM,
+    "subprocess.run([b'no-such-tool'], cwd='/tmp')": NO_PROGRAM,
+    "subprocess.run([pathlib.Path('no-such-tool')])": NO_PROGRAM,
+    "asyncio.run(asyncio.create_subprocess_exec('no-such-tool'))": NO_PROGRAM,
+    "os.posix_spawnp('no-such-tool', ['x'], {})": NO_PROGRAM,
+    "wrapped()": "RuntimeError: cannot draw" + NO_PROGRAM,
+    "open('no-such-tool')": "starts with a fresh copy",
+    "subprocess.run(['./no-such-tool'])": "starts with a fresh copy",
+    "subprocess.run(['true'], cwd='no-such-tool')": "starts with a fresh copy",
+    "subprocess.run(['true'], env={'PATH': '/nothing'})": ": 'true'",
+    "subprocess.run('ls -l')": ": 'ls -l'",
+    "subprocess.run(['near.sh'])": "; the project's near.sh is not on PATH",
+    "subprocess.run(['far.sh'])": "; the project's tools/far.sh is not on PATH",
+}
+
+
+def test_a_missing_program_is_told_from_a_missing_file(jail: Runner) -> None:
+    jail.write("near.sh", "#!/bin/sh\n")
+    jail.write("tools/far.sh", "#!/bin/sh\n")
+    result = jail.module("import asyncio, os, pathlib, subprocess\n"
+                         "def wrapped():\n    try: subprocess.run('no-such-tool')\n"
+                         "    except OSError as error: raise RuntimeError('cannot draw') from error\n" +
+                         "".join(f"def test_{number}(): {line}\n" for number, line in enumerate(STARTS)))
+    assert {line: case["message"][-len(STARTS[line]):] for line, case in zip(STARTS, result["cases"])} == STARTS
+
+
+def test_a_program_that_an_import_misses_is_named(jail: Runner) -> None:
+    result = jail.module("import subprocess\nsubprocess.run('no-such-tool')")
+    assert result["message"].endswith(" at test_it.py:2" + NO_PROGRAM)
+
+
 def test_the_logs_of_the_phases_are_on_separate_lines(jail: Runner) -> None:
     result = jail.module("import logging, pytest\n@pytest.fixture\ndef noisy():\n"
                          "    logging.error('setup'); yield; logging.error('teardown')\n"
