@@ -43,6 +43,9 @@ static const struct {
     {"shells", "/bin/sh\n"},
     /* There is no route to it, so a lookup fails at once. dnspython refuses an empty file. */
     {"resolv.conf", "nameserver 192.0.2.1\n"},
+    /* Debian's launcher of Chromium stops if this folder is empty, and without the flag it disables
+     * extensions. The machine's own files are not copied, since they may hold keys or a proxy. */
+    {"chromium.d/extensions", "CHROMIUM_FLAGS=--enable-remote-extensions\n"},
 };
 
 static const char *const copied[] = {
@@ -149,7 +152,8 @@ static int copy_java(const char *etc, struct err *err)
 
 static int write_etc(const char *etc, struct err *err)
 {
-    int failed = file_make_dirs(etc, 0755, err);
+    owned_mem char *deepest = mem_printf("%s/chromium.d", etc);
+    int failed = file_make_dirs(deepest, 0755, err);
     for (size_t i = 0; i < countof(made) && !failed; i++)
         failed = write_new(etc, made[i].name, made[i].text, strlen(made[i].text), err);
     for (size_t i = 0; i < countof(copied) && !failed; i++) {
