@@ -195,7 +195,7 @@ static struct job_environment describe_environment(const struct prepare_work *wo
 {
     const struct doc_options *options = &work->req->options;
     struct job_environment environment = stage_environment(env, binds);
-    environment.is_lean = !doc_has_given_tests(work->req) &&
+    environment.is_lean = !work->has_given_tests &&
                           (options->is_mirror || recipe_is_as_pytest(&work->self.recipe, options));
     return environment;
 }

@@ -190,12 +190,14 @@ class Causes:
     def _hint_for_program(self, error: BaseException) -> str:
         """Names a program that an exception, or one in its chain, did not find on PATH."""
         try:
-            name = next(filter(None, map(find_program, chain(error))), "")
+            # Code that has handled the missing program may fail later for another reason.
+            name = next((name for each in chain(error) for name in [find_program(each)]
+                         if name and (each in (error, error.__cause__) or name in str(error))), "")
             # A name with a space is a whole command. An installed program is missed if the test has replaced PATH.
             folders = [os.path.dirname(sys.executable), "/usr/local/bin", "/usr/bin", "/bin", *os.get_exec_path()]
             if not name or " " in name or any(os.path.isfile(os.path.join(each, name)) for each in folders):
                 return ""
-            own = [path for path in self._read_scripts() if os.path.basename(path) == name]
+            own = [path for path in walk_files(self.root) if os.path.basename(path) == name]
         except Exception:  # a test may have replaced the functions for files
             return ""
         return "; the project's %s is not on PATH" % own[0] if own else \

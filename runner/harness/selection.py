@@ -13,7 +13,7 @@ import pytest
 
 from testmesh.plugin.mirror import identity
 
-from . import plugin
+from . import plugin, warm
 
 
 class Selection:
@@ -37,6 +37,8 @@ class Selection:
         self.neighbours = imported if job["neighbours"] == "all" else set()
         self.left_out = (imported | local) - self.neighbours
         self.read -= self.left_out
+        if self.left_out or job["neighbours"] != "all":  # an omitted file may be the one that imports these
+            warm.import_early(set(identity.SUBMODULES).intersection(listed.get("loaded", identity.SUBMODULES)))
         self.census = identity.CaseCounter()
         self.namer = identity.Namer(root, job["secrets"].values())
         self.items: list[pytest.Item] = []  # the tests to run, in their order

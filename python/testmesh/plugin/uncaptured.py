@@ -8,7 +8,6 @@ from __future__ import annotations
 import http.client
 import re
 import urllib.parse
-from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import pytest
@@ -42,5 +41,7 @@ def fetch(node: Node, evaluation: str, document: dict[str, Any]) -> dict[str, st
     log_paths = {path: f"{project}/{path}" for project, modules in document.get("module_results", {}).items()
                  for path, module in modules.items()
                  if module.get("outcome") != "cancelled" and not module.get("silent")}
+    from concurrent.futures import ThreadPoolExecutor  # an earlier import would hide a test's forgotten one
+
     with ThreadPoolExecutor(REQUESTS_AT_ONCE) as pool:
         return {path: text for path, text in zip(log_paths, pool.map(fetch_log, log_paths.values())) if text}

@@ -18,6 +18,7 @@ from red_runs import in_a_pipe
 pytestmark = pytest.mark.ci
 
 MODES = ("strict", "mirror")
+FORGETS = "import unittest\ndef test(): unittest.mock\n"
 
 
 @pytest.fixture(scope="module")
@@ -69,3 +70,16 @@ def test_asyncio():
     asyncio.run(asyncio.sleep(0))
 """}))
     assert code == 1 and "2 failed" in output and "1 passed" in output and "has no attribute 'mock'" in output, output
+
+
+@pytest.mark.parametrize("other, code", [("import unittest.mock", 0), ("", 1)])
+def test_the_import_of_a_local_module_counts(caller: Caller, node: Node, tmp_path: Path, other: str, code: int) -> None:
+    files = {"test_a.py": f"import pytest\n{other}\n@pytest.mark.mesh_local\ndef test(): pass\n", "test_b.py": FORGETS}
+    found, output = run("mirror", caller, node, write(tmp_path / "local", files))
+    assert found == code, output
+
+
+def test_an_instructors_tests_keep_their_marks(node: Node, tmp_path: Path) -> None:
+    write(tmp_path, {"class/ana/shop.py": "", "tests/test_shop.py": "import shop\n" + FORGETS})
+    done = in_a_pipe(node, "run", str(tmp_path / "class"), "--tests", str(tmp_path / "tests"), "--strict", "--dist=no")
+    assert done.returncode == 0, done.stdout + done.stderr

@@ -107,6 +107,7 @@ STARTS = {
     "asyncio.run(asyncio.create_subprocess_exec('no-such-tool'))": NO_PROGRAM,
     "os.posix_spawnp('no-such-tool', ['x'], {})": NO_PROGRAM,
     "wrapped()": "RuntimeError: cannot draw" + NO_PROGRAM,
+    "handled()": "int() with base 10: 'x'",
     "open('no-such-tool')": "starts with a fresh copy",
     "subprocess.run(['./no-such-tool'])": "starts with a fresh copy",
     "subprocess.run(['true'], cwd='no-such-tool')": "starts with a fresh copy",
@@ -119,8 +120,9 @@ STARTS = {
 
 def test_a_missing_program_is_told_from_a_missing_file(jail: Runner) -> None:
     jail.write("near.sh", "#!/bin/sh\n")
-    jail.write("tools/far.sh", "#!/bin/sh\n")
+    jail.write("tools/far.sh", "")
     result = jail.module("import asyncio, os, pathlib, subprocess\n"
+                         "def handled():\n    try: subprocess.run('no-such-tool')\n    except OSError: int('x')\n"
                          "def wrapped():\n    try: subprocess.run('no-such-tool')\n"
                          "    except OSError as error: raise RuntimeError('cannot draw') from error\n" +
                          "".join(f"def test_{number}(): {line}\n" for number, line in enumerate(STARTS)))

@@ -8,6 +8,7 @@ secrets, and therefore only their digests are sent. They are in tests.json, with
      "read": [path],             other files that the caller collected, with whatever result
      "imported": [path],         the Python modules that every process imports
      "local": [path],            the modules whose tests all have the marker mesh_local
+     "loaded": [name],           those of SUBMODULES that the caller's collection has imported
      "selected": count,          all tests of the caller, including those that run on its own machine
      "fixtures": [name],         the used fixtures of plugins that check something at the session's end
      "seeds": {option: value}}
@@ -27,6 +28,7 @@ from typing import Any, Generator, Iterable, Iterator, NamedTuple, Sequence
 
 import pytest
 
+SUBMODULES = ("concurrent.futures", "unittest.mock")  # a file may use them after another file has imported them
 SECRET_MIN = 8  # a node does not mask shorter secrets (VARIABLES_MASK_MIN in node/prepare/variables.h)
 SECRET = "?"  # stands for parameters that contain one; real ones begin with a bracket
 PLAIN_MAX = 8000  # characters; the harness may shorten a longer id

@@ -9,6 +9,7 @@ from __future__ import annotations
 import collections
 import functools
 import os
+import sys
 from pathlib import Path
 from typing import Any, Callable, Generator, Iterable
 
@@ -17,7 +18,7 @@ import pytest
 from testmesh.plugin import checks
 from testmesh.plugin.early_failures import is_failure
 from testmesh.plugin.layout import Layout
-from testmesh.plugin.mirror.identity import BY_POSITION, RANKED, CaseCounter, plain_name, split
+from testmesh.plugin.mirror.identity import BY_POSITION, RANKED, SUBMODULES, CaseCounter, plain_name, split
 from testmesh.plugin.mirror.local import MARKER
 from testmesh.plugin.mode import join_names
 from testmesh.plugin.reports import is_collector
@@ -89,6 +90,7 @@ class Tests:
         local = self._find_wholly_local()
         return {"modules": modules, "read": [name for name in self._list_sent_names(self.read) if name not in modules],
                 "imported": self._list_sent_names(self.imported - local), "local": self._list_sent_names(local),
+                "loaded": [name for name in SUBMODULES if name in sys.modules],
                 "selected": len(items), "alike": alike,
                 "fixtures": sorted(checks.find_used_fixtures(self.config, str(layout.top), items)),
                 "seeds": read_seeds(self.config.option)}
