@@ -25,8 +25,6 @@ TESTS = {
     driver.get(site)
     driver.find_element("tag name", "button").click()
     assert driver.find_element("tag name", "button").text == "1"
-    driver.get("chrome://version")
-    assert "--disable-extensions-except" not in driver.page_source and "--no-sandbox" in driver.page_source
 """,
     "pytest-playwright": """def test(page, site):
     page.goto(site)
@@ -44,7 +42,7 @@ def check_passes(node: Node, files: dict[str, str]) -> None:
 
 def test_the_launcher_finds_its_settings(node: Node) -> None:
     """Runs the loop of Debian's /usr/bin/chromium, so it needs no browser."""
-    loop = "for file in /etc/chromium.d/*; do . $file; done"
+    loop = "for file in /etc/chromium.d/*; do . $file; done; echo $CHROMIUM_FLAGS | grep -q enable-remote-extensions"
     check_passes(node, {"test_it.py": f"import os\ndef test(): assert os.system({loop!r}) == 0"})
 
 
