@@ -27,6 +27,7 @@ RUNS_TESTS = re.compile(r"(?<![\w.-])(tox|nox)(?![\w.=<>-])|test[\w-]{0,40}\.(sh
 IN_ENV = re.compile(r"\$\{\{ *env\.(\w+) *\}\}")  # these two refer to a variable
 IN_SHELL = re.compile(r"\$(?:\{(\w+)(?::?-([^$}]*))?[^}]*\}+|(\w*))")
 TO_LATER_STEPS = re.compile(r"""(>>|\| *tee +-a) *["']?\$\{?GITHUB_ENV\}?["']?""")
+SETS_SECRET = re.compile(r"""\b(\w{1,99})=["']?\$\{\{ *secrets\.""")
 ECHO_GROUP = re.compile(r"(?m)^ *\{ *\n((?: *echo .*\n)+) *\} +GITHUB_ENV")
 UV_PYTHON = re.compile(r"""\buv .*?(?:--python|-p)[ =]["']?(3\.\d[\w.]*|\$\{\{.*?\}\})""")
 UV_SETUP = re.compile(r"\buv (sync|venv|pip) ")
@@ -263,6 +264,7 @@ def github_jobs(file: str, workflow: Dict[str, Any], rules: FrozenSet[str]) -> I
         unknown = [key for key, value in env.items()
                    if "${{" in value or any(other.get(key) != value for other, _ in others)]
         secrets = [key for key, value in env.items() if re.search(r"\$\{\{ *secrets\.", value)]
+        secrets += [key for step in steps[:tests[0] + 1] for key in SETS_SECRET.findall(step.script) if key in unknown]
         yield Ranked(rank, Job(
             file, name, literal_values(env, computed="${{"), services, steps, steps[tests[0]].script,
             steps[tests[0]].folder, list_pythons(workflow, job, rules), job.get("continue-on-error") == "true", paths,

@@ -162,6 +162,11 @@ def test_one_note_names_the_needed_secrets(tmp_path: Path, flags: str, is_noted:
     assert [note.rpartition(", and add ")[2] for note in notes if "secrets" in note] == ["--env KEY"] * is_noted
 
 
+def test_a_step_may_hand_a_secret_on(tmp_path: Path) -> None:
+    notes = with_jobs(tmp_path, job('echo "KEY=${{ secrets.X }}" >> $GITHUB_ENV', "pytest"))["notes"]
+    assert any(note.endswith("add --env KEY") for note in notes)
+
+
 @pytest.mark.parametrize("steps, whole, shorter", [
     (["pip install -r ci.txt"], "dnspython six six==2", "six==1"),
     ([{"if": "x", "run": "pip install -r ci.txt"}], None, "six==1"),
