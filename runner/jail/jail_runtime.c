@@ -30,7 +30,7 @@ static const struct {
     const char *name;
     const char *text;
 } made[] = {
-    {"passwd", "root:x:0:0:root:/tmp:/bin/sh\n"
+    {"passwd", "root:x:0:0:root:/root:/bin/sh\n"
                "tester:x:1000:1000:tester:/tmp/home:/bin/sh\n"
                "nobody:x:65534:65534:nobody:/nonexistent:/usr/sbin/nologin\n"},
     {"group", "root:x:0:\ntty:x:5:\ntester:x:1000:\nnogroup:x:65534:\n"},

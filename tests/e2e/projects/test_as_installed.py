@@ -56,6 +56,7 @@ def test_a_builds_changes_are_tested(node: Node) -> None:
 
 def test_there_is_one_home(node: Node) -> None:
     test = "import os, pwd\ndef test_it(): assert pwd.getpwuid(os.getuid()).pw_dir == os.environ['HOME']\n"
+    test += "def test_root(): assert os.path.expanduser('~root') == '/root'\n"
     assert run(node, {"test_it.py": test})["nota"] == 20
 
 
