@@ -16,6 +16,7 @@ enum balance_fault {
     BALANCE_STAY_DEFERRED,
     /* An evaluation without a chore on a node waits for the chores of others to end. */
     BALANCE_NO_EXTRA_CHORE,
+    BALANCE_IGNORE_BONDS, /* Modules that must share a process go to several slots. */
 };
 
 /* True if `self`, a queue or an agent, has the bug `which` switched on. Always false in a

@@ -23,7 +23,8 @@
  * - a module that is wanted first goes before all but lost ones. If its project is divided, its
  *   session has no other modules before it than such ones. This may cost a session, so the wish
  *   counts only if the client may stop at a failure, or the start is known to be cheap.
- * - of an undivided project: all that waits, in one session that nobody takes anything from.
+ * - of modules with one bond: all that wait, in one session that nobody takes anything from. They go
+ *   before the unbound ones, whose length they may well exceed. An undivided project is one bond.
  * - of a short project of which only deferred modules are left (enum work_order): all of them, likewise.
  * - of the last project, once each of its modules was measured: all that LPT gives to the slot
  *   until the end (longest_first.h), so that it starts once.
@@ -147,6 +148,7 @@ struct queue_module {
     bool is_measured; /* the estimate is of this very module, not a guess */
     bool is_wanted;   /* it starts first, where its project is divided anyway */
     uint32_t deck;    /* not 0: neighbours with the same number are the parts of a dealt file */
+    uint32_t bond;    /* not 0: each session with one module of this number runs all of them */
     uint64_t kin;     /* not 0: modules of other projects with the same number take about as long */
 };
 

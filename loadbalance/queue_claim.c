@@ -48,8 +48,7 @@ static enum work_turn turn_of(const struct grant *grant, const struct queue_proj
         return grant->eval->guessed_slots > 0 ? WORK_VOLUNTEER : WORK_HELPER;
     if (task->is_second)
         return WORK_SECOND;
-    bool is_whole = task != &project->chore && project->is_undivided;
-    return !is_whole && queue_has_other(grant->eval, project, grant->peer->id) ? WORK_FIRST : WORK_ONLY;
+    return !task->bond && queue_has_other(grant->eval, project, grant->peer->id) ? WORK_FIRST : WORK_ONLY;
 }
 
 /* The claimant passed it on, and another node may still come for it. */
@@ -113,18 +112,30 @@ static bool may_have_suspect(const struct grant *grant, const struct work *work)
            !queue_died_under(grant->self, grant->peer, work);
 }
 
-/* The lost modules of an undivided project stay in one session: each session runs all of them. */
-static void give_undivided(struct grant *grant, struct queue_project *project)
+static bool waits_in_bond(const struct queue_task *task, uint32_t bond)
 {
+    return task->state == TASK_WAITING && task->bond == bond && !queue_task_is_suspect(task);
+}
+
+/* The modules of a bond stay in one session, also after a loss: each session runs all of them.
+ * False: they do not fit into this message, so the next claim gets them. */
+static bool give_bond(struct grant *grant, struct queue_project *project, uint32_t bond)
+{
+    size_t count = 0;
+    for (uint32_t m = 0; m < project->module_capacity; m++)
+        count += waits_in_bond(&project->modules[m], bond);
+    if (grant->given > 0 && grant->given + count >= QUEUE_ASSIGN_MAX)
+        return false;
     bool is_first = true;
     grant->sessions++;
     for (uint32_t m = 0; m < project->module_capacity && grant->given < QUEUE_ASSIGN_MAX; m++) {
-        if (project->modules[m].state != TASK_WAITING || queue_task_is_suspect(&project->modules[m]))
+        if (!waits_in_bond(&project->modules[m], bond))
             continue;
         queue_task_leave(grant->eval, project, m, TASK_RUNNING);
         give(grant, project->p, m, grant->sessions, is_first);
         is_first = false;
     }
+    return true;
 }
 
 static bool give_suspect(struct grant *grant)
@@ -135,11 +146,9 @@ static bool give_suspect(struct grant *grant)
         if (!(queue_link_bits(grant->link, work.p) & LINK_READY) || !may_have_suspect(grant, &work) ||
             is_for_others(grant, &eval->projects[work.p], queue_task_find(eval, &work)))
             continue;
-        if (eval->projects[work.p].is_undivided &&
-            !queue_task_is_suspect(queue_task_find(eval, &work))) {
-            give_undivided(grant, &eval->projects[work.p]);
-            return true;
-        }
+        const struct queue_task *task = queue_task_find(eval, &work);
+        if (task->bond && !queue_task_is_suspect(task))
+            return give_bond(grant, &eval->projects[work.p], task->bond);
         queue_task_leave(eval, &eval->projects[work.p], work.m, TASK_RUNNING);
         give(grant, work.p, work.m, 0, true);
         return true;
@@ -201,7 +210,7 @@ static void give_session(struct grant *grant, struct queue_project *project, uin
     for (uint32_t m = 0; queue_project_next(project, &m);) {
         uint32_t deck = m == urgent ? 0 : project->modules[m].deck;
         bool has_sibling = deck && (deck == last_deck || deck == project->modules[urgent].deck);
-        if ((is_part && has_sibling) ||
+        if (project->modules[m].bond || (is_part && has_sibling) ||
             (!project->modules[m].is_wanted && has_wanted(project, is_part))) {
             m++;
             continue;
@@ -245,10 +254,12 @@ static bool give_slot(struct grant *grant)
     struct queue_project *project = &grant->eval->projects[p];
     (void)queue_project_head(project, &m);
     const struct queue_task *task = &project->modules[m];
+    if (task->bond)
+        return give_bond(grant, project, task->bond);
     /* A module that was lost keeps away from the others, also in a run from the start. */
     bool is_from_start = queue_order_of(project, task) == WORK_FROM_START && task->losses == 0 &&
                          grant->peer->load.has_sessions;
-    if (project->is_undivided || is_from_start) {
+    if (is_from_start) {
         if (grant->given > 0 && grant->given + project->waiting >= QUEUE_ASSIGN_MAX)
             return false; /* the next claim gets all of it */
         give_session(grant, project, m, UINT32_MAX, 0);

@@ -93,7 +93,6 @@ void queue_add_modules(struct queue *self, const struct queue_event *event, stru
         return;
     }
     project->is_over = false;
-    project->is_undivided = event->is_undivided;
     project->length = event->is_timed ? LENGTH_OPEN : LENGTH_GUESSED;
     project->ran_ms = find_length(event).own_ms;
     project->startup_ms = find_length(event).startup_ms;
@@ -125,6 +124,9 @@ void queue_add_modules(struct queue *self, const struct queue_event *event, stru
         }
         task->estimate_ms = module->estimate_ms ? module->estimate_ms : 1;
         task->deck = module->deck;
+        task->bond = event->is_undivided ? 1 : module->bond;
+        if (BALANCE_BREAKS(self, BALANCE_IGNORE_BONDS))
+            task->bond = 0;
         task->is_measured = module->is_measured;
         task->is_wanted = module->is_wanted && may_start_first;
         task->kin = module->kin;

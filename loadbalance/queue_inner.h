@@ -40,7 +40,7 @@ enum suite_length {
 /* A module, or a project's chore. */
 struct queue_task {
     uint32_t estimate_ms;
-    uint32_t deck; /* as in struct queue_module */
+    uint32_t deck, bond; /* as in struct queue_module */
     uint64_t kin;
     uint16_t n; /* the last attempt */
     uint8_t state;
@@ -68,7 +68,6 @@ struct queue_project {
     bool is_known;
     bool has_plan;
     bool is_over;
-    bool is_undivided;
     bool has_deferred;
     enum suite_length length;
     uint64_t ran_ms; /* the sum of the first runs that have ended */

@@ -84,13 +84,14 @@ static size_t select_modules(const struct longest_first *list, size_t count, uin
     return taken;
 }
 
-/* Lists the waiting modules. Returns 0 if one of them was never measured or has lost an attempt. */
+/* Lists the waiting modules. Returns 0 if one of them was never measured, has lost an attempt or
+ * has a bond. */
 static size_t list_modules(struct queue_project *project, double pace, struct longest_first *list)
 {
     size_t count = 0;
     for (uint32_t m = 0; queue_project_next(project, &m); m++) {
         const struct queue_task *task = &project->modules[m];
-        if (!task->is_measured || task->losses > 0)
+        if (!task->is_measured || task->losses > 0 || task->bond)
             return 0;
         list[count++] = (struct longest_first){.m = m, .ms = (uint32_t)(task->estimate_ms * pace)};
     }

@@ -109,7 +109,7 @@ struct queue_tail queue_tail_find(const struct queue *self, const struct queue_e
     double pace = 1;
     for (size_t i = 0; i < self->peer_count && eval->behind > 0; i++)
         for (struct queue_run *run = self->peers[i]->first; run; run = run->next) {
-            if (run->eval != eval || !is_behind(run) || eval->projects[run->work.p].is_undivided ||
+            if (run->eval != eval || !is_behind(run) || queue_task_find(eval, &run->work)->bond ||
                 queue_order_of(&eval->projects[run->work.p], queue_task_find(eval, &run->work)) ==
                     WORK_FROM_START ||
                 (link && !(queue_link_bits(link, run->work.p) & LINK_READY)))

@@ -88,7 +88,8 @@ struct queue_task *queue_task_add(struct queue_project *project, uint32_t m)
 uint64_t queue_task_rank(const struct queue_task *task)
 {
     uint64_t rank = (uint64_t)task->estimate_ms << 1 | !task->is_measured;
-    return rank | (uint64_t)task->is_wanted << 33 | (uint64_t)(task->losses > 0) << 34;
+    return rank | (uint64_t)(task->bond > 0) << 33 | (uint64_t)task->is_wanted << 34 |
+           (uint64_t)(task->losses > 0) << 35;
 }
 
 /* Equal ones go in the order of the plan, so that every run of the machine is the same. */

@@ -71,6 +71,7 @@ struct opt_list;
 #define DOC_WORDS_MAX 128 /* of each other list of the options, and of variables */
 #define DOC_WITH_MAX 32 /* further requirements of a request */
 #define DOC_PATHS_MAX 32
+#define DOC_TOGETHER_MAX 1000 /* modules of `doc_options.together`: as many as one process takes */
 #define DOC_REPS_MAX  16
 #define DOC_NAME_MAX  255  /* bytes, as are the next ones */
 #define DOC_ADDR_MAX  300  /* host:port */
@@ -129,6 +130,7 @@ struct doc_options {
     uint32_t services;               /* to start; a set as in runner/services/services.h */
     struct doc_words with; /* further requirements. Needs DOC_VERSION_WITH */
     bool is_independent;   /* each module can run by itself. Needs DOC_VERSION_INDEPENDENT */
+    struct doc_words together; /* NUMBER:PATH, see doc_options_find_bond(). Needs DOC_VERSION_TOGETHER */
     uint32_t test_timeout_s; /* without an instructor's tests; 0: none. Needs DOC_VERSION_TEST_TIMEOUT */
     /* The rest needs RULE_RECIPES. Each text replaces that key of testmesh.ini, or is NULL. */
     bool has_own_command; /* tox adds nothing to `pytest_args` and `directory` */
@@ -679,6 +681,7 @@ void delta_each_blob(const struct delta *self, doc_blob_fn *fn, void *arg);
 #define DOC_VERSION_WITH    7 /* and `doc_options.with` */
 #define DOC_VERSION_INDEPENDENT 8 /* the first that knows `doc_options.is_independent` */
 #define DOC_VERSION_TEST_TIMEOUT 9 /* the first that knows `doc_options.test_timeout_s` */
+#define DOC_VERSION_TOGETHER 11 /* the first that knows `doc_options.together` */
 
 static inline bool doc_has_given_tests(const struct doc_req *req)
 {

@@ -10,6 +10,7 @@
 
 #include <assert.h>
 #include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
 
 static bool is_package_name(const char *text)
@@ -29,6 +30,13 @@ static bool is_minor_version(const char *text)
 {
     size_t digits = strncmp(text, "3.", 2) == 0 ? strspn(text + 2, "0123456789") : 0;
     return digits > 0 && digits < 3 && text[2 + digits] == '\0';
+}
+
+static bool is_numbered_path(const char *text)
+{
+    size_t digits = strspn(text, "0123456789");
+    return digits > 0 && digits < 4 && *text != '0' && text[digits] == ':' &&
+           path_is_below(text + digits + 1);
 }
 
 /* Nodes compare documents by their encoded bytes, so the order is fixed: append new rows. */
@@ -86,6 +94,10 @@ const struct doc_option doc_options_rows[] = {
     {{"independent", FIELD_BOOL(is_independent)}, .version = DOC_VERSION_INDEPENDENT},
     {{"test_timeout_s", FIELD_UINT(test_timeout_s, UINT32_MAX / 1000)},
      .version = DOC_VERSION_TEST_TIMEOUT, .form = DOC_FORM_DERIVED},
+    {{"together", FIELD_TEXTS(together.items, together.count, DOC_TOGETHER_MAX),
+      .flags = FIELD_ASSERTED},
+     .version = DOC_VERSION_TOGETHER, .fits = is_numbered_path,
+     .why = "must be a list of numbered modules, such as \"1:tests/test_cart.py\""},
 };
 /* clang-format on */
 #undef FIELD_STRUCT
@@ -163,6 +175,16 @@ unsigned doc_options_version(const struct doc_options *self)
             version = row->version;
     }
     return version;
+}
+
+uint32_t doc_options_find_bond(const struct doc_options *self, const char *path)
+{
+    for (size_t i = 0; i < self->together.count; i++) {
+        const char *entry = self->together.items[i], *colon = strchr(entry, ':');
+        if (colon && strcmp(colon + 1, path) == 0)
+            return (uint32_t)strtoul(entry, NULL, 10);
+    }
+    return 0;
 }
 
 bool doc_options_may_stop(const struct doc_options *self)

@@ -7,6 +7,7 @@
  * Below, `p` is the index of a project, and `m` that of a module in its plan. */
 #include "node/eval/divide.h"
 
+#include "node/doc/doc_options.h"
 #include "node/score/lineage.h"
 #include "node/score/parts.h"
 #include "node/score/summary.h"
@@ -183,6 +184,8 @@ static size_t cut_file(const struct executor *executor, const struct doc *doc,
     uint64_t weights[SLICES];
     ranges[0] = SLICES_ALL;
     size_t count = 1;
+    if (doc_options_find_bond(&doc->req->options, plan->modules[m].path))
+        return count;
     if (file_ms > part_ms) {
         weigh_slices(executor, doc, plan->p, plan->modules[m].path, file_ms, weights);
         count = parts_cut(weights, part_ms * 1000, limits.count, ranges);

@@ -164,6 +164,14 @@ static const char *get_module_path(const struct doc *doc, const struct attempt *
     return doc_plan(doc, attempt->work.p)->modules[attempt->work.m].path;
 }
 
+/* In an undivided project, all modules run together anyway. */
+static uint32_t find_bond(const struct doc *doc, uint32_t p, uint32_t m)
+{
+    const struct doc_plan *plan = doc_plan(doc, p);
+    return plan->is_undivided ? 0
+                              : doc_options_find_bond(&doc->req->options, plan->modules[m].path);
+}
+
 static void report_begun(struct attempt *attempt)
 {
     const struct executor *executor = attempt->project->owner;
@@ -358,13 +366,14 @@ static int compare_plan_order(const void *a, const void *b)
     return u64_compare((*x)->work.m, (*y)->work.m);
 }
 
-/* Collects the next module and all others of its suite in the range from `first` to `next`, in the
- * order of the plan, and returns the suite. Repeats and first runs do not mix, nor do repeats with
- * and without the run in order. */
+/* Collects the next module and all others of its suite and bond in the range from `first` to
+ * `next`, in the order of the plan, and returns the suite. Repeats and first runs do not mix, nor
+ * do repeats with and without the run in order. */
 static enum suite gather_suite(struct slot_run *self, const struct doc *doc)
 {
     const struct doc_grading *grading = doc->req->grading;
     enum suite suite_id = suite_classify(grading, get_module_path(doc, self->modules[self->next]));
+    uint32_t p = self->project->p, bond = find_bond(doc, p, self->modules[self->next]->work.m);
     self->is_quiet = self->modules[self->next]->is_repeat;
     bool is_in_order = self->modules[self->next]->work.order == WORK_FROM_START;
     self->first = self->current = self->next;
@@ -372,7 +381,8 @@ static enum suite gather_suite(struct slot_run *self, const struct doc *doc)
         struct attempt *attempt = self->modules[i];
         if (!attempt || attempt->is_repeat != self->is_quiet ||
             (self->is_quiet && (attempt->work.order == WORK_FROM_START) != is_in_order) ||
-            suite_classify(grading, get_module_path(doc, attempt)) != suite_id)
+            suite_classify(grading, get_module_path(doc, attempt)) != suite_id ||
+            find_bond(doc, p, attempt->work.m) != bond)
             continue;
         self->modules[i] = self->modules[self->next];
         self->modules[self->next++] = attempt;
@@ -437,7 +447,9 @@ static void run_suite(struct slot_run *self, const struct doc *doc)
     job.early = early_failures_hook(self->project, doc);
     struct suite_rules rules;
     job.given = suite_rules_init(&rules, doc->req->grading, suite_id);
-    self->is_whole = rules.given.is_whole;
+    /* A bond is a suite of its own. Its modules also stay in the others' suite, as predecessors. */
+    uint32_t bond = find_bond(doc, p, self->modules[self->first]->work.m);
+    self->is_whole = rules.given.is_whole || bond;
     job.asked.is_undivided |= self->is_whole;
     owned_mem uint32_t *causes = mem_new_array(self->next - self->first, sizeof *causes);
     owned_mem bool *may_pass_on = mem_new_array(self->next - self->first, sizeof *may_pass_on);
@@ -462,7 +474,9 @@ static void run_suite(struct slot_run *self, const struct doc *doc)
     for (uint32_t m = 0; m < plan->module_count; m++) {
         const char *path = plan->modules[m].path;
         size_t at = self->first + spec.module_count;
-        if (suite_classify(doc->req->grading, path) != suite_id)
+        bool is_outside = bond && find_bond(doc, p, m) != bond;
+        job.is_part |= is_outside;
+        if (is_outside || suite_classify(doc->req->grading, path) != suite_id)
             continue;
         if (at < self->next && self->modules[at]->work.m == m)
             modules[spec.module_count++] = spec.suite_count;

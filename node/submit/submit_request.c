@@ -256,7 +256,11 @@ int submit_request_build(const struct submit *self, const struct submit_facts *f
     delta_copy(&(struct delta){.id = facts->free_id, .req = &draft.req}, out);
     draft_fini(&draft);
     const char *key = submit_run_find_recipe_key(out->req);
-    if (key && facts->version < DOC_VERSION_RECIPES)
+    if (facts->version >= DOC_VERSION_RECIPES)
+        key = NULL;
+    if (out->req->options.together.count > 0 && facts->version < DOC_VERSION_TOGETHER)
+        key = "together";
+    if (key)
         return err_refuse(err, ERR_UNAVAILABLE, "mesh-upgrading",
                           "%s runs an earlier release, which does not support \"%s\"",
                           facts->oldest, key);

@@ -217,6 +217,8 @@ int submit_run_check(const struct doc_req *req, struct err *err)
         return refuse_option(err, "directory", "is not allowed with an instructor's tests");
     if (options->is_independent)
         return refuse_option(err, "independent", "is not allowed with an instructor's tests");
+    if (options->together.count > 0)
+        return refuse_option(err, "together", "is not allowed with an instructor's tests");
     if (options->is_mirror)
         return refuse_option(err, "mirror", "is not allowed with an instructor's tests");
     if (options->tox && strcasecmp(options->tox, "none") != 0)

@@ -461,7 +461,7 @@ static void run_alone(struct session *self, size_t at)
     spec.resumes = runs_once(self, at) && before->processes > 0;
     spec.before = spec.resumes || before->begun ? before : NULL;
     spec.printed = &self->members[at].printed;
-    spec.is_part = self->suite_count > 1 || spec.before;
+    spec.is_part |= self->suite_count > 1 || spec.before;
     self->current = at;
     self->job = engine_start(self->engine, &spec, &callbacks, self, &err);
     if (!self->job) {
@@ -678,7 +678,7 @@ static bool start_shared(struct session *self, bool holds,
     struct job_spec spec = self->spec;
     spec.kind = JOB_TOGETHER;
     spec.together = &self->together;
-    spec.is_part = self->shared != self->suite_count;
+    spec.is_part |= self->shared != self->suite_count;
     /* Normally only each module's turn has a wall-clock limit. A complete run may have any number
      * of turns, so its process gets a limit too. */
     spec.limits.wall_ms *= is_complete_run(self) ? self->shared : 0;

@@ -32,9 +32,11 @@
 struct session;
 
 struct session_spec {
-    const struct job_spec *job; /* the template for all jobs; its kind and modules are ignored */
-    const char *const *suite;   /* all modules of the project, in the order of pytest */
-    const uint32_t *known_ms;   /* each module's last duration; 0 if unknown */
+    /* The template for all jobs; its kind and modules are ignored. With `is_part`, the project has
+     * modules besides `suite`. */
+    const struct job_spec *job;
+    const char *const *suite; /* all modules of the project, in the order of pytest */
+    const uint32_t *known_ms; /* each module's last duration; 0 if unknown */
     /* Each module's length in this evaluation, or zeros. If NULL, wall times decide on the length
      * of the suite, and results have no `length`. */
     const struct run_length *lengths;

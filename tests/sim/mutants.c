@@ -78,6 +78,7 @@ static const struct mutant {
     {"stay-deferred", .balance_fault = BALANCE_STAY_DEFERRED, .mode = SIM_CRASH, .budget = 40},
     {"ask-in-vain", .balance_fault = BALANCE_ASK_IN_VAIN, .scenario = "vain"},
     {"no-extra-chore", .balance_fault = BALANCE_NO_EXTRA_CHORE, .scenario = "slow-installation"},
+    {"ignore-bonds", .balance_fault = BALANCE_IGNORE_BONDS, .scenario = "bond"},
     {"lose-part", .parts_fault = PARTS_LOSE_LAST, .mode = SIM_CRASH, .budget = 40},
     {"part-twice", .parts_fault = PARTS_COUNT_TWICE, .mode = SIM_CRASH, .budget = 40},
 };

@@ -64,6 +64,7 @@ const struct scenario scenarios[] = {
     {"replicas-retired", 4, play_replicas_retired},
     {"cancelled-without-replicas", 4, play_cancelled_without_replicas},
     {"least-loaded", 3, play_least_loaded},
+    {"bond", 4, play_bond},
     {"long-suite", 4, play_long_suite},
     {"only-helpers", 3, play_only_helpers},
     {"slow-preparation", 4, play_slow_preparation},

@@ -119,6 +119,7 @@ void play_silent_peers(struct sim *sim);
 void play_stopped(struct sim *sim);
 void play_retired(struct sim *sim);
 void play_least_loaded(struct sim *sim);
+void play_bond(struct sim *sim);
 void play_long_suite(struct sim *sim);
 void play_only_helpers(struct sim *sim);
 void play_slow_preparation(struct sim *sim);

@@ -5,6 +5,8 @@
 #include "tests/sim/jobs.h"
 #include "tests/sim/scenario.h"
 
+#include "proto/base/mem.h"
+
 /* The only node with slots is a worker that can prepare nothing. The log of its last failure
  * becomes part of the result (I20). */
 void play_failing_worker(struct sim *sim)
@@ -125,6 +127,58 @@ void play_late_plan(struct sim *sim)
     scenario_wait(sim, 20 * SIM_S);
     sim->unready = 0;
     scenario_end(sim);
+}
+
+/* ---- bonds ----------------------------------------------------------------------------------- */
+
+/* Returns the node that runs the first two modules, or `node_count` if none runs both. */
+static unsigned find_bond(struct sim *sim, const struct sim_eval *eval)
+{
+    const struct sim_job *first = NULL;
+    unsigned first_node = 0, found = sim->node_count;
+    for (unsigned n = 0; n < sim->node_count; n++)
+        for (size_t i = 0; i < sim->nodes[n].job_count; i++) {
+            const struct sim_job *job = &sim->nodes[n].jobs[i];
+            if (job->work.eval != eval->id || job->work.m > 1 || !job->has_slot)
+                continue;
+            if (first && (first_node != n || first->slot != job->slot))
+                check_violation(sim, "I12", "two slots run the modules of one bond");
+            found = first ? n : found;
+            first = job;
+            first_node = n;
+        }
+    return found;
+}
+
+static bool runs_bond(struct sim *sim, void *arg) { return find_bond(sim, arg) < sim->node_count; }
+
+static bool has_plan(struct sim *sim, void *arg)
+{
+    const struct doc *doc = scenario_doc(sim, 0, arg);
+    return doc && doc_plan(doc, 0);
+}
+
+/* Two long modules have a bond, beside many idle slots. They share a slot, and do so again after
+ * their node was killed (I12). */
+void play_bond(struct sim *sim)
+{
+    static const char *const together[] = {"1:test_a.py", "1:test_b.py"};
+    struct sim_eval *eval;
+    scenario_wait(sim, 3 * SIM_S);
+    do { /* The seed chooses the number of modules. */
+        eval = load_make(sim, 1);
+        eval->req.options.together = (struct doc_words){together, countof(together)};
+        eval->hang_ms = 5000;
+        load_submit(sim, eval, 0);
+        if (!eval->req.projects[0].failure &&
+            !scenario_until(sim, has_plan, eval, 60 * SIM_S, "the plan is known"))
+            return;
+    } while (!has_plan(sim, eval) || doc_plan(scenario_doc(sim, 0, eval), 0)->module_count < 2);
+    if (!scenario_until(sim, runs_bond, eval, 60 * SIM_S, "the bond runs"))
+        return;
+    scenario_lose_node(sim, find_bond(sim, eval));
+    if (scenario_until(sim, runs_bond, eval, 60 * SIM_S, "the bond runs again"))
+        scenario_end(sim);
 }
 
 /* ---- asking in vain -------------------------------------------------------------------------- */

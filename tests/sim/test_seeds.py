@@ -25,6 +25,11 @@ def test_what_must_hold_holds(mode):
     assert seeds("--mode", mode, "--seed", 1, "--count", COUNT)[0] == COUNT
 
 
+def test_modules_with_a_bond_stay_together_when_their_node_is_killed() -> None:
+    count = 100 if FULL else 10
+    assert seeds("--scenario", "bond", "--seed", 2, "--count", count)[0] == count
+
+
 @pytest.mark.parametrize("scenario", ("least-loaded", "long-suite", "only-helpers", "slow-preparation",
                                       "first-upload"))
 def test_projects_are_prepared_on_the_right_nodes(scenario):

@@ -69,9 +69,14 @@ def by_runner(installed: frozenset[str], absent: Sequence[str]) -> str | None:
         if absent and installed <= BARE_PACKAGES else None
 
 
+def is_from_older_node(code: str, detail: str) -> bool:
+    """Whether a refusal with this code and detail means that some node is too old for the request."""
+    return code == "mesh-upgrading" or (code == "bad-option" and released.find_code(detail) == "unknown-option")
+
+
 def by_refusal(code: str, detail: str) -> str | None:
     """Finds out from a node's error code and detail whether it could accept the run in detect mode."""
-    if code == "mesh-upgrading" or (code == "bad-option" and released.find_code(detail) == "unknown-option"):
+    if is_from_older_node(code, detail):
         return "a node runs an older release"
     return detail if code == "python-missing" else None
 

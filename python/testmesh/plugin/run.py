@@ -18,7 +18,7 @@ from typing import Any, Collection, Generator, Iterable, Iterator
 
 import pytest
 
-from testmesh.plugin import checks, environ, mode, namesakes, notices, request, verdict, write_line, xdist
+from testmesh.plugin import checks, environ, groups, mode, namesakes, notices, request, verdict, write_line, xdist
 from testmesh.plugin.client import Node, NoNode, Refused
 from testmesh.plugin.collection_watch import CollectionWatch, withdraw_collection
 from testmesh.plugin.command import TOLERATED, Command
@@ -214,7 +214,7 @@ class MeshRun:
             self.summary.notes.append(f"the mesh uses {CPYTHON}, not {self.implementation}")
         self.remote = self._make_remote(Ordering(self.config))
         self.remote.layout.add_dependencies()
-        self._keep_groups_together(self.remote, xdist.find_in_sources(self.remote.layout.files))
+        self._keep_groups_together(self.remote, groups.find_in_sources(self.remote.layout))
         skipped = checks.skip(self.remote, None)
         # Except in lenient mode, the processes on the mesh report the skipped checks themselves.
         self.skipped_checks = skipped if self.config.option.mesh_lenient else set()
@@ -224,19 +224,19 @@ class MeshRun:
         with exit_on_mesh_error():
             self.detect.collect(session)
 
-    def _keep_groups_together(self, remote: Remote, groups: Iterable[tuple[str, object]]) -> None:
-        shared = xdist.find_shared(groups) if self.xdist_mode == "loadgroup" else None
-        if shared:
-            remote.use_one_process()
-            self.summary.notes.append(f"the suite ran in one process, because the xdist_group {shared} spans modules; "
-                                      "--mesh-dist=loadfile divides it anyway")
+    def _keep_groups_together(self, remote: Remote, uses: Iterable[groups.Use]) -> None:
+        sets = groups.link(uses) if self.xdist_mode == "loadgroup" else []
+        if obstacle := groups.find_obstacle(sets, None if self.mirror else remote.evaluation.patterns):
+            remote.use_one_process(obstacle)
+        else:
+            remote.options["together"] = groups.make_option(sets)
 
     def _run_mirror(self, session: pytest.Session) -> None:
         assert self.mirror and self.remote
         totals = self.mirror.totals
         totals.collected = len(session.items)
         stop_at_collection_errors(session)
-        self._keep_groups_together(self.remote, xdist.find_in_items(session.items))
+        self._keep_groups_together(self.remote, groups.find_in_items(session.items, self.remote.layout))
         try:
             if session.items:
                 self.mirror.run(session, self.remote)

@@ -16,7 +16,6 @@ pytestmark = pytest.mark.ci
 
 TWO = {f"test_{name}.py": f"import logging, shop\ndef test_it():\n    logging.warning('done')\n    shop.{name}()\n"
        for name in "ab"} | {"shop.py": "def a():\n    return 1\ndef b():\n    return 2\n", "pytest.ini": "[pytest]\n"}
-GROUPED = "import pytest, state\n@pytest.mark.xdist_group('books')\ndef test_it(): %s\n"
 
 
 @pytest.fixture(scope="module")
@@ -47,22 +46,6 @@ def test_the_options_of_xdist_divide_modules(caller: Caller, tmp_path: Path, wor
     with Node(tmp_path, "--slots", "2", is_warm=True) as node:  # It has measured no module, so it divides any.
         done = caller.run(folder, f"--mesh={node.address}", *words.split())
         assert ("parts" in evaluation(node, done)["module_results"]["project"]["test_a.py"]) == is_divided
-
-
-def test_one_process_for_a_group_lets_other_modules_move(node: Node, caller: Caller, tmp_path: Path) -> None:
-    write(tmp_path, {"state.py": "", "test_a.py": GROUPED % "pass", "test_b.py": GROUPED % "pass",
-                     "test_c.py": "import os\ndef test_it(): os.environ['COUNTRY']\n"})
-    done = caller.run(tmp_path, f"--mesh={node.address}", "--mesh-mode=mirror", "--dist=loadgroup", COUNTRY="CH")
-    assert done.returncode == 0 and "spans modules" in done.stdout and ", 1 here" in done.stdout, done.stdout
-
-
-@pytest.mark.parametrize("mode", ["mirror", "detect"])
-def test_a_group_across_modules_keeps_one_process(node: Node, caller: Caller, tmp_path: Path, mode: str) -> None:
-    write(tmp_path,
-          {"state.py": "rows = []\n", "test_a.py": GROUPED % "state.rows.append(1)", "requirements.txt": "pytest-xdist",
-           "test_b.py": GROUPED % "assert not state.rows", "pytest.ini": "[pytest]\naddopts = --dist loadgroup\n"})
-    done = caller.run(tmp_path, f"--mesh={node.address}", f"--mesh-mode={mode}")
-    assert "1 failed, 1 passed" in done.stdout and "xdist_group books spans modules" in done.stdout, done.stdout
 
 
 @pytest.mark.parametrize("mode, settings", [("mirror", ""), ("detect", ""), ("mirror", "patch = subprocess\n")])

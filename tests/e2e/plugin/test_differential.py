@@ -46,6 +46,13 @@ def numpy_caller(tmp_path_factory: pytest.TempPathFactory) -> Caller:
     return caller
 
 
+@pytest.fixture(scope="module")
+def xdist_lender(tmp_path_factory: pytest.TempPathFactory) -> Caller:
+    caller = Caller(tmp_path_factory.mktemp("xdist"))
+    caller.install("--no-deps", "pytest-xdist", "execnet")
+    return caller
+
+
 @pytest.fixture(autouse=True, params=["ordinary", pytest.param("preloaded", marks=pytest.mark.soak)])
 def server(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
     """For "preloaded", every local Python has NumPy, and the first file that a suite runs begins by importing it."""
@@ -179,6 +186,28 @@ SEEN, IS_LOCAL, HAS_DB = [], os.path.exists('{home}'), {dice.choice(("has('shop.
     plain, expected = observe(folder, run=at_home)
     assert (meshed.returncode, outcomes(found)) == (plain.returncode, outcomes(expected)), plain.stdout + meshed.stdout
     assert runs == sorted(set(runs)) and f", {len(runs)} here" in meshed.stdout, meshed.stdout
+
+
+@pytest.mark.parametrize("seed", MIRRORED_SEEDS)
+def test_groups_across_modules_end_as_with_pytest(node: Node, xdist_lender: Caller, tmp_path: pathlib.Path, seed: int,
+                                                  monkeypatch: pytest.MonkeyPatch) -> None:
+    """The modules of a family share a list, and a chain of groups links them."""
+    dice, files = random.Random(seed), {"witness.py": WITNESS, "state.py": "LISTS = [[], [], [], []]\n"}
+    families = [dice.randrange(4) for _ in range(dice.randint(3, 8))]
+    for number, family in enumerate(families):
+        place = families[:number].count(family)
+        marks = [f"@pytest.mark.xdist_group('{family}.{at}')\n" for at in (place, place + 1)] + [""]
+        files[f"test_m{number}.py"] = f"import pytest, state\nSEEN = state.LISTS[{family}]\n" + "".join(
+            f"{mark}def test_{at}():\n    {dice.choice((*ORDERED, 'SEEN.clear()', 'pytest.xfail()'))}\n"
+            for at, mark in enumerate(dice.sample(marks, 3)))
+    folder, caller = write(tmp_path / "suite", files), Caller(tmp_path / "venv")
+    monkeypatch.syspath_prepend(xdist_lender.site)
+    caller.borrow("pytest-xdist")
+    plain, expected = observe(folder, run=caller.run)
+    meshed, found = observe(folder, f"--mesh={node.address}", "--mesh-mode=mirror", "--dist=loadgroup",
+                            *dice.choice(([], ["-n2"], ["--mesh-independent"])), run=caller.run)
+    assert (meshed.returncode, outcomes(found)) == (plain.returncode, outcomes(expected)), plain.stdout + meshed.stdout
+    assert all(found.count(report) == 1 for report in outcomes(found)) and ", 0 here" in meshed.stdout, meshed.stdout
 
 
 @pytest.mark.parametrize("seed", SEEDS if FULL or CHOSEN else SEEDS[20:])

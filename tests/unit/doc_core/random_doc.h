@@ -72,6 +72,7 @@ static const struct doc_req random_req = {
                 .has_strict_verdicts = true,
                 .is_undivided = true,
                 .is_independent = true,
+                .together = {random_words, 1},
                 .test_timeout_s = 3,
                 .dist = DOC_DIST_LOAD,
                 .coverage = DOC_COVERAGE_DATA,

@@ -155,6 +155,7 @@ static const struct {
     {"ignored", "code", 7},
     {"remarks", "code", 7},
     {"options", "independent", 8},
+    {"options", "together", 11},
     {"grading", "file_rules", 8},
     {"grading", "uses", 8},
     {"res", "repeats", 8},
@@ -252,7 +253,7 @@ static void every_key_has_a_version(void **unused)
         most = version > most ? version : most;
         assert_true(version <= DOC_VERSION);
     }
-    assert_int_equal(most, DOC_VERSION - 1); /* The newest version has no key yet. */
+    assert_int_equal(most, DOC_VERSION);
 }
 
 static void expect_version(const struct doc_req *req, unsigned version)

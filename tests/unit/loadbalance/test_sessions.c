@@ -509,6 +509,45 @@ static void an_undivided_project_is_one_session_that_nobody_takes_from(void **un
     assert_int_equal(queue_stats(queue).taken_over, 0);
 }
 
+/* Modules 1 and 4 have one bond, and 2 and 5 another. The others are longer. */
+static void given_a_project_with_bonds(void)
+{
+    struct queue_module list[8];
+    for (uint32_t m = 0; m < countof(list); m++) {
+        uint32_t bond = m < 6 ? m % 3 : 0;
+        list[m] = (struct queue_module){
+            .m = m, .estimate_ms = bond ? 20000 : 30000, .is_measured = true, .bond = bond};
+    }
+    project(1, 0);
+    step((struct queue_event){
+        .kind = QUEUE_ADD_MODULES, .eval = 1, .modules = list, .module_count = countof(list)});
+}
+
+static void expect_bond(uint64_t peer, uint32_t first, uint32_t second)
+{
+    claim(peer, 1, 1);
+    assert_int_equal(assigned_count(), 2);
+    assert_true(job(0)->m == first && job(1)->m == second);
+    assert_true(job(0)->session == 1 && job(1)->session == 1);
+}
+
+static void a_bond_goes_first_and_to_one_slot(void **unused)
+{
+    (void)unused;
+    peer_with_sessions(A, 2);
+    peer_with_sessions(B, 8);
+    evaluation(1);
+    given_a_project_with_bonds();
+    expect_bond(A, 1, 4);
+    expect_bond(A, 2, 5);
+    claim(B, 1, 8);
+    assert_int_equal(assigned_count(), 4);
+    assert_int_equal(queue_stats(queue).taken_over, 0);
+    step((struct queue_event){.kind = QUEUE_PEER_LOST, .peer = A, .loss = QUEUE_DIED});
+    expect_bond(B, 1, 4);
+    expect_bond(B, 2, 5);
+}
+
 static void an_undivided_project_is_not_cut_to_fit_an_assignment(void **unused)
 {
     (void)unused;
@@ -689,6 +728,7 @@ int main(void)
         TOLD(who_takes_over_gets_less_by_its_start),
         TOLD(an_undivided_project_is_one_session_that_nobody_takes_from),
         TOLD(an_undivided_project_is_not_cut_to_fit_an_assignment),
+        TOLD(a_bond_goes_first_and_to_one_slot),
         TOLD(wanted_modules_start_first_if_the_start_is_cheap),
         TOLD(wanted_modules_start_first_if_a_failure_may_stop_the_run),
         TOLD(wanted_modules_add_no_session_if_the_start_is_costly),

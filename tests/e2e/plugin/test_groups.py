@@ -1,0 +1,115 @@
+"""With `--dist loadgroup`, modules that groups link run in one process, and the other modules are divided."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Iterator
+
+import pytest
+import released
+import zips
+from callers import Caller
+from gate import Gate
+from mesh import Mesh
+from node import Node
+from plugin_runs import write
+
+pytestmark = pytest.mark.ci
+
+
+def module(name: str, before: str, *groups: str) -> str:
+    """A test that passes if exactly the modules `before` have run in its process."""
+    marks = "".join(f"@pytest.mark.xdist_group({group!r})\n" for group in groups)
+    return (f"import pytest, state\n{marks}def test_it():\n    state.ran += {name!r}\n"
+            f"    assert state.ran == {before + name!r}\n")
+
+
+def options_field(options: object) -> tuple[str, None, None, bytes]:
+    return "options", None, None, json.dumps(options).encode()
+
+
+# a and c share one group, and c and e another. b is between them in pytest's order.
+SUITE = {"pytest.ini": "[pytest]\naddopts = --dist loadgroup\n", "state.py": "ran = ''\n",
+         "requirements.txt": "pytest-xdist\n", "test_a.py": module("a", "", "books"),
+         "test_b.py": "import state\ndef test_it(): state.ran += 'b'\n",
+         "test_c.py": module("c", "a", "books", "loans"), "test_e.py": module("e", "ac", "loans")}
+
+
+@pytest.fixture(scope="module")
+def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
+    with Node(tmp_path_factory.mktemp("node"), "--slots", "4", is_warm=True) as started:
+        yield started
+
+
+@pytest.fixture(scope="module")
+def caller(tmp_path_factory: pytest.TempPathFactory) -> Caller:
+    return Caller(tmp_path_factory.mktemp("caller"), "pytest", "pytest-xdist", "pytest-cov")
+
+
+@pytest.mark.parametrize("mode", ["mirror", "detect"])
+def test_linked_modules_have_a_process_of_their_own(node: Node, caller: Caller, tmp_path: Path, mode: str) -> None:
+    done = caller.run(write(tmp_path, SUITE), f"--mesh={node.address}", f"--mesh-mode={mode}", "-n4")
+    assert "= 4 passed in" in done.stdout and "one process" not in done.stdout, done.stdout
+
+
+def test_a_groups_process_does_not_judge_the_coverage(node: Node, caller: Caller, tmp_path: Path) -> None:
+    done = caller.run(write(tmp_path, SUITE), f"--mesh={node.address}", "--cov=.", "--cov-fail-under=100")
+    assert done.returncode == 0 and "= 4 passed in" in done.stdout, done.stdout
+
+
+def test_a_helpers_group_needs_one_process_in_detect_mode(node: Node, caller: Caller, tmp_path: Path) -> None:
+    write(tmp_path, {**SUITE, "marks.py": "import pytest\nbooks = pytest.mark.xdist_group('books')\n"})
+    done = caller.run(tmp_path, f"--mesh={node.address}", "--mesh-mode=detect")
+    assert "2 failed, 2 passed" in done.stdout and "the xdist_group of marks.py" in done.stdout, done.stdout
+
+
+def test_a_group_lets_other_modules_move_here(node: Node, caller: Caller, tmp_path: Path) -> None:
+    write(tmp_path, {**SUITE, "test_f.py": "import os\ndef test_it(): os.environ['COUNTRY']\n"})
+    done = caller.run(tmp_path, f"--mesh={node.address}", "--mesh-mode=mirror", COUNTRY="CH")
+    assert done.returncode == 0 and ", 1 here" in done.stdout, done.stdout
+
+
+@pytest.mark.parametrize("entry", ["test_a.py", "0:test_a.py", "1:../test_a.py", "1000:test_a.py"])
+def test_a_wrong_entry_is_refused(node: Node, entry: str) -> None:
+    response = node.post_zip(zips.of_files({"p/test_a.py": ""}), fields=[options_field({"together": [entry]})])
+    assert response.status == 422 and "together" in response.json()["detail"]
+
+
+def test_a_group_survives_the_kill_of_its_node(tmp_path: Path) -> None:
+    gate = Gate()
+    files = {"state.py": "ran = ''\n", "test_a.py": module("a", ""), "test_c.py": gate.module + module("c", "a"),
+             "test_e.py": module("e", "ac")}
+    options = {"strict": True, "dist": "load", "together": [f"1:test_{name}.py" for name in "ace"]}
+    with Mesh(tmp_path, 3, ["--slots", "2"]) as mesh:
+        id = mesh[0].submit(zips.of_files({"shop/" + path: text for path, text in files.items()}),
+                            fields=[options_field(options)])
+
+        def find_runner() -> Node | None:
+            held = mesh[0].evaluation(id).get("module_results", {}).get("shop", {}).get("test_c.py", {})
+            return next((each for each in mesh.nodes if held.get("node") == each.address), None)
+
+        mesh[0].wait_until(find_runner, "the second module to begin")
+        runner = find_runner()
+        assert runner
+        runner.kill()
+        gate.open(*mesh.alive())
+        document = mesh.alive()[0].wait_done(id)
+    results = document["module_results"]["shop"].values()
+    assert (document["projects"]["shop"]["passed"], document["projects"]["shop"]["failed"]) == (4, 0), document
+    assert len({each["node"] for each in results} - {runner.address}) == 1
+
+
+def test_beside_an_older_node_the_suite_runs_in_one_process(caller: Caller, tmp_path: Path) -> None:
+    try:
+        program = released.program(released.V0_7)
+    except released.NoHistory as why:
+        pytest.skip(str(why))
+    folder = write(tmp_path / "shop", SUITE)
+    with Mesh(tmp_path, 2, ["--slots", "1"], start=False) as mesh:
+        mesh[0].program = program
+        mesh.start()
+        for member in mesh.nodes:
+            done = caller.run(folder, f"--mesh={member.address}", "--mesh-mode=mirror")
+            assert "2 failed, 2 passed" in done.stdout, done.stdout + done.stderr
+            assert done.stdout.count("a node runs an older release") == 1, done.stdout
