@@ -47,6 +47,10 @@ IMPORTS = "import os, warnings\nimport pytest\nimport state\n\n"
 # Writes down each report, here; on the mesh its file is thrown away with the sandbox.
 WITNESS = """import json
 
+def pytest_configure(config):
+    if hasattr(config, "workerinput"):
+        config.pluginmanager.unregister(name=__name__)
+
 def note(report, when):
     with open("reports.jsonl", "a") as file:
         print(json.dumps([report.nodeid, when, report.outcome, hasattr(report, "wasxfail")]), file=file)

@@ -17,6 +17,7 @@ import pytest
 from testmesh.plugin import settings
 
 OLDEST_PYTEST = 7  # The oldest major version in which --mesh works. This module must still load in older ones.
+WORKER_VARIABLE = "TESTMESH_LOCAL_WORKER"  # set for a worker of --mesh-local-parallel, which removes it
 HOST_AND_PORT = re.compile(r"[A-Za-z0-9.-]+:[0-9]+|\[[0-9A-Fa-f:]+\]:[0-9]+")
 
 
@@ -31,6 +32,8 @@ def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginMa
                          "detect: let the mesh find them in the project's files")
     group.addoption("--mesh-no-local", action="store_true",
                     help="a test that the mesh cannot run is an error, unless it has the marker mesh_local")
+    group.addoption("--mesh-local-parallel", action="store_true",
+                    help="with -n, run the tests that must run here on that many workers of pytest-xdist")
     group.addoption("--mesh-lenient", action="store_true",
                     help="judge as for marks: a test that fails with others and passes alone has passed")
     group.addoption("--mesh-independent", action="store_true",
@@ -129,16 +132,22 @@ def pytest_load_initial_conftests(early_config: pytest.Config, parser: pytest.Pa
         return
     if int(pytest.__version__.partition(".")[0]) < OLDEST_PYTEST:
         raise pytest.UsageError(f"--mesh needs pytest {OLDEST_PYTEST} or later; this is pytest {pytest.__version__}")
-    from testmesh.plugin import client, command, run
-
     original_args = list(args)
     settings.apply(early_config, parser, args)
+    if os.environ.pop(WORKER_VARIABLE, None):
+        from testmesh.plugin.mirror.worker import Worker
+
+        early_config.pluginmanager.register(Worker(early_config), "mesh-worker")
+        yield
+        return
     if options.mesh_replay is not None:
         from testmesh.plugin.replay import Replay
 
         early_config.pluginmanager.register(Replay(early_config), "mesh-replay")
         yield
         return
+    from testmesh.plugin import client, command, run
+
     try:
         node = client.Node(options.mesh or os.environ.get("TESTMESH_NODE") or client.DEFAULT_URL)
         node.ping()

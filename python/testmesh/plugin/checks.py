@@ -33,7 +33,7 @@ def skip(remote: Remote, items: list[pytest.Item] | None) -> set[str]:
     return {check.name for check in checks}
 
 
-def report_skipped(remote: Remote, skipped: set[str], has_local_tests: bool) -> None:
+def report_skipped(remote: Remote, skipped: set[str], has_local_tests: bool, has_workers: bool) -> None:
     """Adds a note or an error to the summary for the final checks that ran in no process. `skipped` names plugins in
     addition to those that the mesh's processes have reported."""
     checks, update = remote.journals.checks, remote.command.find_update_option()
@@ -43,5 +43,5 @@ def report_skipped(remote: Remote, skipped: set[str], has_local_tests: bool) -> 
             remote.summary.faults.append(Fault(f"{text}, so {update} may have had no effect: no process ran all tests"))
         elif remote.config.option.mesh_dist != "no" and not has_local_tests:
             remote.summary.notes.append(text + "; --mesh-dist=no runs them on the mesh")
-        elif name in checks:
+        elif name in checks or has_workers:
             remote.summary.notes.append(text + ", because no process ran all tests")

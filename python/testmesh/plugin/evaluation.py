@@ -121,6 +121,8 @@ class Evaluation:
         name = config.rootpath.name
         self.name_field = {"name": name} if name.isprintable() and 0 < len(name.encode()) <= NAME_MAX else {}
         self.progress = Progress(config)
+        # follow() calls it at each event, and so only after the upload. False cancels the evaluation.
+        self.meanwhile: Callable[[], bool] = lambda: True
         self.sent_files = SentFiles(config)
         self.patterns = [pattern.rpartition("/")[2] for pattern in config.getini("python_files")]
         self.id = ""
@@ -288,7 +290,7 @@ class Evaluation:
                         else:
                             self.progress.show(describe_progress({**data, "projects": projects}))
                     excused = count_failures(done.get(path, {}) for path in early.excused)
-                    if maxfail and count_failures(projects.values()) - excused >= maxfail:
+                    if not self.meanwhile() or (maxfail and count_failures(projects.values()) - excused >= maxfail):
                         self.cancel()
                         return False
                     if maxfail and not waits and early.count() >= maxfail:

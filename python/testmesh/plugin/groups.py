@@ -19,10 +19,13 @@ MODULES_MAX = 1000  # DOC_TOGETHER_MAX in node/doc/doc.h
 BYTES_MAX = 48 << 10  # of the 64 KiB of a request's options
 
 
+def list_names(item: pytest.Item) -> Iterator[str]:
+    for mark in item.iter_markers("xdist_group"):
+        yield str(mark.args[0] if mark.args else mark.kwargs.get("name", "default"))
+
+
 def find_in_items(items: Iterable[pytest.Item], layout: Layout) -> Iterator[Use]:
-    for item in items:
-        for mark in item.iter_markers("xdist_group"):
-            yield str(mark.args[0] if mark.args else mark.kwargs.get("name", "default")), layout.name(item.path)
+    return ((name, layout.name(item.path)) for item in items for name in list_names(item))
 
 
 def find_in_sources(layout: Layout) -> Iterator[Use]:

@@ -76,6 +76,21 @@ def restart(config: pytest.Config, hash_seed: int) -> NoReturn:
     os.execve(sys.executable, argv, variables)
 
 
+def find_again(tests: list[tuple[Path, Identity]], session: pytest.Session, census: CaseCounter,
+               top: str) -> dict[int, pytest.Item]:
+    """Finds the `tests` of another process among the collected and deselected ones. Returns them by their index."""
+    found, ranks = collections.defaultdict(list), collections.defaultdict(list)  # by module
+    for item in {id(item): item for item in (*session.items, *census.items)}.values():
+        found[item.path].append(item)
+    for rank, (path, _) in enumerate(tests):
+        ranks[path].append(rank)
+    ranked = {}
+    for path, items in found.items():
+        for theirs, ours in pair([tests[rank][1] for rank in ranks[path]], census.identify(items, top)).items():
+            ranked[ranks[path][theirs]] = items[ours]
+    return ranked
+
+
 class Replay:
     """The plugin for a replay. It may restart pytest, so create it before pytest captures output or loads a
     conftest.py."""
@@ -115,16 +130,7 @@ class Replay:
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_collection_finish(self, session: pytest.Session) -> Iterator[None]:
         """Replaces pytest's selection with the tests of the recorded process, in their recorded order."""
-        found, ranks = collections.defaultdict(list), collections.defaultdict(list)  # by module
-        for item in {id(item): item for item in (*session.items, *self.census.items)}.values():
-            found[item.path].append(item)
-        for rank, (path, _) in enumerate(self.process.tests):
-            ranks[path].append(rank)
-        ranked = {}
-        for path, items in found.items():
-            wanted = [self.process.tests[rank][1] for rank in ranks[path]]
-            for theirs, ours in pair(wanted, self.census.identify(items, str(self.top))).items():
-                ranked[ranks[path][theirs]] = items[ours]
+        ranked = find_again(self.process.tests, session, self.census, str(self.top))
         session.items[:] = [ranked[rank] for rank in sorted(ranked)]
         if len(ranked) < len(self.process.tests):
             self.notes.append(f"warning: only {len(ranked)} of its {len(self.process.tests)} tests were found here")

@@ -28,6 +28,7 @@ from testmesh.plugin.layout import find_top
 from testmesh.plugin.local_plugins import LocalPlugins
 from testmesh.plugin.mirror import roles
 from testmesh.plugin.mirror.local import why_not_local
+from testmesh.plugin.mirror.parallel import Parallel
 from testmesh.plugin.mirror.run import Mirror
 from testmesh.plugin.mode import Fallback
 from testmesh.plugin.ordering import Ordering
@@ -84,6 +85,7 @@ class MeshRun:
         self.local_line = ""  # says why all tests run here, unless mirror mode fails
         self.xdist_mode = ""  # as xdist.read_mode() returns it
         self.has_workers = False
+        self.parallel = Parallel(config)
         self.outcomes: dict[str, str] = {}  # of the reported tests and collectors, wherever they ran
         self.skipped_checks: set[str] = set()  # plugins whose checks at the session's end were disabled here
         self.implementation = platform.python_implementation()
@@ -140,6 +142,7 @@ class MeshRun:
         option = self.config.option
         self.xdist_mode = xdist.read_mode(self.config, self.command)
         self.has_workers = xdist.has_workers(self.config, self.command)
+        self.parallel.read_options(self.command)
         if self.xdist_mode in xdist.DIVIDING:
             option.mesh_dist = "load"
         elif not option.mesh_dist and xdist.read_setting(self.config) == "no":
@@ -239,7 +242,7 @@ class MeshRun:
         self._keep_groups_together(self.remote, groups.find_in_items(session.items, self.remote.layout))
         try:
             if session.items:
-                self.mirror.run(session, self.remote)
+                self.mirror.run(session, self.remote, self.parallel)
         except Fallback as reason:
             self._fall_back(str(reason))
         except Refused as error:
@@ -248,7 +251,7 @@ class MeshRun:
                 raise
         finally:
             totals.on_mesh = sum((self.remote.replayed & Counter(item.nodeid for item in session.items)).values())
-            if totals.here < totals.collected:
+            if totals.here < totals.collected or self.parallel.has_started:
                 self.skipped_checks = checks.skip(
                     self.remote, None if self.command.find_update_option() else session.items)
 
@@ -283,8 +286,9 @@ class MeshRun:
     def pytest_sessionfinish(self, session: pytest.Session, exitstatus: int) -> Generator[None, Any, None]:
         """Makes errors outside of the tests count in the exit status. In detect mode, hooks could already change the
         status on the mesh, so here they may only excuse a run without tests."""
-        if self.remote and self.remote.replayed:
-            checks.report_skipped(self.remote, self.skipped_checks, bool(self.mirror and self.mirror.totals.here))
+        if self.remote and (self.remote.replayed or self.parallel.has_started):
+            checks.report_skipped(self.remote, self.skipped_checks, bool(self.mirror and self.mirror.totals.here),
+                                  self.parallel.has_started)
         faults = self.summary.faults
         if has_too_many_warnings(self.config):  # pytest reports it here, so no process needs to
             faults[:] = [fault for fault in faults if fault.code != MAX_WARNINGS_ERROR]
@@ -322,6 +326,7 @@ class MeshRun:
             notices.report_untracked(self.remote.layout, earlier, self.summary)
         if self.remote:
             self.summary.notes += self.remote.last_notes(self.outcomes)
+        self.summary.notes += self.parallel.list_notes(bool(self.mirror), bool(self.local_line))
         if self.mirror and self.remote:
             self._sum_up_mirror(self.mirror, self.remote)
         for text, markup in self.summary.lines(self.config.getoption("verbose", 0)):

@@ -142,6 +142,40 @@ def test_a_mirror_has_the_callers_packages_files_and_selection(node, tmp_path, s
     assert readers or has_skips or not re.search(r", [1-9]\d* here", meshed.stdout), told
 
 
+@pytest.fixture(scope="module")
+def xdist_caller(tmp_path_factory: pytest.TempPathFactory) -> Caller:
+    return Caller(tmp_path_factory.mktemp("xdist"), "pytest", "pytest-xdist", "numpy")
+
+
+@pytest.mark.parametrize("seed", MIRRORED_SEEDS)
+def test_parallel_local_tests_end_as_with_pytest(node, xdist_caller, tmp_path, seed):
+    """A hook marks whole modules and single tests. The ordered module is handed back, and must stay whole."""
+    suite = PersonalSuite(seed)
+    dice = suite.dice
+    ordered = "".join(f"def test_{at}():\n    open('order.csv').close()\n    {dice.choice(ORDERED)}\n"
+                      for at in range(5))
+    folder = write(tmp_path / "suite", {
+        **suite.files, ".gitignore": suite.files[".gitignore"] + "order.csv\n", "order.csv": "",
+        "requirements.txt": "",
+        "test_ordered.py": "SEEN = []\n" + ordered, "test_marked.py": "def test_marked(): pass\n",
+        "marker.py": f"""import random
+def pytest_itemcollected(item):
+    share = random.Random("{seed}" + item.path.name).choice((0, 0.5, 1))
+    if item.name == "test_marked" or (item.path.stem != "test_ordered" and
+                                      random.Random("{seed}" + item.nodeid).random() < share):
+        item.add_marker("mesh_local")
+"""})
+    subprocess.run(["git", "init", "-q"], cwd=folder, check=True)
+    words = [*suite.words, "-p", "marker"]
+    plain, expected = observe(folder, *words, run=xdist_caller.run)
+    words += [f"--mesh={node.address}", "--mesh-mode=mirror", "--mesh-local-parallel", f"-n{dice.randint(1, 3)}",
+              "--dist=" + dice.choice(("load", "loadfile", "loadscope", "loadgroup", "worksteal"))]
+    meshed, found = observe(folder, *words, run=xdist_caller.run)
+    told = f"{words}\n{plain.stdout}{plain.stderr}\n{meshed.stdout}{meshed.stderr}"
+    assert (meshed.returncode, outcomes(found)) == (plain.returncode, outcomes(expected)), told
+    assert all(found.count(report) == 1 for report in outcomes(found)) and "has no effect" not in meshed.stdout, told
+
+
 @pytest.mark.parametrize("seed", MIRRORED_SEEDS)
 def test_suites_that_need_the_machine_end_as_with_pytest(node, tmp_path, seed):
     dice = random.Random(seed)

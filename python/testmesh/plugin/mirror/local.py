@@ -11,7 +11,7 @@ import re
 import time
 from collections import Counter, defaultdict
 from pathlib import Path
-from typing import Callable, Optional
+from typing import TYPE_CHECKING, Callable, Iterator, Optional
 
 import pytest
 
@@ -27,6 +27,9 @@ from testmesh.plugin.mode import join_names
 from testmesh.plugin.remote import Remote
 from testmesh.plugin.verdict import Record
 
+if TYPE_CHECKING:
+    from testmesh.plugin.mirror.parallel import Parallel
+
 Pair = tuple[pytest.Item, Optional[Record]]  # a test with its result from the mesh
 
 MARKER = "mesh_local"
@@ -35,6 +38,7 @@ LONE = "it skipped itself on the mesh"
 ABSOLUTE_PATH = re.compile(r"""(?<![^\s'"(=])(/|[A-Z]:\\)\S*""")
 REASON_MAX, REASONS_MAX = 200, 10  # characters of the reason for a skip, and reasons in a note
 NOTABLE_S, NOTABLE_SHARE = 1, 0.1  # of the time that tests take here
+ADVICE_S, ADVICE_SHARE = 10, 0.5  # the length of a run, and its local part, above which workers are advised
 REASON, WARNING, NOTE = "testmesh.reason", "testmesh.warning", "testmesh.note"  # categories of the mesh's warnings
 MODULE = "testmesh.module"
 # The limits of a node other than time, with the option that raises each.
@@ -86,8 +90,8 @@ def describe_standing_skips(reasons: dict[str, str]) -> str:
 
 
 class LocalRunner:
-    def __init__(self, remote: Remote, totals: Totals) -> None:
-        self.remote, self.totals = remote, totals
+    def __init__(self, remote: Remote, totals: Totals, parallel: Parallel) -> None:
+        self.remote, self.totals, self.parallel = remote, totals, parallel
         self.reasons: dict[str, str] = {}  # why the mesh handed back a test or collector, by its id
         self.modules: dict[str, str] = {}  # why a module runs here whole, by its id
         self.ids: dict[Path, str] = {}  # of modules
@@ -95,7 +99,7 @@ class LocalRunner:
         self.skipped: dict[str, str] = {}  # the reasons of the tests that skipped themselves on the mesh, and run here
         self.skipped_twice: set[str] = set()  # those that skip here for the same reason
         self.skipped_here: set[str] = set()
-        self.refusal = ""  # if the current test must not run here, its error message
+        self.refusals: dict[int, str] = {}  # the error messages of the tests that must not run here, by their id()
 
     def take_warnings(self) -> None:
         """Separates the harness's messages from the warnings of the tests, before those are reported."""
@@ -183,26 +187,43 @@ class LocalRunner:
         that are marked or were handed back."""
         items = [item for item in items if not self.remote.faults or self._find_reason(item)]
         prohibition = why_not_local(session.config)
+        reasons = {id(item): self._find_reason(item) or why_missing(item) for item in items}
+        self.refusals = {id(item): (f"The test cannot run on the mesh, because {reasons[id(item)]}.\n"
+                                    f"It runs here only with the marker {MARKER}, because {prohibition}.")
+                         for item in items if prohibition and flags_of(item) not in (None, SKIP)}
         ran: dict[str, set[str]] = {}  # the ids of tests and modules, by reason
         seconds: dict[str, float] = defaultdict(float)  # by reason
         unmarked: list[pytest.Item] = []  # the tests that run here without the marker, and that no mark skips
+
+        def count(item: pytest.Item) -> None:
+            reason = reasons[id(item)]
+            if id(item) in self.refusals:
+                self.totals.refused += 1
+                return
+            is_whole = reason != MARKED and self._is_whole(item)
+            ran.setdefault(reason, set()).add(self._module_of(item) if is_whole else item.nodeid)
+            self.totals.here += 1
+            if flags_of(item) not in (None, SKIP):
+                unmarked.append(item)
+
+        def run_each() -> Iterator[pytest.Item]:
+            own = [item for item in items if id(item) in self.refusals or not self.parallel.count]
+            for item, following in zip(own, [*own[1:], None]):
+                count(item)
+                item.config.hook.pytest_runtest_protocol(item=item, nextitem=following)
+                yield item
+            if self.parallel.count:
+                for item in self.parallel.run([item for item in items if id(item) not in self.refusals],
+                                              self._is_whole):
+                    count(item)
+                    yield item
+
         session.config.pluginmanager.register(self)
         try:
-            for item, following in zip(items, [*items[1:], None]):
-                reason, self.refusal = self._find_reason(item) or why_missing(item), ""
-                if prohibition and flags_of(item) not in (None, SKIP):
-                    self.refusal = (f"The test cannot run on the mesh, because {reason}.\n"
-                                    f"It runs here only with the marker {MARKER}, because {prohibition}.")
-                    self.totals.refused += 1
-                else:
-                    is_whole = reason != MARKED and self._module_of(item) in self.modules
-                    ran.setdefault(reason, set()).add(self._module_of(item) if is_whole else item.nodeid)
-                    self.totals.here += 1
-                    if flags_of(item) not in (None, SKIP):
-                        unmarked.append(item)
+            begin = time.monotonic()
+            for item in run_each():
+                seconds[reasons[id(item)]] += time.monotonic() - begin
                 begin = time.monotonic()
-                item.config.hook.pytest_runtest_protocol(item=item, nextitem=following)
-                seconds[reason] += time.monotonic() - begin
                 if session.shouldfail:
                     raise session.Failed(session.shouldfail)
                 if session.shouldstop:
@@ -210,6 +231,9 @@ class LocalRunner:
         finally:
             self._sum_up(ran, seconds)
             self._warn_of_moves(unmarked)
+
+    def _is_whole(self, item: pytest.Item) -> bool:
+        return self._module_of(item) in self.modules
 
     def _warn_of_moves(self, items: list[pytest.Item]) -> None:
         """Warns if a suite that needs one process ran in two. `items` have run here without the marker."""
@@ -232,6 +256,10 @@ class LocalRunner:
         if here_s > max(NOTABLE_S, all_s * NOTABLE_SHARE):
             cause = max(seconds, key=seconds.__getitem__).partition("; ")[0]
             summary.notes.append(f"the suite ran here for {here_s:.0f} of {all_s:.0f} s, mainly because {cause}")
+        could_divide = self.totals.here > 1 and not self.remote.wants_one_process
+        if all_s > ADVICE_S and here_s > all_s * ADVICE_SHARE and could_divide and not self.parallel.is_wanted:
+            summary.notes.append("if the local tests can run at the same time, --mesh-local-parallel with "
+                                 "pytest-xdist's -n shortens the run")
 
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
         is_skip = report.skipped and not hasattr(report, "wasxfail") and not hasattr(report, "context")  # no subtest
@@ -243,8 +271,8 @@ class LocalRunner:
             self.skipped_twice.add(report.nodeid)
 
     @pytest.hookimpl(tryfirst=True)
-    def pytest_runtest_setup(self) -> None:
+    def pytest_runtest_setup(self, item: pytest.Item) -> None:
         """Fails a refused test before any fixture runs, and before pytest reads an xfail mark that would excuse
         that."""
-        if self.refusal:
-            pytest.fail(self.refusal, pytrace=False)
+        if id(item) in self.refusals:
+            pytest.fail(self.refusals[id(item)], pytrace=False)

@@ -17,6 +17,7 @@ from testmesh.plugin.mirror.files import Files
 from testmesh.plugin.mirror.import_path import read_initial_path
 from testmesh.plugin.mirror.local import LocalRunner, Pair, flags_of
 from testmesh.plugin.mirror.packages import NewPlan, Packages
+from testmesh.plugin.mirror.parallel import Parallel
 from testmesh.plugin.mirror.playback import Playback
 from testmesh.plugin.mirror.rejected import Rejected
 from testmesh.plugin.mirror.tests import Tests
@@ -43,10 +44,13 @@ class Mirror:
         """Starts the upload before the collection, so that the two overlap."""
         remote.evaluation.start_early_upload()
 
-    def run(self, session: pytest.Session, remote: Remote) -> None:
+    def run(self, session: pytest.Session, remote: Remote, parallel: Parallel) -> None:
         """Takes the place of pytest's loop over `session.items`, which is not empty."""
+        with parallel.running(session, remote, self.tests.census):
+            self._run(session, remote, LocalRunner(remote, self.totals, parallel))
+
+    def _run(self, session: pytest.Session, remote: Remote, local: LocalRunner) -> None:
         upload = Upload(self.config, remote.layout.files)
-        local = LocalRunner(remote, self.totals)
         remote.early.is_excused = local.missed.find
         try:
             self._evaluate(session, remote, upload, local)
@@ -54,6 +58,8 @@ class Mirror:
             remote.is_cut_short = True
             if remote.results.document:
                 self._report(session, remote, local.withdraw(self.tests.match(remote.results.tests)))
+            if begun := local.parallel.cut_short(waits=False):
+                local.run(session, begun, self.tests.why_missing)
             raise
         local.take_warnings()
         local.take_limits()
@@ -62,7 +68,9 @@ class Mirror:
         pairs = local.withdraw(self.tests.match(remote.results.tests))
         self.tests.others = [record for record in self.tests.others if record["module"] not in local.modules]
         left = self._report(session, remote, pairs)
-        if not left or remote.is_cut_short:
+        if remote.is_cut_short:
+            left = local.parallel.cut_short(waits=True)
+        if not left:
             return
         try:
             local.run(session, left, self.tests.why_missing)
