@@ -8,6 +8,8 @@
 #include <inttypes.h>
 #include <string.h>
 
+#define NOTES "\"notes\":["
+
 struct edit_request {
     struct pending pending;
     struct buf response;
@@ -21,8 +23,14 @@ void edit_request_add_note(struct buf *response, const char *note)
         return;
     const char *end = strrchr(buf_str(response), '}');
     assert(end && !strpbrk(note, "\"\\\n"));
-    response->len = (size_t)(end - response->data);
-    buf_printf(response, ",\"notes\":[\"%s\"]}\n", note);
+    const char *notes = strstr(response->data, NOTES); /* a string has no bare quotes */
+    const char *place = notes ? notes + strlen(NOTES) : end;
+    owned_mem char *rest = mem_strdup(place);
+    response->len = (size_t)(place - response->data);
+    if (notes)
+        buf_printf(response, "\"%s\"%s%s", note, *rest == ']' ? "" : ",", rest);
+    else
+        buf_printf(response, "," NOTES "\"%s\"]}\n", note);
 }
 
 static void on_stored(void *arg, const struct err *err, const char *note)

@@ -43,8 +43,11 @@ struct doc_standing {
     bool is_pending;            /* the attempt waits for a run */
     enum doc_counting counting; /* set only in a single attempt's evaluation */
     uint32_t nota_e5;           /* the mark after the deduction */
-    uint32_t deducted_e5;
+    uint32_t deducted_e5;       /* from the tests' mark, and at most that mark */
+    uint32_t deduction_e5;      /* the whole cost of the lateness, which may exceed the mark */
     uint32_t late_days;
+    uint32_t attempt;    /* its number; 0 without one, and in a single attempt's evaluation */
+    uint64_t attempt_ms; /* its `doc_hand_in.at_ms` */
 };
 
 /* These write and read the key "hand_in" of a JSON object. Without an assignment, nothing is

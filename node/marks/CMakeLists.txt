@@ -2,6 +2,7 @@
 testmesh_room(marks_core
     SOURCES
         cells.c
+        criteria.c
         explain.c
         faults.c
         flaky.c
@@ -10,6 +11,7 @@ testmesh_room(marks_core
         matrix.c
         names.c
         plain.c
+        points.c
         result.c
         review.c
         case_text.c

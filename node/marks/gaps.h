@@ -19,6 +19,13 @@ enum gap {
     GAP_KINDS,
 };
 
+/* The effect of an assignment's review on one attempt's evaluation. One byte. */
+enum __attribute__((packed)) gaps_review {
+    GAPS_NO_REVIEW,
+    GAPS_TESTS_ONLY, /* it has criteria, but the attempt does not count or is not published */
+    GAPS_REVIEW,     /* its adjustments and points apply */
+};
+
 /* For an evaluation that is a student's attempt at an assignment: the effect of the deadline and of
  * the other attempts on its mark. All zero for any other evaluation. */
 struct gaps_attempt {
@@ -27,7 +34,7 @@ struct gaps_attempt {
     bool is_withheld;      /* the marks of the whole class are withheld */
     bool is_pending;
     enum doc_counting counting;
-    bool has_review; /* the assignment's adjustments apply */
+    enum gaps_review review;
 };
 
 /* A zeroed value has no gaps. */

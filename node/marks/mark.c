@@ -1,7 +1,9 @@
 #include "node/marks/mark.h"
 
+#include "node/marks/points.h"
 #include "node/marks/review.h"
 #include "proto/base/grade.h"
+#include "proto/base/u64.h"
 
 #define HUNDREDTHS_MAX ((uint64_t)MARK_OUT_OF_MAX * 100)
 
@@ -34,14 +36,56 @@ bool mark_has_nota(const struct summary_project *project)
            project->outcome != OUTCOME_CANCELLED;
 }
 
+uint64_t mark_tests_e5(const struct summary_project *project)
+{
+    return (uint64_t)project->marks.nota_e5 + project->standing.deducted_e5;
+}
+
+static bool has_unadjusted(const struct summary_project *project)
+{
+    return mark_has_nota(project) && !points_have_flaw(project, POINTS_EMPTY, NULL);
+}
+
+/* Returns the total of the criteria before lateness. */
+static uint32_t sum_points_e5(const struct summary_project *project)
+{
+    const struct criteria *criteria = project->criteria;
+    summary_wide sum = (summary_wide)mark_tests_e5(project) * criteria->weight.tests_e5;
+    for (size_t i = 0; i < criteria->count; i++)
+        sum += (summary_wide)project->points[i].e5 * project->marks.scale * 100000;
+    sum = (sum + criteria->weight.all_e5 / 2) / criteria->weight.all_e5;
+    return sum < UINT32_MAX ? (uint32_t)sum : UINT32_MAX;
+}
+
+static uint32_t unadjusted_e5(const struct summary_project *project)
+{
+    if (!project->criteria)
+        return project->marks.nota_e5;
+    uint32_t sum_e5 = sum_points_e5(project);
+    return sum_e5 - (uint32_t)u64_min(sum_e5, project->standing.deduction_e5);
+}
+
 bool mark_is_known(const struct summary_project *project)
 {
-    return project->adjustment || mark_has_nota(project);
+    return project->adjustment || has_unadjusted(project);
+}
+
+bool mark_is_incomplete(const struct summary_project *project)
+{
+    return mark_has_nota(project) && !mark_is_known(project);
+}
+
+uint32_t mark_late_cost_e5(const struct summary_project *project)
+{
+    if (project->adjustment || !has_unadjusted(project))
+        return 0;
+    return project->criteria ? sum_points_e5(project) - unadjusted_e5(project)
+                             : project->standing.deducted_e5;
 }
 
 uint32_t mark_e5(const struct summary_project *project)
 {
-    return project->adjustment ? project->adjustment->mark_e5 : project->marks.nota_e5;
+    return project->adjustment ? project->adjustment->mark_e5 : unadjusted_e5(project);
 }
 
 uint64_t mark_hundredths(const struct summary_project *project, uint32_t out_of)
@@ -66,9 +110,9 @@ static void put_automatic_mark(bool has_nota, uint32_t nota_e5, uint32_t scale, 
 
 void mark_put_origin(const struct summary_project *project, uint32_t out_of, struct buf *to)
 {
-    buf_puts(to, mark_has_nota(project) ? "adjusted from " : "set by hand");
-    if (mark_has_nota(project))
-        put_automatic_mark(true, project->marks.nota_e5, project->marks.scale, out_of, to);
+    buf_puts(to, has_unadjusted(project) ? "adjusted from " : "set by hand");
+    if (has_unadjusted(project))
+        put_automatic_mark(true, unadjusted_e5(project), project->marks.scale, out_of, to);
 }
 
 void mark_put_change(const struct summary_project *project, uint32_t out_of, struct buf *to)

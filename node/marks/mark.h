@@ -16,10 +16,23 @@ bool mark_read_out_of(const char *text, uint32_t *hundredths);
  * nor ended by a fault of the mesh. */
 bool mark_has_nota(const struct summary_project *project);
 
+/* Returns the automatic mark before any deduction for lateness, times 100,000. */
+uint64_t mark_tests_e5(const struct summary_project *project);
+
 /* The functions below are about the mark that counts: the adjusted one (review.h) if there is one,
- * else the automatic one. */
+ * else the total of the criteria (criteria.h) if there are any, else the automatic one.
+ *
+ *   total = (the tests' share × "tests" + the points given) / all points × scale − lateness
+ *
+ * The total is at least 0, and needs an automatic mark and points for every other criterion. */
 
 bool mark_is_known(const struct summary_project *project);
+
+/* Says whether the mark is unknown only because a criterion has no points. */
+bool mark_is_incomplete(const struct summary_project *project);
+
+/* Returns the part of the deduction for lateness that was charged, times 100,000. */
+uint32_t mark_late_cost_e5(const struct summary_project *project);
 
 /* Returns the mark times 100,000, on the evaluation's scale. Meaningful only if mark_is_known(). */
 uint32_t mark_e5(const struct summary_project *project);
@@ -32,8 +45,8 @@ uint64_t mark_hundredths(const struct summary_project *project, uint32_t out_of_
 void mark_put(const struct summary_project *project, uint32_t out_of_hundredths, char point,
               struct buf *to);
 
-/* For an adjusted project: appends "adjusted from 13.33", or "set by hand" if it has no automatic
- * mark. */
+/* For an adjusted project: appends "adjusted from 13.33", or "set by hand" if it would have no
+ * mark otherwise. */
 void mark_put_origin(const struct summary_project *project, uint32_t out_of_hundredths,
                      struct buf *to);
 

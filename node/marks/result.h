@@ -25,17 +25,29 @@ void result_put_capped(const struct summary_project *project, uint32_t out_of_hu
 /* Appends "a worksheet caps it at 20". */
 void result_put_cap(uint32_t out_of_hundredths, struct buf *to);
 
-/* Appends, between `before` and `after`, why the mark is provisional or differs from the tests'
- * mark: "Handed in 2 days late, which costs 4.00. The mark was adjusted from 13.33: COMMENT".
- * Appends nothing if neither applies. The text is for students; the caller removes control
+/* Appends, between `before` and `after`, why the mark is provisional, late, incomplete or
+ * adjusted: "Handed in 2 days late, which costs 4.00." or "The mark was adjusted from 13.33:
+ * COMMENT". Appends nothing if none applies. The text is for students; the caller removes control
  * codes. */
 void result_put_changes(const struct summary_project *project, uint32_t out_of_hundredths,
                         const char *before, const char *after, struct buf *to);
 
 /* Appends `before` and one sentence of result_put_changes(). Returns false if it does not apply. */
-enum result_change { RESULT_PROVISIONAL, RESULT_DEDUCTED, RESULT_ADJUSTED, RESULT_CHANGES };
+enum result_change {
+    RESULT_PROVISIONAL,
+    RESULT_DEDUCTED,
+    RESULT_INCOMPLETE,
+    RESULT_ADJUSTED,
+    RESULT_CHANGES
+};
 bool result_put_change(const struct summary_project *project, enum result_change change,
                        uint32_t out_of_hundredths, const char *before, struct buf *to);
+
+/* Writes those sentences as the field "mark_reasons" of an open object. */
+void result_put_reasons(const struct summary_project *project, struct json_out *out);
+
+/* Appends a line for each criterion, "style: 3 of 4. COMMENT"; nothing without criteria. */
+void result_put_points(const struct summary_project *project, struct buf *to);
 
 /* Appends "4 of 6 tests passed" between two texts; nothing for a project without tests. */
 void result_put_count(const struct summary_project *project, const char *before, const char *after,

@@ -3,6 +3,7 @@
 #include "node/marks/review.h"
 
 #include "node/marks/mark.h"
+#include "node/marks/points.h"
 #include "proto/base/array.h"
 #include "proto/base/clock.h"
 #include "proto/base/grade.h"
@@ -18,6 +19,11 @@
 #define FACT_LOCAL "local/"
 #define FACT_NAME  "name"
 #define E5         100000
+
+#define WARNING_OUTDATED      "adjustment-outdated"
+#define WARNING_INCOMPLETE    "marks-incomplete"
+#define WARNING_OTHER_ATTEMPT "points-other-attempt"
+#define WARNING_ABOVE_MAXIMUM "points-above-maximum"
 
 /* Returns owned. */
 static char *make_mark_key(uint64_t project_id)
@@ -100,6 +106,14 @@ static uint32_t convert_scale(int64_t mark_e5, int64_t from, uint32_t to)
     return mark < UINT32_MAX ? (uint32_t)mark : UINT32_MAX;
 }
 
+json_t *review_read_fact(const struct doc *review, const char *key, uint64_t *at_ms)
+{
+    const struct doc_fact *fact = review ? doc_fact(review, key) : NULL;
+    json_t *value = fact ? json_in_parse(fact->value, strlen(fact->value), NULL) : NULL;
+    *at_ms = value ? fact->rev : 0;
+    return value;
+}
+
 bool review_has_mark(const struct doc *review, uint64_t project_id)
 {
     if (!review)
@@ -126,19 +140,19 @@ bool review_find(const struct doc *review, const char *project, uint32_t scale,
     if (!review)
         return false;
     owned_mem char *key = make_mark_key(review_project_id(project));
-    const struct doc_fact *fact = doc_fact(review, key);
-    owned_json *value = fact ? json_in_parse(fact->value, strlen(fact->value), NULL) : NULL;
+    uint64_t at_ms;
+    owned_json *value = review_read_fact(review, key, &at_ms);
     int64_t stored_scale = json_in_int(value, "scale", 0);
     int64_t nota_e5 = json_in_int(value, "nota_e5", -1);
     const char *by = json_in_str(value, "by", NULL);
-    if (!fact || stored_scale < 1 || stored_scale > DOC_SCALE_MAX)
+    if (stored_scale < 1 || stored_scale > DOC_SCALE_MAX)
         return false;
     *out = (struct adjustment){
         .mark_e5 = convert_scale(json_in_int(value, "mark_e5", 0), stored_scale, scale),
         .scale = scale,
         .has_nota = nota_e5 >= 0,
         .nota_e5 = nota_e5 >= 0 ? convert_scale(nota_e5, stored_scale, scale) : 0,
-        .at_ms = fact->rev,
+        .at_ms = at_ms,
         .comment = mem_strdup(json_in_str(value, "comment", "")),
         .by = str_dup_or_null(by)};
     return true;
@@ -150,18 +164,63 @@ const char *review_name(const struct doc *review, const char *name)
     return fact && *fact->value ? fact->value : name;
 }
 
-static void warn_outdated(struct summary *summary, const struct summary_project *project)
+bool review_owns_warning(const char *kind)
 {
-    owned_buf why = BUF_INIT;
-    buf_printf(&why, "%s: ", project->student.name ? project->student.name : project->name);
-    mark_put_change(project, project->marks.scale * 100, &why);
-    buf_puts(&why, "; the adjusted mark still counts");
+    return strcmp(kind, WARNING_OUTDATED) == 0 || strcmp(kind, WARNING_INCOMPLETE) == 0 ||
+           strcmp(kind, WARNING_OTHER_ATTEMPT) == 0 || strcmp(kind, WARNING_ABOVE_MAXIMUM) == 0;
+}
+
+/* Adds a warning about a project, or about the whole class if `project` is NULL. */
+static void add_warning(struct summary *summary, const char *kind,
+                        const struct summary_project *project, const struct buf *text)
+{
+    const char *name = !project                ? ""
+                       : project->student.name ? project->student.name
+                                               : project->name;
     summary->warnings =
         mem_resize(summary->warnings, summary->warning_count + 1, sizeof *summary->warnings);
-    summary->warnings[summary->warning_count++] =
-        (struct summary_warning){.kind = REVIEW_OUTDATED,
-                                 .path = mem_strdup(project->name),
-                                 .why = mem_strdup(buf_str(&why))};
+    summary->warnings[summary->warning_count++] = (struct summary_warning){
+        .kind = kind,
+        .path = mem_strdup(project ? project->name : ""),
+        .why = mem_printf("%s%s%s", name, project ? ": " : "", buf_str(text))};
+}
+
+static void apply_adjustment(struct summary *summary, struct summary_project *project,
+                             const struct adjustment *adjustment)
+{
+    owned_buf why = BUF_INIT;
+    project->adjustment = adjustment;
+    project->is_outdated =
+        project->phase == SUMMARY_FINISHED && !summary->is_undecided &&
+        !project->standing.is_pending &&
+        adjustment_is_outdated(adjustment, mark_has_nota(project), project->marks.nota_e5);
+    if (!project->is_outdated)
+        return;
+    mark_put_change(project, project->marks.scale * 100, &why);
+    buf_puts(&why, "; the adjusted mark still counts");
+    add_warning(summary, WARNING_OUTDATED, project, &why);
+}
+
+static void apply_points(struct review *self, const struct doc *review, struct summary *summary)
+{
+    owned_buf count = BUF_INIT;
+    size_t incomplete = 0;
+    summary->criteria = self->criteria;
+    for (size_t p = 0; p < self->count; p++) {
+        struct summary_project *project = &summary->projects[p];
+        owned_buf other = BUF_INIT;
+        owned_buf above = BUF_INIT;
+        project->criteria = self->criteria;
+        project->points = self->points[p] = points_find(review, self->criteria, project->name);
+        incomplete += mark_is_incomplete(project);
+        if (points_put_warning(project, POINTS_OTHER_ATTEMPT, &other))
+            add_warning(summary, WARNING_OTHER_ATTEMPT, project, &other);
+        if (points_put_warning(project, POINTS_ABOVE_MAXIMUM, &above))
+            add_warning(summary, WARNING_ABOVE_MAXIMUM, project, &above);
+    }
+    points_put_incomplete(incomplete, &count);
+    if (incomplete > 0)
+        add_warning(summary, WARNING_INCOMPLETE, NULL, &count);
 }
 
 uint64_t review_handed_back(const struct doc *review, uint64_t eval, uint64_t known)
@@ -179,23 +238,27 @@ void review_apply(struct review *out, const struct doc *review, struct summary *
     for (size_t p = 0; p < out->count; p++) {
         struct summary_project *project = &summary->projects[p];
         project->elsewhere = review_handed_back(review, summary->id, project->elsewhere);
-        if (!review_find(review, project->name, summary->scale, &out->adjustments[p]))
-            continue;
-        project->adjustment = &out->adjustments[p];
-        project->is_outdated = project->phase == SUMMARY_FINISHED && !summary->is_undecided &&
-                               !project->standing.is_pending &&
-                               adjustment_is_outdated(project->adjustment, mark_has_nota(project),
-                                                      project->marks.nota_e5);
-        if (project->is_outdated)
-            warn_outdated(summary, project);
+        if (review_find(review, project->name, summary->scale, &out->adjustments[p]))
+            apply_adjustment(summary, project, &out->adjustments[p]);
     }
+    struct criteria criteria;
+    if (!criteria_find(&criteria, review))
+        return;
+    out->criteria = mem_new(sizeof *out->criteria);
+    *out->criteria = criteria;
+    out->points = (struct points **)mem_new_array(out->count + 1, sizeof *out->points);
+    apply_points(out, review, summary);
 }
 
 void review_fini(struct review *self)
 {
-    for (size_t p = 0; p < self->count; p++)
+    for (size_t p = 0; p < self->count; p++) {
         adjustment_fini(&self->adjustments[p]);
+        points_free(self->points ? self->points[p] : NULL, self->criteria);
+    }
     free(self->adjustments);
+    free((void *)self->points);
+    free(self->criteria);
     *self = (struct review){0};
 }
 
@@ -213,7 +276,7 @@ void review_change_fini(struct review_change *self)
 
 /* The revision is the time, but always above the stored revision, which may have come from a node
  * whose clock is ahead. */
-static void add_fact(const struct doc *review, const char *key, const char *value, uint64_t now_ms,
+void review_add_fact(const struct doc *review, const char *key, const char *value, uint64_t now_ms,
                      struct review_change *out)
 {
     uint64_t next = review ? doc_fact_next_revision(review, key) : 1;
@@ -240,13 +303,13 @@ void review_adjust(const struct doc *review, const char *project,
         json_out_key_str(&json, "by", adjustment->by);
         json_out_close_object(&json);
     }
-    add_fact(review, key, buf_str(&value), now_ms, out);
+    review_add_fact(review, key, buf_str(&value), now_ms, out);
 }
 
 void review_rename(const struct doc *review, const char *name, uint64_t now_ms,
                    struct review_change *out)
 {
-    add_fact(review, FACT_NAME, name, now_ms, out);
+    review_add_fact(review, FACT_NAME, name, now_ms, out);
 }
 
 void review_hand_back(const struct doc *review, uint64_t eval, uint64_t tests, uint64_t now_ms,
@@ -254,7 +317,7 @@ void review_hand_back(const struct doc *review, uint64_t eval, uint64_t tests, u
 {
     owned_mem char *key = mem_printf(FACT_LOCAL "%" PRIu64, eval);
     owned_mem char *value = mem_printf("%" PRIu64, tests);
-    add_fact(review, key, value, now_ms, out);
+    review_add_fact(review, key, value, now_ms, out);
 }
 
 void review_erase(const struct doc *review, uint64_t now_ms, struct review_change *out)
@@ -262,5 +325,5 @@ void review_erase(const struct doc *review, uint64_t now_ms, struct review_chang
     for (const struct doc_fact *at = review ? doc_fact_after(review, "") : NULL; at;
          at = doc_fact_after(review, at->key))
         if (*at->value)
-            add_fact(review, at->key, "", now_ms, out);
+            review_add_fact(review, at->key, "", now_ms, out);
 }

@@ -1,10 +1,12 @@
-/* review: the staff's manual changes to an evaluation: adjusted marks, and its name. Pure.
+/* review: the staff's manual changes to an evaluation: adjusted marks, points, and its name. Pure.
  *
  * A review is a document of facts (node/doc/doc_facts.h), so it is replicated and backed up like
  * an account. Its subject is an evaluation with all of its reruns (doc_origin()), or an assignment.
  *
  *   fact         value; "" after its removal
  *   mark/HASH    JSON: the adjustment of the project whose name has this hash
+ *   criteria     JSON: the criteria (criteria.h)
+ *   points/HASH/HASH   JSON: the points and the comment of one project for one criterion (points.h)
  *   name         the name that replaces the request's
  *   local/ID     how many tests of this evaluation ran on the machine of `pytest --mesh`
  *
@@ -20,7 +22,8 @@
 #define REVIEW_VERSION     4    /* the first version of the protocol whose nodes apply reviews */
 #define REVIEW_COMMENT_MAX 2000 /* bytes */
 
-#define REVIEW_OUTDATED "adjustment-outdated" /* the kind of a warning */
+/* Says whether review_apply() makes the warnings of this kind. */
+bool review_owns_warning(const char *kind);
 
 /* ---- one adjustment -------------------------------------------------------------------------- */
 
@@ -53,6 +56,10 @@ void adjustment_put(const struct adjustment *self, bool is_outdated, bool is_stu
 
 /* ---- reading a review ------------------------------------------------------------------------ */
 
+/* Returns a fact's JSON value (owned), and sets the wall time of its change. Returns NULL, with the
+ * time 0, if the fact is missing or removed. */
+json_t *review_read_fact(const struct doc *review, const char *key, uint64_t *at_ms);
+
 /* Says whether the project with this review_project_id() has an adjustment. */
 bool review_has_mark(const struct doc *review, uint64_t project_id);
 
@@ -70,14 +77,16 @@ const char *review_name(const struct doc *review, const char *name);
 /* Returns the number of tests that the caller of an evaluation has run itself, at least `known`. */
 uint64_t review_handed_back(const struct doc *review, uint64_t eval, uint64_t known);
 
-/* The adjustments that a summary borrows. */
+/* The adjustments and points that a summary borrows. */
 struct review {
+    struct criteria *criteria;      /* or NULL */
     struct adjustment *adjustments; /* one for each project */
+    struct points **points;         /* likewise, for points_free() */
     size_t count;
 };
 
-/* Gives `summary` its name and its adjustments, and a warning for each outdated one. The summary
- * then borrows from `review` and from `out` (review_fini). */
+/* Gives `summary` its name, adjustments, criteria and points, and the warnings about them. The
+ * summary then borrows from `review` and from `out` (review_fini). */
 void review_apply(struct review *out, const struct doc *review, struct summary *summary);
 void review_fini(struct review *self); /* a zeroed one is fine */
 
@@ -91,6 +100,10 @@ struct review_change {
 
 void review_change_fini(struct review_change *self);
 #define owned_review_change __attribute__((cleanup(review_change_fini))) struct review_change
+
+/* Adds a copy of a fact that supersedes that of `review`. The value "" removes it. */
+void review_add_fact(const struct doc *review, const char *key, const char *value, uint64_t now_ms,
+                     struct review_change *out);
 
 /* These add facts to `out` that supersede those of `review`. A NULL `adjustment` removes the
  * project's adjustment, and review_erase() removes all facts. */

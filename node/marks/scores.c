@@ -4,6 +4,7 @@
 
 #include "node/marks/case_credit.h"
 #include "node/marks/cells.h"
+#include "node/marks/criteria.h"
 #include "proto/base/hash.h"
 #include "proto/base/id.h"
 #include "proto/base/mem.h"
@@ -98,7 +99,8 @@ int64_t scores_to_mark(const struct scores *self, const struct summary_module *m
     summary_wide whole =
         is_weighed(self, module) ? project->whole : (summary_wide)tests * WEIGHTS_POINT;
     credit_wide scaled = (credit_wide)points * self->summary->scale * 100000;
-    return whole > 0 ? credit_clamp(scaled / (credit_wide)whole) : 0;
+    int64_t mark_e5 = whole > 0 ? credit_clamp(scaled / (credit_wide)whole) : 0;
+    return project->criteria ? criteria_weigh(project->criteria->weight, mark_e5) : mark_e5;
 }
 
 static void put_points(int64_t points, struct buf *to)

@@ -37,7 +37,8 @@ struct score scores_of(const struct scores *self, const struct summary_module *m
 struct score scores_of_record(const struct scores *self, const struct summary_module *module,
                               const json_t *record);
 
-/* Converts points in a module's project to 1/100,000 of a mark at the evaluation's scale. */
+/* Converts points in a module's project to 1/100,000 of a mark at the evaluation's scale. With
+ * criteria, that is their effect on the total. */
 int64_t scores_to_mark(const struct scores *self, const struct summary_module *module,
                        int64_t points);
 

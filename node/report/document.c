@@ -8,6 +8,8 @@
 #include "node/doc/doc_json.h"
 #include "node/doc/put.h"
 #include "node/marks/mark.h"
+#include "node/marks/points.h"
+#include "node/marks/result.h"
 #include "node/report/project_notes.h"
 #include "node/report/repository.h"
 #include "node/report/steps.h"
@@ -264,6 +266,13 @@ static void put_project(struct json_out *out, const struct view *view,
     }
     if (project->adjustment)
         adjustment_put(project->adjustment, project->is_outdated, view->is_student, out);
+    else if (project->criteria)
+        document_put_mark(out, "mark", mark_is_known(project), mark_e5(project));
+    if (project->criteria) {
+        points_put(project, view->is_student, out);
+        result_put_reasons(project, out);
+    }
+    put_flag(out, "tests_only", project->is_tests_only);
     if (project->has_score && mark_has_nota(project))
         score_put_fields((struct score){.points = credit_clamp((credit_wide)project->whole),
                                         .earned = project->earned},
@@ -619,6 +628,8 @@ void document_put(struct buf *text, const struct view *view, const struct host_l
         put_optional(&out, "placement", summary->grading->placement);
     if (summary->grading && !view->is_student)
         put_optional(&out, "folder", summary->grading->folder);
+    if (summary->criteria)
+        criteria_put(summary->criteria, !view->is_student, &out);
     put_run_info(&out, summary);
     if (stale_ms > 0)
         json_out_key_uint(&out, "stale_ms", stale_ms);

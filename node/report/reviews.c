@@ -11,8 +11,9 @@ const struct doc *reviews_find(const struct backend *backend, uint64_t subject)
 const struct doc *reviews_of(const struct backend *backend, const struct doc *evaluation,
                              struct gaps gaps)
 {
-    return reviews_find(backend, gaps.attempt.has_review ? evaluation->req->hand_in.assignment
-                                                         : doc_origin(evaluation));
+    return reviews_find(backend, gaps.attempt.review == GAPS_REVIEW
+                                     ? evaluation->req->hand_in.assignment
+                                     : doc_origin(evaluation));
 }
 
 const struct doc *reviews_snapshot(const struct doc *review)

@@ -203,7 +203,8 @@ static void mask_project(struct view *self, struct summary_project *project)
     project->failed_skips = 0;
     project->has_nota = false;
     project->adjustment = NULL;
-    project->standing.deducted_e5 = 0;
+    project->criteria = NULL;
+    project->standing.deducted_e5 = project->standing.deduction_e5 = 0;
 }
 
 static void mask_results(struct view *self)
@@ -237,7 +238,9 @@ static void apply_attempt_standing(struct summary *summary, struct gaps_attempt 
     project->standing = (struct doc_standing){.is_pending = attempt.is_pending,
                                               .counting = attempt.counting,
                                               .deducted_e5 = deducted_e5,
+                                              .deduction_e5 = attempt.deduction_e5,
                                               .late_days = attempt.late_days};
+    project->is_tests_only = attempt.review == GAPS_TESTS_ONLY;
     project->marks.nota_e5 -= deducted_e5;
     summary->mean_nota_e5 -= deducted_e5;
 }

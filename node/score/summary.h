@@ -17,7 +17,9 @@
 #include "proto/base/opt.h"
 
 struct adjustment;
+struct criteria;
 struct parts_result;
+struct points;
 
 enum summary_status {
     SUMMARY_SUBMITTED,
@@ -185,6 +187,9 @@ struct summary_project {
     char suggested_date[SETTING_DATE_TEXT];  /* for as_of_put_note(); may be empty */
     bool is_aged;                        /* that date is suggested for the commit's age */
     const struct adjustment *adjustment; /* NULL, unless review_apply() has set it */
+    const struct criteria *criteria;     /* likewise */
+    const struct points *points;         /* with `criteria`: one for each */
+    bool is_tests_only; /* its assignment has criteria, which this mark ignores */
     uint64_t executed, executing, pending;
     uint64_t ms;                       /* of its modules, added up */
     size_t first_module, module_count; /* its modules: summary.modules[first_module …] */
@@ -243,6 +248,7 @@ struct summary {
     const char *withheld; /* why nobody has a mark: the text of one of the warnings; or NULL */
     bool is_undecided;    /* nobody has a mark yet: that depends on results still to come */
     const struct doc_grading *grading; /* the rules in force, for node/marks/visibility.h; or NULL */
+    const struct criteria *criteria;   /* NULL, unless review_apply() has set it */
     struct summary_rules *widened;     /* private: owns `grading` if it is not the request's */
 };
 

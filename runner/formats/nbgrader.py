@@ -171,9 +171,10 @@ def is_release(notebook: Notebook) -> bool:
 def list_warnings(path: str, notebook: Notebook) -> Iterator[str]:
     manual = [cell for cell in notebook.cells if is_manual(cell)]
     if manual:
-        yield "%s: %g points are graded manually, and are not part of the marks: %s" % (
+        yield "%s: %g points are graded manually, and are not part of the marks: %s; %s" % (
             path, sum(points_of(path, cell) for cell in manual),
-            ", ".join(id_of(cell) or "cell %d" % cell.number for cell in manual))
+            ", ".join(id_of(cell) or "cell %d" % cell.number for cell in manual),
+            "to give them by hand, use `testmesh criteria`")
     if is_release(notebook):
         yield "%s is the version for students: it has no hidden tests and no solution; use the source notebook" % path
 

@@ -12,5 +12,6 @@ testmesh_room(assignment_stages_core
 # The routes of assignments, and their work in the background.
 testmesh_room(assignments
     SOURCES app.c assignment_download.c assignment_json.c assignment_request.c assignment_uploads.c assignments.c
-            class_reader.c classes.c hand_ins.c remarker.c review.c student_page.c worksheet_routes.c
+            class_reader.c classes.c criteria_routes.c hand_ins.c remarker.c review.c review_request.c student_page.c
+            worksheet_routes.c
     USES assignment_stages_core api accounts exports)

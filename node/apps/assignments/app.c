@@ -2,7 +2,7 @@
  * hands in attempts through a personal link. Every run of an attempt is an ordinary evaluation.
  *
  * The hooks make the core accept a link as a bearer token, and show a whole class as one evaluation
- * under the id of its assignment. The routes that adjust marks and fill in worksheets serve any
+ * under the id of its assignment. The routes for marks by hand and for worksheets serve any
  * evaluation, but are here because they consult the roster if there is one. */
 #include "node/api/handlers.h"
 #include "node/api/route_rows.h"
@@ -21,11 +21,17 @@
  * would get a later time. Nginx gives up sending a body after 60 s. */
 #define PATIENT .http.gate_ms = 50000
 
+#define POINTS_BYTES (256 << 10) /* enough for the longest comment on every criterion */
+
 // clang-format off
 static const struct route routes[] = {
     ROUTE("PUT",    "/evaluation/:id/name",           ACCESS_CHANGE,  EVALUATION(review_put_name), BODY(SMALL)),
     ROUTE("PUT",    "/evaluation/:id/marks/:project", ACCESS_ADJUST,  EVALUATION(review_put_mark), BODY(SMALL)),
     ROUTE("DELETE", "/evaluation/:id/marks/:project", ACCESS_ADJUST,  EVALUATION(review_delete_mark)),
+    ROUTE("PUT",    "/evaluation/:id/criteria",       ACCESS_ADJUST,  EVALUATION(criteria_put_all), BODY(SMALL)),
+    ROUTE("DELETE", "/evaluation/:id/criteria",       ACCESS_ADJUST,  EVALUATION(criteria_delete_all)),
+    ROUTE("PUT",    "/evaluation/:id/points/:project", ACCESS_ADJUST, EVALUATION(criteria_put_points), BODY(POINTS_BYTES)),
+    ROUTE("POST",   "/evaluation/:id/points",         ACCESS_ADJUST,  EVALUATION(criteria_post_points), BODY(SHEET_BYTES_MAX)),
     ROUTE("POST",   "/evaluation/:id/worksheet",      ACCESS_INSPECT,
           EVALUATION(worksheet_post), BODY(SHEET_BYTES_MAX + 4096)),
 
@@ -63,6 +69,14 @@ static const struct route routes[] = {
           DRY_RUN, CALL(review_preview), .with_doc = review_put_mark, BODY(SMALL)),
     ROUTE("DELETE", "/assignments/:assignment/preview/marks/:project",    ACCESS_TEACH,
           DRY_RUN, CALL(review_preview), .with_doc = review_delete_mark),
+    ROUTE("PUT",    "/assignments/:assignment/preview/criteria",          ACCESS_TEACH,
+          DRY_RUN, CALL(review_preview), .with_doc = criteria_put_all, BODY(SMALL)),
+    ROUTE("DELETE", "/assignments/:assignment/preview/criteria",          ACCESS_TEACH,
+          DRY_RUN, CALL(review_preview), .with_doc = criteria_delete_all),
+    ROUTE("PUT",    "/assignments/:assignment/preview/points/:project",   ACCESS_TEACH,
+          DRY_RUN, CALL(review_preview), .with_doc = criteria_put_points, BODY(POINTS_BYTES)),
+    ROUTE("POST",   "/assignments/:assignment/preview/points",            ACCESS_TEACH,
+          DRY_RUN, CALL(review_preview), .with_doc = criteria_post_points, BODY(SHEET_BYTES_MAX)),
 
     ROUTE("GET",  "/attempts", ACCESS_HAND_IN, FRESH(student_page_show)),
     ROUTE("POST", "/attempts", ACCESS_HAND_IN, PATIENT, FILES(student_page_hand_in, student_page_form)),

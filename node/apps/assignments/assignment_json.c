@@ -56,6 +56,8 @@ static void put_attempt(const struct ledger *ledger, const struct ledger_row *ro
     json_out_key_uint(out, "late_days", attempt->late_days);
     document_put_mark(out, "tests_mark", shows_mark, mark.nota_e5 + mark.deducted_e5);
     document_put_mark(out, "mark", shows_mark, mark.nota_e5);
+    if (ledger->weight.all_e5 > 0)
+        json_out_key_bool(out, "tests_only", true);
 }
 
 static void put_for_staff(const struct ledger *ledger, const struct ledger_row *row,
@@ -70,7 +72,8 @@ static void put_for_staff(const struct ledger *ledger, const struct ledger_row *
 void assignment_json_receipt(const struct ledger *ledger, const struct ledger_row *row,
                              const struct ledger_attempt *attempt, struct json_out *out)
 {
-    put_attempt(ledger, row, attempt, hides_marks(ledger, row), out);
+    const struct ledger_row shown = ledger_student_row(ledger, row);
+    put_attempt(ledger, &shown, attempt, hides_marks(ledger, row), out);
 }
 
 /* ---- for the staff --------------------------------------------------------------------------- */
@@ -87,6 +90,7 @@ static size_t count_unmarked(const struct assignment_shown *self)
 void assignment_json_head(const struct assignment_shown *self, struct json_out *out)
 {
     const struct assignment *assignment = self->ledger->assignment;
+    struct criteria criteria;
     put_id(out, "id", assignment->id);
     settings_put(&assignment->settings, &assignment->settings.deadline, out);
     json_out_key_str(out, "closes", assignment->settings.closes.text);
@@ -95,6 +99,8 @@ void assignment_json_head(const struct assignment_shown *self, struct json_out *
     json_out_key_uint(out, "attempt_rules", assignment->settings.has_new_rules ? 2 : 1);
     json_out_key_bool(out, "groups", assignment->settings.has_groups);
     json_out_key_uint(out, "scale", assignment->tests.scale);
+    if (criteria_find(&criteria, self->review))
+        criteria_put(&criteria, true, out);
     document_put_time(out, "created_at", assignment->created_ms);
     json_out_key_str(out, "owner", assignment->owner);
     json_out_key_object(out, "tests");
@@ -152,8 +158,26 @@ static void put_student(const struct assignment_shown *self, const struct ledger
         adjustment_put(&standing.adjustment, standing.warns[STANDING_OUTDATED], false, out);
     else
         document_put_mark(out, "mark", standing.has_mark, standing.mark_e5);
+    const struct summary_project project = standing_as_project(&standing);
+    if (project.criteria)
+        points_put(&project, false, out);
     standing_put_attention(&standing, out);
-    document_put_mark(out, "previous_mark", row->has_previous, row->previous_e5);
+    document_put_mark(out, "previous_mark", standing.has_previous, standing.previous_e5);
+}
+
+static void warn_of_incomplete(const struct assignment_shown *self, struct opt_list *warnings)
+{
+    const struct ledger *ledger = self->ledger;
+    owned_buf text = BUF_INIT;
+    size_t count = 0;
+    for (size_t i = 0; ledger->weight.all_e5 > 0 && i < ledger->assignment->student_count; i++) {
+        owned_standing standing;
+        standing_init(&standing, ledger, &ledger->rows[i], self->review);
+        count += standing.is_incomplete;
+    }
+    points_put_incomplete(count, &text);
+    if (count > 0)
+        opt_list_add(warnings, text.data);
 }
 
 void assignment_json_students(const struct assignment_shown *self, const struct ledger_row *only,
@@ -164,6 +188,7 @@ void assignment_json_students(const struct assignment_shown *self, const struct 
     no_mark_text_of_node(ledger, self->causes, &warnings);
     no_mark_text_of_release(ledger, self->older, &warnings);
     no_mark_text_of_class(ledger, &warnings);
+    warn_of_incomplete(self, &warnings);
     json_out_key_array(out, "warnings");
     for (size_t i = 0; i < warnings.count; i++)
         json_out_str(out, warnings.items[i]);
@@ -196,8 +221,10 @@ void assignment_json_page(const struct assignment_shown *self, const struct ledg
     const struct ledger *ledger = self->ledger;
     const struct settings *settings = &ledger->assignment->settings;
     owned_standing standing = {0};
+    const struct ledger_row shown = ledger_student_row(ledger, row);
     if (!hides_marks(ledger, row))
-        standing_init(&standing, ledger, row, settings->is_published ? self->review : NULL);
+        standing_init(&standing, ledger, &shown, settings->is_published ? self->review : NULL);
+    const struct summary_project project = standing_as_project(&standing);
     settings_put(settings, assignment_deadline(ledger->assignment, row->student), out);
     json_out_key_str(out, "closes", assignment_closes(ledger->assignment, row->student)->text);
     json_out_key_uint(out, "scale", ledger->assignment->tests.scale);
@@ -215,7 +242,11 @@ void assignment_json_page(const struct assignment_shown *self, const struct ledg
     document_put_mark(out, "tests_mark", standing.automatic.has_nota, standing.tests_e5);
     json_out_key_bool(out, "adjusted", standing.is_adjusted);
     json_out_key_str(out, "comment", standing.adjustment.comment);
-    standing_put_reasons(&standing, out);
+    result_put_reasons(&project, out);
+    if (project.criteria)
+        points_put(&project, true, out);
+    else if (ledger->weight.all_e5 > 0)
+        json_out_key_bool(out, "tests_only", true);
     document_put_gaps(out, gaps_of_assignment(self->causes, ledger->assignment->id,
                                               ledger->assignment->created_ms));
     json_out_key_array(out, "history");

@@ -230,6 +230,7 @@ static void find_changes(struct assignment_request *self)
     if (!before || !assignment_request_forecast(self, &after))
         return;
     const struct doc *review = reviews_find(backend, self->id);
+    ledger_weigh(&after.ledger, before->weight);
     impact_find(&self->changes, (struct impact_side){before, review},
                 (struct impact_side){&after.ledger, review});
 }

@@ -4,6 +4,7 @@
 #include "node/apps/assignments/classes.h"
 
 #include "node/apps/assignments/state.h"
+#include "node/report/reviews.h"
 #include "node/store/id_set.h"
 #include "proto/base/array.h"
 #include "proto/base/byid.h"
@@ -18,6 +19,8 @@ struct known {
     size_t count, capacity;
     struct assignment assignment;
     struct ledger ledger;
+    uint64_t review_digest; /* of the review that `weight` is from; 0 for none */
+    struct criteria_weight weight;
     bool is_readable; /* `assignment` was parsed successfully */
     bool is_current;  /* `ledger` is up to date */
 };
@@ -155,6 +158,17 @@ struct marking *classes_runs(const struct backend *backend, uint64_t id, size_t 
     return runs;
 }
 
+static struct criteria_weight find_weight(struct known *self, const struct doc *review)
+{
+    if (self->review_digest != (review ? review->digest : 0)) {
+        struct criteria criteria;
+        (void)criteria_find(&criteria, review);
+        self->weight = criteria.weight;
+        self->review_digest = review ? review->digest : 0;
+    }
+    return self->weight;
+}
+
 /* Compares digests, because the store's notification comes only after the request that made a
  * change. */
 const struct ledger *classes_find(const struct backend *backend, uint64_t id)
@@ -177,7 +191,10 @@ const struct ledger *classes_find(const struct backend *backend, uint64_t id)
         ledger_init(&known->ledger, &known->assignment, runs, count);
         known->is_current = true;
     }
-    return known->is_readable ? &known->ledger : NULL;
+    if (!known->is_readable)
+        return NULL;
+    ledger_weigh(&known->ledger, find_weight(known, reviews_find(backend, id)));
+    return &known->ledger;
 }
 
 struct class_cache *classes_cache(const struct backend *backend)

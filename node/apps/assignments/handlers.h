@@ -16,6 +16,9 @@ http_handler_fn student_page_show, student_page_hand_in;
 request_doc_fn review_put_mark, review_delete_mark, review_put_name;
 http_handler_fn review_preview;
 
+/* criteria_routes.c: criteria, and the points for them */
+request_doc_fn criteria_put_all, criteria_delete_all, criteria_put_points, criteria_post_points;
+
 /* worksheet_routes.c: fills marks into an uploaded grading worksheet */
 request_doc_fn worksheet_post;
 

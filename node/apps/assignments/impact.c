@@ -92,10 +92,13 @@ static void compare_rows(struct comparison *self, const struct ledger_row *old_r
     self->refused += reasons_count_refused(before, after);
     if (now.is_adjusted && may_differ(automatic_mark(&was), automatic_mark(&now), reason.len > 0))
         buf_printf(&self->adjusted, "%s%s", self->adjusted.len > 0 ? "; " : "", name);
-    if (may_differ(final_mark(&was), final_mark(&now), reason.len > 0))
-        add_change(self->changes, row->student, name, final_mark(&was), final_mark(&now),
-                   was.is_adjusted || now.is_adjusted ? why_adjusted(&was, &now)
-                                                      : buf_str(&reason));
+    if (!may_differ(final_mark(&was), final_mark(&now), reason.len > 0))
+        return;
+    if (self->before.review != self->after.review)
+        buf_puts(&reason, was.criteria.at_ms == now.criteria.at_ms ? " The points change."
+                                                                   : " The criteria change.");
+    add_change(self->changes, row->student, name, final_mark(&was), final_mark(&now),
+               was.is_adjusted || now.is_adjusted ? why_adjusted(&was, &now) : buf_str(&reason));
 }
 
 static const struct ledger_row *get_row(struct impact_side side, const struct assignee *student)

@@ -41,16 +41,25 @@ static uint32_t late_days(const struct deadline *deadline, uint64_t at_ms)
                : 0;
 }
 
-uint64_t ledger_deduction_e5(const struct settings *settings, uint32_t scale, uint32_t days)
+uint32_t ledger_deduction_e5(const struct settings *settings, uint32_t scale, uint32_t days)
 {
-    return (uint64_t)days * settings->late_e2 * scale * 10;
+    return (uint32_t)u64_min((uint64_t)days * settings->late_e2 * scale * 10, UINT32_MAX);
 }
 
 static uint32_t deduct_late_penalty(const struct settings *settings, const struct marking *run,
                                     uint32_t days)
 {
-    uint64_t deduction_e5 = ledger_deduction_e5(settings, run->scale, days);
-    return deduction_e5 < run->nota_e5 ? run->nota_e5 - (uint32_t)deduction_e5 : 0;
+    uint32_t deduction_e5 = ledger_deduction_e5(settings, run->scale, days);
+    return deduction_e5 < run->nota_e5 ? run->nota_e5 - deduction_e5 : 0;
+}
+
+static int64_t compute_worth_e5(const struct ledger *self, const struct marking *run, uint32_t days)
+{
+    const struct settings *settings = &self->assignment->settings;
+    if (self->weight.all_e5 == 0)
+        return deduct_late_penalty(settings, run, days);
+    return criteria_weigh(self->weight, run->nota_e5) -
+           ledger_deduction_e5(settings, run->scale, days);
 }
 
 /* ---- one attempt ----------------------------------------------------------------------------- */
@@ -130,8 +139,10 @@ static void judge_attempt(struct ledger_attempt *self, const struct ledger *ledg
         self->state = self->is_permitted ? MARKING_RUNNING : MARKING_UNMARKED;
     if (self->state == MARKING_FAULT && self->faults >= LEDGER_FAULTS_MAX)
         self->state = MARKING_STALLED;
-    if (self->run && self->state == MARKING_MARKED)
+    if (self->run && self->state == MARKING_MARKED) {
+        self->deduction_e5 = ledger_deduction_e5(settings, self->run->scale, self->late_days);
         self->mark_e5 = deduct_late_penalty(settings, self->run, self->late_days);
+    }
     self->is_unconfirmed = self->is_permitted && is_provisional(self->run) &&
                            (rules_have(self->run->rules, RULE_CONFIRMED_ATTEMPTS) ||
                             self->run->created_ms < assignment->confirm_ms);
@@ -148,22 +159,31 @@ static bool is_pending(const struct ledger_attempt *attempt)
 static int64_t rank_attempt(const struct ledger_attempt *attempt)
 {
     if (attempt->state == MARKING_MARKED)
-        return attempt->mark_e5;
-    return is_pending(attempt) || attempt->state == MARKING_STALLED ? INT64_MAX : -1;
+        return attempt->worth_e5;
+    return is_pending(attempt) || attempt->state == MARKING_STALLED ? INT64_MAX : INT64_MIN;
 }
 
-static void count_attempt(struct ledger_row *row, const struct settings *settings,
-                          const struct ledger_attempt *attempt)
+static int64_t rank_previous(const struct ledger *self, const struct ledger_attempt *attempt)
 {
-    if (!settings->counts_best || !row->counted ||
-        rank_attempt(attempt) >= rank_attempt(row->counted))
-        row->counted = attempt;
-    if (!attempt->previous)
-        return;
-    uint32_t previous_e5 = deduct_late_penalty(settings, attempt->previous, attempt->late_days);
-    if (!settings->counts_best || previous_e5 > row->previous_e5)
-        row->previous_e5 = previous_e5;
-    row->has_previous = true;
+    return compute_worth_e5(self, attempt->previous, attempt->late_days);
+}
+
+static void count_attempts(struct ledger *self, struct ledger_row *row)
+{
+    bool takes_latest = !self->assignment->settings.counts_best;
+    row->counted = row->previous = NULL;
+    for (size_t a = 0; a < row->attempt_count; a++) {
+        struct ledger_attempt *at = &self->attempts[&row->attempts[a] - self->attempts];
+        if (at->run && at->state == MARKING_MARKED)
+            at->worth_e5 = compute_worth_e5(self, at->run, at->late_days);
+        if (!at->is_permitted)
+            continue;
+        if (takes_latest || !row->counted || rank_attempt(at) >= rank_attempt(row->counted))
+            row->counted = at;
+        if (at->previous && (takes_latest || !row->previous ||
+                             rank_previous(self, at) > rank_previous(self, row->previous)))
+            row->previous = at;
+    }
 }
 
 /* Returns the index of the student's first run, or of the place where it would be. */
@@ -198,11 +218,12 @@ static void fill_row(struct ledger *self, struct ledger_row *row, size_t run_cou
         self->discarded += attempt->is_discarded;
         if (!attempt->is_permitted)
             continue;
-        count_attempt(row, &self->assignment->settings, attempt);
         self->pending += is_pending(attempt);
         self->provisional += is_provisional(attempt->run);
         self->stalled += attempt->state == MARKING_STALLED;
     }
+    count_attempts(self, row);
+    row->counted_by_tests = row->counted;
     self->handed_in += row->counted != NULL;
 }
 
@@ -281,6 +302,23 @@ void ledger_fini(struct ledger *self)
     free(self->attempts);
     free(self->duplicates.items);
     *self = (struct ledger){0};
+}
+
+void ledger_weigh(struct ledger *self, struct criteria_weight weight)
+{
+    if (weight.tests_e5 == self->weight.tests_e5 && weight.all_e5 == self->weight.all_e5)
+        return;
+    self->weight = weight;
+    for (size_t i = 0; i < self->assignment->student_count; i++)
+        count_attempts(self, &self->rows[i]);
+}
+
+struct ledger_row ledger_student_row(const struct ledger *self, const struct ledger_row *row)
+{
+    struct ledger_row shown = *row;
+    if (!self->assignment->settings.is_published)
+        shown.counted = row->counted_by_tests;
+    return shown;
 }
 
 const struct ledger_row *ledger_find(const struct ledger *self, uint64_t student)

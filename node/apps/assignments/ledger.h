@@ -18,6 +18,7 @@
 
 #include "node/apps/assignments/assignment.h"
 #include "node/apps/assignments/duplicates.h"
+#include "node/marks/criteria.h"
 
 #define LEDGER_FAULTS_MAX 30 /* about a day of retries; then an attempt is MARKING_STALLED */
 
@@ -36,7 +37,9 @@ struct ledger_attempt {
     bool is_permitted;
     bool is_discarded;
     uint32_t late_days;
-    uint32_t mark_e5; /* if MARKING_MARKED: after the deduction */
+    uint32_t deduction_e5; /* for those days; may exceed the mark */
+    uint32_t mark_e5;      /* if MARKING_MARKED: after the deduction */
+    int64_t worth_e5;      /* likewise: its part of the total (ledger_weigh()), perhaps negative */
 };
 
 struct ledger_row {
@@ -48,10 +51,10 @@ struct ledger_row {
     /* The attempt that gives the mark, or NULL. If the best attempt counts, an attempt that still
      * waits for its mark is chosen, because it may turn out best. */
     const struct ledger_attempt *counted;
-    bool has_previous;
-    uint32_t previous_e5; /* the mark under the previous tests */
-    bool has_hidden;      /* there are hidden tests, whose results a mark would reveal */
-    bool has_twin;        /* a run has DISCLAIMER_TWO_REQUESTS, so other nodes may differ */
+    const struct ledger_attempt *counted_by_tests; /* the same, as if there were no criteria */
+    const struct ledger_attempt *previous;         /* that counted under the previous tests */
+    bool has_hidden; /* there are hidden tests, whose results a mark would reveal */
+    bool has_twin;   /* a run has DISCLAIMER_TWO_REQUESTS, so other nodes may differ */
 };
 
 struct ledger {
@@ -67,6 +70,7 @@ struct ledger {
      * broken. The text is static, and fits after "because". */
     const char *withheld;
     struct duplicates duplicates;
+    struct criteria_weight weight; /* of the tests; zero without criteria */
 
     /* private */
     struct marking *runs;
@@ -83,6 +87,14 @@ void ledger_init(struct ledger *out, const struct assignment *assignment,
 void ledger_fini(struct ledger *self);
 #define owned_ledger __attribute__((cleanup(ledger_fini))) struct ledger
 
+/* Chooses the attempts that count again, for criteria that give the tests this weight. Lateness is
+ * charged on the total, so the weight can change which attempt is best. The points cannot: they
+ * belong to the student, and add the same to each attempt. */
+void ledger_weigh(struct ledger *self, struct criteria_weight weight);
+
+/* Returns the row as its student may know it, which ignores criteria until they are published. */
+struct ledger_row ledger_student_row(const struct ledger *self, const struct ledger_row *row);
+
 /* Returns borrowed, NULL if the roster lacks the student. */
 const struct ledger_row *ledger_find(const struct ledger *self, uint64_t student);
 
@@ -91,7 +103,7 @@ const struct ledger_attempt *ledger_find_attempt(const struct ledger *self,
                                                  const struct doc_hand_in *hand_in);
 
 /* The cost of `days` late days, out of `scale`. The cost may exceed the mark. */
-uint64_t ledger_deduction_e5(const struct settings *settings, uint32_t scale, uint32_t days);
+uint32_t ledger_deduction_e5(const struct settings *settings, uint32_t scale, uint32_t days);
 
 /* Returns the id of the evaluation that shows an attempt. */
 uint64_t ledger_evaluation(const struct ledger_attempt *attempt);

@@ -14,12 +14,17 @@ struct doc_standing standing_of_attempt(const struct ledger_attempt *attempt, bo
     struct doc_standing self = {.is_set = true,
                                 .is_pending = attempt && attempt->state >= MARKING_RUNNING,
                                 .late_days = attempt ? attempt->late_days : 0};
+    if (attempt) {
+        self.attempt = attempt->number;
+        self.attempt_ms = attempt->files->hand_in.at_ms;
+    }
     if (attempt && attempt->run)
         self.is_provisional = attempt->run->disclaimers & DISCLAIMER_BIT(DISCLAIMER_PROVISIONAL);
     if (attempt && attempt->run && attempt->state == MARKING_MARKED && !is_withheld) {
         self.has_nota = true;
         self.nota_e5 = attempt->mark_e5;
         self.deducted_e5 = attempt->run->nota_e5 - attempt->mark_e5;
+        self.deduction_e5 = attempt->deduction_e5;
     }
     return self;
 }
@@ -35,18 +40,21 @@ struct gaps_attempt standing_of_run(const struct ledger *ledger, const struct do
     if (!attempt)
         return self;
     bool is_early = audience == AUDIENCE_EARLY;
-    bool counts = attempt == row->counted && attempt->run && attempt->run->id == run->id;
-    uint64_t deduction_e5 = ledger_deduction_e5(&ledger->assignment->settings,
-                                                doc_scale(run->req->grading), attempt->late_days);
+    bool counts = attempt == (is_early ? row->counted_by_tests : row->counted) && attempt->run &&
+                  attempt->run->id == run->id;
     self.late_days = attempt->late_days;
-    self.deduction_e5 = deduction_e5 < UINT32_MAX ? (uint32_t)deduction_e5 : UINT32_MAX;
+    self.deduction_e5 = ledger_deduction_e5(&ledger->assignment->settings,
+                                            doc_scale(run->req->grading), attempt->late_days);
     self.is_pending = standing_of_attempt(attempt, false).is_pending;
     if (hand_in->tests != ledger->assignment->tests.id)
         self.counting = DOC_OUTDATED;
     /* The choice of the best attempt would reveal hidden results. */
     else if (!counts && !(is_early && row->has_hidden))
         self.counting = DOC_UNCOUNTED;
-    self.has_review = counts && !is_early;
+    if (counts && !is_early)
+        self.review = GAPS_REVIEW;
+    else if (ledger->weight.all_e5 > 0)
+        self.review = GAPS_TESTS_ONLY;
     return self;
 }
 
@@ -55,8 +63,8 @@ static const struct ledger_attempt *find_better(const struct ledger_row *row)
 {
     const struct ledger_attempt *best = row->counted;
     for (const struct ledger_attempt *at = row->attempts; at < row->counted; at++)
-        if (at->is_permitted && at->state == MARKING_MARKED &&
-            grade_round(at->mark_e5) > grade_round(best->mark_e5))
+        if (at->is_permitted && at->state == MARKING_MARKED && at->worth_e5 > best->worth_e5 &&
+            grade_round(at->mark_e5) != grade_round(best->mark_e5))
             best = at;
     return best == row->counted ? NULL : best;
 }
@@ -66,6 +74,37 @@ bool standing_lacks_mark(const struct ledger_row *row, const struct doc *review)
     return row->counted &&
            (row->counted->state == MARKING_UNMARKED || row->counted->state == MARKING_STALLED) &&
            !review_has_mark(review, review_project_id(row->student->project));
+}
+
+struct summary_project standing_as_project(const struct standing *self)
+{
+    return (struct summary_project){
+        .phase = SUMMARY_FINISHED,
+        .has_nota = self->automatic.has_nota,
+        .marks = {.scale = self->scale, .nota_e5 = self->automatic.nota_e5},
+        .standing = self->automatic,
+        .is_provisional = self->automatic.is_provisional,
+        .adjustment = self->is_adjusted ? &self->adjustment : NULL,
+        .criteria = self->points ? &self->criteria : NULL,
+        .points = self->points};
+}
+
+static void find_previous_mark(struct standing *self, const struct ledger *ledger,
+                               const struct ledger_attempt *attempt)
+{
+    const struct marking *run = attempt->previous;
+    uint32_t deduction_e5 =
+        ledger_deduction_e5(&ledger->assignment->settings, run->scale, attempt->late_days);
+    uint32_t deducted_e5 = deduction_e5 < run->nota_e5 ? deduction_e5 : run->nota_e5;
+    struct summary_project project = standing_as_project(self);
+    project.has_nota = true;
+    project.adjustment = NULL;
+    project.marks =
+        (struct summary_marks){.scale = run->scale, .nota_e5 = run->nota_e5 - deducted_e5};
+    project.standing =
+        (struct doc_standing){.deducted_e5 = deducted_e5, .deduction_e5 = deduction_e5};
+    self->has_previous = mark_is_known(&project);
+    self->previous_e5 = mark_e5(&project);
 }
 
 void standing_init(struct standing *out, const struct ledger *ledger, const struct ledger_row *row,
@@ -78,45 +117,50 @@ void standing_init(struct standing *out, const struct ledger *ledger, const stru
                              .tests_e5 = automatic.nota_e5 + automatic.deducted_e5,
                              .is_pending = automatic.is_pending};
     out->is_adjusted = review_find(review, row->student->project, out->scale, &out->adjustment);
-    out->has_mark = out->is_adjusted || automatic.has_nota;
-    out->mark_e5 = out->is_adjusted ? out->adjustment.mark_e5 : automatic.nota_e5;
+    if (criteria_find(&out->criteria, review))
+        out->points = points_find(review, &out->criteria, row->student->project);
+    const struct summary_project project = standing_as_project(out);
+    out->has_mark = mark_is_known(&project);
+    out->mark_e5 = out->has_mark ? mark_e5(&project) : 0;
+    out->is_incomplete = mark_is_incomplete(&project);
+    if (row->previous)
+        find_previous_mark(out, ledger, row->previous);
     out->warns[STANDING_NO_MARK] = standing_lacks_mark(row, review);
     if (out->is_adjusted) {
         out->warns[STANDING_OUTDATED] =
             !out->is_pending &&
             adjustment_is_outdated(&out->adjustment, automatic.has_nota, automatic.nota_e5);
-    } else if (out->has_mark) {
-        out->better = find_better(row);
-        out->warns[STANDING_EARLIER_BETTER] = out->better != NULL;
-        out->warns[STANDING_ZERO] = grade_round(out->mark_e5) == 0;
+        return;
     }
+    out->better = automatic.has_nota ? find_better(row) : NULL;
+    out->warns[STANDING_EARLIER_BETTER] = out->better != NULL;
+    out->warns[STANDING_ZERO] = out->has_mark && grade_round(out->mark_e5) == 0;
+    out->warns[STANDING_OTHER_ATTEMPT] = points_have_flaw(&project, POINTS_OTHER_ATTEMPT, NULL);
+    out->warns[STANDING_ABOVE_MAXIMUM] = points_have_flaw(&project, POINTS_ABOVE_MAXIMUM, NULL);
 }
 
-void standing_fini(struct standing *self) { adjustment_fini(&self->adjustment); }
+void standing_fini(struct standing *self)
+{
+    adjustment_fini(&self->adjustment);
+    points_free(self->points, &self->criteria);
+}
 
 /* ---- sentences ------------------------------------------------------------------------------- */
 
-/* Presents the standing as a project, for the functions that write sentences. Borrows from
- * `self`. */
-static struct summary_project as_project(const struct standing *self)
-{
-    return (struct summary_project){
-        .phase = SUMMARY_FINISHED,
-        .has_nota = self->automatic.has_nota,
-        .marks = {.scale = self->scale, .nota_e5 = self->automatic.nota_e5},
-        .standing = self->automatic,
-        .is_provisional = self->automatic.is_provisional,
-        .adjustment = self->is_adjusted ? &self->adjustment : NULL};
-}
-
 static void put_warning(const struct standing *self, enum standing_warning warning, struct buf *to)
 {
-    const struct summary_project project = as_project(self);
+    const struct summary_project project = standing_as_project(self);
     if (warning == STANDING_NO_MARK) {
         buf_puts(to, "Remove the cause of the missing mark, or set one by hand.");
     } else if (warning == STANDING_ZERO) {
         buf_puts(to, "The mark is 0.");
         result_put_changes(&project, self->scale * 100, " ", "", to);
+    } else if (warning == STANDING_OTHER_ATTEMPT) {
+        (void)points_put_warning(&project, POINTS_OTHER_ATTEMPT, to);
+    } else if (warning == STANDING_ABOVE_MAXIMUM) {
+        (void)points_put_warning(&project, POINTS_ABOVE_MAXIMUM, to);
+    } else if (warning == STANDING_EARLIER_BETTER && project.criteria) {
+        buf_printf(to, "Attempt %u would give a better mark.", self->better->number);
     } else if (warning == STANDING_EARLIER_BETTER) {
         buf_printf(to, "Attempt %u had a better mark: ", self->better->number);
         grade_put(grade_round(self->better->mark_e5), '.', to);
@@ -134,6 +178,8 @@ void standing_put_attention(const struct standing *self, struct json_out *out)
         [STANDING_NO_MARK] = "no-mark",
         [STANDING_ZERO] = "zero",
         [STANDING_EARLIER_BETTER] = "earlier-better",
+        [STANDING_OTHER_ATTEMPT] = "other-attempt",
+        [STANDING_ABOVE_MAXIMUM] = "above-maximum",
         [STANDING_OUTDATED] = "outdated-adjustment",
     };
     json_out_key_array(out, "attention");
@@ -146,18 +192,6 @@ void standing_put_attention(const struct standing *self, struct json_out *out)
         json_out_key_str(out, "code", codes[warning]);
         json_out_key_str(out, "message", buf_str(&message));
         json_out_close_object(out);
-    }
-    json_out_close_array(out);
-}
-
-void standing_put_reasons(const struct standing *self, struct json_out *out)
-{
-    const struct summary_project project = as_project(self);
-    json_out_key_array(out, "mark_reasons");
-    for (enum result_change change = 0; change < RESULT_CHANGES; change++) {
-        owned_buf sentence = BUF_INIT;
-        if (result_put_change(&project, change, self->scale * 100, "", &sentence))
-            json_out_str(out, buf_str(&sentence));
     }
     json_out_close_array(out);
 }

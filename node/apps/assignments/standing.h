@@ -1,11 +1,12 @@
 /* standing: a student's final mark and its warnings. It combines the student's row of the ledger
- * (the attempts) with the review (marks adjusted by hand). Pages, feedback and exports all start
- * from here. Pure. */
+ * (the attempts) with the review (adjusted marks, and points by hand). Pages, feedback and exports
+ * all start from here. Pure. */
 #ifndef NODE_APPS_ASSIGNMENTS_STANDING_H
 #define NODE_APPS_ASSIGNMENTS_STANDING_H
 
 #include "node/apps/assignments/ledger.h"
 #include "node/marks/gaps.h"
+#include "node/marks/points.h"
 #include "node/marks/review.h"
 #include "node/marks/visibility.h"
 
@@ -17,6 +18,10 @@ enum standing_warning {
     STANDING_ZERO,
     /* An earlier attempt has a better mark than the one that counts. */
     STANDING_EARLIER_BETTER,
+    /* Points were given for an attempt other than the one that counts. */
+    STANDING_OTHER_ATTEMPT,
+    /* Points exceed a lowered maximum. */
+    STANDING_ABOVE_MAXIMUM,
     /* The automatic mark has changed since it was adjusted. */
     STANDING_OUTDATED,
     STANDING_WARNINGS
@@ -26,17 +31,22 @@ enum standing_warning {
 struct standing {
     uint32_t scale;
     bool has_mark;
-    uint32_t mark_e5;              /* final: the adjusted mark, or else the automatic one */
+    uint32_t mark_e5;              /* final, as in mark.h */
     struct doc_standing automatic; /* the attempt's mark and its late deduction */
     uint32_t tests_e5;             /* if `automatic.has_nota`: before the deduction */
     bool is_pending;               /* the attempt waits for a run */
     bool is_adjusted;
     struct adjustment adjustment; /* owned */
+    struct criteria criteria;
+    struct points *points; /* owned; NULL without criteria */
+    bool is_incomplete;    /* only points are missing for a mark */
+    bool has_previous;
+    uint32_t previous_e5; /* the mark under the previous tests, without an adjustment */
     bool warns[STANDING_WARNINGS];
     const struct ledger_attempt *better; /* with STANDING_EARLIER_BETTER; borrowed */
 };
 
-/* The standing of the student of `row`. A NULL `review` gives the mark without an adjustment. */
+/* The standing of the student of `row`. A NULL `review` gives the automatic mark. */
 void standing_init(struct standing *out, const struct ledger *ledger, const struct ledger_row *row,
                    const struct doc *review);
 void standing_fini(struct standing *self); /* a zeroed one is fine */
@@ -53,9 +63,10 @@ struct doc_standing standing_of_attempt(const struct ledger_attempt *attempt, bo
 struct gaps_attempt standing_of_run(const struct ledger *ledger, const struct doc *run,
                                     enum audience audience);
 
-/* Each writes one field of an open object. "attention" has the warnings, for the staff.
- * "mark_reasons" says why the mark is not that of the tests, in the sentences of the feedback. */
+/* Presents the standing as a project, for the functions of node/marks. Borrows from `self`. */
+struct summary_project standing_as_project(const struct standing *self);
+
+/* Writes the field "attention" of an open object: the warnings, for the staff. */
 void standing_put_attention(const struct standing *self, struct json_out *out);
-void standing_put_reasons(const struct standing *self, struct json_out *out);
 
 #endif

@@ -89,6 +89,7 @@ static void put_receipt(const struct request *request, const struct ledger *clas
     runs[kept++] = *run; /* classes_runs() leaves space for one more */
     ledger_init(&ledger, assignment, runs, kept);
     ledger.withheld = class->withheld;
+    ledger_weigh(&ledger, class->weight);
     const struct ledger_row *row = ledger_find(&ledger, run->hand_in.student);
     const struct ledger_attempt *attempt = ledger_find_attempt(&ledger, &run->hand_in);
     json_out_init(&out, text);

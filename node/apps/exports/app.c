@@ -13,6 +13,7 @@ static const struct route routes[] = {
     ROUTE("GET", "/evaluation/:id/results.csv",     ACCESS_INSPECT, EVALUATION(export_results)),
     ROUTE("GET", "/evaluation/:id/moodle.csv",      ACCESS_INSPECT, EVALUATION(export_moodle)),
     ROUTE("GET", "/evaluation/:id/canvas.csv",      ACCESS_INSPECT, EVALUATION(export_canvas)),
+    ROUTE("GET", "/evaluation/:id/points.csv",      ACCESS_INSPECT, EVALUATION(export_points)),
     ROUTE("GET", "/evaluation/:id/sources.zip",     ACCESS_INSPECT, EVALUATION(sources_zip)),
     ROUTE("GET", "/evaluation/:id/junit.xml",       ACCESS_INSPECT, EVALUATION(export_junit)),
     ROUTE("GET", "/evaluation/:id/gradescope.json", ACCESS_INSPECT, EVALUATION(export_gradescope)),

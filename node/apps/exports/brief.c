@@ -204,6 +204,7 @@ static void put_head(struct writer *self, size_t p)
         buf_puts(self->to, " with extra credit, capped at the maximum");
     }
     owned_buf changes = BUF_INIT;
+    result_put_points(project, &changes);
     result_put_changes(project, self->spec->out_of, "", "", &changes);
     for (const char *line = buf_str(&changes); *line; line += *line == '\n') {
         put_break(self);

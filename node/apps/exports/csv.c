@@ -32,11 +32,18 @@ void csv_plain(struct csv *self, const char *text)
     csv_put_cell(self->to, text, strlen(text), ',', false);
 }
 
+static bool is_formula(const char *text) { return text[0] != '\0' && strchr("=+-@\t", text[0]); }
+
+const char *csv_unguard(const char *text)
+{
+    return text + (text[0] == '\'' && is_formula(text + 1));
+}
+
 void csv_text(struct csv *self, const char *text)
 {
     owned_buf safe = BUF_INIT;
     owned_mem char *plain = plain_text(text);
-    if (plain[0] != '\0' && strchr("=+-@\t", plain[0]))
+    if (is_formula(plain))
         buf_putc(&safe, '\'');
     buf_puts(&safe, plain);
     csv_plain(self, buf_str(&safe));

@@ -17,6 +17,9 @@ struct csv {
  * a formula gets a `'` in front. */
 void csv_text(struct csv *self, const char *text);
 
+/* Returns a cell's text without the `'` that csv_text() has added. Borrows from `text`. */
+const char *csv_unguard(const char *text);
+
 /* Appends a cell with trusted text, such as a number, without guarding against formulas. */
 void csv_plain(struct csv *self, const char *text);
 void csv_count(struct csv *self, uint64_t count);

@@ -5,6 +5,7 @@
 #include "node/apps/exports/gradescope.h"
 #include "node/apps/exports/handlers.h"
 #include "node/apps/exports/junit.h"
+#include "node/apps/exports/points_table.h"
 #include "node/report/matrix_reader.h"
 #include "node/report/writer.h"
 
@@ -56,6 +57,22 @@ static void respond_results(struct reader *reader, struct http_exchange *x)
 static void respond_canvas(struct reader *reader, struct http_exchange *x)
 {
     respond_table(x, &reader->view, NULL, gradebook_canvas);
+}
+
+static void respond_points(struct reader *reader, struct http_exchange *x)
+{
+    struct err err = ERR_INIT;
+    if (criteria_require(reader->view.summary.criteria, &err))
+        http_reply_problem(x, &err);
+    else
+        respond_table(x, &reader->view, NULL, points_table_write);
+}
+
+void export_points(const struct request *request, const struct doc *doc)
+{
+    static const struct reader_kind kind = {.size = sizeof(struct reader),
+                                            .respond = respond_points};
+    reader_start(reader_new(request, doc, &kind));
 }
 
 void export_results(const struct request *request, const struct doc *doc)

@@ -71,7 +71,7 @@ static void put_head(const struct feedback *self, const struct summary_project *
     if (is_masked(self)) {
         buf_puts(to, "The mark and the hidden tests appear when the marks are published.\n");
     } else if (mark_is_known(project)) {
-        buf_puts(to, "Mark: ");
+        buf_puts(to, project->is_tests_only ? "Mark of the tests: " : "Mark: ");
         mark_put(project, self->out_of, '.', to);
         buf_puts(to, " of ");
         mark_put_whole(self->out_of, '.', to);
@@ -91,6 +91,7 @@ static void put_head(const struct feedback *self, const struct summary_project *
     if (!is_masked(self)) {
         if (project->standing.counting == DOC_UNCOUNTED)
             buf_puts(to, "This result does not count for the assignment.\n");
+        result_put_points(project, to);
         result_put_changes(project, self->out_of, "", "\n", to);
         result_put_count(project, "", ".\n", to);
     }

@@ -25,7 +25,7 @@ static const char *explain_mark(const struct summary *summary,
 {
     if (summary->withheld)
         return "no mark: " RESULT_WITHHELD;
-    if (!mark_is_known(project) && !project->is_ungraded)
+    if (!mark_has_nota(project) && !project->is_ungraded)
         return "no mark: the tests have not ended, or the mesh failed";
     return project->message ? visibility_message(summary->grading, AUDIENCE_STUDENT, project)
                             : NULL;
@@ -43,6 +43,7 @@ void gradescope_begin(struct gradescope *self, const struct summary_project *pro
     json_out_key_real(out, "execution_time", (double)project->ms / 1e3, 3);
     owned_buf output = BUF_INIT;
     const char *message = project->adjustment ? NULL : explain_mark(self->scores->summary, project);
+    result_put_points(project, &output);
     result_put_changes(project, self->out_of, "", message ? "\n" : "", &output);
     buf_puts(&output, message ? message : "");
     if (output.len > 0)
@@ -111,6 +112,7 @@ static void put_test(void *state, const struct summary_module *module, const jso
     const char *id = json_in_str(test, "test", module->path);
     char letter = cell_letter(json_in_str(test, "outcome", "error"));
     const struct summary *summary = self->scores->summary;
+    const struct summary_project *project = &summary->projects[module->p];
     const struct credit reported = case_credit_read(test);
     bool is_skip = result_is_lost_skip(self->scores, module, id, &reported, letter);
     if (cell_is_skip(letter) && !is_skip)
@@ -124,7 +126,8 @@ static void put_test(void *state, const struct summary_module *module, const jso
     put_plain(out, "name", json_in_str(test, "title", visibility_plain_id(id)));
     if (json_in_str(test, "number", NULL))
         put_plain(out, "number", json_in_str(test, "number", NULL));
-    if (summary->projects[module->p].has_nota) { /* else Gradescope would add them up to a mark */
+    /* Without a mark, Gradescope would add the scores up to one. */
+    if (project->has_nota && !mark_is_incomplete(project)) {
         put_score(self, "score", module, score.earned);
         put_score(self, "max_score", module, score.points);
     }

@@ -8,7 +8,8 @@
 request_doc_fn check_show;
 
 /* export.c: results in the formats of other tools */
-request_doc_fn export_results, export_moodle, export_canvas, export_junit, export_gradescope;
+request_doc_fn export_results, export_moodle, export_canvas, export_points;
+request_doc_fn export_junit, export_gradescope;
 
 /* feedback_routes.c: feedback for students */
 request_doc_fn feedback_zip, feedback_text;

@@ -219,7 +219,7 @@ void worksheet_fill(struct sheet *sheet, const struct columns *columns,
     for (size_t i = 0; i < disclaimer_count; i++)
         add_warning(&self, disclaimers[i].why);
     for (size_t i = 0; i < summary->warning_count; i++)
-        if (strcmp(summary->warnings[i].kind, REVIEW_OUTDATED) == 0)
+        if (review_owns_warning(summary->warnings[i].kind))
             add_warning(&self, summary->warnings[i].why);
     warn_of_ids(&self);
     warn_of_names(&self);

@@ -80,7 +80,8 @@ def test_every_output_has_the_mark_of_the_row(school: Node) -> None:
     course.change(published=True)
     page, document = course.get("/attempts", "Ana"), course.get(f"/evaluation/{second}", "Ana")
     check(described(), {"$ref": "#/StudentPage"}, page)
-    reasons = ["Handed in 1 day late, which costs 2.00.", "The mark was adjusted from 8.00: Neat"]
+    reasons = ["Handed in 1 day late; nothing is deducted from an adjusted mark.",
+               "The mark was adjusted from 8.00: Neat"]
     assert [page[key] for key in ("mark", "tests_mark", "adjusted", "mark_reasons")] == [12.5, 10, True, reasons]
     assert [document["projects"]["Ana"][key] for key in ("mark", "nota", "deducted")] == [12.5, 8, 2]
     assert f"Mark: 12.50 of 20\n{' '.join(reasons)}\n" in feedback(course, second)

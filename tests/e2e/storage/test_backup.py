@@ -39,7 +39,11 @@ def test_a_mesh_from_its_backup(tmp_path: Path) -> None:
         done = first.submit(a_class())
         mesh.wait_same(done, 120)
         assert second.request("PUT", f"/evaluation/{done}/marks/ada", b'{"mark": 18, "comment": "why"}').status == 200
-        first.wait_until(lambda: "mark" in first.evaluation(done)["projects"]["ada"], "the adjustment to come")
+        criteria = b'{"criteria": [{"name": "tests", "max": 3}, {"name": "style", "max": 1}]}'
+        assert second.request("PUT", f"/evaluation/{done}/criteria", criteria).status == 200
+        assert second.request("PUT", f"/evaluation/{done}/points/alan", b'{"points": {"style": 0}}').status == 200
+        first.wait_until(lambda: [project.get("mark") for project in first.evaluation(done)["projects"].values()]
+                         == [18, 15], "the adjustment and the points to come")
         before = first.evaluation(done)
         mesh.wait(lambda: ": 0 new files" in save(first, folder), "once more costs nothing", 30)
         running = second.submit(a_class(4))

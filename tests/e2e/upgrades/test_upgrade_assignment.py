@@ -106,6 +106,26 @@ def check_new_edits_are_refused(course: Course, old: Node) -> None:
     assert [course.read()[key] for key in ("attempt_rules", "closes", "attempts")] == [1, None, 0]
 
 
+@pytest.fixture(name="last_program")
+def fixture_last_program() -> str:
+    try:
+        return released.program(released.V0_7)
+    except released.NoHistory as why:
+        pytest.skip(str(why))
+
+
+def test_criteria_are_refused_beside_the_last_release(last_program: str, tmp_path: Path) -> None:
+    with mesh_with_tokens(tmp_path, 2) as mesh:
+        old, new = mesh.nodes
+        old.program = last_program
+        mesh.start()
+        course = start_course(new)
+        body = {"criteria": [{"name": "tests", "max": 1}, {"name": "style", "max": 1}]}
+        refusal = course.ask("PUT", f"/evaluation/{course.id}/criteria", body).json()
+        assert refusal["code"] == "mesh-upgrading" and old.home in refusal["detail"]
+        assert "criteria" not in course.read()
+
+
 def check_both_run_modules(mesh: Mesh, receiver: Node) -> None:
     """Each node has one slot, so two modules that run at the same time run on both."""
     gate = Gate()

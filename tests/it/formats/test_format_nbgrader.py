@@ -25,7 +25,8 @@ def test_the_survey(surveyed: formats.Surveyed) -> None:
         "hw1.ipynb::test_mean (visible part)": 0, "hw1.ipynb::test_draw": 1000, "hw1.ipynb::test_clip": 2500,
         ".hidden/hw1.ipynb::test_mean": 2000}
     assert surveyed.report["warnings"] == [
-        "tests/hw1.ipynb: 4 points are graded manually, and are not part of the marks: why, style"]
+        "tests/hw1.ipynb: 4 points are graded manually, and are not part of the marks: why, style; "
+        "to give them by hand, use `testmesh criteria`"]
     assert surveyed.solution == {"hw1.ipynb": ipynb.SOURCE["hw1.ipynb"].encode()}
     assert not any(b"SECRET_solution" in content for content in surveyed.tests.values())
 

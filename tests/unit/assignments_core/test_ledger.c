@@ -135,7 +135,7 @@ static void new_tests_take_the_marks_away_until_the_attempts_have_run_again(void
     LEDGER(again, course, first, extra, run(&course, 10, MARKING_MARKED, 8));
     assert_false(ledger_is_due(&again.rows[0].attempts[0], UINT64_MAX));
     assert_int_equal(again.rows[0].counted->mark_e5, 8 * POINT);
-    assert_int_equal(again.rows[0].previous_e5, 20 * POINT);
+    assert_int_equal(again.rows[0].previous->previous->nota_e5, 20 * POINT);
     assert_int_equal(again.pending, 0);
 }
 

@@ -92,8 +92,8 @@ static void the_best_attempt_is_secret_until_published(void **unused)
         const struct doc run = {.id = term.runs[i].id, .req = &req};
         const struct gaps_attempt early = standing_of_run(&term.ledger, &run, AUDIENCE_EARLY);
         const struct gaps_attempt late = standing_of_run(&term.ledger, &run, AUDIENCE_PUBLISHED);
-        assert_false(early.counting != DOC_COUNTED || early.has_review);
-        assert_int_equal(late.has_review, i == 0);
+        assert_false(early.counting != DOC_COUNTED || early.review == GAPS_REVIEW);
+        assert_int_equal(late.review == GAPS_REVIEW, i == 0);
         assert_int_equal(late.counting, i == 1 ? DOC_UNCOUNTED : DOC_COUNTED);
     }
 }

@@ -1,0 +1,69 @@
+/* points: the points and comments that the staff give to a project for its criteria (criteria.h).
+ * The review stores one fact for each project and criterion, so two people who mark different
+ * criteria at once lose nothing, and a removed criterion keeps its points. Values named `_e5` are
+ * in 1/100,000 of a point. Pure. */
+#ifndef NODE_MARKS_POINTS_H
+#define NODE_MARKS_POINTS_H
+
+#include "node/marks/criteria.h"
+#include "node/score/summary.h"
+
+/* For one criterion. All zero if nothing was ever stored, as for "tests". */
+struct points {
+    bool is_given;
+    uint32_t e5;
+    uint64_t attempt_ms; /* identifies the attempt that was marked; 0 for none */
+    uint64_t at_ms;      /* the wall time of the last change */
+    char *comment;       /* owned, or NULL; students read it */
+    char *by;            /* owned; NULL for an anonymous request */
+};
+
+/* Returns an owned array with an item for each criterion. Free it with points_free(). */
+struct points *points_find(const struct doc *review, const struct criteria *criteria,
+                           const char *project);
+void points_free(struct points *all, const struct criteria *criteria); /* NULL is fine */
+
+/* ---- a project with criteria ----------------------------------------------------------------- */
+
+enum points_flaw {
+    POINTS_EMPTY,         /* so the mark is incomplete */
+    POINTS_OTHER_ATTEMPT, /* given for an attempt other than the one that counts */
+    POINTS_ABOVE_MAXIMUM, /* which was lowered afterwards */
+};
+
+/* Says whether any criterion of the project has this flaw; false without criteria. Appends their
+ * names, with commas, unless `names` is NULL. */
+bool points_have_flaw(const struct summary_project *project, enum points_flaw flaw,
+                      struct buf *names);
+
+/* Appends the warning about a flaw other than POINTS_EMPTY, which continues "NAME: ". Returns
+ * false, and appends nothing, if the project lacks the flaw or has an adjustment. */
+bool points_put_warning(const struct summary_project *project, enum points_flaw flaw,
+                        struct buf *to);
+
+/* Appends the warning that `count` marks are incomplete. */
+void points_put_incomplete(size_t count, struct buf *to);
+
+/* Gets the points of the criterion with this index. Those of "tests" follow from the automatic mark
+ * before lateness. Returns false if there are none. */
+bool points_get(const struct summary_project *project, size_t index, uint64_t *out_e5);
+
+/* Writes the field "criteria" of an open object: each criterion with the project's points. */
+void points_put(const struct summary_project *project, bool is_student, struct json_out *out);
+
+/* ---- changing points ------------------------------------------------------------------------- */
+
+struct points_edit {
+    const struct doc *review; /* or NULL */
+    const struct criteria *criteria;
+    const char *by; /* or NULL */
+    uint64_t now_ms;
+    bool skips_unchanged; /* values that are stored already keep their author, time and attempt */
+};
+
+/* Adds the facts for a request, {"points": {"style": 3}, "comments": {"style": "…"}}, in which null
+ * or "" clears a value. Errors: ERR_UNPROCESSABLE bad-points; `out` may then have some facts. */
+int points_change(const struct points_edit *edit, const char *project, uint64_t attempt_ms,
+                  const json_t *request, struct review_change *out, struct err *err) ERR_CHECKED;
+
+#endif
