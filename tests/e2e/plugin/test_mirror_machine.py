@@ -190,6 +190,7 @@ def test_a_local_skip_for_another_reason_warns(node: Node, caller: Caller, tmp_p
              "def test_other(): pytest.skip('late' if SEEN else 'early')\n"
              "def test_same(tmp_path): pytest.skip(f'no {__file__} in {tmp_path}')\n"
              "def test_home(tmp_path): pytest.skip(f'nothing in {tmp_path.home()}')\n"
+             "def test_folder(): pytest.skip('nothing in ' + ('/tmp/pytest-0/a' if SEEN else '/var/a'))\n"
              "def test_bare(): pytest.skip()\n")
     done = Checkout(caller, node, tmp_path, {"test_it.py": tests}).compare()
     assert re.search(r"warning: .* another reason, .* mesh_local: test_it.py::test_other\n", done.stdout), done.stdout

@@ -35,7 +35,7 @@ Pair = tuple[pytest.Item, Optional[Record]]  # a test with its result from the m
 MARKER = "mesh_local"
 MARKED = f"it has the marker {MARKER}"
 LONE = "it skipped itself on the mesh"
-ABSOLUTE_PATH = re.compile(r"""(?<![^\s'"(=])(/|[A-Z]:\\)\S*""")
+ABSOLUTE_PATH = re.compile(r"""(?<![^\s'"(=])(/|[A-Z]:\\|\.\.\.)\S*""")  # also as shorten_reason() abbreviates it
 REASON_MAX, REASONS_MAX = 200, 10  # characters of the reason for a skip, and reasons in a note
 NOTABLE_S, NOTABLE_SHARE = 1, 0.1  # of the time that tests take here
 ADVICE_S, ADVICE_SHARE = 10, 0.5  # the length of a run, and its local part, above which workers are advised
