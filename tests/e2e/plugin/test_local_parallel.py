@@ -137,6 +137,22 @@ def test_3(): open("prices.csv").close(); note(__name__); assert seen == [1, 2]
     assert project.workers() == {"c": "gw0"} and "3 here, 2 refused" in text, text
 
 
+def test_later_workers_share_no_temporary_folder_with_the_first(make: Make) -> None:
+    """The fixture follows the recipe in the manual of pytest-xdist for data that one worker makes for all."""
+    test = "@local\ndef test_it(model): note(__name__); assert model.exists()\n"
+    project = make({"test_a.py": HEAD + test, "test_b.py": HEAD + test + "def test_ok(): pass\n", "conftest.py": """
+import pathlib, pytest
+@pytest.fixture(scope="session")
+def model(tmp_path_factory):
+    shared = tmp_path_factory.getbasetemp().parent / "model.txt"
+    if not shared.exists():
+        shared.write_text(str(tmp_path_factory.mktemp("model")))
+    return pathlib.Path(shared.read_text())
+"""})
+    assert "3 passed" in project.run("-n2")
+    assert len({pid for *_, pid in project.lines()}) == 2
+
+
 def test_ids_may_differ_between_processes(make: Make) -> None:
     project = make({"test_a.py": MARKED + """
 @pytest.mark.parametrize("word", set("abcdefgh"))
@@ -185,6 +201,26 @@ def test_a_crash_fails_one_test(make: Make) -> None:
     assert "1 failed, 1 passed" in project.run("-n1", "--max-worker-restart=0", code=1)
     write(project.folder, {"conftest.py": "import os\nassert 'PYTEST_XDIST_WORKER' not in os.environ, 'no worker'\n"})
     assert re.search("(?s)the local worker gw0 has failed.*no worker", project.run("-n1", code=3))
+
+
+def test_the_hooks_of_xdist_follow_the_workers_and_may_repeat_a_crashed_test(make: Make) -> None:
+    project = make({"conftest.py": HEAD + """
+def pytest_testnodeready(node): note("ready-" + node.workerinfo["id"])
+def pytest_xdist_node_collection_finished(ids): note(len(ids))
+def pytest_handlecrashitem(crashitem, report, sched):
+    assert sched.config.option.mesh_local_parallel
+    sched.mark_test_pending(crashitem)
+    report.outcome = "rerun"
+def pytest_report_teststatus(report): return ("rerun", "R", "RERUN") if report.outcome == "rerun" else None
+""", "test_a.py": MARKED + """
+def test_1(worker_id): note("first"); worker_id == "gw0" and os._exit(1)
+def test_2(): note("second")
+"""})
+    text = project.run("-n1")
+    assert "2 passed, 1 rerun" in text and "2 here" in text, text
+    assert [line[0] for line in project.lines()] == "ready-gw0 2 first ready-gw1 2 first second".split()
+    write(project.folder, {"test_a.py": MARKED + "def test_1(): os._exit(1)\n"})
+    assert "5 rerun" in project.run("-n1", code=1)
 
 
 @pytest.mark.parametrize("body, words, code, totals", [

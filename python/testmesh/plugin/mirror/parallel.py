@@ -134,8 +134,9 @@ class Parallel:
         items = [item for unit in units for item in unit]
         tests = [(str(item.path), tuple(identity))
                  for item, identity in zip(items, self.census.identify(items, self.top))]
+        orders = {"tests": tests, "top": self.top, "is_second": self.has_started}
         self.has_started = True
-        self.pool = Pool(self.session, units, {"tests": tests, "top": self.top}, self.variables)
+        self.pool = Pool(self.session, units, orders, self.variables)
         self.pool.start(self.count)
         return self.pool
 

@@ -2,7 +2,8 @@
 
 xdist's NodeManager starts the workers and delivers their events. Its DSession and schedulers are not used: they take
 over the session, need equal ids in all workers, and cannot keep single modules whole. A thread hands out the tests, so
-that they go on while the main thread waits for the mesh. Only the main thread reports. worker.py is the other side.
+that they go on while the main thread waits for the mesh. It also calls xdist's hooks for a worker's start and crash.
+Only the main thread reports. worker.py is the other side.
 """
 
 from __future__ import annotations
@@ -23,6 +24,7 @@ from testmesh.plugin.mirror.worker import KEY
 
 SHARES = 4  # A worker takes this fraction of its part of the remaining tests. Neighbours often share a fixture.
 AHEAD = 2  # A worker begins a test only when it knows the next one, or that there is none.
+RESTARTS = 4  # for each worker of -n, as in xdist, unless --max-worker-restart is given
 
 
 @dataclass
@@ -49,8 +51,8 @@ def describe_coverage(config: pytest.Config) -> dict[str, Any] | None:
 class Pool:
     """Call start(), then report(), and close() in any case.
 
-    Each of the `units` runs on one worker, in order. `orders` has the keys "tests" and "top" for the workers, with a
-    row for each test of the units. `variables` is the workers' environment."""
+    Each of the `units` runs on one worker, in order. `orders` is for the workers, and has the keys "top",
+    "is_second" and "tests", with a row for each test of the units. `variables` is the workers' environment."""
 
     def __init__(self, session: pytest.Session, units: list[list[pytest.Item]], orders: dict[str, Any],
                  variables: dict[str, str]) -> None:
@@ -67,12 +69,15 @@ class Pool:
         self.has_ended = True  # nothing more will come from `finished`
         self.downs: list[tuple[Any, Any]] = []  # the ended workers with their errors, until plugins are told
         self.warnings: list[dict[str, Any]] = []  # arguments of pytest_warning_recorded()
-        self.failures = self.crashes = 0
+        self.failures = self.crashes = self.crashes_max = 0
+        self.repeats_crashed = False  # a plugin wants the test of the latest crash to run again
         self.is_stopped = self.is_aborted = False
         self.error: BaseException | None = None  # ends the session after the last report
 
     def start(self, count: int) -> None:
         """Starts at most `count` workers."""
+        limit = self.config.option.maxworkerrestart
+        self.crashes_max = count * RESTARTS if limit is None else int(limit)
         specs = ["popen"] * min(count, len(self.units))
         self.manager = importlib.import_module("xdist.workermanage").NodeManager(self.config, specs)
         self.config.pluginmanager.register(self)
@@ -149,7 +154,9 @@ class Pool:
         turn = self.turns[node]
         if name == "workerready":
             node.workerinfo = {**event["workerinfo"], "id": node.gateway.id, "spec": node.gateway.spec}
+            self.config.hook.pytest_testnodeready(node=node)
         elif name == "collectionfinish":
+            self.config.hook.pytest_xdist_node_collection_finished(node=node, ids=event["ids"])
             turn.has_collected = True
             self._feed(node)
         elif name == "testreport":
@@ -192,8 +199,12 @@ class Pool:
         elif turn.taken and not self.is_stopped:
             self._fail(node, f"it ended with status {node.workeroutput['exitstatus']} before its last test")
 
+    def mark_test_pending(self, nodeid: str) -> None:
+        """The method of xdist's schedulers with which pytest_handlecrashitem() repeats the crashed test."""
+        self.repeats_crashed = True
+
     def _replace(self, node: Any, turn: Turn, error: object) -> None:
-        """As in xdist, a crash fails the current test, and a new worker runs the rest."""
+        """As in xdist, a crash fails the current test unless a plugin repeats it, and a new worker runs the rest."""
         self.downs.append((node, error))
         if not turn.sent:
             self._fail(node, error)
@@ -201,17 +212,20 @@ class Pool:
         item = self.items[turn.taken[0]]
         text = f"worker {node.gateway.id!r} crashed while running {item.nodeid!r}"
         turn.reports.append(pytest.TestReport(item.nodeid, item.location, {}, "failed", text, "call"))
-        self._finish_test(node, turn)
+        self.repeats_crashed = False
+        self.config.hook.pytest_handlecrashitem(crashitem=item.nodeid, report=turn.reports[-1], sched=self)
         self.crashes += 1
-        limit = self.config.option.maxworkerrestart
-        if limit is not None and self.crashes > int(limit):
-            self.stop(self.session.Failed(f"more workers have crashed than --max-worker-restart={limit} allows"))
+        if self.crashes > self.crashes_max:
+            self.stop(self.session.Failed(
+                f"more workers have crashed than --max-worker-restart={self.crashes_max} allows"))
+        if self.is_stopped or not self.repeats_crashed:
+            self._finish_test(node, turn)
         if not self.is_stopped and (turn.taken or self.units):
             node.gateway.spec.id = None
             self.manager.group.allocate_id(node.gateway.spec)
             with self._as_at_start():
                 new = self.manager.setup_node(node.gateway.spec, self.events.put)
-            self.turns[new] = Turn(turn.taken or deque(self._take()))
+            self.turns[new] = Turn(turn.taken or deque(self._take()), reports=turn.reports)
 
     def _wait(self) -> Iterator[tuple[Any, ...]]:
         while not self.has_ended:

@@ -17,6 +17,7 @@ from testmesh.plugin.mirror.identity import CaseCounter, Identity
 from testmesh.plugin.replay import find_again
 
 KEY = "testmesh"  # in `workerinput` and `workeroutput`
+SECOND_FOLDER = "later"  # in the caller's temporary folder, for the workers that start after the mesh
 
 
 class Uncollected(pytest.Item):
@@ -50,6 +51,11 @@ class Worker:
         self.orders = self.config.workerinput.pop(KEY)
         self.config.workeroutput[KEY] = self.output
         self.config.option.loadgroup = False  # it would append the group to the ids
+        if self.orders["is_second"] and self.config.option.basetemp:
+            # Fixtures share data through the parent folder, and the first pool's data is no longer valid.
+            usual = Path(self.config.option.basetemp)
+            (usual.parent / SECOND_FOLDER).mkdir(exist_ok=True)
+            self.config.option.basetemp = str(usual.parent / SECOND_FOLDER / usual.name)
         if self.orders["coverage"]:
             measure = importlib.import_module("coverage").Coverage
             if not measure.current():  # coverage.py may be set up to measure subprocesses itself
