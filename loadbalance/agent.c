@@ -364,6 +364,9 @@ static void take_event(struct agent *self, const struct agent_event *event, stru
     case AGENT_WANTS_SLOT:
         agent_on_wants_slot(self, event, out);
         break;
+    case AGENT_PREPARES:
+        agent_on_prepares(self, event);
+        break;
     case AGENT_BEGUN:
         agent_on_begun(self, event);
         break;

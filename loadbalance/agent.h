@@ -30,7 +30,9 @@
  *
  * A CHORE is prepared without a slot until it asks for one (AGENT_WANTS_SLOT). Chores may wait for
  * minutes, so an evaluation that has none here may begin one beyond `agent_config.chores`, up to
- * AGENT_CHORES_MAX in all. The submitter with the fewest chores goes first.
+ * AGENT_CHORES_MAX in all, which are shared as proto/base/places.h says. Chores that wait for an
+ * environment do not count towards that, but only towards AGENT_CHORES_EACH. The submitter with the
+ * fewest chores goes first.
  *
  * Give it an OFFER, or the WORK that is rumored of one, only when this node's store has the
  * evaluation's request; else read it from the leader first.
@@ -46,6 +48,7 @@
 
 #define AGENT_SLOTS_MAX     512
 #define AGENT_CHORES_MAX    16
+#define AGENT_CHORES_EACH   64 /* of one submitter: each has its project unpacked on the disk */
 #define AGENT_BEAT_MS       2000
 #define AGENT_RESEND_MS     1000
 #define AGENT_CLAIM_MS      250 /* before a claim that had no answer, or got nothing, is repeated … */
@@ -71,6 +74,7 @@ enum agent_event_kind {
                       an OFFER, with `peers`: the mesh's size */
     AGENT_READY,   /* eval, p, is_ready: without a chore: found ready, or no longer ready */
     AGENT_WANTS_SLOT, /* work: a chore that asks for a slot, or a module whose session yields */
+    AGENT_PREPARES,   /* work, step: a chore has reached that step */
     AGENT_BEGUN,      /* work: the tests of a module have begun to run */
     AGENT_WAITS,      /* work: it waits for its turn again, as if it had not begun */
     AGENT_FREED,      /* work: its slot is free; a module's record is on the way to the disk, or a
@@ -97,6 +101,7 @@ struct agent_event {
     bool is_link;       /* the submitter is a student's link */
     uint32_t p;
     bool is_ready;
+    enum work_step step;
     struct work work;
     struct work_ending ending;
     const struct wire_msg *msg; /* borrowed for the step */

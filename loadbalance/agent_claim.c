@@ -1,6 +1,7 @@
 /* What the agent asks for, and what starts. */
 #include "loadbalance/agent_inner.h"
 #include "proto/base/mem.h"
+#include "proto/base/places.h"
 
 #include <string.h>
 
@@ -268,8 +269,12 @@ static struct agent_eval *fairest(const struct agent *self, uint64_t now_ms)
 static bool has_room_for_chore(const struct agent *self, const struct agent_eval *eval,
                                uint32_t used)
 {
+    const struct agent_party *party = eval->party;
+    enum places_turn turn =
+        places_turn(AGENT_CHORES_MAX, used - self->installing, party->id, party->chores > 0);
     return used < self->config.chores ||
-           (used < AGENT_CHORES_MAX && eval->chores + eval->wanted_chores == 0 &&
+           (turn != PLACES_WAIT && party->chores < AGENT_CHORES_EACH &&
+            eval->chores + eval->wanted_chores == 0 &&
             !BALANCE_BREAKS(self, BALANCE_NO_EXTRA_CHORE));
 }
 
@@ -378,8 +383,6 @@ void agent_claim_more(struct agent *self, uint64_t now_ms, struct agent_out *out
     bool wants = false;
     self->kept_ms = 0;
     uint32_t left = free_slots(self);
-    if (left == 0 && !fairest_for_chores(self, self->chores + self->claimed_chores, now_ms))
-        return;
     agent_sum_up(self);
     for (; left > 0; left--) {
         struct agent_eval *eval = fairest(self, now_ms);

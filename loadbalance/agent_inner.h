@@ -34,6 +34,7 @@ struct agent_entry {
     bool had_turn;   /* it has begun, though it may wait again */
     bool is_charged; /* to `served` of its evaluation and submitter */
     bool wants_slot; /* a chore */
+    bool installs;   /* a chore that waits for an environment */
     bool is_stopped;
     bool has_result;
     struct work_ending ending;           /* its result */
@@ -138,6 +139,7 @@ struct agent {
     uint32_t busy;     /* with spares */
     uint32_t yielded; /* sessions that wait to resume */
     uint32_t chores;  /* in work */
+    uint32_t installing; /* of these, those that wait for an environment */
     uint32_t wanting; /* chores that wait for a slot */
     uint32_t unbegun; /* modules in slots */
     uint32_t session; /* the last that came */
@@ -229,6 +231,9 @@ uint64_t agent_claim_deadline(const struct agent *self);
 /* Gives a free slot to a chore that wants one, or to the session that begins with a waiting module. */
 void agent_start_in(struct agent *self, struct agent_entry *entry, uint32_t slot,
                     struct agent_out *out);
+
+/* Takes AGENT_PREPARES. */
+void agent_on_prepares(struct agent *self, const struct agent_event *event);
 
 /* Claims the evaluation's `wanted` slots and `wanted_chores`. */
 void agent_send_claim(struct agent *self, struct agent_eval *eval, uint64_t now_ms,

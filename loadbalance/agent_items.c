@@ -146,8 +146,19 @@ static void count(struct agent *self, struct agent_entry *entry, int sign)
     uint32_t one = (uint32_t)sign;
     if (entry->phase == WORK_PREPARING) {
         self->chores += one;
+        self->installing += entry->installs ? one : 0;
         entry->eval->chores += one;
     }
+}
+
+void agent_on_prepares(struct agent *self, const struct agent_event *event)
+{
+    struct agent_entry *entry = agent_entry_find(self, &event->work);
+    if (!entry)
+        return;
+    count(self, entry, -1);
+    entry->installs = event->step == WORK_INSTALLING || event->step == WORK_AWAITING_INSTALLER;
+    count(self, entry, 1);
 }
 
 static void link_in(struct agent *self, struct agent_entry *entry)

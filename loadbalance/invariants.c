@@ -198,12 +198,13 @@ static size_t check_slots(const struct agent *self, uint32_t begin, uint32_t end
 /* `busy <= slot_count` is no invariant: running modules go on when the number of slots shrinks. */
 static void check_entries(const struct agent *self, const char **first)
 {
-    size_t waiting = 0, ended = 0, chores = 0, wanting = 0, in_slots = 0;
+    size_t waiting = 0, ended = 0, chores = 0, installing = 0, wanting = 0, in_slots = 0;
     for (size_t i = 0; i < self->entry_count; i++) {
         const struct agent_entry *entry = self->entries[i];
         waiting += entry->phase == WORK_WAITING;
         ended += entry->has_result;
         chores += entry->phase == WORK_PREPARING;
+        installing += entry->phase == WORK_PREPARING && entry->installs;
         wanting += entry->wants_slot;
         in_slots += entry->slot != AGENT_NO_SLOT;
     }
@@ -211,7 +212,8 @@ static void check_entries(const struct agent *self, const char **first)
     require(first,
             self->waiting.count == waiting && self->ended.count == ended &&
                 waiting + self->active.count + ended == self->entry_count &&
-                self->chores == chores && self->wanting == wanting,
+                self->chores == chores && self->installing == installing &&
+                self->wanting == wanting,
             "the agent miscounts its attempts");
 
     /* Sessions that have yielded their slot are parked behind the real slots. */

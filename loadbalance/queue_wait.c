@@ -85,8 +85,8 @@ void queue_review_waits(struct queue *self)
         self->evals[i]->awaited = WORK_NO_STEP;
     for (size_t i = 0; i < self->peer_count; i++) {
         for (const struct queue_run *run = self->peers[i]->first; run; run = run->next) {
-            if (run->step == WORK_AWAITING_INSTALLER)
-                run->eval->awaited = WORK_AWAITING_INSTALLER;
+            if (run->step == WORK_AWAITING_INSTALLER || run->step == WORK_AWAITING_CHORE)
+                run->eval->awaited = run->step;
             else if (is_at_work(run))
                 run->eval->active_ms = self->tick_ms;
         }

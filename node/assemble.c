@@ -9,6 +9,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
+#include "proto/base/places.h"
 #include "runner/child/cgroup.h"
 #include "runner/child/forkserver.h"
 #include "runner/child/orphans.h"
@@ -32,7 +33,7 @@
 #define ORPHANS_MS 1000 /* the longest wait for killed sandboxes when the node stops */
 
 #define PREPARE_AT_ONCE 4
-#define PREPARE_SLOTS   (PREPARE_AT_ONCE + 1)
+#define PREPARE_SLOTS   (PREPARE_AT_ONCE + PLACES_FURTHER + 1)
 #define PREPARE_BEGUN   8 /* see AGENT_CHORES_MAX for further ones */
 
 /* ---- what the machine has -------------------------------------------------------------------- */

@@ -161,7 +161,7 @@ static const struct opt_row rows[] = {
     {ROW("git-bytes", "GIT_BYTES", OPT_BYTES, git_bytes), .min = 64 * KIB, .max = TIB,
      .fallback = "512M", .help = "Maximum download size of one repository"},
     {ROW("git-at-once", "GIT_AT_ONCE", OPT_INT, git_at_once), .min = 1, .max = 64, .fallback = "4",
-     .help = "Number of repositories that are cloned at the same time"},
+     .help = "Number of repositories that are cloned at the same time, plus one for a user who has none"},
 
     {ROW("index-host", "INDEX_HOST", OPT_LIST, index_host), .section = "Environments",
      .metavar = "HOST[:PORT]",

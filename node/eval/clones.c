@@ -4,6 +4,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
+#include "proto/base/places.h"
 #include "runner/git/reason.h"
 #include "runner/intake/layout/documents.h"
 
@@ -43,6 +44,8 @@ struct clone {
 /* Those of one evaluation, in the order asked for. */
 struct group {
     uint64_t eval;
+    uint64_t submitter; /* as in places_turn() */
+    unsigned running;
     struct clone *clones;
     struct group *next;
 };
@@ -74,6 +77,12 @@ static struct clone **clone_at(struct group *self, uint32_t p)
     while (*at && (*at)->work.p != p)
         at = &(*at)->next;
     return at;
+}
+
+static void count_running(const struct clone *self, int change)
+{
+    self->owner->running += (unsigned)change;
+    (*group_at(self->owner, self->work.eval))->running += (unsigned)change;
 }
 
 static void clone_free(struct clone *self)
@@ -214,7 +223,7 @@ static void on_fetched(void *arg, struct intake_result *result, const struct fet
     git_url_put(&self->url, &source);
     self->fetch = NULL;
     self->state = CLONE_OVER;
-    owner->running--;
+    count_running(self, -1);
     kick(owner);
     if (!result && facts->retry_after_s > 0 && pause_host(self, facts->retry_after_s))
         return;
@@ -295,7 +304,7 @@ static int fetch_or_pause(struct clone *self, const char *token, struct err *err
     if (!self->fetch)
         return err->code;
     self->state = CLONE_FETCHING;
-    owner->running++;
+    count_running(self, 1);
     return 0;
 }
 
@@ -375,29 +384,45 @@ static struct clone *find_state(const struct group *self, enum clone_state state
     return at;
 }
 
-/* The first goes to the end. */
-static void rotate(struct clones *self)
+static void move_to_end(struct clones *self, struct group *group)
 {
-    struct group *first = self->groups;
-    struct group **at = &self->groups;
-    *at = first->next;
+    struct group **at = group_at(self, group->eval);
+    *at = group->next;
     while (*at)
         at = &(*at)->next;
-    first->next = NULL;
-    *at = first;
+    group->next = NULL;
+    *at = group;
+}
+
+static bool has_running_clone(const struct clones *self, uint64_t submitter)
+{
+    for (const struct group *at = self->groups; at; at = at->next)
+        if (at->submitter == submitter && at->running > 0)
+            return true;
+    return false;
+}
+
+/* Returns the evaluation that may start a clone now, or NULL. */
+static struct group *choose_group(const struct clones *self)
+{
+    struct group *best = NULL;
+    enum places_turn best_turn = PLACES_WAIT;
+    for (struct group *at = self->groups; at && best_turn != PLACES_FIRST; at = at->next) {
+        enum places_turn turn = places_turn(self->config.at_once, self->running, at->submitter,
+                                            has_running_clone(self, at->submitter));
+        if (turn > best_turn && find_state(at, CLONE_WAITING)) {
+            best = at;
+            best_turn = turn;
+        }
+    }
+    return best;
 }
 
 static void start_some(struct clones *self)
 {
-    size_t idle = 0, count = 0;
-    for (const struct group *at = self->groups; at; at = at->next)
-        count++;
-    while (idle < count && self->running < self->config.at_once) {
-        struct clone *next = find_state(self->groups, CLONE_WAITING);
-        if (next)
-            start(next);
-        idle = next ? 0 : idle + 1;
-        rotate(self);
+    for (struct group *group; (group = choose_group(self));) {
+        start(find_state(group, CLONE_WAITING));
+        move_to_end(self, group);
     }
 }
 
@@ -428,6 +453,8 @@ void clones_start(struct clones *self, const struct work *work)
     if (!*group) {
         *group = mem_new(sizeof **group);
         (*group)->eval = work->eval;
+        const struct doc *doc = store_find(self->config.secrets.store, work->eval, NULL);
+        (*group)->submitter = doc && doc->req ? doc->req->who : 0;
     }
     struct clone **at = clone_at(*group, work->p);
     if (!*at) {
@@ -444,12 +471,12 @@ void clones_start(struct clones *self, const struct work *work)
 static void stop(struct clone *self)
 {
     struct clones *owner = self->owner;
-    unlink_clone(self);
     if (self->state == CLONE_FETCHING) {
         fetch_cancel(self->fetch);
-        owner->running--;
+        count_running(self, -1);
         kick(owner);
     }
+    unlink_clone(self);
     self->owner = NULL;
     if (self->state != CLONE_ADOPTING)
         clear_up(self);

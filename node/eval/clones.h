@@ -1,7 +1,7 @@
 /* clones: gets repositories of evaluations that this node leads, a few at a time.
  *
- * One child each (runner/git/fetch.h). The limit of how many is the node's; evaluations take turns,
- * so that a request of hundreds does not keep a small one waiting. What is wrong with one
+ * One child each (runner/git/fetch.h). Users share the node's places by proto/base/places.h, and
+ * evaluations take turns, so that hundreds do not keep a small one waiting. What is wrong with one
  * repository is a failure of that project alone. What comes of it is handed over as a delta of one
  * source, its bundle among this store's blobs; it counts when the mesh has made it durable.
  *

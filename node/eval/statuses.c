@@ -4,6 +4,7 @@
 #include "proto/base/hash.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
+#include "proto/base/places.h"
 #include "proto/base/wipe.h"
 
 #include <event2/event.h>
@@ -12,6 +13,7 @@
 
 #define TIMEOUT_MS    10000   /* GitHub itself gives up then */
 #define LIFE_MS       3600000 /* then nobody wants to know it any more */
+#define PLACES        (STATUSES_AT_ONCE + PLACES_FURTHER)
 #define TRIES_MAX     9
 #define BACK_OFF_MS   1000 /* the first; each one is twice as long as the one before */
 #define LOG_DROPS_PER 1000 /* one line for so many */
@@ -27,7 +29,8 @@ struct item {
     struct statuses *owner;
     struct item *next;
     uint64_t key; /* of the repository, the commit and the name */
-    uint64_t pause_key;
+    uint64_t pause_key; /* of the host and the token */
+    uint64_t submitter;
     struct status_base base;
     char *path;
     char commit[GIT_OID_HEX];
@@ -44,7 +47,7 @@ struct statuses {
     struct statuses_config config;
     struct item *items; /* in the order told */
     size_t count;
-    struct item *running[STATUSES_AT_ONCE]; /* NULL: free */
+    struct item *running[PLACES]; /* NULL: free */
     struct token *tokens;
     struct event *turn;
     uint64_t sent, failed, dropped;
@@ -86,7 +89,7 @@ static void token_drop(struct statuses *self, struct token *token)
 /* Where an item is among those that are under way; NULL: a free place. NULL where there is none. */
 static struct item **find_place(struct statuses *self, const struct item *item)
 {
-    for (size_t i = 0; i < STATUSES_AT_ONCE; i++)
+    for (size_t i = 0; i < PLACES; i++)
         if (self->running[i] == item)
             return &self->running[i];
     return NULL;
@@ -128,6 +131,7 @@ static struct item *item_new(struct statuses *self, const struct status_spec *sp
     struct buf body = BUF_INIT;
     item->owner = self;
     item->state = spec->state;
+    item->submitter = spec->submitter;
     item->path = mem_strdup(spec->url->path);
     memcpy(item->commit, spec->commit, strnlen(spec->commit, sizeof item->commit - 1));
     status_base_find(&item->base, spec->url, self->config.apis, self->config.api_count);
@@ -227,12 +231,17 @@ static bool is_behind_another(const struct statuses *self, const struct item *it
     return false;
 }
 
-static bool is_host_busy(const struct statuses *self, const struct item *item)
+/* GitHub wants the requests with one token one after the other. */
+static bool may_start(const struct statuses *self, const struct item *item)
 {
-    unsigned running = 0;
-    for (size_t i = 0; i < STATUSES_AT_ONCE; i++)
-        running += self->running[i] && strcmp(self->running[i]->base.url, item->base.url) == 0;
-    return running >= STATUSES_OF_HOST;
+    bool holds_any = false;
+    for (size_t i = 0; i < PLACES; i++) {
+        if (self->running[i] && self->running[i]->pause_key == item->pause_key)
+            return false;
+        holds_any |= self->running[i] && self->running[i]->submitter == item->submitter;
+    }
+    return places_turn(STATUSES_AT_ONCE, statuses_running(self), item->submitter, holds_any) !=
+           PLACES_WAIT;
 }
 
 static uint64_t when(const struct statuses *self, const struct item *item)
@@ -251,7 +260,7 @@ static struct item *find_next(const struct statuses *self, uint64_t now_ms, uint
             continue;
         if (at_ms > now_ms)
             *later_ms = at_ms < *later_ms ? at_ms : *later_ms;
-        else if (!is_host_busy(self, item) && !is_behind_another(self, item))
+        else if (may_start(self, item) && !is_behind_another(self, item))
             return item;
     }
     return NULL;
@@ -318,7 +327,10 @@ static void replace_older(struct statuses *self, uint64_t key)
 
 void statuses_tell(struct statuses *self, const struct status_spec *spec)
 {
-    if (self->count >= STATUSES_MAX) {
+    size_t waiting = 0;
+    for (const struct item *at = self->items; at; at = at->next)
+        waiting += at->submitter == spec->submitter;
+    if (waiting >= STATUSES_MAX) {
         if (self->dropped++ % LOG_DROPS_PER == 0)
             log_warn("status_dropped", "%d wait already; repository=%s commit=%s", STATUSES_MAX,
                      spec->url->path, spec->commit);
@@ -339,7 +351,7 @@ size_t statuses_waiting(const struct statuses *self) { return self->count; }
 unsigned statuses_running(const struct statuses *self)
 {
     unsigned running = 0;
-    for (size_t i = 0; i < STATUSES_AT_ONCE; i++)
+    for (size_t i = 0; i < PLACES; i++)
         running += self->running[i] != NULL;
     return running;
 }

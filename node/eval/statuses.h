@@ -10,9 +10,8 @@
 #include "node/eval/pauses.h"
 #include "runner/git/status.h"
 
-#define STATUSES_MAX     4096 /* that wait; more are dropped, with a word in the log */
-#define STATUSES_AT_ONCE 4
-#define STATUSES_OF_HOST 1 /* of these: GitHub wants one after the other */
+#define STATUSES_MAX     4096 /* of one submitter that wait; more are dropped, with a word in the log */
+#define STATUSES_AT_ONCE 4    /* shared by proto/base/places.h; one for each host and token */
 
 struct event_base;
 struct statuses;
@@ -33,6 +32,7 @@ struct status_spec {
     const char *description; /* "17.5/20, 35 of 40 passed" */
     const char *target_url;  /* for people; NULL: none */
     const char *token;       /* the caller has made sure that it is for this host */
+    uint64_t submitter;      /* as in places_turn() */
 };
 
 /* Returns owned. Borrows what `config` points to. */

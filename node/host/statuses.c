@@ -83,6 +83,7 @@ static void tell_project(struct host *self, const struct doc *doc,
     spec.context = context;
     spec.target_url = target;
     spec.token = secret->token;
+    spec.submitter = doc->req->who;
     statuses_tell(self->statuses, &spec);
     /* The host keeps one state for each name, so each variant needs a name of its own. */
     const char *variant = find_variant(&doc->req->options);

@@ -338,6 +338,10 @@ static void take(struct mesh *self, const struct mesh_event *event)
         break;
     case MESH_ACTIVITY:
         progress_report_activity(self, &event->work, &event->activity);
+        if (event->work.m == WORK_CHORE && event->activity.seconds == 0)
+            step_agent(self, (struct agent_event){.kind = AGENT_PREPARES,
+                                                  .work = event->work,
+                                                  .step = (enum work_step)event->activity.step});
         break;
     case MESH_STARTS:
         progress_report_startup(self, &event->work, event->start_ms);

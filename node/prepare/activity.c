@@ -51,7 +51,7 @@ bool activity_find_slow_step(const struct prepare_work *work, const char *title,
                              struct work_activity *out)
 {
     uint64_t took_ms = clock_mono_ms() - work->step_ms;
-    if (took_ms < ACTIVITY_SLOW_STEP_MS || work->reported_step == WORK_NO_STEP)
+    if (took_ms < ACTIVITY_SLOW_STEP_MS)
         return false;
     if (!activity_find_import(work->operation.job, &work->secrets, out)) {
         owned_buf line = BUF_INIT;

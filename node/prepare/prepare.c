@@ -59,17 +59,21 @@ static struct order_items count_items(const struct prepare_work *work)
     return items;
 }
 
+/* Times the current step, and calls on_watch() until the half ends. */
+static void start_watch(struct prepare_work *work)
+{
+    struct timeval interval = after_ms(WORK_ACTIVITY_MS);
+    work->step_ms = clock_mono_ms();
+    if (work->on_activity)
+        event_add(work->watch, &interval);
+}
+
 static void report_step(struct prepare_work *work, enum work_step step)
 {
     if (!work->on_activity || step == work->reported_step)
         return;
-    struct timeval interval = after_ms(WORK_ACTIVITY_MS);
     work->reported_step = step;
-    work->step_ms = clock_mono_ms();
-    if (step == WORK_NO_STEP)
-        event_del(work->watch);
-    else
-        event_add(work->watch, &interval);
+    start_watch(work);
     work->on_activity(work->arg, &(struct work_activity){.step = (uint8_t)step});
 }
 
@@ -89,6 +93,8 @@ static void on_watch(evutil_socket_t fd, short what, void *arg)
     struct work_activity activity;
     if (work->state == PREPARE_PENDING)
         report_step(work, find_step(work));
+    else if (work->is_waiting)
+        report_step(work, WORK_AWAITING_CHORE);
     if (activity_find_slow_step(work, stages[work->order.row]->activity, &activity))
         work->on_activity(work->arg, &activity);
 }
@@ -206,6 +212,7 @@ static void end_half(struct prepare_work *work)
     work->state = PREPARE_IDLE;
     prepare_give_slot_back(work);
     report_step(work, WORK_NO_STEP);
+    event_del(work->watch);
     work->done(work->arg, &work->self);
 }
 
@@ -498,6 +505,7 @@ struct prepared *prepare_start(struct prepare_host *host, const struct prepare_s
     work->operation = (struct operation){.done = on_operation, .arg = work};
     if (!work->req->options.is_mirror)
         env_store_expect(host->config.envs);
+    start_watch(work);
     prepare_add_work(work);
     prepare_enter_queue(work);
     return &work->self;

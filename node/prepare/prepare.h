@@ -45,8 +45,8 @@ struct prepare_config {
     const char *program;      /* this binary, for --helper */
     const char *runtime_dir;  /* the engine's, borrowed; gets the initial data of services */
     uint32_t services;        /* that this node offers (runner/services/services.h) */
-    unsigned slot_first;      /* `at_once` slots for describe jobs, then one for self-checks */
-    unsigned at_once;         /* projects that are prepared beside each other */
+    unsigned slot_first;      /* a slot for each place of `at_once`, then one for self-checks */
+    unsigned at_once;         /* places for unpacking and describing; see proto/base/places.h */
     struct job_limits limits; /* of describe, compile and discover jobs */
     unsigned retry_ms;        /* what failed by the cluster's fault is tried once more; 0: 16,000 */
     /* Takes away a folder of `dir` that was renamed to `trash`, without blocking; `trash` is on the

@@ -160,10 +160,26 @@ void prepare_drop_work(struct prepare_work *work)
 
 /* ---- the queue ------------------------------------------------------------------------------- */
 
+static unsigned count_places(const struct prepare_host *self)
+{
+    return self->config.at_once + PLACES_FURTHER;
+}
+
+static enum places_turn find_turn(const struct prepare_host *self, uint64_t submitter)
+{
+    size_t used = 0;
+    bool holds_any = false;
+    for (unsigned i = 0; i < count_places(self); i++) {
+        used += self->busy[i] != NULL;
+        holds_any |= self->busy[i] && self->busy[i]->submitter == submitter;
+    }
+    return places_turn(self->config.at_once, used, submitter, holds_any);
+}
+
 static unsigned busy_of_group(const struct prepare_host *self, uint64_t group)
 {
     unsigned count = 0;
-    for (unsigned i = 0; i < self->config.at_once; i++)
+    for (unsigned i = 0; i < count_places(self); i++)
         count += self->busy[i] && self->busy[i]->group == group;
     return count;
 }
@@ -175,21 +191,23 @@ static bool unpacks_to(const struct prepare_work *work, const char *unit)
 
 static bool is_unit_busy(const struct prepare_host *self, const char *unit)
 {
-    for (unsigned i = 0; i < self->config.at_once; i++)
+    for (unsigned i = 0; i < count_places(self); i++)
         if (self->busy[i] && unpacks_to(self->busy[i], unit))
             return true;
     return false;
 }
 
 /* The oldest of the group that has the fewest slots, as the dispatcher does it: a single project
- * does not wait for a class. NULL when all that wait are for trees that somebody works on. */
+ * does not wait for a class. A user without a slot goes before those. NULL if all that wait have no
+ * turn, or are for trees that somebody works on. */
 static struct prepare_work *choose(const struct prepare_host *self)
 {
     struct prepare_work *best = NULL;
     unsigned fewest = UINT_MAX;
     for (struct prepare_work *work = self->waiting; work && fewest > 0; work = work->next_waiting) {
-        unsigned count = busy_of_group(self, work->group);
-        if (count >= fewest || is_unit_busy(self, work->unit) ||
+        enum places_turn turn = find_turn(self, work->submitter);
+        unsigned count = turn == PLACES_FIRST ? 0 : 1 + busy_of_group(self, work->group);
+        if (turn == PLACES_WAIT || count >= fewest || is_unit_busy(self, work->unit) ||
             (work->base.unit && is_unit_busy(self, work->base.unit)))
             continue;
         best = work;
@@ -200,7 +218,7 @@ static struct prepare_work *choose(const struct prepare_host *self)
 
 static void start_waiting(struct prepare_host *self)
 {
-    for (unsigned slot = 0; slot < self->config.at_once; slot++) {
+    for (unsigned slot = 0; slot < count_places(self); slot++) {
         struct prepare_work *work = self->busy[slot] ? NULL : choose(self);
         if (!work)
             continue;

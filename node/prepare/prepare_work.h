@@ -8,6 +8,7 @@
 #include "node/prepare/order.h"
 #include "node/prepare/prepare.h"
 #include "node/prepare/setup.h"
+#include "proto/base/places.h"
 
 /* One describe, compile or discover job may take as long as a module, within these: a large project
  * is not unknown because its modules are short, and one that never answers does not hold a slot for
@@ -26,7 +27,7 @@ struct prepare_host {
     struct prepare_work *works;   /* all that live */
     struct prepare_work *waiting; /* for the first half, in order of arrival */
     struct prepare_work **waiting_end;
-    struct prepare_work *busy[PREPARE_AT_ONCE_MAX]; /* who has a describe slot */
+    struct prepare_work *busy[PREPARE_AT_ONCE_MAX + PLACES_FURTHER]; /* who has a describe slot */
     struct job_environment bare;
     struct job_bind bare_binds[PYTHON_BINDS_MAX];
     char *bare_key;

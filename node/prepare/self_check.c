@@ -18,6 +18,10 @@
 #include <event2/event.h>
 #include <string.h>
 
+/* Every failed preparation waits for the checks, so they get an installer like a user of their own.
+ */
+#define SUBMITTER UINT64_MAX
+
 #define PAUSE_S       10     /* the pause between two attempts to rebuild */
 #define SWEEP_POLL_US 100000 /* the polling interval while the sweep verifies the environment */
 
@@ -236,7 +240,7 @@ static void start_run(struct self_check *self, const struct env *env)
                             .project = "self-check",
                             .limits = JOB_LIMITS_DEFAULT,
                             .is_cold = true,
-                            .slot = config->slot_first + config->at_once};
+                            .slot = config->slot_first + config->at_once + PLACES_FURTHER};
     spec.limits.wall_ms = PREPARE_WALL_MIN_MS;
     if (operation_start_job(&self->operation, config->engine, &spec, &err) == 0)
         return;
@@ -295,7 +299,9 @@ static void on_wake(evutil_socket_t fd, short what, void *arg)
     case HEALTH_CONTROL:
     case HEALTH_PROVE:
         operation_acquire(&self->operation, self->host->config.envs,
-                          &(struct env_request){.python = self->python, .name = "self-check"});
+                          &(struct env_request){.python = self->python,
+                                                .name = "self-check",
+                                                .submitter = SUBMITTER});
         break;
     case HEALTH_PAUSE:
         end_step(self, HEALTH_GOOD, "");

@@ -22,7 +22,7 @@ enum backend_queue {
     BACKEND_QUEUES
 };
 
-#define BACKEND_SLOTS 8 /* slots of the job engine for inspecting instructors' tests */
+#define BACKEND_SLOTS 9 /* slots of the job engine for inspecting instructors' tests */
 
 /* Descriptions of this node, for GET /nodes and GET /metrics. */
 struct backend_facts {

@@ -15,6 +15,7 @@
 #include "proto/base/file.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
+#include "proto/base/places.h"
 #include "proto/base/rand.h"
 
 #include <assert.h>
@@ -32,7 +33,8 @@ struct submit_jobs {
     bool is_slot_busy[BACKEND_SLOTS];
 };
 
-static_assert(UNPACK_AHEAD <= BACKEND_SLOTS, "a survey has a turn in the queue, and needs a slot");
+static_assert(UNPACK_AHEAD + PLACES_FURTHER <= BACKEND_SLOTS,
+              "a survey has a turn in the queue, and needs a slot");
 
 struct submit_job {
     struct submit submit;
@@ -493,7 +495,8 @@ void submit_job_start(struct submit_job *self, uint64_t bytes, submit_job_done_f
     assert(done && !self->done);
     self->done = done;
     self->arg = arg;
-    self->entry = (struct unpack_entry){.begin = on_turn, .arg = self, .bytes = bytes};
+    self->entry = (struct unpack_entry){
+        .begin = on_turn, .arg = self, .bytes = bytes, .submitter = submit_job_input(self)->who};
     handle_event(self, (struct submit_event){.kind = SUBMIT_START});
 }
 

@@ -1,5 +1,8 @@
 #include "node/submit/unpack_queue.h"
 
+#include "proto/base/places.h"
+#include "proto/base/u64.h"
+
 #include <stddef.h>
 
 static bool is_large(const struct unpack_entry *entry)
@@ -16,16 +19,48 @@ static void unlink_at(struct unpack_queue *self, struct unpack_entry **at)
     self->waiting--;
 }
 
-/* Returns the link to the first waiting entry that may start now, or NULL. Large entries leave one
- * place free for small ones. */
+static void unlink_holder(struct unpack_queue *self, struct unpack_entry *entry)
+{
+    struct unpack_entry **at = &self->holders;
+    while (*at != entry)
+        at = &(*at)->next;
+    *at = entry->next;
+}
+
+/* Large entries leave one place free for small ones. */
+static enum places_turn find_turn(const struct unpack_queue *self, const struct unpack_entry *entry)
+{
+    bool holds_any = false;
+    for (const struct unpack_entry *at = self->holders; at; at = at->next)
+        holds_any |= at->submitter == entry->submitter;
+    uint64_t who = entry->submitter;
+    uint64_t turn =
+        u64_min(places_turn(self->limit, self->unpacking, who, holds_any),
+                places_turn(UNPACK_AHEAD, self->unpacking + self->ahead, who, holds_any));
+    if (is_large(entry))
+        turn = u64_min(turn, places_turn(self->limit - 1, self->large, who, holds_any));
+    return (enum places_turn)turn;
+}
+
+/* Returns the link to the waiting entry that may start now, or NULL. */
 static struct unpack_entry **find_next(struct unpack_queue *self)
 {
-    if (self->unpacking >= self->limit || self->unpacking + self->ahead >= UNPACK_AHEAD)
-        return NULL;
-    struct unpack_entry **at = &self->first;
-    while (*at && is_large(*at) && self->large + 1 >= self->limit)
-        at = &(*at)->next;
-    return *at ? at : NULL;
+    struct unpack_entry **best = NULL;
+    enum places_turn best_turn = PLACES_WAIT;
+    for (struct unpack_entry **at = &self->first; self->limit > 0 && *at; at = &(*at)->next) {
+        enum places_turn turn = find_turn(self, *at);
+        if (turn > best_turn) {
+            best = at;
+            best_turn = turn;
+        }
+    }
+    return best;
+}
+
+static void add_holder(struct unpack_queue *self, struct unpack_entry *entry)
+{
+    entry->next = self->holders;
+    self->holders = entry;
 }
 
 static void start_waiting(struct unpack_queue *self)
@@ -34,6 +69,7 @@ static void start_waiting(struct unpack_queue *self)
     while ((at = find_next(self))) {
         struct unpack_entry *entry = *at;
         unlink_at(self, at);
+        add_holder(self, entry);
         entry->state = UNPACK_RUNNING;
         self->unpacking++;
         self->large += is_large(entry);
@@ -61,6 +97,7 @@ static void remove_entry(struct unpack_queue *self, struct unpack_entry *entry)
         self->ahead--;
         break;
     }
+    unlink_holder(self, entry);
     entry->state = UNPACK_NONE;
 }
 
@@ -80,6 +117,7 @@ void unpack_queue_enter(struct unpack_queue *self, struct unpack_entry *entry)
 void unpack_queue_finish(struct unpack_queue *self, struct unpack_entry *entry)
 {
     remove_entry(self, entry);
+    add_holder(self, entry);
     entry->state = UNPACK_FINISHED;
     self->ahead++;
     start_waiting(self);

@@ -2,7 +2,7 @@
  *
  * Unpacking costs CPU time, so only a few uploads are unpacked at a time, in the order in which
  * their bodies were complete. Large uploads never use the whole limit, so that small ones can pass
- * them.
+ * them. Users share each limit as proto/base/places.h says.
  *
  *    enter --> waiting --> begin() --> finish --> leave
  *              at most `limit` between begin() and finish, UNPACK_AHEAD between begin() and leave
@@ -20,7 +20,8 @@ struct unpack_entry {
     void (*begin)(void *arg); /* may call unpack_queue_finish() and unpack_queue_leave() */
     void *arg;
     uint64_t bytes;            /* the size of the upload */
-    struct unpack_entry *next; /* the next waiting entry */
+    uint64_t submitter;        /* as in places_turn() */
+    struct unpack_entry *next; /* among the waiting entries, or the holders */
     enum { UNPACK_NONE, UNPACK_WAITING, UNPACK_RUNNING, UNPACK_FINISHED } state;
 };
 
@@ -30,7 +31,8 @@ struct unpack_queue {
     unsigned large; /* how many of the `unpacking` entries are large */
     unsigned ahead; /* entries that have finished unpacking, but have not left */
     unsigned waiting;
-    struct unpack_entry *first;
+    struct unpack_entry *first;   /* waiting */
+    struct unpack_entry *holders; /* the entries of `unpacking` and `ahead` */
 };
 
 /* Calls begin() when it is the entry's turn: at once, or from a call for another entry. An upload

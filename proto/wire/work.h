@@ -59,7 +59,7 @@ enum work_step {
     WORK_AWAITING_MAJORITY,  /* of a whole evaluation: it cannot go on without missing replicas */
     WORK_AWAITING_SLOT,      /* of a whole evaluation: nothing of it runs */
     WORK_AWAITING_INSTALLER, /* of a chore, or likewise of a whole evaluation */
-    WORK_AWAITING_CHORE,     /* of a whole evaluation: the nodes prepare too many other projects */
+    WORK_AWAITING_CHORE,     /* of either: the nodes prepare too many other projects */
     WORK_STEPS
 };
 

@@ -3,6 +3,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
+#include "proto/base/places.h"
 #include "runner/env/blame.h"
 #include "runner/env/build_tools.h"
 #include "runner/env/env_inner.h"
@@ -159,14 +160,13 @@ static bool has_installer(const struct env_store *self, uint64_t submitter)
     return false;
 }
 
-/* Returns the entry to build now, or NULL. A submitter without an installer goes first, and may use
- * one more than `builds_max`. So one user's slow builds do not stop the others. */
+/* Returns the entry to build now, or NULL. The installers are shared as places.h says. */
 static struct entry *choose_queued(const struct env_store *self)
 {
-    if (self->building > self->config.builds_max)
-        return NULL;
     for (const struct env_ticket *at = self->tickets; at != NULL; at = at->next) {
-        if (at->submitter != 0 && waits_in(at, ENTRY_QUEUED) && !has_installer(self, at->submitter))
+        if (waits_in(at, ENTRY_QUEUED) &&
+            places_turn(self->config.builds_max, self->building, at->submitter,
+                        has_installer(self, at->submitter)) == PLACES_FIRST)
             return env_entry_home(at->entry);
     }
     struct entry *first = NULL;

@@ -222,7 +222,7 @@ struct env_request {
      * the request fails with ENV_OTHER_PYTHON. A store without uv ignores them. */
     const char *other_pythons;
     const char *name;         /* who asks, for the log ("course/alice"); may be NULL */
-    uint64_t submitter;       /* on whose behalf; 0 is the node, which gets no further installer */
+    uint64_t submitter;       /* on whose behalf, as in places_turn() */
     bool needs_all;           /* all of it or nothing; else what cannot be installed is left out */
     /* NULL: this node decides. Else the `missing` of an environment for the same lists, maybe "":
      * the result has the same `missing`, or the request fails with BLAME_CLUSTER. */

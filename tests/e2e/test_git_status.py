@@ -2,6 +2,7 @@
 
 import json
 import os
+import select
 import subprocess
 
 import gitserver
@@ -170,6 +171,20 @@ def test_a_host_that_says_no_costs_nothing_else(node, server, api):
     node.wait_until(lambda: len(api.seen) >= 4, "two of each", 60)
     assert len(api.seen) == 4 and not api.posts, "it is not asked again"
     assert server.token not in node.tail(1 << 20)
+
+
+def test_statuses_with_another_token_do_not_wait(node, server, api):
+    held = []
+    api.ways["o/slow"] = [lambda request: (held.append(request.connection), api.silent(request))]
+    post(node, [server.url("o/slow")], statuses=True, auth_token=server.token)
+    node.wait_until(lambda: held, "the first status to hang")
+    other = post(node, [server.url("o/other")], statuses=True, auth_token="another-token").json()["id"]
+    node.wait_until(lambda: any("o/other" in path for path, _ in api.seen), "the other status")
+    assert not select.select(held, [], [], 0)[0], "the node has given the first one up meanwhile"
+    api.released.set()
+    node.wait_done(other)
+    node.wait_until(lambda: "success" in api.states("o/slow") and sum("o/other" in path for path, _ in api.seen) == 2,
+                    "the last statuses")
 
 
 def test_a_silent_host_keeps_nobody_waiting(node, server, api):

@@ -8,8 +8,9 @@ import re
 import shutil
 import subprocess
 from pathlib import Path
-from typing import Any, Iterator
+from typing import Any, Iterator, Mapping, Sequence
 
+import gitserver
 import plugin_runs
 import pytest
 import zips
@@ -28,7 +29,7 @@ NEEDS_UV = pytest.mark.skipif(not shutil.which("uv"), reason="uv is not installe
 QUICK = {"test_quick.py": zips.passing(1)}
 HANGS = "import time\ntime.sleep(9999)\n"
 TOKENS = {name: name * 12 for name in ("ana", "bob")}
-INSTALLERS, PREPARATIONS, PREPARATIONS_MAX = 4, 8, 16  # of one node
+INSTALLERS, PREPARATIONS_MAX = 4, 16  # of one node
 
 
 class User(Node):
@@ -64,15 +65,16 @@ def wait_for_field(node: Node, id: str, field: str, key: str, pattern: str = "")
 # ---- nobody is stopped ----
 
 @contextlib.contextmanager
-def two_users(folder: Path, index: Index, node_count: int, has_tokens: bool) -> Iterator[tuple[User, User]]:
+def two_users(folder: Path, index: Index, node_count: int, has_tokens: bool, more: Sequence[str] = (),
+              env: Mapping[str, str | None] | None = None) -> Iterator[tuple[User, User]]:
     tokens = folder / "tokens"
     tokens.touch(0o600)
     tokens.write_text(STAFF + "\n" +
                       "".join(f"{token} scope=submit,run name={name}\n" for name, token in TOKENS.items()))
     options = ["--slots", "2", "--drain-timeout", "1s", *(["--token-file", str(tokens)] if has_tokens else [])]
-    with Mesh(folder / "mesh", node_count, options, start=False) as mesh:
+    with Mesh(folder / "mesh", node_count, [*options, *more], start=False) as mesh:
         for node in mesh.nodes:
-            node.env = node_variables(index)
+            node.env = {**node_variables(index), **(env or {})}
             if has_tokens:
                 node.members = lambda node=node: set(User(node, STAFF).get_json("/network"))
         with Front(folder / "front", [node.home for node in mesh.start().nodes]) as front:
@@ -109,15 +111,57 @@ def test_others_run_beside_a_slow_installation(tmp_path: Path, index: Index, nod
         assert ana.evaluation(slow)["executed"] == 0 and "wait" not in ana.evaluation(slow)
         if node_count > 1:
             return
-        for _ in range(PREPARATIONS_MAX - PREPARATIONS):
+        for _ in range(PREPARATIONS_MAX):
             last = submit(ana, "more", needing("granite9>=1"))
         assert wait_for_field(ana, last, "wait", "message", "installer") == {
             "message": "waiting for an installer: all are busy with other projects"}
         assert ana.evaluation(last)["step"] == "installing"
-        late = submit(bob, "pebble", QUICK)
-        wait_for_field(bob, late, "wait", "message", "waiting to be prepared: the nodes are preparing other projects")
-        assert ana.request("DELETE", f"/evaluation/{last}").status < 300
-        assert bob.wait_done(late, 120)["verdict"] == "passed"
+        for user in bob, ana:
+            assert user.wait_done(submit(user, "pebble", QUICK), 120)["verdict"] == "passed"
+
+
+def depot(backend: str) -> dict[str, str]:
+    """Only its own build backend knows its dependencies."""
+    project = '\n[project]\nname = "depot"\nversion = "1.0"\ndynamic = ["dependencies"]\n'
+    return {**QUICK, "pyproject.toml": BUILD_SYSTEM + project, "backend.py": backend}
+
+
+def clone(user: User, url: str) -> str:
+    answer = user.request("POST", "/evaluation", json.dumps({"projects": [url]}), {"Content-Type": "application/json"})
+    assert answer.status == 202, answer
+    return str(answer.json()["id"])
+
+
+@NEEDS_UV
+@pytest.mark.skipif(bool(gitserver.missing()), reason="the git server cannot run")
+@pytest.mark.parametrize("node_count", [1, pytest.param(3, marks=pytest.mark.soak)])
+def test_one_user_fills_every_shared_limit(tmp_path: Path, index: Index, node_count: int) -> None:
+    """Ana has more endless downloads, descriptions and clones than the nodes have places. Bob needs one of each."""
+    index.add_wheel("tally")
+    index.add_wheel("setuptools", "80.0")  # installed beside any backend, and not used by ours
+    count = (PREPARATIONS_MAX + 1) * node_count
+    with gitserver.GitServer(tmp_path / "git") as server, gitserver.OddServer(server) as odd, two_users(
+            tmp_path, index, node_count, True, [*server.node_options(), *odd.node_options()],
+            server.node_env(installs=True)) as (ana, bob):
+        server.repository("bob/new", needing("tally"))
+        assert bob.wait_done(submit(bob, "first", QUICK))["verdict"] == "passed"
+        warm_ups = [submit(ana, "depot", depot(f"# {number}")) for number in range(8 * node_count - 7)]
+        for id in warm_ups:  # each node gets the environment of the backend
+            ana.wait_done(id)
+        downloads = []
+        for number in range(count):
+            index.faults[f"/simple/silent{number}/"] = itertools.repeat(0)
+            downloads.append(submit(ana, "download", needing(f"silent{number}")))
+        for id in downloads:
+            ana.wait_until(lambda id=id: ana.evaluation(id).get("step") == "installing", "the installation", 100)
+        descriptions = [submit(ana, "depot", depot(f"{HANGS}# {number}")) for number in range(count)]
+        clones = [clone(ana, odd.url(f"silent/{number}")) for number in range(count)]
+        wait_for_field(ana, descriptions[0], "preparation", "line", "asking a tool")
+        wait_for_field(ana, descriptions[-2], "wait", "message", "waiting to be prepared")
+
+        assert bob.wait_done(clone(bob, server.url("bob/new")), 100)["verdict"] == "passed"
+        states = {ana.evaluation(id)["status"] for id in [*downloads, *descriptions, *clones]}
+        assert states <= {"submitted", "preparing"}
 
 
 # ---- the slow step is named ----

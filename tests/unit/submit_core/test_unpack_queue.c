@@ -123,6 +123,25 @@ static void nobody_begins_once_it_is_closed(void **unused)
     assert_int_equal(crowd.begun_count, 2);
 }
 
+static void another_user_gets_a_further_place(void **unused)
+{
+    (void)unused;
+    for (uint64_t bytes = 1; bytes <= UNPACK_LARGE_BYTES; bytes += UNPACK_LARGE_BYTES - 1) {
+        gather(3);
+        for (size_t i = 0; i < 12; i++) {
+            crowd.uploads[i].submitter = i < 10 ? 1 : i;
+            crowd.uploads[i].bytes = bytes;
+            enter(i);
+        }
+        size_t own = bytes == 1 ? 3 : 2;
+        assert_int_equal(crowd.begun_count, own + 1);
+        assert_ptr_equal(crowd.begun[own], &crowd.uploads[10]);
+        unpack_queue_leave(&crowd.queue, &crowd.uploads[0]);
+        assert_int_equal(crowd.begun_count, own + 2);
+        assert_ptr_equal(crowd.begun[own + 1], &crowd.uploads[11]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -130,6 +149,7 @@ int main(void)
         cmocka_unit_test(large_ones_leave_a_place_to_the_others),
         cmocka_unit_test(what_is_on_its_way_to_the_replicas_is_limited),
         cmocka_unit_test(who_leaves_makes_room),
+        cmocka_unit_test(another_user_gets_a_further_place),
         cmocka_unit_test(one_that_cannot_start_holds_nobody_up),
         cmocka_unit_test(nobody_begins_once_it_is_closed),
     };
