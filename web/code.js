@@ -1,17 +1,21 @@
 // The source viewer in a project's results. It shows the project's files with line numbers, and highlights the lines at
-// which tests failed.
+// which tests failed. Each file can be downloaded.
 import { button, fill, isolated, make, plural, quiet, size } from './text.js';
 import { ask, latest } from './data.js';
 import { explain } from './form.js';
 import { colouredLines } from './colours.js';
+import { isNotebook, notebookCells } from './notebook.js';
 
 const REMARKS_MAX = 3; // below one line
+const NOTEBOOK_MAX_BYTES = 50e6; // pictures make a notebook much larger than its text
 
 const remarks = marks =>
   [
     ...marks.slice(0, REMARKS_MAX).map(({ text }) => text),
     ...(marks.length > REMARKS_MAX ? [`and ${marks.length - REMARKS_MAX} more`] : []),
   ].map(text => make('p', { className: 'failed' }, isolated(text)));
+
+const sourceBox = path => make('div', { className: 'code source', tabIndex: 0, role: 'group', ariaLabel: path });
 
 export class Code {
   /** `base`: the path of the project's list of files. */
@@ -21,7 +25,19 @@ export class Code {
     this.marks = []; // { path, line, text }
     this.list = make('div', { className: 'chips files', role: 'group', ariaLabel: 'Files' });
     this.viewer = make('div');
-    this.element = make('section', { className: 'sources' }, make('h2', {}, 'Submitted files'), this.list, this.viewer);
+    this.leftOut = quiet();
+    this.saver = button('', () => this.download()); // outside of `viewer`, so that it keeps the focus during updates
+    this.saver.hidden = true;
+    this.problem = make('span', { className: 'failed', role: 'alert' });
+    this.element = make(
+      'section',
+      { className: 'sources' },
+      make('h2', {}, 'Submitted files'),
+      this.list,
+      this.leftOut,
+      make('p', { className: 'download' }, this.saver, ' ', this.problem),
+      this.viewer,
+    );
     this.show = latest(([parts, line]) => {
       const target = fill(this.viewer, parts).querySelector(line ? `.line:nth-of-type(${line})` : '.marked');
       const box = target?.parentNode;
@@ -30,11 +46,13 @@ export class Code {
     });
   }
 
-  /** Shows the file that the user has chosen, else the first one with a mark, else the first Python file. */
+  /** Shows the file that the user has chosen, else the first with a mark, else the first Python file or notebook. */
   async update(marks) {
     this.marks = marks;
     try {
-      ({ files: this.files, more: this.more } = await ask(this.base));
+      const { files, more, left_out } = await ask(this.base);
+      Object.assign(this, { files, more });
+      fill(this.leftOut, left_out && ['Left out at the upload, and not stored: ', isolated(left_out)]);
     } catch (error) {
       return void fill(this.viewer, quiet(explain(error)));
     }
@@ -44,6 +62,7 @@ export class Code {
         this.chosen ??
           marks.find(({ path }) => paths.includes(path))?.path ??
           paths.find(path => path.endsWith('.py')) ??
+          paths.find(path => isNotebook(path) && !path.includes('.ipynb_checkpoints/')) ??
           paths[0],
       );
     else fill(this.viewer, quiet('There are no files.'));
@@ -67,6 +86,10 @@ export class Code {
       this.more > 0 && quiet(`and ${plural(this.more, 'more file')}`),
     );
     if (hadFocus) this.list.querySelector('[aria-pressed=true]').focus();
+    if (wanted !== this.shown) fill(this.problem);
+    this.shown = wanted;
+    const file = this.files.find(({ path, link }) => path === wanted && !link);
+    fill(this.saver, file && ['Download ', isolated(wanted), ` (${size(file.bytes)})`]).hidden = !file;
     this.show(
       this.read(wanted)
         .catch(error => quiet(explain(error)))
@@ -74,19 +97,50 @@ export class Code {
     );
   }
 
+  urlOf(path) {
+    return this.base + '/' + path.split('/').map(encodeURIComponent).join('/');
+  }
+
+  /** Resolves to a whole file as a Blob, whose type no browser renders. */
+  fetchWhole(path) {
+    return ask(this.urlOf(path) + '?download=1', { asFile: true });
+  }
+
+  /** Saves the shown file. A plain link would lack the token of a student's personal link. */
+  async download() {
+    const path = this.shown;
+    fill(this.problem);
+    try {
+      const href = URL.createObjectURL(await this.fetchWhole(path));
+      make('a', { href, download: path.split('/').at(-1) }).click();
+      URL.revokeObjectURL(href);
+    } catch (error) {
+      fill(this.problem, explain(error));
+    }
+  }
+
   async read(path) {
-    const { text, bytes, truncated, note } = await ask(
-      this.base + '/' + path.split('/').map(encodeURIComponent).join('/'),
-    );
+    const file = await ask(this.urlOf(path));
+    const { text, bytes, truncated, note } = file;
     if (!text)
       return quiet(
         note ? isolated(note) : text === null ? `This is not a text file (${size(bytes)}).` : 'This file is empty.',
       );
+    if (!isNotebook(path)) return this.lines(path, file);
+    if (bytes > NOTEBOOK_MAX_BYTES)
+      return [quiet('This notebook is too large to be shown as cells.'), await this.lines(path, file)];
+    const cells = await notebookCells(truncated ? await (await this.fetchWhole(path)).text() : text);
+    return cells
+      ? [note && quiet(isolated(note)), fill(sourceBox(path), cells)]
+      : [quiet('This file is not a valid notebook.'), await this.lines(path, file)];
+  }
+
+  async lines(path, { text, bytes, truncated, note }) {
     const marks = Map.groupBy(
       this.marks.filter(mark => mark.path === path),
       mark => mark.line,
     );
-    const box = make('div', { className: 'code source', tabIndex: 0, role: 'group', ariaLabel: path });
+    const box = sourceBox(path);
     for (const [at, parts] of (await colouredLines(path, text)).entries()) {
       box.append(
         make('div', { className: marks.has(at + 1) ? 'line marked' : 'line' }, make('span', {}, parts)),

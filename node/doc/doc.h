@@ -174,6 +174,9 @@ struct doc_project {
     /* With RULE_INNER_FOLDERS, if it was the only project of a rerun's upload: the path from the
      * folder that has its name to its files. NULL if there is none. */
     const char *inner;
+    /* With RULE_LEFT_OUT_FILES: the files beside its code that are not in `bundle`, as a text for
+     * people. NULL if there are none. */
+    const char *left_out;
     /* These need RULE_FILE_LISTINGS, which hides them from older nodes, and no overlay. */
     bool is_listed;       /* `bundle` has a listing, and `tree` is the hash of the merged listing */
     struct doc_base base; /* if set, `bundle` is a patch to it */

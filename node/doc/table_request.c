@@ -29,6 +29,7 @@ static const struct field doc_project_rows[] = {
     {"listed", FIELD_BOOL(is_listed)},
     {FIELD_INLINE(base, doc_base)},
     {"inner", FIELD_TEXT(inner, DOC_PATH_MAX)},
+    {"left_out", FIELD_TEXT(left_out, DOC_TEXT_MAX)},
 };
 static FIELD_TABLE(doc_project);
 #undef FIELD_STRUCT

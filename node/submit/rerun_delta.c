@@ -128,6 +128,7 @@ static void take_sent(const struct rerun *self, struct entry *entry, const struc
     entry->is_changed = self->request->options || !is_same_tree(sent, &before);
     if (entry->is_changed)
         entry->project = *sent;
+    entry->project.left_out = sent->left_out; /* the same tree may have other files beside it */
     entry->project.name = before.name;
     entry->project.student = before.student;
     if (!sent->student.platform) {
@@ -607,6 +608,8 @@ static void build_delta(const struct rerun *self, struct delta *out)
     set_rules(self, delta.plan_count > 0, &req);
     for (size_t p = 0; p < total && !rules_apply(&req, RULE_INNER_FOLDERS); p++)
         projects[p].inner = NULL;
+    for (size_t p = 0; p < total && !rules_apply(&req, RULE_LEFT_OUT_FILES); p++)
+        projects[p].left_out = NULL;
     owned_mem struct doc_set *sets = doc_bequeath_sets(self->earlier, &req.sets);
     if (is_run_of_checkout(self) || !rules_apply(&req, RULE_VERSION_SETS))
         req.sets.count = 0;

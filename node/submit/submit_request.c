@@ -41,6 +41,7 @@ static struct doc_project *make_projects(const struct submit *self,
                                            .bytes = from->source_bytes,
                                            .files = from->file_count,
                                            .test_files = total == 1 ? from->test_count : 0,
+                                           .left_out = from->left_out,
                                            .failure = from->failure,
                                            .is_clusters = from->is_clusters,
                                            .student = from->student,
@@ -219,6 +220,9 @@ static void draft_init(struct draft *self, const struct submit *submit,
     rules_store(rules_choose(occasion, offered, RULES_NONE), &self->req);
     if (rules_apply(&self->req, RULE_VERSION_SETS))
         self->req.sets = submit->inherited.sets;
+    if (!rules_apply(&self->req, RULE_LEFT_OUT_FILES))
+        for (size_t p = 0; p < self->req.project_count; p++)
+            self->projects[p].left_out = NULL;
     if (!self->req.search)
         follow_rules(self, submit, facts);
     if (self->older)

@@ -47,6 +47,7 @@ struct intake_project {
     bool has_only_documents; /* documents.h */
     struct given *given; /* what an instructor's tests hold (given.h); else NULL */
     char *source;        /* a repository's URL, or what a course platform called it; else NULL */
+    char *left_out;      /* as in struct layout_project */
     bool is_clusters;    /* the failure is not the project's fault */
     struct student_facts student; /* its texts are owned */
 };

@@ -91,6 +91,8 @@ static void write_project(struct json_out *json, const struct layout_project *pr
     json_out_key_str(json, "folder", project->folder);
     if (project->source)
         json_out_key_str(json, "source", project->source);
+    if (project->left_out)
+        json_out_key_str(json, "left_out", project->left_out);
     write_student(json, &project->student);
     if (project->is_tests)
         json_out_key_bool(json, "tests", true);
@@ -219,6 +221,7 @@ static int read_project(struct intake_project *out, const json_t *object, const 
     const char *name = get_text(object, "name", LAYOUT_NAME_MAX);
     const char *folder = get_text(object, "folder", ARCHIVE_PATH_MAX);
     const char *source = get_text(object, "source", ARCHIVE_PART_MAX);
+    const char *left_out = get_text(object, "left_out", 2 * (size_t)LAYOUT_LEFT_OUT_MAX);
     const char *failure = get_text(object, "failure", TEXT_MAX);
     const char *bundle = json_in_str(object, "bundle", "");
     char clean[LAYOUT_NAME_MAX + 1];
@@ -235,6 +238,7 @@ static int read_project(struct intake_project *out, const json_t *object, const 
     out->name = mem_strdup(name);
     out->folder = mem_strdup(folder);
     out->source = source ? mem_strdup(source) : NULL;
+    out->left_out = left_out ? mem_strdup(left_out) : NULL;
     out->student = read_student(object);
     out->file_count = (uint32_t)files;
     out->python_count = (uint32_t)python;
@@ -385,6 +389,7 @@ static void projects_fini(struct intake_project *projects, size_t count)
         free(projects[i].reason);
         free(projects[i].path);
         free(projects[i].source);
+        free(projects[i].left_out);
         student_facts_fini(&projects[i].student);
         given_free(projects[i].given);
     }

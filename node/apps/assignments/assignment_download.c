@@ -117,6 +117,7 @@ static void pair_projects(struct paired *out, const struct ledger *ledger,
                                      .tree = from->tree,
                                      .bytes = from->source_bytes,
                                      .files = from->file_count,
+                                     .left_out = from->left_out,
                                      .student = from->student};
     out->pairs =
         pairing_find(out->ledger->assignment, out->projects, out->project_count, &out->count);

@@ -117,6 +117,7 @@ static void add_attempt(struct class_draft *self, const struct doc *doc, size_t 
     struct doc_project *project = &self->projects[p], files;
     doc_project(doc, 0, &files);
     *project = derived_doc_files(project, &files);
+    project->left_out = arena_text(self->arena, files.left_out, DOC_TEXT_MAX);
     /* Exports read a platform's id from the name of a file, so a student must not choose it. They
      * read none from a URL. */
     project->source = doc->req->hand_in.by_staff || strstr(files.source, "://")

@@ -48,6 +48,7 @@ struct doc_project derived_doc_files(const struct doc_project *student,
     project.tree = files->tree;
     project.bytes = files->bytes;
     project.files = files->files;
+    project.left_out = files->left_out;
     project.lacks = files->lacks;
     project.student.is_late |= files->student.is_late;
     return project;
@@ -129,6 +130,8 @@ void derived_doc_attempt(const struct doc *check, const struct doc_req *sent, un
     req.given_as_of = tests->given_as_of;
     struct rules offered = rules_with_projects(rules_of_mesh(version), &req);
     rules_store(rules_choose(RULES_FOR_ATTEMPT, offered, rules_of_request(tests)), &req);
+    for (size_t p = 0; p < req.project_count && !rules_apply(&req, RULE_LEFT_OUT_FILES); p++)
+        projects[p].left_out = NULL;
     owned_mem struct doc_set *sets = doc_bequeath_sets(check, &req.sets);
     derived_doc_work(check, 0, has_usable_controls(check) ? controls : 0, 1, true, &work);
     work.req = &req;

@@ -88,9 +88,41 @@ static struct layout_project *add_project(struct layout *self, const struct arch
     return project;
 }
 
-static void leave_out(struct layout *self, struct archive *archive,
-                      const struct layout_folder *what, const char *why)
+/* Names what was left out of one student's folder. `layout.ignored` cannot, because a class fills
+ * that list with caches and metadata. */
+struct left_out {
+    size_t strip; /* bytes to drop from the front of each path */
+    struct buf names;
+    size_t more; /* names that did not fit */
+};
+
+static void name_left_out(struct left_out *self, const struct archive *archive,
+                          const struct layout_folder *what)
 {
+    owned_mem char *name =
+        mem_printf("%s%.*s%s", self->names.len > 0 ? ", " : "", (int)(what->len - self->strip),
+                   what->path + self->strip, layout_is_folder(archive, what) ? "/" : "");
+    if (self->names.len + strlen(name) <= LAYOUT_LEFT_OUT_MAX)
+        buf_puts(&self->names, name);
+    else
+        self->more++;
+}
+
+/* Returns the owned text for layout_project.left_out, and releases `self`. */
+static char *finish_left_out(struct left_out *self)
+{
+    if (self->more > 0)
+        buf_printf(&self->names, self->names.len > 0 ? " and %zu more" : "%zu with long names",
+                   self->more);
+    return self->names.len > 0 ? buf_steal(&self->names) : NULL;
+}
+
+/* `named` is NULL if `what` belongs to no student. */
+static void leave_out(struct layout *self, struct archive *archive,
+                      const struct layout_folder *what, const char *why, struct left_out *named)
+{
+    if (named)
+        name_left_out(named, archive, what);
     for (size_t i = what->begin; i < what->end; i++)
         archive->entries[i].skipped = true;
     layout_note_add(&self->ignored, what->path, what->len, why);
@@ -104,7 +136,8 @@ static bool is_within(const struct layout_folder *inner, const struct layout_fol
 /* Leaves out what is in `outer` and not in `inner`, which lies in it, but for `spared`. */
 static void leave_out_beside(struct layout *self, struct archive *archive,
                              struct layout_folder outer, const struct layout_folder *inner,
-                             const struct layout_folder *spared, const char *why)
+                             const struct layout_folder *spared, const char *why,
+                             struct left_out *named)
 {
     while (outer.len < inner->len) {
         struct layout_folder next = *inner;
@@ -113,7 +146,7 @@ static void leave_out_beside(struct layout *self, struct archive *archive,
             if (is_within(inner, &child))
                 next = child;
             else if (!spared || !is_within(spared, &child))
-                leave_out(self, archive, &child, why);
+                leave_out(self, archive, &child, why, named);
         }
         outer = next;
     }
@@ -137,14 +170,17 @@ static bool find_holder(const struct archive *archive, const struct layout_folde
 }
 
 /* Leaves out what lies beside the way from `outer` to `code`, but for the data of the code. Returns
- * the root of the project: the innermost folder that has both. `folder` is as in layout_spec. */
+ * the root of the project: the innermost folder that has both. `folder` is as in layout_spec.
+ * Fills `named`, which is to be ended by finish_left_out(). */
 static struct layout_folder keep_code(struct layout *self, struct archive *archive,
                                       struct layout_folder outer, const struct layout_folder *code,
-                                      bool has_given_tests, const char *folder)
+                                      bool has_given_tests, const char *folder,
+                                      struct left_out *named)
 {
+    *named = (struct left_out){.strip = outer.len + (outer.len > 0)};
     struct layout_folder root = *code;
     if (folder && find_holder(archive, &outer, folder, &root)) {
-        leave_out_beside(self, archive, outer, &root, NULL, "beside the project");
+        leave_out_beside(self, archive, outer, &root, NULL, "beside the project", named);
         return root;
     }
     __attribute__((cleanup(layout_data_fini))) struct layout_data data;
@@ -156,7 +192,7 @@ static struct layout_folder keep_code(struct layout *self, struct archive *archi
             if (is_within(code, &child))
                 next = child;
             else if (!folder && !layout_data_has(&data, &child))
-                leave_out(self, archive, &child, "beside the code");
+                leave_out(self, archive, &child, "beside the code", named);
             else if (outer.len < root.len)
                 root = outer;
         }
@@ -170,7 +206,7 @@ static void add_tests(struct layout *self, struct archive *archive,
                       const struct layout_folder *tests, bool has_others)
 {
     if (has_others) {
-        leave_out(self, archive, tests, "not used: the tests that were sent separately count");
+        leave_out(self, archive, tests, "not used: the tests that were sent separately count", NULL);
         return;
     }
     const char *base;
@@ -207,8 +243,11 @@ static int add_student(struct layout *self, struct archive *archive,
         return REFUSED("archive-too-many-projects", "the archive has more than %d projects",
                        LAYOUT_PROJECTS_MAX);
     struct layout_folder home = layout_home(archive, student);
-    struct layout_folder root = keep_code(self, archive, *student, &home, has_given_tests, spec->folder);
+    struct left_out left_out;
+    struct layout_folder root =
+        keep_code(self, archive, *student, &home, has_given_tests, spec->folder, &left_out);
     struct layout_project *project = add_project(self, archive, &root, student, NULL);
+    project->left_out = finish_left_out(&left_out);
     if (spec->download)
         name_student(self, project, student, spec->download);
     return 0;
@@ -222,7 +261,7 @@ static int add_shelf(struct layout *self, struct archive *archive,
 {
     static const char why[] = "beside the projects";
     bool is_inside = tests && is_within(tests, shelf);
-    leave_out_beside(self, archive, layout_top(archive), shelf, tests, why);
+    leave_out_beside(self, archive, layout_top(archive), shelf, tests, why, NULL);
     if (tests && !is_inside && tests->begin < shelf->begin)
         add_tests(self, archive, tests, spec->has_tests);
     struct layout_folder child;
@@ -233,7 +272,7 @@ static int add_shelf(struct layout *self, struct archive *archive,
         if (is_inside && child.begin == tests->begin)
             add_tests(self, archive, tests, spec->has_tests);
         else if (!layout_is_folder(archive, &child) || base[0] == '.')
-            leave_out(self, archive, &child, why);
+            leave_out(self, archive, &child, why, NULL);
         else
             rc = add_student(self, archive, &child, spec, tests || spec->has_tests, err);
         if (rc)
@@ -295,9 +334,12 @@ static void add_whole(struct layout *self, struct archive *archive, struct way *
     else if (way->may_be_class && spec->layout == INTAKE_LAYOUT_AUTO)
         layout_note_add(&self->remarks, "", 0,
                         "one project; if each of its folders is a project, set layout to class");
-    struct layout_folder root =
-        keep_code(self, archive, layout_top(archive), &way->at, spec->has_tests, spec->folder);
-    add_project(self, archive, &root, way->is_named ? &way->named : &way->at, spec->name);
+    struct left_out left_out;
+    struct layout_folder root = keep_code(self, archive, layout_top(archive), &way->at,
+                                          spec->has_tests, spec->folder, &left_out);
+    struct layout_project *project =
+        add_project(self, archive, &root, way->is_named ? &way->named : &way->at, spec->name);
+    project->left_out = finish_left_out(&left_out);
 }
 
 static bool is_download(const struct layout_spec *spec)
@@ -410,6 +452,7 @@ void layout_fini(struct layout *self)
         free(self->projects[i].folder);
         free(self->projects[i].failure);
         free(self->projects[i].source);
+        free(self->projects[i].left_out);
         student_facts_fini(&self->projects[i].student);
     }
     json_decref(self->names);

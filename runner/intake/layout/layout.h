@@ -26,6 +26,7 @@
 #define LAYOUT_PROJECTS_MAX 4000 /* beside the instructor's tests */
 #define LAYOUT_NAME_MAX     100
 #define LAYOUT_NOTES_MAX    200 /* rows of each list; the rest is only counted */
+#define LAYOUT_LEFT_OUT_MAX 400 /* bytes of names for each project; the rest is only counted */
 
 
 struct layout_note {
@@ -55,6 +56,9 @@ struct layout_project {
     char *failure;       /* why it cannot run although the others can; NULL for none */
     const char *reason;  /* static, kebab-case; set with `failure` */
     char *source;        /* what a course platform called it: "Ana_41234_…"; NULL for none */
+    /* The files and folders beside its code, for people: "report.pdf, video/ and 3 more". Paths
+     * start at the student's folder. NULL for none. */
+    char *left_out;
     bool is_tests;       /* the instructor's, of a class: the last one, and no project */
     struct student_facts student; /* its texts are owned */
 };

@@ -192,6 +192,7 @@ static const struct {
     {"seal", "periods", 10},
     {"periods", "from_ms", 10},
     {"periods", "kind", 10},
+    {"projects", "left_out", 11},
 };
 
 static unsigned version_of(const char *under, const char *key)
