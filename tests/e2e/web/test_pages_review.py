@@ -30,7 +30,7 @@ def fixture_run(node: Node) -> str:
 
 def test_a_wrong_file_name_is_one_card(chromium: Browser, run: str) -> None:
     page = chromium.open(run + "/Emma")
-    page.get_by_role("button", name="assignment3 (1).py").wait_for()
+    page.get_by_role("button", name="assignment3 (1).py", exact=True).wait_for()
     (card,) = page.locator(".failures > li").all_inner_texts()
     assert "tests with the same error" in card and "No module named 'calc'" in card and "costs 14.00" in card
     page.get_by_text("The tests", exact=True).click()
