@@ -3,7 +3,8 @@
  * Such a module is deferred, and its node keeps the result. The suite is long as soon as its
  * finished and running modules total REPEATS_SHORT_SUITE_MS: then the nodes are told that their
  * results stand. It is short if all other modules end before that: then the deferred modules wait
- * again, for one run from the suite's start. */
+ * again, for one run from the suite's start. If the suite has bonds, that run may include their
+ * modules, so the deferred modules become one bond, which stays in one process after a loss. */
 #include "loadbalance/queue_inner.h"
 
 #include "proto/base/u64.h"
@@ -102,6 +103,14 @@ struct order_check queue_order_check(const struct queue *self, uint64_t eval, ui
     return check;
 }
 
+static uint32_t find_any_bond(const struct queue_project *project)
+{
+    uint32_t bond = 0;
+    for (size_t m = 0; m < project->module_capacity && !bond; m++)
+        bond = project->modules[m].bond;
+    return bond;
+}
+
 void queue_order_decide(struct queue_eval *eval, struct queue_project *project, uint64_t now_ms,
                         struct queue_out *out)
 {
@@ -115,13 +124,16 @@ void queue_order_decide(struct queue_eval *eval, struct queue_project *project, 
     if (project->length == LENGTH_OPEN)
         project->length = LENGTH_SHORT;
     project->order_ms = project->length == LENGTH_SHORT ? estimate_order_ms(project) : 0;
+    uint32_t bond = is_long ? 0 : find_any_bond(project);
     for (uint32_t m = 0; m < project->module_capacity; m++) {
         if (project->modules[m].state != TASK_DEFERRED)
             continue;
-        if (is_long)
+        if (is_long) {
             ask_for_result(eval, project, m, now_ms, out);
-        else
+        } else {
+            project->modules[m].bond = bond;
             queue_task_wait(eval, project, m);
+        }
     }
 }
 

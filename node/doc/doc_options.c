@@ -181,7 +181,7 @@ uint32_t doc_options_find_bond(const struct doc_options *self, const char *path)
 {
     for (size_t i = 0; i < self->together.count; i++) {
         const char *entry = self->together.items[i], *colon = strchr(entry, ':');
-        if (colon && strcmp(colon + 1, path) == 0)
+        if (colon && strcmp(colon + 1, path) == 0 && is_numbered_path(entry))
             return (uint32_t)strtoul(entry, NULL, 10);
     }
     return 0;

@@ -71,9 +71,10 @@ unsigned doc_options_version(const struct doc_options *self);
 /* Whether the client may stop the run for its failures: pytest has got --maxfail. */
 bool doc_options_may_stop(const struct doc_options *self);
 
-/* Returns the number that the option "together" gives to the module at `path`, or 0. Modules with
- * the same number (a bond) run in one process, in the order of pytest, and without other modules.
- */
+/* Returns the number that the option "together" gives to the module at `path`, which is less than
+ * DOC_BONDS, or 0. Modules with the same number (a bond) run in one process, in the order of
+ * pytest. Only a run in order adds other modules. */
+#define DOC_BONDS 1000
 uint32_t doc_options_find_bond(const struct doc_options *self, const char *path);
 
 #endif

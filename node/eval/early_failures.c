@@ -32,8 +32,7 @@ static void record_failure(void *arg, const char *module, size_t modules_before,
     json_out_key_str(&out, "module", module);
     json_out_key_bool(&out, "in_order",
                       is_next || plan->is_undivided || modules_before == JOB_EARLY_FINAL ||
-                          is_independent || neighbours_suffice(&project->neighbours) ||
-                          doc_options_find_bond(&doc->req->options, module));
+                          is_independent || neighbours_suffice(&project->neighbours));
     json_out_key_bool(&out, "strict", doc->req->options.has_strict_verdicts || is_independent);
     json_out_key(&out, "result");
     json_out_raw(&out, cases->data, cases->len - 1);

@@ -368,7 +368,7 @@ static int compare_plan_order(const void *a, const void *b)
 
 /* Collects the next module and all others of its suite and bond in the range from `first` to
  * `next`, in the order of the plan, and returns the suite. Repeats and first runs do not mix, nor
- * do repeats with and without the run in order. */
+ * do repeats with and without the run in order. That run serves all bonds at once. */
 static enum suite gather_suite(struct slot_run *self, const struct doc *doc)
 {
     const struct doc_grading *grading = doc->req->grading;
@@ -382,7 +382,7 @@ static enum suite gather_suite(struct slot_run *self, const struct doc *doc)
         if (!attempt || attempt->is_repeat != self->is_quiet ||
             (self->is_quiet && (attempt->work.order == WORK_FROM_START) != is_in_order) ||
             suite_classify(grading, get_module_path(doc, attempt)) != suite_id ||
-            find_bond(doc, p, attempt->work.m) != bond)
+            (!is_in_order && find_bond(doc, p, attempt->work.m) != bond))
             continue;
         self->modules[i] = self->modules[self->next];
         self->modules[self->next++] = attempt;
@@ -391,6 +391,20 @@ static enum suite gather_suite(struct slot_run *self, const struct doc *doc)
     qsort(self->modules + self->first, self->next - self->first, sizeof(struct attempt *),
           compare_plan_order);
     return suite_id;
+}
+
+/* Sets the items of `is_gathered` for the bonds of the gathered modules. Returns whether there is
+ * any. */
+static bool mark_bonds(const struct slot_run *self, const struct doc *doc,
+                       bool is_gathered[DOC_BONDS])
+{
+    bool has_bond = false;
+    for (size_t i = self->first; i < self->next; i++) {
+        uint32_t bond = find_bond(doc, self->project->p, self->modules[i]->work.m);
+        is_gathered[bond] = bond > 0;
+        has_bond |= bond > 0;
+    }
+    return has_bond;
 }
 
 /* Returns why a deferred module of a long suite runs again, or 0 for other work. Load and loss are
@@ -447,8 +461,9 @@ static void run_suite(struct slot_run *self, const struct doc *doc)
     job.early = early_failures_hook(self->project, doc);
     struct suite_rules rules;
     job.given = suite_rules_init(&rules, doc->req->grading, suite_id);
-    /* A bond is a suite of its own. Its modules also stay in the others' suite, as predecessors. */
-    uint32_t bond = find_bond(doc, p, self->modules[self->first]->work.m);
+    bool is_gathered[DOC_BONDS] = {0};
+    owned_mem bool *bond =
+        mark_bonds(self, doc, is_gathered) ? mem_new_array(plan->module_count, sizeof *bond) : NULL;
     self->is_whole = rules.given.is_whole || bond;
     job.asked.is_undivided |= self->is_whole;
     owned_mem uint32_t *causes = mem_new_array(self->next - self->first, sizeof *causes);
@@ -463,6 +478,7 @@ static void run_suite(struct slot_run *self, const struct doc *doc)
     struct session_spec spec = {.job = &job,
                                 .suite = suite,
                                 .known_ms = known_ms,
+                                .bond = bond,
                                 .lengths =
                                     doc_own_tests_have(doc->req, RULE_OWN_LENGTHS) ? lengths : NULL,
                                 .slices = slices,
@@ -474,9 +490,7 @@ static void run_suite(struct slot_run *self, const struct doc *doc)
     for (uint32_t m = 0; m < plan->module_count; m++) {
         const char *path = plan->modules[m].path;
         size_t at = self->first + spec.module_count;
-        bool is_outside = bond && find_bond(doc, p, m) != bond;
-        job.is_part |= is_outside;
-        if (is_outside || suite_classify(doc->req->grading, path) != suite_id)
+        if (suite_classify(doc->req->grading, path) != suite_id)
             continue;
         if (at < self->next && self->modules[at]->work.m == m)
             modules[spec.module_count++] = spec.suite_count;
@@ -484,6 +498,8 @@ static void run_suite(struct slot_run *self, const struct doc *doc)
         const struct doc_rec *rec = spec.lengths ? doc_result(doc, p, m) : NULL;
         if (rec)
             lengths[spec.suite_count] = rec->length;
+        if (bond)
+            bond[spec.suite_count] = is_gathered[find_bond(doc, p, m)];
         slices[spec.suite_count] = doc_slices(plan, m);
         suite[spec.suite_count++] = doc_strip_second_run(doc->req->grading, path);
     }

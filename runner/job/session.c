@@ -58,6 +58,7 @@ struct session {
     uint32_t startup_ms;        /* of the last job that has ended */
     struct slices *slices;
     bool *timed_out; /* for each module: one of its tests has met `job_asked.test_timeout_ms` */
+    bool *bond;      /* as in struct session_spec */
     size_t suite_count;
     enum session_order order; /* as in struct session_spec, like the next six */
     bool may_skip_order;
@@ -198,8 +199,9 @@ static struct next_run decide_next(const struct session *self, size_t at,
 {
     struct repeat_policy policy = describe_policy(self);
     struct module_runs runs = describe_runs(self, at, last_run);
-    /* The length takes a walk over the suite, which a pass does not need. */
-    policy.is_short_suite = runs.last != LAST_GOOD && is_short_suite(self);
+    /* The length takes a walk over the suite, which a pass does not need. A bond keeps its results
+     * until the caller decides, so that no second process runs it meanwhile. */
+    policy.is_short_suite = runs.last != LAST_GOOD && !self->bond && is_short_suite(self);
     return next_run_decide(&policy, &runs);
 }
 
@@ -461,7 +463,7 @@ static void run_alone(struct session *self, size_t at)
     spec.resumes = runs_once(self, at) && before->processes > 0;
     spec.before = spec.resumes || before->begun ? before : NULL;
     spec.printed = &self->members[at].printed;
-    spec.is_part |= self->suite_count > 1 || spec.before;
+    spec.is_part = self->suite_count > 1 || spec.before;
     self->current = at;
     self->job = engine_start(self->engine, &spec, &callbacks, self, &err);
     if (!self->job) {
@@ -678,7 +680,7 @@ static bool start_shared(struct session *self, bool holds,
     struct job_spec spec = self->spec;
     spec.kind = JOB_TOGETHER;
     spec.together = &self->together;
-    spec.is_part |= self->shared != self->suite_count;
+    spec.is_part = self->shared != self->suite_count;
     /* Normally only each module's turn has a wall-clock limit. A complete run may have any number
      * of turns, so its process gets a limit too. */
     spec.limits.wall_ms *= is_complete_run(self) ? self->shared : 0;
@@ -711,8 +713,9 @@ static void list_from_start(struct session *self, enum session_state state, size
         list_module(self, next++, i);
         self->members[i].lacks_predecessors = false;
     }
-    while (next < end)
-        list_module(self, next++, self->count);
+    for (; next < end; next++)
+        if (!self->timed_out[next])
+            list_module(self, next, self->count);
 }
 
 /* Lists the members that are to share a process, as many as fit into one packet. The others wait
@@ -734,16 +737,45 @@ static void list_own_modules(struct session *self)
     }
 }
 
+/* Lists the members that are to share a process, and the other modules of their bond. */
+static void list_bond(struct session *self)
+{
+    size_t at = 0;
+    self->shared = 0;
+    for (size_t i = 0; i < self->suite_count; i++) {
+        size_t member = self->count;
+        if (at < self->count && self->members[at].suite_index == i)
+            member = at++;
+        if (self->plan.modules[member] == SESSION_SHARES) {
+            self->members[member].lacks_predecessors = i != self->shared;
+            list_module(self, i, member);
+        } else if (self->bond[i]) {
+            list_module(self, i, self->count);
+        }
+    }
+}
+
+/* Returns how many of the suite's first modules a run from its start must include. */
+static size_t count_required(const struct session *self)
+{
+    size_t end = self->spec.asked.is_undivided ? self->suite_count : 0;
+    while (self->bond && end > 0 && !self->bond[end - 1])
+        end--;
+    return end;
+}
+
 static void run_together(struct session *self)
 {
     const struct job_asked *asked = &self->spec.asked;
     struct err err = ERR_INIT;
     bool holds = asked->is_strict || asked->is_undivided || asked->fetch_count > 0 ||
                  asked->coverage != JOB_COVERAGE_AS_SET;
-    if (self->plan.is_undivided && (!self->endings || self->starts_over))
-        list_from_start(self, SESSION_SHARES, asked->is_undivided ? self->suite_count : 0);
-    else
+    if (!self->plan.is_undivided || (self->endings && !self->starts_over))
         list_own_modules(self);
+    else if (self->bond && self->order != SESSION_FROM_START)
+        list_bond(self);
+    else
+        list_from_start(self, SESSION_SHARES, count_required(self));
     self->is_sharing = start_shared(self, holds, on_shared_done, &err);
     if (self->is_sharing)
         return;
@@ -885,7 +917,7 @@ static enum session_order choose_order(const struct session_spec *spec)
 {
     if (spec->is_independent)
         return SESSION_UNORDERED;
-    bool can_defer = !spec->job->asked.is_undivided && fits_one_process(spec);
+    bool can_defer = (!spec->job->asked.is_undivided || spec->bond) && fits_one_process(spec);
     return can_defer || spec->order >= SESSION_FROM_START ? spec->order : SESSION_ORDERS;
 }
 
@@ -904,6 +936,7 @@ struct session *session_start(struct event_base *base, struct engine *engine,
         .known_ms = mem_dup(spec->known_ms, suite * sizeof *spec->known_ms),
         .slices = mem_new_array(suite, sizeof *self->slices),
         .timed_out = mem_new_array(suite, sizeof *self->timed_out),
+        .bond = spec->bond ? mem_dup(spec->bond, suite * sizeof *spec->bond) : NULL,
         .suite_count = suite,
         .order = choose_order(spec),
         .is_independent = spec->is_independent,
@@ -940,7 +973,7 @@ struct session *session_start(struct event_base *base, struct engine *engine,
                                   .lacks_predecessors = spec->modules[i] > 0};
         verdict_init(&member->before, JOB_RUN, module_path(self, i));
         member->before.given = self->spec.given;
-        if (spec->repeat_causes && !runs_once(self, i))
+        if (spec->repeat_causes && !self->bond && !runs_once(self, i))
             member->repeat_causes = spec->repeat_causes[i];
         if (member->repeat_causes)
             self->plan.modules[i] = SESSION_ALONE;
@@ -1021,6 +1054,7 @@ void session_free(struct session *self)
     free(self->lengths);
     free(self->slices);
     free(self->timed_out);
+    free(self->bond);
     free(self->ranges);
     free(self);
 }

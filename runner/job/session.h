@@ -9,8 +9,9 @@
  * the suite did not run before it, the suite runs from its start, provided that it is short (enum
  * session_order). A session with a single module skips the shared process.
  *
- * An *undivided* session runs the whole suite, whichever modules it was asked for. Only the first
- * run counts for a part of a divided file (slices.h), and in a complete run (`job_given.is_whole`).
+ * An *undivided* session runs the whole suite, or else its `bond`, whichever modules it was asked
+ * for. Only the first run counts for a part of a divided file (slices.h), and in a complete run
+ * (`job_given.is_whole`).
  * The latter must be undivided; if a test ends its process, the modules continue together in a new
  * one. A module in which a test has met `job_asked.test_timeout_ms` gets no further run either.
  *
@@ -32,11 +33,12 @@
 struct session;
 
 struct session_spec {
-    /* The template for all jobs; its kind and modules are ignored. With `is_part`, the project has
-     * modules besides `suite`. */
-    const struct job_spec *job;
-    const char *const *suite; /* all modules of the project, in the order of pytest */
-    const uint32_t *known_ms; /* each module's last duration; 0 if unknown */
+    const struct job_spec *job; /* the template for all jobs; its kind and modules are ignored */
+    const char *const *suite;   /* all modules of the project, in the order of pytest */
+    const uint32_t *known_ms;   /* each module's last duration; 0 if unknown */
+    /* For each module, whether an undivided session runs it; NULL for all. With SESSION_FROM_START,
+     * the modules before these run too. */
+    const bool *bond;
     /* Each module's length in this evaluation, or zeros. If NULL, wall times decide on the length
      * of the suite, and results have no `length`. */
     const struct run_length *lengths;

@@ -5,7 +5,7 @@ from __future__ import annotations
 import fnmatch
 import json
 import re
-from pathlib import Path
+from pathlib import Path, PurePosixPath
 from typing import Iterable, Iterator
 
 import pytest
@@ -14,9 +14,15 @@ from testmesh.plugin.layout import Layout
 
 Use = tuple[str, str]  # the name of a group, and the uploaded name of a file that uses it
 
-GROUP = re.compile(rb"""mark\.xdist_group\b(?:\(\s*(?:name\s*=\s*)?["']?([^"',)]*))?""")
+# Captures the name, if that is a plain literal.
+GROUP = re.compile(r"""mark\.xdist_group\b(?:\(\s*(?:name\s*=\s*)?["']([^"'\\\n]*)["']\s*[,)])?""")
+IMPORT = re.compile(r"^[ \t]*(?:from|import)\b[^\n(#]*(?:\([^)]*)?", re.MULTILINE)
 MODULES_MAX = 1000  # DOC_TOGETHER_MAX in node/doc/doc.h
 BYTES_MAX = 48 << 10  # of the 64 KiB of a request's options
+
+
+class Obstacle(Exception):
+    """The whole suite needs one process. The text says why."""
 
 
 def list_names(item: pytest.Item) -> Iterator[str]:
@@ -28,12 +34,21 @@ def find_in_items(items: Iterable[pytest.Item], layout: Layout) -> Iterator[Use]
     return ((name, layout.name(item.path)) for item in items for name in list_names(item))
 
 
-def find_in_sources(layout: Layout) -> Iterator[Use]:
-    """For detect mode, which has no items."""
-    for name, path in layout.files.items():
-        if name.endswith(".py") and Path(path).is_file():
-            yield from ((group.decode(errors="replace") or "default", name)
-                        for group in GROUP.findall(Path(path).read_bytes()))
+def find_in_sources(layout: Layout, patterns: list[str]) -> Iterator[Use]:
+    """For detect mode, which has no items. `patterns` are the names of test files. Raises Obstacle if a group may
+    reach other modules than those that spell its name."""
+    sources = {name: Path(path).read_text("utf-8", "replace") for name, path in layout.files.items()
+               if name.endswith(".py") and Path(path).is_file()}
+    marked = {name: groups for name, text in sources.items() if (groups := GROUP.findall(text))}
+    imported = {word for text in sources.values() for statement in IMPORT.findall(text)
+                for word in re.findall(r"\w+", statement)} if marked else set()
+    for name, groups in marked.items():
+        path = PurePosixPath(name)
+        if path.stem in imported or not any(fnmatch.fnmatch(path.name, each) for each in patterns):
+            raise Obstacle(f"detect mode cannot tell which modules get the xdist_group of {name}")
+        if "" in groups and len(marked) > 1:
+            raise Obstacle(f"the xdist_group of {name} has no literal name, which detect mode needs")
+        yield from ((group, name) for group in groups)
 
 
 def link(uses: Iterable[Use]) -> list[list[str]]:
@@ -50,16 +65,8 @@ def link(uses: Iterable[Use]) -> list[list[str]]:
 
 
 def make_option(sets: list[list[str]]) -> list[str]:
-    """Returns the request's option "together"."""
-    return [f"{number}:{name}" for number, names in enumerate(sets, 1) for name in names]
-
-
-def find_obstacle(sets: list[list[str]], patterns: list[str] | None) -> str | None:
-    """Returns why the whole suite needs one process, or None. `patterns` are the names of test files, if the sets were
-    found in the sources."""
-    option = make_option(sets)
+    """Returns the request's option "together". Raises Obstacle if it would be too large."""
+    option = [f"{number}:{name}" for number, names in enumerate(sets, 1) for name in names]
     if len(option) > MODULES_MAX or len(json.dumps(option)) > BYTES_MAX:
-        return f"xdist_group links {len(option)} modules, which are too many to list"
-    helpers = (name for names in sets for name in names
-               if patterns and not any(fnmatch.fnmatch(name.rpartition("/")[2], each) for each in patterns))
-    return next((f"detect mode cannot tell which modules get the xdist_group of {name}" for name in helpers), None)
+        raise Obstacle(f"xdist_group links {len(option)} modules, which are too many to list")
+    return option

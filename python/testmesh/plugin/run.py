@@ -217,7 +217,8 @@ class MeshRun:
             self.summary.notes.append(f"the mesh uses {CPYTHON}, not {self.implementation}")
         self.remote = self._make_remote(Ordering(self.config))
         self.remote.layout.add_dependencies()
-        self._keep_groups_together(self.remote, groups.find_in_sources(self.remote.layout))
+        uses = groups.find_in_sources(self.remote.layout, self.remote.evaluation.patterns)
+        self._keep_groups_together(self.remote, uses)
         skipped = checks.skip(self.remote, None)
         # Except in lenient mode, the processes on the mesh report the skipped checks themselves.
         self.skipped_checks = skipped if self.config.option.mesh_lenient else set()
@@ -228,11 +229,11 @@ class MeshRun:
             self.detect.collect(session)
 
     def _keep_groups_together(self, remote: Remote, uses: Iterable[groups.Use]) -> None:
-        sets = groups.link(uses) if self.xdist_mode == "loadgroup" else []
-        if obstacle := groups.find_obstacle(sets, None if self.mirror else remote.evaluation.patterns):
-            remote.use_one_process(obstacle)
-        else:
-            remote.options["together"] = groups.make_option(sets)
+        try:
+            if self.xdist_mode == "loadgroup":
+                remote.options["together"] = groups.make_option(groups.link(uses))
+        except groups.Obstacle as obstacle:
+            remote.use_one_process(str(obstacle))
 
     def _run_mirror(self, session: pytest.Session) -> None:
         assert self.mirror and self.remote

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import json
+import subprocess
 from pathlib import Path
-from typing import Iterator
+from typing import Any, Iterator
 
 import pytest
 import released
@@ -12,7 +13,7 @@ import zips
 from callers import Caller
 from gate import Gate
 from mesh import Mesh
-from node import Node
+from node import PROGRAM, Node
 from plugin_runs import write
 
 pytestmark = pytest.mark.ci
@@ -29,9 +30,10 @@ def options_field(options: object) -> tuple[str, None, None, bytes]:
     return "options", None, None, json.dumps(options).encode()
 
 
+COMMON = {"pytest.ini": "[pytest]\naddopts = --dist loadgroup\n", "state.py": "ran = ''\n",
+          "requirements.txt": "pytest-xdist\n"}
 # a and c share one group, and c and e another. b is between them in pytest's order.
-SUITE = {"pytest.ini": "[pytest]\naddopts = --dist loadgroup\n", "state.py": "ran = ''\n",
-         "requirements.txt": "pytest-xdist\n", "test_a.py": module("a", "", "books"),
+SUITE = {**COMMON, "test_a.py": module("a", "", "books"),
          "test_b.py": "import state\ndef test_it(): state.ran += 'b'\n",
          "test_c.py": module("c", "a", "books", "loans"), "test_e.py": module("e", "ac", "loans")}
 
@@ -58,10 +60,58 @@ def test_a_groups_process_does_not_judge_the_coverage(node: Node, caller: Caller
     assert done.returncode == 0 and "= 4 passed in" in done.stdout, done.stdout
 
 
-def test_a_helpers_group_needs_one_process_in_detect_mode(node: Node, caller: Caller, tmp_path: Path) -> None:
-    write(tmp_path, {**SUITE, "marks.py": "import pytest\nbooks = pytest.mark.xdist_group('books')\n"})
+# b needs a, which has no group.
+NEEDS_ORDER = {**COMMON, "test_a.py": module("a", ""), "test_b.py": module("b", "a", "books"),
+               "test_c.py": module("c", "ab", "books"), "test_e.py": module("e", "abc")}
+
+
+@pytest.mark.parametrize("words", [["--mesh-mode=mirror"], ["--mesh-mode=mirror", "-x"], ["--mesh-mode=detect"],
+                                   ["--mesh-mode=detect", "--mesh-lenient"]], ids=" ".join)
+def test_a_failed_group_is_repeated_in_order(node: Node, caller: Caller, tmp_path: Path, words: list[str]) -> None:
+    done = caller.run(write(tmp_path, NEEDS_ORDER), f"--mesh={node.address}", *words)
+    assert done.returncode == 0 and "= 4 passed in" in done.stdout, done.stdout
+
+
+def test_the_repeat_has_the_imports_of_earlier_modules_and_of_the_whole_group(node: Node, caller: Caller,
+                                                                              tmp_path: Path) -> None:
+    marked = "import pytest, state\npytestmark = pytest.mark.xdist_group('books')\n"
+    write(tmp_path, {**COMMON, "test_a.py": "import state\nstate.a = 1\ndef test_it(): pass\n",
+                     "test_b.py": marked + "def test_it(): assert state.a and state.c\n",
+                     "test_c.py": marked + "state.c = 1\ndef test_it(): pass\n", "test_e.py": "def test_it(): pass\n"})
     done = caller.run(tmp_path, f"--mesh={node.address}", "--mesh-mode=detect")
-    assert "2 failed, 2 passed" in done.stdout and "the xdist_group of marks.py" in done.stdout, done.stdout
+    assert done.returncode == 0 and "= 4 passed in" in done.stdout, done.stdout
+
+
+@pytest.mark.parametrize("word", ["-n2", "--mesh-independent"])
+def test_a_group_gets_no_repeat_where_other_modules_get_none(node: Node, caller: Caller, tmp_path: Path,
+                                                             word: str) -> None:
+    done = caller.run(write(tmp_path, NEEDS_ORDER), f"--mesh={node.address}", "--mesh-mode=mirror", word)
+    assert "= 3 failed, 1 passed in" in done.stdout, done.stdout
+
+
+BASE = "import pytest\n@pytest.mark.xdist_group('books')\nclass Base: pass\n"
+HEIR = "import state\nclass TestIt(Base):\n    def test_it(self): assert state.ran == 'a'\n"
+FIRST = "import state\nclass TestIt(Base):\n    def test_it(self): state.ran += 'a'\n"
+HIDDEN_GROUPS = {
+    "helper": ("base.py", {"base.py": BASE, "test_a.py": "from base import Base\n" + FIRST,
+                           "test_c.py": "from base import Base\n" + HEIR}),
+    "heir": ("test_a.py", {"test_a.py": BASE + FIRST, "test_c.py": "from test_a import Base\n" + HEIR}),
+    "constant": ("test_c.py", {"test_a.py": BASE + FIRST,
+                               "test_c.py": "NAME = 'books'\n" + BASE.replace("'books'", "NAME") + HEIR}),
+}
+
+
+@pytest.mark.parametrize("case", HIDDEN_GROUPS)
+def test_a_hidden_group_needs_one_process_in_detect_mode(node: Node, caller: Caller, tmp_path: Path, case: str) -> None:
+    named, files = HIDDEN_GROUPS[case]
+    done = caller.run(write(tmp_path, COMMON | files), f"--mesh={node.address}", "--mesh-mode=detect")
+    assert "= 2 passed in" in done.stdout and f"the xdist_group of {named}" in done.stdout, done.stdout
+
+
+def test_a_constant_in_the_only_module_with_groups_is_no_obstacle(node: Node, caller: Caller, tmp_path: Path) -> None:
+    write(tmp_path, {**COMMON, "test_a.py": "import pytest\n@pytest.mark.xdist_group(__name__)\ndef test_it(): pass\n"})
+    done = caller.run(tmp_path, f"--mesh={node.address}", "--mesh-mode=detect")
+    assert "= 1 passed in" in done.stdout and "one process" not in done.stdout, done.stdout
 
 
 def test_a_group_lets_other_modules_move_here(node: Node, caller: Caller, tmp_path: Path) -> None:
@@ -74,6 +124,43 @@ def test_a_group_lets_other_modules_move_here(node: Node, caller: Caller, tmp_pa
 def test_a_wrong_entry_is_refused(node: Node, entry: str) -> None:
     response = node.post_zip(zips.of_files({"p/test_a.py": ""}), fields=[options_field({"together": [entry]})])
     assert response.status == 422 and "together" in response.json()["detail"]
+
+
+def submit_group(node: Node, files: dict[str, str], **options: object) -> int:
+    """Puts a, c and e into one group."""
+    options = {"strict": True, "together": [f"1:test_{name}.py" for name in "ace"], **options}
+    files = {"state.py": COMMON["state.py"], "test_a.py": module("a", ""), "test_b.py": "def test_it(): pass\n",
+             **files}
+    return node.submit(zips.of_files({"shop/" + path: text for path, text in files.items()}),
+                       fields=[options_field(options)])
+
+
+def list_outcomes(document: dict[str, Any]) -> list[str]:
+    return [result["outcome"] for _, result in sorted(document["module_results"]["shop"].items())]
+
+
+def run_client(node: Node, *words: str) -> str:
+    return subprocess.run([PROGRAM, *words, "--node", str(node.address)], capture_output=True, text=True, timeout=120,
+                          check=False).stdout
+
+
+@pytest.mark.parametrize("limit", ["timeout_s", "test_timeout_s"])
+def test_a_timeout_fails_only_its_module_of_a_group(node: Node, limit: str) -> None:
+    files = {"test_c.py": "import time\ndef test_it(): time.sleep(600)\n",
+             "test_e.py": module("e", "a") if limit == "test_timeout_s" else "def test_it(): pass\n"}
+    document = node.wait_done(submit_group(node, files, **{limit: 2}))
+    assert [outcome == "passed" for outcome in list_outcomes(document)] == [True, True, False, True], document
+
+
+def test_a_rerun_and_the_recipe_keep_the_group(node: Node) -> None:
+    """The modules are independent, so no repeat in order can make up for a split group."""
+    files = {"test_c.py": module("c", "a") + "def test_wrong(): assert False\n", "test_e.py": module("e", "ac")}
+    id = submit_group(node, files, independent=True)
+    node.wait_done(id)
+    for words in ([], ["--failed"]):
+        project = json.loads(run_client(node, "rerun", str(id), "--json", *words))["projects"]["shop"]
+        assert (project["passed"], project["failed"]) == (4, 1), words
+    assert '"together":["1:test_a.py","1:test_c.py","1:test_e.py"]' in run_client(node, "show", str(id), "--recipe")
 
 
 def test_a_group_survives_the_kill_of_its_node(tmp_path: Path) -> None:

@@ -692,6 +692,32 @@ static void deferred_modules_share_one_run_from_the_start(void **unused)
     assert_int_equal(queue_stats(queue).lost, 0);
 }
 
+/* Two such runs at once would both run the modules of a bond. */
+static void beside_a_bond_there_is_one_run_from_the_start(void **unused)
+{
+    (void)unused;
+    struct work works[8];
+    peer_with_sessions(A, 8);
+    peer_with_sessions(B, 8);
+    evaluation(1);
+    given_a_project_with_bonds();
+    claim(A, 1, 8);
+    for (size_t i = 0; i < countof(works); i++)
+        works[job(i)->m] = assigned(i);
+    for (size_t m = 0; m < 4; m++)
+        over(works[m]);
+    for (size_t m = 4; m < countof(works); m++)
+        defers(A, works[m]);
+    static const uint64_t peers[] = {A, B};
+    for (size_t at = 0; at < countof(peers); at++) {
+        claim(peers[at], 1, 8);
+        assert_int_equal(assigned_count(), 4);
+        for (size_t i = 0; i < 4; i++)
+            assert_true(job(i)->session == 1 && job(i)->order == WORK_FROM_START);
+        lost(peers[at], QUEUE_DIED);
+    }
+}
+
 static void a_deferred_module_resumes_with_the_last_result(void **unused)
 {
     (void)unused;
@@ -743,6 +769,7 @@ int main(void)
         TOLD(a_node_of_the_first_release_takes_over_one),
         TOLD(only_what_had_begun_is_suspected_of_a_nodes_death),
         TOLD(deferred_modules_share_one_run_from_the_start),
+        TOLD(beside_a_bond_there_is_one_run_from_the_start),
         TOLD(a_deferred_module_resumes_with_the_last_result),
         TOLD(a_beat_tells_what_has_begun),
         TOLD(the_time_limit_counts_from_its_beginning),
