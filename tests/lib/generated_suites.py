@@ -125,9 +125,11 @@ class IndependentSuite(Suite):
         return self.dice.choice(self.dice.choices((("pass",), FAILS, LEAVES), (quiet, 1, 1))[0])
 
     def _fixtures(self, names: list[str], place: str) -> str:
-        """The teardown of a wide fixture belongs to the last test of a process."""
+        """The teardown of a wide fixture belongs to the last test of a process. SystemExit ends a teardown halfway,
+        which breaks the next test's set-up."""
         wide = r"(scope='(module|package|session)'.*\n.*\n.*\n    yield\n).*\n"
-        return re.sub(wide, r"\1", super()._fixtures(names, place))
+        text = re.sub(wide, r"\1", super()._fixtures(names, place))
+        return text.replace("yield\n    raise SystemExit(0)", "yield\n    raise OSError('no')")
 
     def _module(self, fixtures: list[str]) -> str:
         more = f"@pytest.mark.parametrize('value', range({self.dice.randint(1, 9)}))\ndef test_more(value):\n"
