@@ -116,6 +116,8 @@ class Suite:
 class IndependentSuite(Suite):
     """No test depends on another, on its place in the process, or ends it."""
 
+    WIDE_SCOPES = "module|package|session"  # the tests of such a scope may run in several processes
+
     def __init__(self, seed: int) -> None:
         super().__init__(seed)
         self.words = [word for word in self.words if word not in ("-x", "--maxfail=2")]
@@ -127,7 +129,7 @@ class IndependentSuite(Suite):
     def _fixtures(self, names: list[str], place: str) -> str:
         """The teardown of a wide fixture belongs to the last test of a process. SystemExit ends a teardown halfway,
         which breaks the next test's set-up."""
-        wide = r"(scope='(module|package|session)'.*\n.*\n.*\n    yield\n).*\n"
+        wide = rf"(scope='({self.WIDE_SCOPES})'.*\n.*\n.*\n    yield\n).*\n"
         text = re.sub(wide, r"\1", super()._fixtures(names, place))
         return text.replace("yield\n    raise SystemExit(0)", "yield\n    raise OSError('no')")
 
@@ -138,6 +140,8 @@ class IndependentSuite(Suite):
 
 class PersonalSuite(IndependentSuite):
     """Its outcomes depend on the caller's machine, and cannot be told from the files in git."""
+
+    WIDE_SCOPES = IndependentSuite.WIDE_SCOPES + "|class"  # single tests may run locally
 
     def __init__(self, seed: int) -> None:
         super().__init__(seed)
