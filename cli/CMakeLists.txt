@@ -16,6 +16,7 @@ testmesh_room(cli_core
         merge.c
         time_left.c
         notes.c recipes.c
+        points.c
         report.c
         result.c
         seen.c
@@ -40,6 +41,7 @@ testmesh_room(cli
         commands/backup.c
         commands/cancel.c
         commands/check.c
+        commands/criteria.c
         commands/dev.c
         commands/diff.c
         commands/doctor.c

@@ -3,6 +3,7 @@
 #include "cli/assignment_text.h"
 
 #include "cli/datetime.h"
+#include "cli/points.h"
 #include "cli/student.h"
 #include "cli/tabular.h"
 #include "cli/text.h"
@@ -148,6 +149,11 @@ void assignment_put_head(const json_t *assignment, struct buf *out)
     if (pending > 0)
         buf_printf(out, "; attempts that wait for a mark: %" PRId64, pending);
     buf_putc(out, '\n');
+    if (points_have_criteria(assignment)) {
+        buf_puts(out, "  criteria   ");
+        points_put_criteria(assignment, out);
+        buf_putc(out, '\n');
+    }
     if (json_in_int(json_object_get(assignment, "tests"), "marking_rules", -1) == 0)
         buf_puts(out, "  tests      follow the earlier rules of marking\n");
     assignment_put_warnings(assignment, out);
@@ -172,7 +178,10 @@ static void put_remarks(const json_t *assignment, const json_t *student, struct 
     }
     if (late_days > 0)
         buf_printf(out, "; %" PRId64 " day%s late", late_days, late_days == 1 ? "" : "s");
-    if (is_adjusted && json_is_number(json_object_get(counted, "mark"))) {
+    if (points_have_criteria(student)) {
+        buf_puts(out, is_adjusted ? "; adjusted from " : "; ");
+        points_put_brief(student, out);
+    } else if (is_adjusted && json_is_number(json_object_get(counted, "mark"))) {
         buf_puts(out, "; adjusted from ");
         put_mark(counted, "mark", out);
     } else if (is_adjusted) {
@@ -208,7 +217,7 @@ void assignment_put_students(const json_t *assignment, size_t width, struct buf 
         put_remarks(assignment, student, &remarks);
         tabular_add(&table, TEXT_PLAIN, "%s", student_label(student));
         tabular_add(&table, TEXT_PLAIN, "%" PRId64, json_in_int(student, "attempts", 0));
-        put_mark(student, "mark", &mark);
+        points_put_mark(student, &mark);
         tabular_add(&table, TEXT_PLAIN, "%s", buf_str(&mark));
         tabular_add(&table, TEXT_PLAIN, "%s", remarks.len > 0 ? remarks.data + strlen("; ") : "");
     }
@@ -226,11 +235,12 @@ static const char *describe_counting(const json_t *attempt)
 
 void assignment_put_attempts(const json_t *assignment, size_t width, struct buf *out)
 {
-    static const struct tabular_column columns[] = {
+    bool has_criteria = points_have_criteria(assignment);
+    const struct tabular_column columns[] = {
         {.title = "attempt", .kind = TABULAR_NUMBER},
         {.title = "received"},
         {.title = "evaluation"},
-        {.title = "mark", .kind = TABULAR_NUMBER},
+        {.title = has_criteria ? POINTS_TESTS_MARK : "mark", .kind = TABULAR_NUMBER},
         {.title = "", .kind = TABULAR_NOTE},
     };
     const json_t *student = json_array_get(json_object_get(assignment, "students"), 0);
@@ -254,29 +264,38 @@ void assignment_put_attempts(const json_t *assignment, size_t width, struct buf 
                     json_in_bool(attempt, "by_staff", false) ? "; from a download" : "");
     }
     tabular_put(&table, width, false, out);
+    if (has_criteria) {
+        buf_putc(out, '\n');
+        points_put_student(student, student_label(student), json_in_real(assignment, "scale", 0),
+                           out);
+    }
 }
 
 void assignment_put_changes(const json_t *earlier, const json_t *assignment, struct buf *out)
 {
     const json_t *students = json_object_get(assignment, "students");
     const json_t *old_rows = json_object_get(earlier, "students");
-    owned_json *old_counted = json_object();
+    owned_json *old_students = json_object();
     size_t changed = 0;
     for (size_t i = 0; i < json_array_size(old_rows); i++)
-        json_object_set(old_counted, json_in_str(json_array_get(old_rows, i), "id", ""),
-                        json_object_get(json_array_get(old_rows, i), "counted"));
+        json_object_set(old_students, json_in_str(json_array_get(old_rows, i), "id", ""),
+                        json_array_get(old_rows, i));
     for (size_t i = 0; i < json_array_size(students); i++) {
         const json_t *student = json_array_get(students, i);
         owned_buf before = BUF_INIT;
         owned_buf now = BUF_INIT;
-        put_mark(json_object_get(old_counted, json_in_str(student, "id", "")), "mark", &before);
-        put_mark(json_object_get(student, "counted"), "mark", &now);
+        const json_t *old = json_object_get(old_students, json_in_str(student, "id", ""));
+        bool has_total = points_have_total(old) || points_have_total(student);
+        points_put_mark(has_total ? old : json_object_get(old, "counted"), &before);
+        points_put_mark(has_total ? student : json_object_get(student, "counted"), &now);
         if (strcmp(buf_str(&before), buf_str(&now)) == 0)
             continue;
         changed++;
         put_cell(student, json_object_get(student, "label") ? "label" : "name", NAME_WIDTH, out);
+        buf_puts(out, points_have_criteria(student) && !has_total ? POINTS_TESTS_MARK " " : "");
         buf_printf(out, "%s -> %s%s\n", buf_str(&before), buf_str(&now),
                    json_in_bool(student, "adjusted", false) ? "  the adjusted mark still counts"
+                   : points_are_incomplete(student)         ? "  the total is incomplete"
                                                             : "");
     }
     buf_printf(out, "%zu of %" PRId64 " marks changed\n", changed,

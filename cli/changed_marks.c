@@ -1,7 +1,9 @@
-/* Compares the marks as they are shown. An adjusted mark stays, so its row says so. */
+/* Compares the marks as they are shown. An adjusted mark stays, so its row says so. With
+ * criteria, a row has the totals, or the tests' marks if there is no total. */
 #include "cli/changed_marks.h"
 
 #include "cli/client.h"
+#include "cli/points.h"
 #include "cli/text.h"
 #include "cli/verb.h"
 #include "proto/base/mem.h"
@@ -30,14 +32,18 @@ static void put_row(const char *name, const json_t *earlier, const json_t *proje
 {
     owned_buf before = BUF_INIT;
     owned_buf after = BUF_INIT;
-    put_mark(earlier, "nota", &before);
-    put_mark(project, "nota", &after);
+    bool has_total = points_have_total(earlier) || points_have_total(project);
+    put_mark(earlier, has_total ? "mark" : "nota", &before);
+    put_mark(project, has_total ? "mark" : "nota", &after);
     if (strcmp(buf_str(&before), buf_str(&after)) == 0)
         return;
     buf_puts(out, "  ");
     text_safe(json_in_str(project, "display_name", name), NAME_SHOWN, out);
-    buf_printf(out, ": %s -> %s", buf_str(&before), buf_str(&after));
-    if (json_is_number(json_object_get(project, "mark"))) {
+    buf_puts(out, points_have_criteria(project) && !has_total ? ": " POINTS_TESTS_MARK " " : ": ");
+    buf_printf(out, "%s -> %s", buf_str(&before), buf_str(&after));
+    if (points_are_incomplete(project)) {
+        buf_puts(out, "; the total is incomplete");
+    } else if (!has_total && json_is_number(json_object_get(project, "mark"))) {
         buf_puts(out, "; stays adjusted to ");
         put_mark(project, "mark", out);
     }

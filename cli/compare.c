@@ -4,6 +4,7 @@
 #include "cli/compare.h"
 
 #include "cli/labels.h"
+#include "cli/points.h"
 #include "cli/text.h"
 #include "proto/base/grade.h"
 #include "proto/base/mem.h"
@@ -187,6 +188,12 @@ void compare_fini(struct compare *self)
 
 /* ---- a table --------------------------------------------------------------------------------- */
 
+/* Returns whether points by hand exist beside the compared marks, which are always the tests'. */
+static bool omits_points(const struct compare *self)
+{
+    return self->a.result->has_criteria || self->b.result->has_criteria;
+}
+
 static bool is_changed(const struct compare_row *row)
 {
     return row->change_count > 0 || row->has_before != row->has_after ||
@@ -294,6 +301,8 @@ void compare_put_table(const struct compare *self, bool colour, struct buf *out)
         changed++;
         name_width = len > name_width ? len : name_width;
     }
+    if (changed > 0 && omits_points(self))
+        buf_puts(out, "the " POINTS_TESTS_MARK "s, without points by hand:\n");
     name_width = name_width < PROJECT_WIDTH ? name_width : PROJECT_WIDTH;
     for (size_t i = 0; i < self->row_count; i++)
         if (is_changed(&self->rows[i]))
@@ -382,6 +391,8 @@ void compare_put_json(const struct compare *self, struct buf *text)
         if (is_changed(&self->rows[i]))
             put_project(&out, &self->rows[i]);
     json_out_close_object(&out);
+    if (omits_points(self))
+        json_out_key_bool(&out, "tests_only", true);
     put_names(&out, "only_first", &self->a);
     put_names(&out, "only_second", &self->b);
     json_out_close_object(&out);

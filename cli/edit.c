@@ -5,8 +5,6 @@
 #include "cli/verb.h"
 #include "proto/base/mem.h"
 
-#include <string.h>
-
 static void add_mark(struct tabular *table, const json_t *mark, const char *absent)
 {
     owned_buf text = BUF_INIT;
@@ -55,19 +53,23 @@ void edit_print_notes(const json_t *response)
     verb_say(&out);
 }
 
+json_t *edit_send(struct http_client *http, const char *id, struct http_request request,
+                  struct err *err)
+{
+    owned_mem char *path = mem_printf("/evaluation/%s%s", id, request.path);
+    request.path = path;
+    return client_ask_json(http, &request, err);
+}
+
 int edit_preview(struct http_client *http, const char *id, struct http_request request,
                  struct err *err)
 {
     owned_mem char *path = mem_printf("/assignments/%s/preview%s", id, request.path);
-    owned_answer answer = {0};
     owned_buf last = BUF_INIT;
     request.path = path;
-    int rc = http_expect(http, &request, &answer, err);
-    owned_json *response = json_in_parse(buf_str(&answer.body), answer.body.len, rc ? NULL : err);
-    if (rc != 0 && strcmp(json_in_str(response, "code", ""), "not-found") == 0)
-        return err_set(err, ERR_INVALID, "%.200s is too old for --dry-run; nothing was changed",
-                       http_url(http));
-    if (rc != 0 || response == NULL)
+    request.feature = request.feature != NULL ? request.feature : "--dry-run";
+    owned_json *response = client_ask_json(http, &request, err);
+    if (response == NULL)
         return err->code;
     edit_print(response);
     assignment_put_warnings(response, &last);

@@ -1,5 +1,5 @@
 /* edit: shows whose marks an edit of an assignment has changed, or would change with --dry-run.
- * Used by `testmesh assignment` and `testmesh adjust`. */
+ * Used by the commands `assignment`, `criteria` and `adjust`. */
 #ifndef CLI_EDIT_H
 #define CLI_EDIT_H
 
@@ -11,6 +11,11 @@
         .help = "Show whose marks in the assignment would change, and change nothing",             \
         .offset = offsetof(type_, is_dry_run)                                                      \
     }
+
+/* Sends `request`, whose path is relative to the evaluation or assignment `id`. Returns the owned
+ * response, or NULL. */
+json_t *edit_send(struct http_client *http, const char *id, struct http_request request,
+                  struct err *err) ERR_CHECKED;
 
 /* Sends `request` as a dry run, and prints the changes and notes. The request's path is relative to
  * the assignment `id`. Errors: the same as for the real edit; ERR_INVALID if the node is too

@@ -29,7 +29,7 @@ static const struct {
       &rm_verb}},
     {"Grade a class",
      "export -o marks.csv",
-     {&check_verb, &assignment_verb, &adjust_verb, &export_verb}},
+     {&check_verb, &assignment_verb, &criteria_verb, &adjust_verb, &export_verb}},
     {"Run single programs", "exec script.py", {&stress_verb, &exec_verb, &eval_verb}},
     {"Operate nodes",
      "node --data my-node",

@@ -255,6 +255,8 @@ static struct curl_slist *make_headers(const struct http_request *request)
     }
     if (request->json != NULL)
         headers = curl_slist_append(headers, "Content-Type: application/json");
+    if (request->table != NULL)
+        headers = curl_slist_append(headers, "Content-Type: text/csv");
     size_t len = token != NULL ? strlen(token) : 0;
     token_narrow(&token, &len);
     if (len > 0 && memchr(token, '\n', len) == NULL && memchr(token, '\r', len) == NULL) {
@@ -377,6 +379,10 @@ static CURLcode perform(struct http_client *self, const struct http_request *req
     if (mime != NULL)
         curl_easy_setopt(self->curl, CURLOPT_MIMEPOST, mime);
     const char *body = request->json != NULL ? request->json : "";
+    if (request->table != NULL) { /* UTF-16 has zero bytes */
+        body = buf_str(request->table);
+        curl_easy_setopt(self->curl, CURLOPT_POSTFIELDSIZE, (long)request->table->len);
+    }
     bool is_post = request->method != NULL && strcmp(request->method, "POST") == 0;
     if (mime == NULL && (is_post || request->json != NULL))
         curl_easy_setopt(self->curl, CURLOPT_POSTFIELDS, body);
@@ -488,6 +494,9 @@ static int refuse(const struct http_client *self, const struct http_request *req
                   const struct http_answer *answer, struct err *err)
 {
     owned_json *problem = json_in_parse(buf_str(&answer->body), answer->body.len, NULL);
+    if (request->feature != NULL && strcmp(json_in_str(problem, "code", ""), "not-found") == 0)
+        return err_set(err, ERR_INVALID, "%.200s is too old for %s; nothing was changed", self->url,
+                       request->feature);
     const char *token = getenv("TESTMESH_TOKEN");
     struct advice_refusal refusal = {
         .url = self->url, .status = answer->status, .problem = problem};

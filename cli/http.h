@@ -33,6 +33,8 @@ struct http_request {
     const char *path;              /* "/evaluation/1?wait=5" */
     const struct http_part *parts; /* a body; NULL: none */
     const char *json;              /* a body, too; NULL: none */
+    const struct buf *table;       /* a body of CSV in any encoding, for POST; NULL: none */
+    const char *feature;           /* what an older node lacks if it has no such route; or NULL */
     const char *token;             /* the operator's, in place of $TESTMESH_TOKEN; NULL: none */
     const char *if_none_match;     /* an ETag; NULL or "": none */
     uint32_t timeout_ms;           /* without any byte moving; 0: 30 s */

@@ -22,6 +22,8 @@ static void put_evaluation(const json_t *item, struct buf *out)
 
 static int64_t count_adjusted(const json_t *item) { return json_in_int(item, "adjusted", 0); }
 
+static bool has_criteria(const json_t *item) { return json_in_bool(item, "has_criteria", false); }
+
 static void put_warning(const json_t *adjusted, struct buf *out)
 {
     int64_t count = count_adjusted(adjusted);
@@ -41,12 +43,15 @@ void namesakes_report(struct http_client *http, const json_t *document, bool is_
     worksheet_add_query(&path, "name", json_in_str(document, "name", ""));
     owned_json *list = client_get_json(http, buf_str(&path), &ignored);
     const json_t *items = json_object_get(list, "items"), *chosen = NULL, *adjusted = NULL;
+    const json_t *with_criteria = NULL;
     for (size_t i = 0; i < json_array_size(items); i++) {
         const json_t *item = json_array_get(items, i);
         if (json_equal(json_object_get(item, "id"), json_object_get(document, "id")))
             chosen = item;
         else if (adjusted == NULL && count_adjusted(item) > 0)
             adjusted = item;
+        if (with_criteria == NULL && has_criteria(item))
+            with_criteria = item;
     }
     if (chosen == NULL) /* an assignment, or another user's evaluation */
         return;
@@ -58,5 +63,12 @@ void namesakes_report(struct http_client *http, const json_t *document, bool is_
     }
     if (adjusted != NULL && count_adjusted(chosen) == 0)
         put_warning(adjusted, &text);
+    if (with_criteria != NULL && !has_criteria(chosen)) {
+        buf_puts(&text, "warning: ");
+        put_evaluation(with_criteria, &text);
+        buf_puts(&text,
+                 " has the same name and criteria, which this one lacks; only `testmesh rerun` "
+                 "keeps criteria and points\n");
+    }
     fputs(buf_str(&text), stderr);
 }

@@ -2,6 +2,7 @@
 
 #include "cli/grid.h"
 #include "cli/notes.h"
+#include "cli/points.h"
 #include "cli/tabular.h"
 #include "cli/text.h"
 #include "proto/base/mem.h"
@@ -180,6 +181,19 @@ static bool is_marked(const struct result *result)
     return result->final && strcmp(result->status, "cancelled") != 0;
 }
 
+static const json_t *find_json(const struct result *result, size_t index)
+{
+    return json_object_get(json_object_get(result->json, "projects"), result->projects[index].name);
+}
+
+/* Returns the mark that counts, or NULL if there is none. */
+static const double *find_mark(const struct result_project *project)
+{
+    if (project->is_adjusted || project->has_criteria)
+        return project->mark >= 0 ? &project->mark : NULL;
+    return project->has_nota ? &project->nota : NULL;
+}
+
 /* `cause` may be "". */
 static void put_note(const struct result *result, size_t index, const char *cause, struct buf *out)
 {
@@ -216,12 +230,19 @@ static void put_note(const struct result *result, size_t index, const char *caus
     if (project->modules_done < project->modules)
         buf_printf(&note, "%s%zu of %zu modules", note.len > 0 ? "; " : "", project->modules_done,
                    project->modules);
-    if (project->is_adjusted) {
+    size_t start = out->len;
+    if (project->has_criteria) {
+        buf_puts(out, project->is_adjusted ? "adjusted from " : "");
+        points_put_brief(find_json(result, index), out);
+    } else if (project->is_adjusted) {
         buf_puts(out, project->has_nota ? "adjusted from " : "set by hand");
         if (project->has_nota)
             text_mark(project->nota, out);
-        buf_puts(out, note.len > 0 || project->is_late || project->points > 0 ? "; " : "");
+    } else if (project->has_nota && points_are_ignored(find_json(result, index))) {
+        buf_puts(out, "only the " POINTS_TESTS_MARK);
     }
+    if (out->len > start)
+        buf_puts(out, note.len > 0 || project->is_late || project->points > 0 ? "; " : "");
     if (project->points > 0) {
         grid_put_credit((struct grid_credit){project->earned, project->points}, out);
         buf_puts(out, note.len > 0 || project->is_late ? "; " : "");
@@ -256,17 +277,17 @@ static enum text_style choose_mark_style(const struct result *result, double mar
     return mark < result->scale / 2 ? TEXT_BAD : mark < result->scale ? TEXT_ODD : TEXT_GOOD;
 }
 
-/* Adds the cells of a row that follow its name and verdict. */
+/* Adds the cells of a row that follow its name and verdict. `absent` stands for a NULL `mark`. */
 static void add_figures(struct tabular *table, const struct result *result,
-                        const struct result_counts *counts, const double *mark, double time_s,
-                        const char *note)
+                        const struct result_counts *counts, const double *mark, const char *absent,
+                        double time_s, const char *note)
 {
     const uint64_t numbers[] = {counts->passed, counts->failed, counts->errors, counts->skipped};
     owned_buf text = BUF_INIT;
     for (size_t i = 0; i < countof(numbers); i++)
         tabular_add(table, TEXT_PLAIN, "%llu", (unsigned long long)numbers[i]);
     if (mark == NULL) {
-        tabular_add(table, TEXT_ODD, "-");
+        tabular_add(table, TEXT_ODD, "%s", absent);
     } else {
         text_mark(*mark, &text);
         tabular_add(table, choose_mark_style(result, *mark), "%s", buf_str(&text));
@@ -319,8 +340,9 @@ static void put_total_note(const struct result *result, bool has_mean, bool has_
 {
     size_t warnings = json_array_size(json_object_get(result->json, "warnings"));
     text_safe(json_in_str(result->json, "attention", ""), NAME_SHOWN, out);
-    if (result->project_count > 1 && has_mean) {
+    if ((result->project_count > 1 || result->has_criteria) && has_mean) {
         buf_puts(out, out->len > 0 ? "; " : "");
+        buf_puts(out, result->has_criteria ? "tests' " : "");
         buf_puts(out, has_screen ? "mean mark" : "mean mark ");
         if (!has_screen)
             text_mark(result->mean_nota, out);
@@ -342,8 +364,7 @@ static void add_project(struct tabular *table, const struct result *result, size
                         bool is_total)
 {
     const struct result_project *project = &result->projects[index];
-    const json_t *json = json_object_get(json_object_get(result->json, "projects"), project->name);
-    const double *mark = project->has_nota ? &project->nota : NULL;
+    const json_t *json = find_json(result, index);
     owned_buf note = BUF_INIT;
     owned_buf total_note = BUF_INIT;
     put_note(result, index, find_cause(result, index), &note);
@@ -352,7 +373,8 @@ static void add_project(struct tabular *table, const struct result *result, size
     buf_printf(&note, "%s%s", note.len > 0 && total_note.len > 0 ? "; " : "", buf_str(&total_note));
     tabular_add(table, TEXT_PLAIN, "%s", project->label);
     report_add_verdict(table, json);
-    add_figures(table, result, &project->counts, project->is_adjusted ? &project->mark : mark,
+    add_figures(table, result, &project->counts, find_mark(project),
+                points_are_incomplete(json) ? "incomplete" : "-",
                 is_total ? result->eval_time_s : project->time_s, buf_str(&note));
 }
 
@@ -363,7 +385,7 @@ static void add_total(struct tabular *table, const struct result *result, bool h
     put_total_note(result, has_mean, has_screen, &note);
     tabular_add(table, TEXT_PLAIN, "%s", result->project_count > 1 ? TOTAL_MANY : "all");
     report_add_verdict(table, result->json);
-    add_figures(table, result, &result->counts, has_mean ? &result->mean_nota : NULL,
+    add_figures(table, result, &result->counts, has_mean ? &result->mean_nota : NULL, "-",
                 result->eval_time_s, buf_str(&note));
 }
 
@@ -425,10 +447,13 @@ void report_summary(const struct result *result, size_t uncollected, bool colour
     if (project->counts.failed + project->counts.errors == 0 && strcmp(verdict, "failed") == 0)
         text_styled(TEXT_BAD, "failed: ", colour, out);
     text_styled(caveats > 0 ? TEXT_ODD : style_of(verdict), buf_str(&counts), colour, out);
-    if (project->has_nota || project->is_adjusted) {
+    const double *mark = find_mark(project);
+    if (mark != NULL) {
         buf_puts(out, "; mark ");
-        text_mark(project->is_adjusted ? project->mark : project->nota, out);
+        text_mark(*mark, out);
         buf_printf(out, "/%g", result->scale);
+    } else if (points_are_incomplete(find_json(result, 0))) {
+        buf_puts(out, "; mark incomplete");
     }
     /* The cause of an error has been shown with its test or module. */
     put_note(result, 0, project->counts.errors > 0 ? "" : find_cause(result, 0), &note);

@@ -220,6 +220,17 @@ char *resolve_assignment(struct http_client *http, const char *text, struct err 
     return str_dup_or_null(id);
 }
 
+char *resolve_for_edit(struct http_client *http, const struct verb_shared *shared, const char *text,
+                       bool is_dry_run, struct err *err)
+{
+    if (!is_dry_run || http == NULL)
+        return resolve_evaluation(http, shared, text, err);
+    char *id = resolve_assignment(http, text, err);
+    if (id == NULL && err->code == ERR_NOT_FOUND)
+        err_wrap(err, "--dry-run needs an assignment");
+    return id;
+}
+
 char *resolve_project(struct http_client *http, const char *id, const char *text, struct err *err)
 {
     if (id == NULL)

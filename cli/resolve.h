@@ -32,6 +32,10 @@ char *resolve_for_export(struct http_client *http, const struct verb_shared *sha
 /* Returns the owned id of the assignment that `text` (not NULL) names, or NULL with `err` set. */
 char *resolve_assignment(struct http_client *http, const char *text, struct err *err) ERR_CHECKED;
 
+/* Like resolve_evaluation(), but a dry run finds only assignments. */
+char *resolve_for_edit(struct http_client *http, const struct verb_shared *shared, const char *text,
+                       bool is_dry_run, struct err *err) ERR_CHECKED;
+
 /* Returns the owned project name of the student that `text` means, if `id` is an assignment with
  * such a student; otherwise a copy of `text`, for the node to look up. Returns NULL after an HTTP
  * error, or with ERR_INVALID if several students match. If `id` is NULL, returns NULL and leaves

@@ -5,6 +5,7 @@
 
 #include "cli/cli.h"
 #include "cli/labels.h"
+#include "cli/points.h"
 #include "cli/warnings.h"
 #include "proto/base/json.h"
 #include "proto/base/mem.h"
@@ -242,7 +243,8 @@ static int read_project(struct result_project *out, const char *name, const json
     out->coverage = json_in_real(object, "coverage", -1);
     out->failed_skips = (uint64_t)json_in_int(object, "failed_skips", 0);
     out->mark = json_in_real(object, "mark", -1);
-    out->is_adjusted = out->mark >= 0;
+    out->has_criteria = points_have_criteria(object);
+    out->is_adjusted = out->mark >= 0 && !points_have_total(object);
     out->is_ungraded = json_in_bool(object, "ungraded", false);
     out->is_unsupported = json_in_bool(object, "unsupported", false);
     out->points = json_in_real(object, "points", 0);
@@ -286,6 +288,7 @@ static int read_projects(struct result *self, const json_t *root, struct err *er
         if (rc != 0)
             return rc;
         self->project_count++;
+        self->has_criteria |= points_have_criteria(project) || points_are_ignored(project);
         self->projects[i].label = labels_of(self->labels, self->projects[i].name);
         rc = read_modules(self, i, json_object_get(results, names[i]), err);
         if (rc != 0)

@@ -46,7 +46,8 @@ struct result_project {
     bool is_concealed;     /* the viewer is a student who may not see all results, or the mark */
     double nota;           /* from 0 to the scale; above it with extra credit */
     bool is_adjusted;      /* the staff has set `mark` by hand, which replaces `nota` */
-    double mark;
+    bool has_criteria;     /* their total replaces `nota`, even while it is incomplete */
+    double mark;           /* the adjusted mark or the total; below 0: neither */
     bool is_unsupported;   /* it is ungraded because the mesh cannot install something */
     bool is_ungraded;      /* the instructor's tests could not grade it, so it has no mark */
     double points, earned; /* for tests in another grader's format; otherwise 0 */
@@ -89,6 +90,7 @@ struct result {
     const char *step;        /* of a preparation, such as "installing", or NULL; part of `json` */
     const char *preparation; /* a line that says more than `step`, or NULL; part of `json` */
     bool is_slow;            /* `preparation` tells of a slow step or import */
+    bool has_criteria;       /* also unseen ones; `nota` and its mean are then only the tests' */
     bool has_mean_nota;
     double nota; /* the mark of all tests together, ignoring their points */
     double mean_nota, percent_passed, eval_time_s;

@@ -28,7 +28,7 @@ extern const struct cli_verb run_verb, rerun_verb, repro_verb, show_verb, ls_ver
     join_verb, drain_verb, leave_verb, inspect_verb, doctor_verb, dev_verb, matrix_verb,
     export_verb, diff_verb, version_verb, completion_verb, manual_verb, markdown_verb, backup_verb,
     restore_verb, verify_verb, check_verb, token_verb, adjust_verb, assignment_verb,
-    retire_verb, stats_verb, acknowledge_verb;
+    retire_verb, stats_verb, acknowledge_verb, criteria_verb;
 
 /* The verbs in order of help; NULL behind the last. */
 const struct cli_verb *verb_at(size_t index);

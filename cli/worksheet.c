@@ -4,6 +4,7 @@
 #include "cli/worksheet.h"
 
 #include "cli/client.h"
+#include "cli/points.h"
 #include "cli/text.h"
 #include "cli/verb.h"
 #include "cli/warnings.h"
@@ -85,8 +86,9 @@ static void put_out_of(const json_t *report, const char *before, struct buf *out
         buf_printf(out, "%s%.10g", before, out_of);
 }
 
-static void print_report(const json_t *report)
+static void print_report(const json_t *report, const json_t *document)
 {
+    const char *computed = points_have_criteria(document) ? "; the total is " : "; the tests give ";
     owned_buf text = BUF_INIT;
     const char *comments = json_in_str(report, "comments", NULL);
     int64_t kept = json_in_int(report, "kept_comments", 0);
@@ -100,9 +102,9 @@ static void print_report(const json_t *report)
     put_out_of(report, ", out of ", &text);
     buf_putc(&text, '\n');
     put_marks(report, "changed", "changed", " -> ", &text);
-    put_marks(report, "kept", "kept", "; the tests give ", &text);
-    put_marks(report, "excused", "kept, excused", "; the tests give ", &text);
-    put_marks(report, "locked", "kept, locked", "; the tests give ", &text);
+    put_marks(report, "kept", "kept", computed, &text);
+    put_marks(report, "excused", "kept, excused", computed, &text);
+    put_marks(report, "locked", "kept, locked", computed, &text);
     put_marks(report, "capped", "capped at the maximum", "; extra credit gives ", &text);
     if (kept > 0)
         buf_printf(&text, "  existing comments that were kept: %lld\n", (long long)kept);
@@ -215,13 +217,13 @@ static int fill_worksheet(struct http_client *http, const struct worksheet_optio
         return err->code;
     print_warnings(report, self->document);
     if (json_in_int(report, "filled", 0) == 0) {
-        print_report(report);
+        print_report(report, self->document);
         return err_set(err, ERR_UNPROCESSABLE, "no mark was filled in, so nothing was written");
     }
     if (post_worksheet(http, self, inputs, NULL, &table, err) != 0 ||
         save_worksheet(self, &inputs->table, &table.body, err) != 0)
         return err->code;
-    print_report(report);
+    print_report(report, self->document);
     put_out_of(report, "", out_of);
     return 0;
 }

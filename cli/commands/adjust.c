@@ -1,19 +1,24 @@
 /* The command `testmesh adjust`, with which an instructor sets the mark of one project by hand, or
- * removes such an adjustment. The node stores the adjustment beside the automatic mark, which is
- * called "nota" in its JSON. */
+ * removes such an adjustment, or gives points for criteria. The node stores both beside the
+ * automatic mark, which is called "nota" in its JSON. */
 #include "cli/edit.h"
+#include "cli/points.h"
 #include "cli/resolve.h"
 #include "cli/text.h"
 #include "cli/verb.h"
+#include "proto/base/file.h"
 #include "proto/base/mem.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#define NAME_SHOWN 200 /* bytes */
+#define NAME_SHOWN      200                /* bytes */
+#define TABLE_BYTES_MAX ((size_t)16 << 20) /* the node has a lower limit, and states it */
 
 struct adjust_options {
     struct verb_shared shared;
+    struct opt_list points;
+    char *from;
     char *comment;
     bool undo;
     bool is_dry_run;
@@ -21,27 +26,44 @@ struct adjust_options {
 
 static const struct opt_row rows[] = {
     VERB_NODE_ROW(struct adjust_options),
+    {.flag = "points",
+     .type = OPT_LIST,
+     .metavar = "CRITERION=N",
+     .help = "Give points for a criterion; style= clears them, and style alone changes only the "
+             "comment",
+     .offset = offsetof(struct adjust_options, points)},
+    {.flag = "from",
+     .type = OPT_STRING,
+     .metavar = "FILE",
+     .help = "Read all students' points and comments from the table of `testmesh export --as "
+             "points`. An empty cell changes nothing, and neither does a table with a wrong row",
+     .offset = offsetof(struct adjust_options, from)},
     {.flag = "comment",
      .short_flag = 'm',
      .type = OPT_STRING,
      .metavar = "TEXT",
-     .help = "Why the mark is adjusted; the student reads it in the feedback",
+     .help = "Why the mark is adjusted, or a comment on the one criterion of --points; the student "
+             "reads it in the feedback",
      .offset = offsetof(struct adjust_options, comment)},
     {.flag = "undo",
      .type = OPT_BOOL,
-     .help = "Remove the adjustment, so that the automatic mark counts again",
+     .help = "Remove the adjustment, so that the automatic mark counts again; points stay",
      .offset = offsetof(struct adjust_options, undo)},
     EDIT_DRY_RUN_ROW(struct adjust_options),
 };
 
 static const struct opt_table table = {
     .program = "testmesh adjust",
-    .usage = "[options] ID|NAME PROJECT [MARK]",
+    .usage = "[options] ID|NAME [PROJECT [MARK]]",
     .examples = "week-3 'Ana Silva' 15.5 --comment 'A typo in a name'\n"
-                "week-3 'Ana Silva' --undo\n",
-    .about = "Sets the mark of one project, on the scale of the evaluation or assignment. Exports "
-             "use the adjusted mark, and the automatic mark stays visible. `testmesh rerun` keeps "
-             "adjustments; another `testmesh run` starts without them. In an "
+                "week-3 'Ana Silva' --undo\n"
+                "week-3 'Ana Silva' --points style=3 --comment 'Unclear names'\n"
+                "week-3 --from points.csv\n",
+    .about = "Sets the mark of one project, on the scale of the evaluation or assignment, or gives "
+             "points for the criteria of `testmesh criteria`. An adjusted mark replaces the whole "
+             "mark, including points and the deduction for lateness. Exports "
+             "use it, and the automatic mark stays visible. `testmesh rerun` keeps "
+             "adjustments and points; another `testmesh run` starts without them. In an "
              "assignment, PROJECT may be a name, an e-mail address, a student number or an id.",
     .rows = rows,
     .row_count = countof(rows),
@@ -68,15 +90,75 @@ static int put_body(const char *mark, const char *comment, struct buf *out, stru
     return 0;
 }
 
-static int build_request_body(const struct adjust_options *self, const char *mark, struct buf *body,
-                              struct err *err)
+/* Adds one value of --points to `points`, and the comment, if any, to `comments`. The node
+ * validates names and numbers. */
+static int add_points(const char *word, const char *comment, json_t *points, json_t *comments,
+                      struct err *err)
 {
+    const char *equals = strrchr(word, '=');
+    owned_mem char *name = mem_strndup(word, equals ? (size_t)(equals - word) : strlen(word));
+    if (equals == NULL && comment == NULL)
+        return err_set(err, ERR_INVALID, "--points %.80s: write CRITERION=N, such as style=3",
+                       word);
+    if (json_object_get(points, name) != NULL)
+        return err_set(err, ERR_INVALID, "--points names %.80s twice", name);
+    if ((equals != NULL && json_object_set_new(points, name, json_string(equals + 1)) != 0) ||
+        (comment != NULL && json_object_set_new(comments, name, json_string(comment)) != 0))
+        return err_set(err, ERR_INVALID, "--points and --comment must be text in UTF-8");
+    return 0;
+}
+
+static int put_points_body(const struct adjust_options *self, struct buf *out, struct err *err)
+{
+    owned_json *body = json_pack("{s:{},s:{}}", "points", "comments");
+    if (self->comment != NULL && self->points.count > 1)
+        return err_set(err, ERR_INVALID,
+                       "a comment belongs to one criterion: give it with that --points alone, and "
+                       "the other points in a second command");
+    for (size_t i = 0; i < self->points.count; i++)
+        if (add_points(self->points.items[i], self->comment, json_object_get(body, "points"),
+                       json_object_get(body, "comments"), err) != 0)
+            return err->code;
+    owned_mem char *text = json_dumps(body, 0);
+    buf_puts(out, text);
+    return 0;
+}
+
+static int read_table(const struct adjust_options *self, const char *project, struct buf *out,
+                      struct err *err)
+{
+    if (project != NULL || self->points.count > 0 || self->comment != NULL || self->undo)
+        return err_set(err, ERR_INVALID, "--from takes no project, --points, --comment or --undo");
+    if (file_read(self->from, TABLE_BYTES_MAX, out, err) == 0)
+        return 0;
+    err->code = ERR_INVALID;
+    return err_wrap(err, "--from");
+}
+
+static int build_request_body(const struct adjust_options *self, const struct opt_list *operands,
+                              struct buf *body, struct err *err)
+{
+    const char *project = opt_list_at(operands, 1), *mark = opt_list_at(operands, 2);
+    if (self->from != NULL)
+        return read_table(self, project, body, err);
+    if (project == NULL)
+        return err_set(err, ERR_INVALID, "name a PROJECT, or give --from FILE");
+    if (self->undo && self->points.count > 0)
+        return err_set(err, ERR_INVALID,
+                       "--undo removes only an adjusted mark; --points style= clears points");
     if (self->undo && (mark != NULL || self->comment != NULL))
         return err_set(err, ERR_INVALID, "--undo takes neither a mark nor a comment");
     if (self->undo)
         return 0;
+    if (self->points.count > 0 && mark != NULL)
+        return err_set(err, ERR_INVALID,
+                       "%.80s: give either a whole mark, or --points before each criterion", mark);
+    if (self->points.count > 0)
+        return put_points_body(self, body, err);
     if (mark == NULL || self->comment == NULL)
-        return err_set(err, ERR_INVALID, "give the new mark and --comment TEXT, or --undo");
+        return err_set(err, ERR_INVALID,
+                       "give the new mark and --comment TEXT, or --undo; for a criterion, give "
+                       "--points style=3, or --points style --comment TEXT");
     return put_body(mark, self->comment, body, err);
 }
 
@@ -88,22 +170,74 @@ static void put_mark(const json_t *mark, struct buf *out)
         buf_puts(out, "none");
 }
 
-static void print_response(const json_t *response)
+static void put_adjustment(const json_t *response, struct buf *out)
 {
-    owned_buf line = BUF_INIT;
     const json_t *mark = json_object_get(response, "mark");
-    text_safe(json_in_str(response, "project", ""), NAME_SHOWN, &line);
-    buf_puts(&line, ": ");
+    text_safe(json_in_str(response, "project", ""), NAME_SHOWN, out);
+    buf_puts(out, ": ");
     if (mark != NULL) {
-        put_mark(mark, &line);
-        buf_printf(&line, " of %g; ", json_in_real(response, "scale", RESULT_SCALE));
+        put_mark(mark, out);
+        buf_printf(out, " of %g; ", json_in_real(response, "scale", RESULT_SCALE));
     } else {
-        buf_puts(&line, "not adjusted; ");
+        buf_puts(out, "not adjusted; ");
     }
-    buf_puts(&line, "automatic mark: ");
-    put_mark(json_object_get(response, "nota"), &line);
-    buf_putc(&line, '\n');
-    verb_print(&line);
+    buf_puts(out, "automatic mark: ");
+    put_mark(json_object_get(response, "nota"), out);
+    buf_putc(out, '\n');
+}
+
+/* The response to an adjustment has no points, so they are read from the evaluation. The edit has
+ * succeeded even if that fails. */
+static void put_project(struct http_client *http, const char *id, const json_t *response,
+                        struct buf *out)
+{
+    struct err ignored = ERR_INIT;
+    const char *name = json_in_str(response, "project", "");
+    owned_mem char *path = mem_printf("/evaluation/%s", id);
+    owned_json *document =
+        points_have_criteria(response) ? NULL : client_get_json(http, path, &ignored);
+    const json_t *project =
+        document != NULL ? json_object_get(json_object_get(document, "projects"), name) : response;
+    if (points_have_criteria(project))
+        points_put_student(project, name, json_in_real(response, "scale", RESULT_SCALE), out);
+    else
+        put_adjustment(response, out);
+}
+
+static int send_edit(struct http_client *http, const char *id, struct http_request request,
+                     bool is_dry_run, struct err *err)
+{
+    owned_buf text = BUF_INIT;
+    if (is_dry_run)
+        return edit_preview(http, id, request, err);
+    owned_json *response = edit_send(http, id, request, err);
+    if (response == NULL)
+        return err->code;
+    if (request.table != NULL)
+        buf_printf(&text, "filled rows: %lld; points or comments changed: %lld\n",
+                   (long long)json_in_int(response, "rows", 0),
+                   (long long)json_in_int(response, "changed", 0));
+    else
+        put_project(http, id, response, &text);
+    verb_print(&text);
+    edit_print(response);
+    return 0;
+}
+
+static int edit_project(struct http_client *http, const char *id, const struct adjust_options *self,
+                        const char *wanted, const struct buf *body, struct err *err)
+{
+    owned_buf path = BUF_INIT;
+    owned_mem char *project = resolve_project(http, id, wanted, err);
+    if (project == NULL)
+        return err->code;
+    buf_puts(&path, self->points.count > 0 ? "/points/" : "/marks/");
+    http_escape(project, "", &path);
+    const struct http_request request = {.method = self->undo ? "DELETE" : "PUT",
+                                         .path = buf_str(&path),
+                                         .json = self->undo ? NULL : buf_str(body),
+                                         .feature = self->points.count > 0 ? POINTS_FEATURE : NULL};
+    return send_edit(http, id, request, self->is_dry_run, err);
 }
 
 static int run(const void *options, const struct opt_list *operands, const struct cli_parts *parts)
@@ -112,40 +246,25 @@ static int run(const void *options, const struct opt_list *operands, const struc
     const struct adjust_options *self = options;
     struct err err = ERR_INIT;
     owned_buf body = BUF_INIT;
-    owned_buf path = BUF_INIT;
-    if (build_request_body(self, opt_list_at(operands, 2), &body, &err) != 0)
+    if (build_request_body(self, operands, &body, &err) != 0)
         return verb_fail(&err);
     owned_http *http = verb_connect(&self->shared, &err);
-    owned_mem char *id = self->is_dry_run && http != NULL
-                             ? resolve_assignment(http, operands->items[0], &err)
-                             : resolve_evaluation(http, &self->shared, operands->items[0], &err);
-    if (id == NULL && self->is_dry_run && err.code == ERR_NOT_FOUND)
-        err_wrap(&err, "--dry-run needs an assignment");
-    owned_mem char *project = resolve_project(http, id, operands->items[1], &err);
-    if (project == NULL)
+    owned_mem char *id =
+        resolve_for_edit(http, &self->shared, operands->items[0], self->is_dry_run, &err);
+    if (id == NULL)
         return verb_fail(&err);
-    if (!self->is_dry_run)
-        buf_printf(&path, "/evaluation/%s", id);
-    buf_puts(&path, "/marks/");
-    http_escape(project, "", &path);
-    const struct http_request request = {.method = self->undo ? "DELETE" : "PUT",
-                                         .path = buf_str(&path),
-                                         .json = self->undo ? NULL : buf_str(&body)};
-    if (self->is_dry_run)
-        return edit_preview(http, id, request, &err) != 0 ? verb_fail(&err) : CLI_PASSED;
-    owned_json *response = client_ask_json(http, &request, &err);
-    if (response == NULL)
-        return verb_fail(&err);
-    print_response(response);
-    edit_print(response);
-    return CLI_PASSED;
+    const struct http_request upload = {
+        .method = "POST", .path = "/points", .table = &body, .feature = POINTS_FEATURE};
+    int rc = self->from != NULL ? send_edit(http, id, upload, self->is_dry_run, &err)
+                                : edit_project(http, id, self, operands->items[1], &body, &err);
+    return rc != 0 ? verb_fail(&err) : CLI_PASSED;
 }
 
 const struct cli_verb adjust_verb = {.name = "adjust",
-                                     .summary = "Set the mark of a project by hand",
+                                     .summary = "Set a mark or give points by hand",
                                      .table = &table,
                                      .target_size = sizeof(struct adjust_options),
-                                     .operands_min = 2,
+                                     .operands_min = 1,
                                      .operands_max = 3,
                                      .without_node = TEMPORARY_NODE_READS,
                                      .run = run};

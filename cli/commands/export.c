@@ -3,6 +3,7 @@
  * --into it also fills in a worksheet, the table of students and marks from a learning platform. */
 #include "cli/client.h"
 #include "cli/namesakes.h"
+#include "cli/points.h"
 #include "cli/resolve.h"
 #include "cli/sources.h"
 #include "cli/verb.h"
@@ -20,6 +21,7 @@
 enum {
     FORMAT_AUTO,
     FORMAT_CSV,
+    FORMAT_POINTS,
     FORMAT_MOODLE,
     FORMAT_CANVAS,
     FORMAT_GRADESCOPE,
@@ -45,22 +47,20 @@ static const struct {
     const char *route;
     const char *file; /* the default output file; NULL for standard output */
 } formats[] = {
-    [FORMAT_AUTO] = {"results.csv", NULL},
-    [FORMAT_CSV] = {"results.csv", NULL},
-    [FORMAT_MOODLE] = {"moodle.csv", NULL},
-    [FORMAT_CANVAS] = {"canvas.csv", NULL},
-    [FORMAT_GRADESCOPE] = {"gradescope.json", NULL},
-    [FORMAT_JUNIT] = {"junit.xml", NULL},
-    [FORMAT_FEEDBACK] = {"feedback.zip", "feedback.zip"},
+    [FORMAT_AUTO] = {"results.csv", NULL},  [FORMAT_CSV] = {"results.csv", NULL},
+    [FORMAT_POINTS] = {"points.csv", NULL}, [FORMAT_MOODLE] = {"moodle.csv", NULL},
+    [FORMAT_CANVAS] = {"canvas.csv", NULL}, [FORMAT_GRADESCOPE] = {"gradescope.json", NULL},
+    [FORMAT_JUNIT] = {"junit.xml", NULL},   [FORMAT_FEEDBACK] = {"feedback.zip", "feedback.zip"},
 };
 
 static const struct opt_row rows[] = {
     VERB_NODE_ROW(struct export_options),
     {.flag = "as",
      .type = OPT_CHOICE,
-     .choices = "auto csv moodle canvas gradescope junit feedback sources",
+     .choices = "auto csv points moodle canvas gradescope junit feedback sources",
      .fallback = "auto",
-     .help = "Format. csv: for a spreadsheet (the default without --into); moodle, canvas: for "
+     .help = "Format. csv: for a spreadsheet (the default without --into); points: a column "
+             "for each criterion, which `testmesh adjust --from` reads back; moodle, canvas: for "
              "their gradebooks; gradescope: one project; junit: for a build server; feedback: a "
              "zip with a text for each student; sources: a folder with each student's files, for "
              "JPlag or Dolos",
@@ -200,9 +200,11 @@ static int export_format(struct http_client *http, const char *id,
     worksheet_add_query(&path, "tests", self->tests ? "1" : NULL);
     /* Excel needs a byte-order mark to read non-ASCII letters. Programs that read standard output
      * would take it for data. */
-    bool needs_bom = self->format <= FORMAT_CSV && file != NULL && strcmp(file, "-") != 0;
+    bool needs_bom = self->format <= FORMAT_POINTS && file != NULL && strcmp(file, "-") != 0;
     worksheet_add_query(&path, "bom", needs_bom ? "1" : NULL);
-    int rc = http_expect(http, &(struct http_request){.path = buf_str(&path)}, &answer, err);
+    const struct http_request request = {
+        .path = buf_str(&path), .feature = self->format == FORMAT_POINTS ? POINTS_FEATURE : NULL};
+    int rc = http_expect(http, &request, &answer, err);
     client_note_missing(&answer);
     if (rc == 0 && self->format == FORMAT_MOODLE)
         fputs("note: for a group assignment use --into; this table takes each folder's number for "

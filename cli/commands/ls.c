@@ -46,7 +46,8 @@ static const struct opt_table table = {
     .usage = "[options]",
     .examples = "\n"
                 "--status running\n",
-    .about = "Lists evaluations, newest first, each with the mean mark of its projects.",
+    .about = "Lists evaluations, newest first, each with the mean mark of its projects. The mean "
+             "ignores points by hand, so with criteria it is labelled \"tests:\".",
     .rows = rows,
     .row_count = countof(rows),
 };
@@ -64,6 +65,8 @@ static void add_mark(struct tabular *list, const json_t *item)
 {
     double scale = json_in_real(item, "scale", RESULT_SCALE);
     owned_buf mark = BUF_INIT;
+    if (find_mark(item) != NULL && json_in_bool(item, "has_criteria", false))
+        buf_puts(&mark, "tests:");
     if (find_mark(item) != NULL)
         text_mark(json_number_value(find_mark(item)), &mark);
     if (mark.len > 0 && scale != RESULT_SCALE) /* other than the heading says */

@@ -48,7 +48,7 @@ static const struct opt_row rows[] = {
     {.flag = "tests",
      .type = OPT_STRING,
      .metavar = "PATH",
-     .help = "Corrected tests, which mark the whole class again; adjusted marks stay",
+     .help = "Corrected tests, which mark the whole class again; adjusted marks and points stay",
      .offset = offsetof(struct rerun_options, tests)},
     INSTRUCTOR_SOLUTION_ROW(struct rerun_options),
     INSTRUCTOR_TRUST_ROW(struct rerun_options),

@@ -2,6 +2,7 @@
 #include "cli/datetime.h"
 #include "cli/last_pass.h"
 #include "cli/notes.h"
+#include "cli/points.h"
 #include "cli/recipes.h"
 #include "cli/report.h"
 #include "cli/terminal.h"
@@ -12,6 +13,7 @@
 #include "proto/base/mem.h"
 
 #include <string.h>
+#include <strings.h>
 
 struct show_options {
     struct verb_shared shared;
@@ -40,7 +42,8 @@ static const struct opt_row rows[] = {
      .short_flag = 'p',
      .type = OPT_STRING,
      .metavar = "NAME",
-     .help = "With --recipe: the project, if there are several",
+     .help = "Print only this project's mark, points and comments, if there are criteria; with "
+             "--recipe, its recipe",
      .offset = offsetof(struct show_options, project)},
     VERB_CSV_ROW(struct show_options, "Print the marks as comma-separated values"),
     VERB_JSON_ROW(struct show_options, "Print the evaluation as JSON"),
@@ -51,6 +54,7 @@ static const struct opt_table table = {
     .usage = "[options] [ID | NAME]",
     .examples = "\n"
                 "week-3 --modules\n"
+                "week-3 --project ana\n"
                 "week-3 --recipe --project ana\n",
     .about = "Shows the current marks of an evaluation, or of the latest. Exit codes are those of "
              "`run`, but an unfinished evaluation gives 0: use `watch` to wait for its result.",
@@ -67,6 +71,13 @@ static void put_repositories(const struct result *result, struct buf *out)
     buf_puts(out, "started: ");
     datetime_put_local(json_object_get(result->json, "submitted_at"), false, out);
     buf_putc(out, '\n');
+}
+
+static void put_points(const struct result *result, const struct result_project *project,
+                       struct buf *out)
+{
+    points_put_student(json_object_get(json_object_get(result->json, "projects"), project->name),
+                       project->label, result->scale, out);
 }
 
 static void show(struct http_client *http, const struct result *result,
@@ -87,6 +98,10 @@ static void show(struct http_client *http, const struct result *result,
     put_repositories(result, &out);
     recipes_put(result, &out);
     report_table(result, terminal_width(&terminal), terminal.colour, &out);
+    if (result->project_count == 1 && result->projects[0].has_criteria) {
+        buf_putc(&out, '\n');
+        put_points(result, &result->projects[0], &out);
+    }
     last_pass_put(http, result, &out);
     notes_put(result, options->notes, &out);
     client_put_bottleneck(http, result, &out);
@@ -113,12 +128,29 @@ static int show_recipe(struct http_client *http, const struct result *result, co
     return 0;
 }
 
+/* Finds the project by its name, or by the name that the table shows. */
+static int show_points(const struct result *result, const char *name, struct err *err)
+{
+    owned_buf out = BUF_INIT;
+    const struct result_project *project = result_find(result, name);
+    for (size_t i = 0; project == NULL && i < result->project_count; i++)
+        if (strcasecmp(result->projects[i].label, name) == 0)
+            project = &result->projects[i];
+    if (!points_have_criteria(result->json))
+        return err_set(err, ERR_INVALID, "--project needs --recipe, or an evaluation with criteria");
+    if (project == NULL)
+        return err_set(err, ERR_NOT_FOUND, "%.100s: no such project (`testmesh show` lists them)", name);
+    put_points(result, project, &out);
+    verb_say(&out);
+    return 0;
+}
+
 static int check_options(const struct show_options *self, struct err *err)
 {
     if (self->recipe && (self->shared.json || self->shared.csv))
         return err_set(err, ERR_INVALID, "--recipe cannot be combined with --json or --csv");
-    if (!self->recipe && self->project != NULL)
-        return err_set(err, ERR_INVALID, "--project needs --recipe");
+    if (self->project != NULL && (self->shared.json || self->shared.csv))
+        return err_set(err, ERR_INVALID, "--project cannot be combined with --json or --csv");
     return 0;
 }
 
@@ -145,8 +177,10 @@ static int run(const void *options, const struct opt_list *operands, const struc
         return verb_fail(&err);
     if (self->recipe)
         return show_recipe(http, &result, project, &err) == 0 ? CLI_PASSED : verb_fail(&err);
-    if (self->shared.json || self->shared.csv)
+    if (self->shared.json || self->shared.csv || project != NULL)
         verb_warn(result.json);
+    if (project != NULL)
+        return show_points(&result, project, &err) == 0 ? CLI_PASSED : verb_fail(&err);
     if (self->shared.json) {
         buf_putc(&answer.body, '\n');
         verb_print(&answer.body);

@@ -1,5 +1,6 @@
 /* listing: GET /evaluation, the evaluations that the viewer may read, the newest first. */
 #include "node/doc/put.h"
+#include "node/marks/criteria.h"
 #include "node/report/document.h"
 #include "node/report/report.h"
 #include "node/report/repository.h"
@@ -39,9 +40,12 @@ static void put_verdict(struct json_out *out, const struct store_entry *entry)
     json_out_key_uint(out, "skipped", entry->tally.skipped);
 }
 
-static void put_entry(struct json_out *out, const struct store_entry *entry, size_t adjusted)
+static void put_entry(struct json_out *out, const struct store_entry *entry,
+                      const struct doc *review)
 {
     char id[ID_EVAL_TEXT];
+    size_t adjusted = review_count_marks(review);
+    struct criteria criteria;
     json_out_open_object(out);
     json_out_key_str(out, "id", id_eval_format(entry->id, id));
     json_out_key_str(out, "name", entry->name);
@@ -51,6 +55,8 @@ static void put_entry(struct json_out *out, const struct store_entry *entry, siz
     attention_put(entry->attention, out);
     if (adjusted > 0)
         json_out_key_uint(out, "adjusted", adjusted);
+    if (criteria_find(&criteria, review))
+        json_out_key_bool(out, "has_criteria", true);
     put_optional(out, "repository", entry->repository);
     repository_put_source(out, entry->url);
     put_optional(out, "first_names", entry->first_names);
@@ -105,7 +111,7 @@ static bool list_entry(void *arg, const struct store_entry *stored)
         reviewed.attention.unmarked -= review_has_mark(review, stored->unmarked[i]);
     reviewed.attention.handed_back =
         review_handed_back(review, entry->id, entry->attention.handed_back);
-    put_entry(&listing->items, entry, review_count_marks(review));
+    put_entry(&listing->items, entry, review);
     return true;
 }
 
