@@ -224,13 +224,19 @@ static void store_points(const struct points_edit *edit, const char *key,
     review_add_fact(edit->review, key, buf_str(&value), edit->now_ms, out);
 }
 
-/* A NULL `number` or `comment` keeps the stored one. */
-static int change_criterion(const struct points_edit *edit, const char *project,
-                            uint64_t attempt_ms, const struct criterion *criterion,
-                            const json_t *number, const json_t *comment, struct review_change *out,
+/* A request's values for one criterion of one project. A NULL value keeps the stored one. */
+struct request_values {
+    const char *project;
+    uint64_t attempt_ms;
+    const json_t *number, *comment;
+};
+
+static int change_criterion(const struct points_edit *edit, const struct criterion *criterion,
+                            struct request_values values, struct review_change *out,
                             struct err *err)
 {
-    owned_mem char *key = make_key(project, criterion);
+    const json_t *number = values.number, *comment = values.comment;
+    owned_mem char *key = make_key(values.project, criterion);
     __attribute__((cleanup(points_fini))) struct points stored = read_stored(edit->review, key);
     owned_mem char *text = clean_text(comment);
     struct points changed = stored;
@@ -245,7 +251,7 @@ static int change_criterion(const struct points_edit *edit, const char *project,
                                      !changed.is_given || changed.e5 != stored.e5);
     bool has_new_comment =
         strcmp(changed.comment ? changed.comment : "", stored.comment ? stored.comment : "") != 0;
-    changed.attempt_ms = has_new_points ? attempt_ms : stored.attempt_ms;
+    changed.attempt_ms = has_new_points ? values.attempt_ms : stored.attempt_ms;
     if (has_new_points || has_new_comment || !edit->skips_unchanged)
         store_points(edit, key, &changed, out);
     return 0;
@@ -259,10 +265,11 @@ int points_change(const struct points_edit *edit, const char *project, uint64_t 
     if (sort_values(criteria, request, "points", numbers, err) ||
         sort_values(criteria, request, "comments", comments, err))
         return ERR_UNPROCESSABLE;
-    for (size_t i = 0; i < criteria->count; i++)
+    for (size_t i = 0; i < criteria->count; i++) {
+        const struct request_values values = {project, attempt_ms, numbers[i], comments[i]};
         if ((numbers[i] || comments[i]) &&
-            change_criterion(edit, project, attempt_ms, &criteria->items[i], numbers[i],
-                             comments[i], out, err))
+            change_criterion(edit, &criteria->items[i], values, out, err))
             return ERR_UNPROCESSABLE;
+    }
     return 0;
 }

@@ -246,7 +246,7 @@ void review_apply(struct review *out, const struct doc *review, struct summary *
         return;
     out->criteria = mem_new(sizeof *out->criteria);
     *out->criteria = criteria;
-    out->points = (struct points **)mem_new_array(out->count + 1, sizeof *out->points);
+    out->points = (struct points **)mem_new_array(out->count + 1, sizeof(struct points *));
     apply_points(out, review, summary);
 }
 

@@ -25,7 +25,15 @@ def test_every_route_is_described():
                     if "(page_" not in route.rest}  # web pages are no part of the API
 
 
-def test_every_path_answers(node, examples, search):
+@pytest.fixture(scope="module")
+def with_criteria(node):
+    id = node.submit(zips.of_files({"a/test_a.py": zips.passing(1)}))
+    answer = node.request("PUT", f"/evaluation/{id}/criteria", b'{"criteria": [{"name": "tests", "max": 1}]}')
+    assert answer.status == 200, answer
+    return id
+
+
+def test_every_path_answers(node, examples, search, with_criteria):
     values = {"search": search["id"], "id": examples["id"], "project": "bank-failing", "module": "tests/test_account.py",
               "code": "bad-query", "path": "tests/test_account.py"}
     of_one = ("/evaluation/{id}/gradescope.json", "/evaluation/{id}/feedback.txt")
@@ -37,6 +45,7 @@ def test_every_path_answers(node, examples, search):
         if "get" not in item or "{assignment}" in path or path == "/attempts":  # test_assignments.py has these
             continue
         target = path.replace("{id}/files/", f"{with_files}/files/").replace("{id}/check", f"{graded}/check")
+        target = target.replace("{id}/points", f"{with_criteria}/points")
         target = re.sub(r"\{(\w+)\}", lambda name: values[name.group(1)], target)
         answer = node.get(target + "?odd" + ("&project=bank-failing" if path in of_one else ""))
         assert answer.headers["unknown-parameters"].startswith("odd; known: "), path
@@ -44,14 +53,15 @@ def test_every_path_answers(node, examples, search):
         assert answer.status == (401 if needs_token else 200), (path, answer)
 
 
-def test_query_parameters_are_read(node, examples, search):
+def test_query_parameters_are_read(node, examples, search, with_criteria):
     """A number that is no number is refused where the description has one."""
-    values = {"id": examples["id"], "search": search["id"]}
+    values = {"id": examples["id"], "search": search["id"], "project": "bank-failing", "path": "tests/test_account.py"}
     for path, item in described()["paths"].items():
         for parameter in item.get("get", {}).get("parameters", ()):
             if parameter["in"] == "query" and parameter["schema"].get("type") == "integer" and "logs" not in path \
                     and "{assignment}" not in path:
-                target = re.sub(r"\{(\w+)\}", lambda name: values[name.group(1)], path)
+                target = re.sub(r"\{(\w+)\}", lambda name: values[name.group(1)],
+                                path.replace("{id}/points", f"{with_criteria}/points"))
                 answer = node.get(f"{target}?{parameter['name']}=x")
                 assert answer.status == 400, (target, parameter)
 

@@ -102,7 +102,7 @@ static int read_titles(const struct points_table_reader *self, const struct shee
     const struct criteria *criteria = self->criteria;
     owned_buf unread = BUF_INIT;
     out->project = out->student = out->attempt = SHEET_NONE;
-    for (size_t i = 0; i < criteria->count; i++)
+    for (size_t i = 0; i < CRITERIA_MAX; i++)
         out->points[i] = out->comments[i] = SHEET_NONE;
     bool has_criterion = false, is_first_free = false;
     for (size_t c = 0; c < sheet_columns(sheet); c++) {
@@ -190,7 +190,7 @@ static int read_row(struct points_table_reader *self, const struct sheet *sheet,
                                "quotes, or another separator");
     if (json_object_size(points) + json_object_size(comments) == 0)
         return 0;
-    size_t student;
+    size_t student = 0;
     if (find_student(self->names, get_cell(sheet, row, layout->project),
                      get_cell(sheet, row, layout->student), &student, err))
         return err->code;
@@ -207,13 +207,13 @@ int points_table_read(struct points_table_reader *self, const void *bytes, size_
     owned_sheet sheet = {0};
     owned_mem bool *is_seen = mem_new_array(self->names->count + 1, sizeof *is_seen);
     struct layout layout;
-    int rc = sheet_read(&sheet, bytes, len, err);
-    if (rc || (rc = read_titles(self, &sheet, &layout, err)))
-        return rc;
-    for (size_t row = sheet.head + 1; row < sheet.row_count; row++) {
-        struct err cause = ERR_INIT;
+    struct err cause = ERR_INIT;
+    if (sheet_read(&sheet, bytes, len, &cause))
+        return refuse(err, "the table of points cannot be read: %s", cause.text);
+    if (read_titles(self, &sheet, &layout, err))
+        return ERR_UNPROCESSABLE;
+    for (size_t row = sheet.head + 1; row < sheet.row_count; row++)
         if (read_row(self, &sheet, &layout, row, is_seen, &cause))
             return refuse(err, "nothing was changed, because of row %zu: %s", row + 1, cause.text);
-    }
     return 0;
 }

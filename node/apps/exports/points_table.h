@@ -26,7 +26,7 @@ struct points_table_reader {
 };
 
 /* Calls `on_row` for each row with points or comments, and stops at the first wrong row. Errors:
- * ERR_UNPROCESSABLE bad-points, which names the row, and those of sheet_read(). */
+ * ERR_UNPROCESSABLE bad-points, which names the row. */
 int points_table_read(struct points_table_reader *self, const void *bytes, size_t len,
                       struct err *err) ERR_CHECKED;
 

@@ -128,7 +128,8 @@ def test_students_read_no_points_until_they_are_published(school: Node) -> None:
     runs = [course.hand_in("Ana", HALF)["evaluation"]]
     deadline = datetime.datetime.now(datetime.timezone.utc).replace(microsecond=0) + datetime.timedelta(seconds=1)
     course.change(deadline=deadline.isoformat())
-    school.wait_until(lambda: datetime.datetime.now(datetime.timezone.utc) > deadline, "the deadline")
+    late = deadline + datetime.timedelta(milliseconds=10)  # a node's times have whole milliseconds
+    school.wait_until(lambda: datetime.datetime.now(datetime.timezone.utc) > late, "the deadline")
     runs.append(course.hand_in("Ana", RIGHT)["evaluation"])
     assert course.wait_marked() == {"Ana": 14}
     assert "Attempt 1 counts" in set_criteria(school, course.id, tests=1, style=1).json()["changes"][0]["reason"]
