@@ -146,7 +146,7 @@ static int write_limit_error(const struct prepare_work *work, const char *limit,
     owned_mem char *message = mem_printf("the compiler was stopped: %s", limit);
     if (file_make_dirs(folder, 0755, err))
         return err->code;
-    return file_replace(path, message, strlen(message), 0644, err);
+    return file_replace_unsynced(path, message, strlen(message), 0644, err);
 }
 
 static enum stage_result finish(struct prepare_work *work, const struct operation_end *end)

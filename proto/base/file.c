@@ -65,8 +65,8 @@ int file_sync_dir(const char *path, struct err *err)
     return 0;
 }
 
-static int write_and_sync(const char *path, const void *bytes, size_t len, mode_t mode,
-                          struct err *err)
+static int write_file(const char *path, const void *bytes, size_t len, mode_t mode, bool is_synced,
+                      struct err *err)
 {
     owned_fd int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
     if (fd < 0)
@@ -75,15 +75,16 @@ static int write_and_sync(const char *path, const void *bytes, size_t len, mode_
         return err_set(err, ERR_IO, "chmod %s: %m", path);
     if (file_write_all(fd, bytes, len, err))
         return err_wrap(err, "%s", path);
-    if (fsync(fd))
+    if (is_synced && fsync(fd))
         return err_set(err, ERR_IO, "sync %s: %m", path);
     return 0;
 }
 
-int file_replace(const char *path, const void *bytes, size_t len, mode_t mode, struct err *err)
+static int write_and_rename(const char *path, const void *bytes, size_t len, mode_t mode,
+                            bool is_synced, struct err *err)
 {
     owned_mem char *fresh = mem_printf("%s.new", path);
-    int rc = write_and_sync(fresh, bytes, len, mode, err);
+    int rc = write_file(fresh, bytes, len, mode, is_synced, err);
     if (rc) {
         unlink(fresh);
         return rc;
@@ -92,6 +93,20 @@ int file_replace(const char *path, const void *bytes, size_t len, mode_t mode, s
         unlink(fresh);
         return err_set(err, ERR_IO, "rename %s: %m", path);
     }
+    return 0;
+}
+
+int file_replace_unsynced(const char *path, const void *bytes, size_t len, mode_t mode,
+                          struct err *err)
+{
+    return write_and_rename(path, bytes, len, mode, false, err);
+}
+
+int file_replace(const char *path, const void *bytes, size_t len, mode_t mode, struct err *err)
+{
+    int rc = write_and_rename(path, bytes, len, mode, true, err);
+    if (rc)
+        return rc;
     owned_mem char *folder = mem_strdup(path);
     char *slash = strrchr(folder, '/');
     if (slash == folder)

@@ -18,9 +18,14 @@ int file_read(const char *path, size_t max, struct buf *out, struct err *err) ER
 int file_write_all(int fd, const void *bytes, size_t len, struct err *err) ERR_CHECKED;
 
 /* Replaces `path` by new content that is on disk when this returns: a temporary file in the same
- * folder, sync, rename, sync of the folder. */
+ * folder, sync, rename, sync of the folder. Never call it on the daemon's event loop. */
 int file_replace(const char *path, const void *bytes, size_t len, mode_t mode,
                  struct err *err) ERR_CHECKED;
+
+/* The same without syncs, for scratch files and for caches that have a checksum. After a power cut
+ * the file may be missing or incomplete. */
+int file_replace_unsynced(const char *path, const void *bytes, size_t len, mode_t mode,
+                          struct err *err) ERR_CHECKED;
 
 /* As rename(), but fails with EEXIST if `to` exists. rename() replaces an empty folder, which
  * another process may have open. Returns 0, or -1 with errno. */

@@ -37,8 +37,8 @@ int build_sift_prepare(struct build *self, const char *output, struct err *err)
     blame_put_index_errors(&errors);
     int rc = build_inputs_write(self, err);
     if (rc == 0)
-        rc = file_replace(errors_path, errors.data, errors.len, 0644, err);
-    return rc == 0 ? file_replace(path, output, strlen(output), 0644, err) : rc;
+        rc = file_replace_unsynced(errors_path, errors.data, errors.len, 0644, err);
+    return rc == 0 ? file_replace_unsynced(path, output, strlen(output), 0644, err) : rc;
 }
 
 /* Reads the packages that must not be built from source. Their names become options of the
@@ -84,7 +84,7 @@ static int save_omitted(const struct build *self, struct err *err)
     json_out_open_object(&out);
     omitted_put(&self->result.omitted, &out);
     json_out_close_object(&out);
-    return file_replace(path, text.data, text.len, 0644, err);
+    return file_replace_unsynced(path, text.data, text.len, 0644, err);
 }
 
 /* Makes these the lists that the build installs, and records which requested lines they lack. */

@@ -42,7 +42,7 @@ static void on_done(void *arg, int rc, const struct buf *out, const struct err *
     if (!rc)
         rc = manifest_read_done(buf_str(out), out->len, &err);
     if (!rc && self->clashes_path && out->len > strlen(NO_CLASHES))
-        rc = file_replace(self->clashes_path, out->data, out->len, 0644, &err);
+        rc = file_replace_unsynced(self->clashes_path, out->data, out->len, 0644, &err);
     /* Only a helper that was killed leaves a part of a tree; the next one for it would remove it.
      */
     if (died)
