@@ -2,6 +2,7 @@
 #include "node/api/api.h"
 #include "node/api/handlers.h"
 #include "node/request/app.h"
+#include "node/request/pending.h"
 #include "node/store/losses.h"
 
 #include "proto/base/log.h"
@@ -20,6 +21,34 @@ static void answer(struct http_exchange *x, int code, const char *status)
     json_out_close_object(&out);
     buf_putc(&text, '\n');
     http_reply_json(x, code, &text);
+}
+
+struct durable_answer {
+    struct pending pending;
+    const char *status; /* static */
+};
+
+static void on_durable(void *arg)
+{
+    struct durable_answer *self = arg;
+    const char *status = self->status;
+    struct http_exchange *x = pending_end(&self->pending).x;
+    if (x)
+        answer(x, 200, status);
+}
+
+/* The state must outlive its client, because store_after() cannot be withdrawn. */
+static void keep_waiting(struct pending *self) { (void)self; }
+
+/* Responds with 200 when the store has finished all writes that are queued now. */
+static void answer_when_durable(struct backend *backend, struct http_exchange *x,
+                                const char *status)
+{
+    static const struct pending_kind kind = {.on_gone = keep_waiting};
+    struct request request = request_of(backend, x);
+    struct durable_answer *self = pending_new(&request, &kind, sizeof *self);
+    self->status = status;
+    store_after(backend->config.store, on_durable, self);
 }
 
 void operator_join(struct http_exchange *x, void *arg)
@@ -55,7 +84,7 @@ void operator_acknowledge(struct http_exchange *x, void *arg)
     if (err.code != ERR_NONE)
         http_reply_problem(x, &err);
     else
-        answer(x, 200, "acknowledged");
+        answer_when_durable(self, x, "acknowledged");
 }
 
 /* An id may have all its digits, as in /nodes, or the first 16, as in the log. */
@@ -96,7 +125,7 @@ static int retire_member(struct host *host, const char *text, struct err *err)
 
 void operator_retire(struct http_exchange *x, void *arg)
 {
-    const struct backend *self = arg;
+    struct backend *self = arg;
     const struct buf *body = http_body(x);
     struct err err = ERR_INIT;
     owned_json *json = json_in_saved(buf_str(body), body->len, &err);
@@ -106,7 +135,7 @@ void operator_retire(struct http_exchange *x, void *arg)
     if (!*node || retire_member(self->config.host, node, &err))
         http_reply_problem(x, &err);
     else
-        answer(x, 200, "retired");
+        answer_when_durable(self, x, "retired");
 }
 
 void operator_drain(struct http_exchange *x, void *arg)

@@ -38,13 +38,12 @@ static void append(struct host *self, const struct mesh_effect *effect)
     store_apply(self->config.store, effect->delta, on_appended, pending);
 }
 
-static void persist_generation(struct host *self, uint64_t gen)
+static void on_generation_raised(void *arg, const struct err *err, uint64_t gen)
 {
-    struct err err = ERR_INIT;
-    if (store_raise_generation(self->config.store, gen, &err))
-        log_error("generation_not_written", "%s", err.text);
+    if (err->code != ERR_NONE)
+        log_error("generation_not_written", "%s", err->text);
     else
-        host_feed_later(self, (struct mesh_event){.kind = MESH_GEN_PERSISTED, .token = gen});
+        host_feed(arg, (struct mesh_event){.kind = MESH_GEN_PERSISTED, .token = gen});
 }
 
 /* ---- blobs ----------------------------------------------------------------------------------- */
@@ -197,7 +196,7 @@ void host_do(struct host *self, const struct mesh_effect *effect)
             fetch_bundles(self, effect);
         break;
     case MESH_PERSIST_GEN:
-        persist_generation(self, effect->gen);
+        store_raise_generation(self->config.store, effect->gen, on_generation_raised, self);
         break;
     case MESH_ACCEPTED:
     case MESH_REFUSED:

@@ -264,8 +264,6 @@ static void watch_disk(struct host *self)
     if (store_is_hung(self->config.store) == self->is_hung)
         return;
     self->is_hung = !self->is_hung;
-    if (self->are_peers_unwritten)
-        host_write_peers(self);
     net_mute(self->net, self->is_hung);
     if (self->is_hung)
         log_error("disk_hung",
@@ -332,7 +330,6 @@ struct host *host_new(const struct host_config *config, struct err *err)
     self->answers_end = &self->answers;
     self->laters_end = &self->laters;
     self->copies_end = &self->copies;
-    self->peers_path = mem_printf("%s/peers.txt", config->data);
     rand_system(&self->boot, sizeof self->boot);
     self->timer = evtimer_new(config->base, on_timer, self);
     self->take_laters = event_new(config->base, -1, 0, on_take_laters, self);
@@ -425,7 +422,7 @@ int host_start(struct host *self, const char *address, const struct wire_addr *m
     for (size_t i = 0; i < self->config.join_count; i++)
         if (host_join(self, self->config.join[i], err))
             return err_wrap(err, "--join %s", self->config.join[i]);
-    host_read_peers(self, &peers);
+    store_read_peers(self->config.store, &peers);
     if (host_plan_catch_up(self, peers.len > 0, &catch_up, err))
         return err->code;
     self->mesh = make_mesh(self, mesh, http_port, &peers, &catch_up);
@@ -468,7 +465,6 @@ void host_free(struct host *self)
     event_free(self->resolve);
     event_free(self->watch);
     event_free(self->measure);
-    free(self->peers_path);
     free(self->address);
     free(self);
 }

@@ -98,8 +98,6 @@ struct telling;
 
 struct host {
     struct host_config config;
-    char *peers_path;
-    bool are_peers_unwritten;
     struct host_digests digests;
     uint64_t self;
     uint64_t boot;
@@ -269,9 +267,8 @@ void host_tell_staleness(struct host *self);      /* logs when host_may_be_stale
 /* ---- peers.c --------------------------------------------------------------------------------- */
 
 /* The stored member list (node/mesh/member_list.h). */
-void host_read_peers(const struct host *self, struct buf *out);
 void host_join_nameless_peers(struct host *self, const struct buf *peers);
-void host_write_peers(struct host *self); /* while the disk hangs, only notes that it is due */
+void host_write_peers(struct host *self);
 void host_warn_of_joins(struct host *self); /* call every second */
 void host_resolve_joins(struct host *self);
 void host_free_joins(struct host *self);

@@ -2,7 +2,6 @@
 #include "node/host/host_inner.h"
 
 #include "proto/base/clock.h"
-#include "proto/base/file.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
 
@@ -11,16 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PEERS_FILE_MAX (1 << 20)
-#define DEFAULT_PORT   5001
-#define JOIN_WARN_S    10
-
-void host_read_peers(const struct host *self, struct buf *out)
-{
-    struct err err = ERR_INIT;
-    if (file_read(self->peers_path, PEERS_FILE_MAX, out, &err))
-        buf_clear(out);
-}
+#define DEFAULT_PORT 5001
+#define JOIN_WARN_S  10
 
 /* The first releases stored only an address on each line, which accepts any node. */
 void host_join_nameless_peers(struct host *self, const struct buf *peers)
@@ -36,15 +27,9 @@ void host_join_nameless_peers(struct host *self, const struct buf *peers)
 
 void host_write_peers(struct host *self)
 {
-    /* The sync would stop the event loop. A silent node loses its peers, so this does happen. */
-    self->are_peers_unwritten = self->is_hung;
-    if (self->is_hung)
-        return;
     owned_buf text = BUF_INIT;
-    struct err err = ERR_INIT;
     member_list_write(host_member_list(self), clock_mono_ms(), clock_wall_ms(), &text);
-    if (file_replace(self->peers_path, buf_str(&text), text.len, 0600, &err))
-        log_warn("peers_not_written", "%s", err.text);
+    store_save_peers(self->config.store, buf_str(&text));
 }
 
 const struct member_list *host_member_list(const struct host *self)

@@ -164,24 +164,6 @@ static size_t read_index(struct store *self)
     return count;
 }
 
-void store_write_index(struct store *self)
-{
-    owned_buf text = BUF_INIT;
-    for (size_t i = 0; i < self->entries.count; i++) {
-        const struct entry *entry = self->entries.order[i];
-        if (!entry->final)
-            continue;
-        owned_buf json = BUF_INIT;
-        entry_encode(entry, &json);
-        line_encode(json.data, json.len, &text);
-    }
-    owned_mem char *path = mem_printf("%s/evals/index.jsonl", self->dir);
-    owned_mem char *tmp = mem_printf("%s/evals/index.tmp", self->dir);
-    struct err err = ERR_INIT;
-    if (disk_place_file(self->ops, tmp, path, text.data, text.len, &err))
-        log_warn("store_index", "why=%s", err.text);
-}
-
 /* A line without its file keeps its entry, so that lists and totals do not change in silence. */
 static void keep_absent(struct store *self)
 {

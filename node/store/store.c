@@ -211,12 +211,39 @@ void store_give_up(struct store *self, const char *why)
 
 const struct store_identity *store_identity(const struct store *self) { return &self->identity; }
 
-int store_raise_generation(struct store *self, uint64_t gen, struct err *err)
+struct generation_job {
+    struct disk_job job;
+    struct store *store;
+    uint64_t gen;
+    store_generation_fn *done;
+    void *arg;
+};
+
+static void run_generation(struct disk_job *job, struct segments *log)
 {
-    int rc = nodefile_raise(self->ops, self->dir, gen, err);
-    if (rc == 0 && self->identity.gen < gen)
-        self->identity.gen = gen;
-    return rc;
+    const struct generation_job *self = (struct generation_job *)job;
+    struct err err = ERR_INIT; /* a missing file sets it without being a failure */
+    if (nodefile_raise(log->ops, self->store->dir, self->gen, &err))
+        job->err = err;
+}
+
+static void done_generation(struct disk_job *job)
+{
+    owned_mem struct generation_job *self = (struct generation_job *)job;
+    if (job->err.code == ERR_NONE && self->store->identity.gen < self->gen)
+        self->store->identity.gen = self->gen;
+    self->done(self->arg, &job->err, self->gen);
+}
+
+void store_raise_generation(struct store *self, uint64_t gen, store_generation_fn *done, void *arg)
+{
+    struct generation_job *job = mem_new(sizeof *job);
+    *job = (struct generation_job){.job = {.run = run_generation, .done = done_generation},
+                                   .store = self,
+                                   .gen = gen,
+                                   .done = done,
+                                   .arg = arg};
+    disk_submit(self->disk, &job->job);
 }
 
 bool store_is_hung(const struct store *self)

@@ -10,6 +10,7 @@
  *   DIR/blobs/ab/<hash>[.ext]         bundles, cases, output, logs; blobs/tmp for partial ones;
  *                                     .sealed: a repository's token, only while it is needed
  *   DIR/deleted/<id>                  an unfinished deletion (store_sweep.h)
+ *   DIR/peers.txt                     the member list (node/mesh/member_list.h)
  *   DIR/durations.txt                 how long modules take; not worth a sync
  *   DIR/quarantine/                   damaged files; only blobs of deleted evaluations go
  *   DIR/log.end                       how far the log had reached (extent.h)
@@ -90,10 +91,19 @@ struct store_identity {
 };
 const struct store_identity *store_identity(const struct store *self);
 
-/* Another process used a higher generation of this node: has `gen` on disk before it returns.
- * Blocks for a sync; happens when an old copy of the folder was put back. Errors: ERR_CORRUPT,
- * ERR_UNAVAILABLE. */
-int store_raise_generation(struct store *self, uint64_t gen, struct err *err) ERR_CHECKED;
+/* Another process used a higher generation of this node, which happens when an old copy of the
+ * folder was put back. Calls `done` from the loop when `gen` is on disk (err->code ERR_NONE), or
+ * with ERR_CORRUPT, ERR_IO or ERR_UNAVAILABLE. */
+typedef void store_generation_fn(void *arg, const struct err *err, uint64_t gen);
+void store_raise_generation(struct store *self, uint64_t gen, store_generation_fn *done, void *arg);
+
+/* Replaces DIR/peers.txt by a copy of `text`, in the disk thread. The list is durable before
+ * anything that is queued later, so store_after() waits for it. Lists that wait for the disk share
+ * one write. A failure is logged. */
+void store_save_peers(struct store *self, const char *text);
+
+/* Appends the saved list to `out`; nothing if it is missing or unreadable. Blocks; for start-up. */
+void store_read_peers(const struct store *self, struct buf *out);
 
 /* Says whether a sync of the disk has been running for more than STORE_HUNG_S. */
 #define STORE_HUNG_S 30

@@ -102,6 +102,7 @@ struct store {
     LIST_HEAD(, drop_job) drops;     /* the blobs that are being removed */
     int64_t evicted_s; /* the latest last use of an evicted file of an evaluation; 0: none */
     struct durations durations;
+    _Atomic(char *) waiting_peers, waiting_index; /* owned texts for the disk thread (rewrite.c) */
 };
 
 /* recover.c: fills the entries from index, files and log; tells the newest segment's number and
@@ -137,7 +138,7 @@ void store_stop_checks(struct store *self);
 int store_replay_blob(struct store *self, const struct blob_line *blob,
                       struct err *err) ERR_CHECKED;
 
-/* recover.c: replaces the index. Blocks for a sync. */
+/* rewrite.c: replaces the index, in the disk thread if that runs. */
 void store_write_index(struct store *self);
 
 /* losses.c. The first three are for store_open(). `file` is below the data folder. */

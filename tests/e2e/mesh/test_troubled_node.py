@@ -171,3 +171,32 @@ def test_the_peers_take_over_from_a_hung_disk(tmp_path: Path) -> None:
             disk.delay(0)
         mesh.wait(lambda: mesh.agree() and "may-be-stale" not in mesh[0].get("/readyz").headers, "its return", AGREE_S)
         assert mesh.wait_same(id)["projects"]["held"]["nota"] == 20 and mesh[0].get("/readyz").status == 200
+
+
+@needs_preload
+def test_retire_and_a_stop_wait_for_the_member_list_but_the_node_does_not(tmp_path: Path) -> None:
+    with Mesh(tmp_path, 3, start=False) as mesh, ThreadPoolExecutor(1) as pool:
+        node, disk = mesh[0], slow_down(mesh[0])
+        peers = Path(mesh.start()[0].data, "peers.txt")
+        operator = Path(node.data, "operator.token").read_text().strip()
+        try:
+            disk.delay(HANGS)
+            mesh[1].kill()
+            mesh[2].kill()
+            mesh.wait_agree()
+            retiring = pool.submit(ask, node, operator, "POST", "/retire", {"node": "node-1"})
+            mesh.wait(lambda: "member_retired" in node.tail(), "the request arrives", AGREE_S)
+            assert node.get("/healthz").status == 200 and not retiring.done()
+            disk.delay(0)
+            assert retiring.result().status == 200 and peers.read_text().count("retired") == 1
+
+            disk.delay(HANGS)
+            with pytest.raises(TimeoutError):
+                node.request("POST", "/retire", '{"node": "node-2"}', {"Authorization": f"Bearer {operator}"}, 1)
+            mesh.wait(lambda: node.tail().count("member_retired") == 2, "the request arrives", AGREE_S)
+            node.process.terminate()
+            with pytest.raises(subprocess.TimeoutExpired):
+                node.process.wait(3)
+        finally:
+            disk.delay(0)
+        assert node.process.wait(HANG_S) == 0 and peers.read_text().count("retired") == 2

@@ -155,6 +155,25 @@ static void the_second_process_is_turned_away(void **unused)
     assert_non_null(strstr(err.text, "--data"));
 }
 
+static void on_raised(void *raised, const struct err *err, uint64_t gen)
+{
+    assert_int_equal(err->code, ERR_NONE);
+    *(uint64_t *)raised = gen;
+}
+
+static void a_raised_generation_counts_once_it_is_durable(void **unused)
+{
+    (void)unused;
+    opened();
+    uint64_t gen = store_identity(store)->gen + 1000000, raised = 0;
+    store_raise_generation(store, gen, on_raised, &raised);
+    assert_true(raised == 0 && store_identity(store)->gen < gen);
+    store_flush(store);
+    assert_true(raised == gen && store_identity(store)->gen == gen);
+    reopened();
+    assert_true(store_identity(store)->gen > gen);
+}
+
 static void a_node_keeps_its_name_and_every_life_has_a_later_generation(void **unused)
 {
     (void)unused;
@@ -562,6 +581,7 @@ int main(void)
         STORY(a_final_evaluation_becomes_a_file_and_its_marks_stay),
         STORY(lists_are_newest_first_and_can_be_continued),
         STORY(the_second_process_is_turned_away),
+        STORY(a_raised_generation_counts_once_it_is_durable),
         STORY(a_node_keeps_its_name_and_every_life_has_a_later_generation),
         STORY(a_small_log_is_compacted_while_it_is_written),
         STORY(blobs_are_put_adopted_and_read),
