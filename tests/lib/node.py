@@ -20,6 +20,7 @@ import time
 import urllib.parse
 
 import sandbox_probe
+import slow_disk
 import warm
 import zips
 from ports import free_ports
@@ -198,6 +199,8 @@ class Node:
         if "sizes" in sys.modules and sandbox_probe.why_not():  # that plugin has left only the harmless tests
             usual["TESTMESH_ALLOW_UNSANDBOXED"] = "1"
         env = {name: value for name, value in {**environment(), **usual, **self.env}.items() if value is not None}
+        if "pytest" in sys.modules and self.program == PROGRAM and not SANITIZED:  # ASan must be the first library
+            env = slow_disk.guard_loop(env)
         if self.uid is None:
             return {"env": env}
         return {"env": env, "user": self.uid, "group": self.uid, "extra_groups": []}

@@ -1,11 +1,40 @@
 /* A library for LD_PRELOAD that delays every sync of a file. The file named by $SLOW_SYNC_FILE has
- * the delay in ms, or -1 for a sync that waits until the file changes. See slow_disk.py. */
+ * the delay in ms, or -1 for a sync that waits until the file changes. See slow_disk.py.
+ *
+ * With $SLOW_SYNC_GUARDS_LOOP, a sync in a node's event loop is recorded on stderr, and aborts the
+ * node, which fails its test. The loop runs from "node_ready" until the node is dismantled. */
+#include <dlfcn.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
 #define POLL_US 50000
+
+struct event_base;
+int event_base_dispatch(struct event_base *base);
+
+static _Atomic pid_t loop_thread; /* 0 outside the loop; a forked child has another id */
+
+int event_base_dispatch(struct event_base *base)
+{
+    int (*dispatch)(struct event_base *);
+    *(void **)&dispatch = dlsym(RTLD_NEXT, "event_base_dispatch");
+    loop_thread = getenv("SLOW_SYNC_GUARDS_LOOP") ? gettid() : 0;
+    int rc = dispatch(base);
+    loop_thread = 0;
+    return rc;
+}
+
+static void abort_for_sync(int fd)
+{
+    char link[32], path[PATH_MAX] = "";
+    (void)snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+    (void)!readlink(link, path, sizeof path - 1);
+    (void)fprintf(stderr, "slow_sync: the event loop syncs %s\n", path);
+    abort();
+}
 
 static long read_delay_ms(void)
 {
@@ -21,6 +50,8 @@ static long read_delay_ms(void)
 
 static int sync_slowly(long call, int fd)
 {
+    if (gettid() == loop_thread)
+        abort_for_sync(fd);
     long delay_ms;
     while ((delay_ms = read_delay_ms()) < 0)
         usleep(POLL_US);
