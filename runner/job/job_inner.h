@@ -254,6 +254,10 @@ static inline bool job_is_whole(const struct job *self)
 struct own_span job_mark(const struct job *self);
 struct own_span job_since(const struct job *self, const struct own_span *mark);
 
+/* The span from a mark to the job's last sample; its length is 0 for a later mark. Limits must use
+ * this one: a pause after that sample is not known yet, and would count as the job's own time. */
+struct own_span job_until_sample(const struct job *self, const struct own_span *mark);
+
 /* Enforces the time limits. Called right after the job was measured. */
 void job_watch_time(struct job *self);
 

@@ -40,7 +40,7 @@ static uint64_t discount_timeouts(const struct job *self, uint64_t used_ms, uint
 static bool has_time(struct job *self, struct job_end *end)
 {
     const struct job_limits *limits = &self->spec.limits;
-    struct own_span span = job_since(self, &self->start_mark);
+    struct own_span span = job_until_sample(self, &self->start_mark);
     uint64_t wall_ms =
         discount_timeouts(self, own_span_counted_ms(&span, OWN_TIME_SLOWEST), limits->wall_ms);
     uint64_t cpu_ms =

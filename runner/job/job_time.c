@@ -48,6 +48,11 @@ struct own_span job_since(const struct job *self, const struct own_span *mark)
     return own_time_since(&self->own_time, mark, clock_mono_ms());
 }
 
+struct own_span job_until_sample(const struct job *self, const struct own_span *mark)
+{
+    return own_time_since(&self->own_time, mark, self->own_time.total.wall_us / 1000);
+}
+
 /* The fixtures are taken to have waited for a CPU as much as the job has on average. */
 uint32_t job_startup_ms(const struct job *self)
 {
@@ -131,7 +136,7 @@ static void check_test_limit(struct job *self)
 {
     uint32_t limit_ms = test_limit_ms(self);
     unsigned turn = self->turn;
-    struct own_span span = job_since(self, &self->turn_mark);
+    struct own_span span = job_until_sample(self, &self->turn_mark);
     if (limit_ms == 0 || !self->verdict.running || !own_span_is_over(&span, limit_ms))
         return;
     job_read_records(self); /* the test's end may be waiting in the socket */
@@ -171,7 +176,7 @@ static void check_import_limit(struct job *self)
     uint32_t limit_ms = self->spec.given ? self->spec.given->import_ms : 0;
     if (job_is_whole(self) && self->stage != self->together.turns)
         self->import_mark = job_mark(self); /* restart per module: none gets a separate run */
-    struct own_span span = job_since(self, &self->import_mark);
+    struct own_span span = job_until_sample(self, &self->import_mark);
     if (limit_ms == 0 || !is_importing(self) || !own_span_is_over(&span, limit_ms))
         return;
     disturbance_add(&job_current_verdict(self)->disturbance, own_span_judge(&span, limit_ms));
@@ -182,7 +187,7 @@ static void check_import_limit(struct job *self)
 static void check_process_limit(struct job *self)
 {
     uint64_t limit_ms = self->limits.wall_ms;
-    struct own_span span = job_since(self, &self->process_mark);
+    struct own_span span = job_until_sample(self, &self->process_mark);
     if (limit_ms == 0)
         return;
     if (job_runs_tests(self) && own_span_is_over(&span, limit_ms))

@@ -173,7 +173,7 @@ void job_watch_modules(struct job *self)
         self->stage_mark = job_mark(self);
     }
     uint64_t allowed_ms = turn_limit_ms(self);
-    struct own_span span = job_since(self, &self->stage_mark);
+    struct own_span span = job_until_sample(self, &self->stage_mark);
     if (!own_span_is_over(&span, allowed_ms))
         return;
     job_read_records(self); /* the turn's end may be waiting in the socket */

@@ -12,10 +12,11 @@ from pathlib import Path
 
 import processes
 import pytest
+import shims
 import zips
 from gate import Gate
 from mesh import Mesh
-from node import Node
+from node import SANITIZED, Node
 from red_runs import apart
 
 pytestmark = pytest.mark.ci
@@ -89,15 +90,20 @@ def find_dozers(node: Node, name: str = "dozes") -> set[int]:
     return found
 
 
-def pause(node: Node, dozers: int, seconds: float) -> None:
-    """Stops the node and all its descendants, once so many tests are in doze()."""
-    node.wait_until(lambda: len(find_dozers(node)) == dozers, "the tests run", pause=0.02)
+def freeze(node: Node, seconds: float) -> None:
+    """Stops the node and all its descendants for a while."""
     stopped = [node.pid, *processes.descendants(node.pid)]
     for number, wait_s in (signal.SIGSTOP, seconds), (signal.SIGCONT, 0):
         for pid in stopped:
             with contextlib.suppress(ProcessLookupError):
                 os.kill(pid, number)
         time.sleep(wait_s)
+
+
+def pause(node: Node, dozers: int, seconds: float) -> None:
+    """Freezes the node, once so many tests are in doze()."""
+    node.wait_until(lambda: len(find_dozers(node)) == dozers, "the tests run", pause=0.02)
+    freeze(node, seconds)
 
 
 def pause_both_runs(node: Node, seconds: float) -> None:
@@ -128,6 +134,20 @@ def test_a_pause_is_forgiven_and_a_test_that_noticed_it_runs_again(tmp_path: Pat
         pause(node, 1, 6)
         assert read_marks(node, id) == {"timed": 20}
         assert re.fullmatch(r"the node was paused for \d+% of the time of a failed test", read_repeats(node))
+
+
+@pytest.mark.skipif(SANITIZED, reason="ASan must be the first library, but another one is preloaded")
+@pytest.mark.parametrize("test_s, module_s", [(5, 60), (60, 6)], ids=["test", "module"])
+def test_a_pause_that_begins_in_a_sample_is_no_timeout(tmp_path: Path, test_s: int, module_s: int) -> None:
+    request = tmp_path / "stop"
+    env = {"LD_PRELOAD": shims.build("stop_in_sample"), "STOP_IN_SAMPLE_FILE": str(request)}
+    with Node(tmp_path, "--module-timeout", f"{module_s}s", is_warm=True, env=env) as node:
+        id = submit(node, {"steady": "doze(10); doze(40, 'late')"}, test_s)
+        node.wait_until(lambda: find_dozers(node, "late"), "the test runs", pause=0.02)
+        request.touch()
+        node.wait_until(lambda: not request.exists(), "the node stops", pause=0.02)
+        freeze(node, 8)
+        assert read_marks(node, id) == {"steady": 20}
 
 
 @pytest.mark.parametrize("options, repeats", [([], ["load"]), (["--no-repeat"], [])], ids=["default", "no-repeat"])
