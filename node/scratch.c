@@ -1,5 +1,6 @@
 /* scratch: a worker holds a flock() on a file in its folder. The kernel releases the lock when the
- * process dies, so a folder whose lock can be taken is abandoned and can be deleted. */
+ * process dies, so a folder whose lock can be taken is abandoned and can be deleted. The
+ * worker also locks the folder itself, which tells systemd-tmpfiles to spare all that is in it. */
 #include "node/scratch.h"
 
 #include "proto/base/dir.h"
@@ -8,8 +9,10 @@
 #include "proto/base/mem.h"
 #include "proto/base/str.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -76,6 +79,10 @@ int scratch_open(struct scratch *self, const char *parent, struct err *err)
     *self = (struct scratch){.path = steal_ptr(&path), .ops = disk_ops_system};
     self->ops.sync = skip_file_sync;
     self->ops.sync_dir = self->ops.sync_all = skip_folder_sync;
+    self->folder_lock = open(self->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (self->folder_lock < 0 || flock(self->folder_lock, LOCK_SH) != 0)
+        log_warn("scratch_not_locked", "path=%s a cleaner of temporary files may delete it: %s",
+                 self->path, strerror(errno));
     self->lock = open(unlocked, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (self->lock < 0 || flock(self->lock, LOCK_EX | LOCK_NB) != 0 ||
         rename(unlocked, lock_path) != 0)
@@ -88,7 +95,7 @@ void scratch_close(struct scratch *self)
     if (!self->path)
         return;
     remove_folder(self->path);
-    if (self->lock >= 0)
-        close(self->lock);
+    mem_close_at(&self->lock);
+    mem_close_at(&self->folder_lock);
     free(steal_ptr(&self->path));
 }

@@ -10,6 +10,7 @@
 struct scratch {
     char *path;          /* owned; NULL: not open */
     int lock;            /* a locked file that marks the folder as in use */
+    int folder_lock;     /* the folder itself, locked against cleaners of temporary files */
     struct disk_ops ops; /* for the store: without syncs, because nothing here outlives a crash */
 };
 

@@ -1,6 +1,7 @@
 """Workers: nodes that only run tests. The rules of the mesh are tested in tests/unit/mesh_core and tests/sim."""
 from __future__ import annotations
 
+import fcntl
 import os
 import re
 import subprocess
@@ -83,6 +84,16 @@ def test_a_worker_that_reaches_nobody_says_so_and_leaves_no_files(tmp_path: Path
     assert done.returncode == 75 and "no full node has answered" in done.stderr, done
     assert list(tmp_path.iterdir()) == [other]
     assert "scratch_abandoned" in done.stderr and str(abandoned) in done.stderr
+
+
+def test_a_worker_locks_its_folder_against_cleaners(tmp_path: Path) -> None:
+    """systemd-tmpfiles makes this very attempt, and skips a folder for which it fails."""
+    with Mesh(tmp_path, 1, ["--no-tests"]) as mesh:
+        [folder] = Path(new_worker(mesh).start().data).iterdir()
+        descriptor = os.open(folder, os.O_RDONLY)
+        with pytest.raises(BlockingIOError):
+            fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        os.close(descriptor)
 
 
 @pytest.mark.soak
