@@ -1,10 +1,10 @@
 // Lets the staff change a mark by hand, and shows such an adjustment. Used by a project's page and by the dialog about
 // a student.
-import { address, button, isolated, make, mark, moment, quiet } from './text.js';
+import { address, button, isolated, make, mark, moment, quiet, shownMark, warning } from './text.js';
 import { ask } from './data.js';
 import { may } from './account.js';
-import { dialog, field, input } from './form.js';
-import { Edits } from './edit.js';
+import { field, input } from './form.js';
+import { editsOf } from './edit.js';
 
 const editOf = (id, name, method, json) => ({
   path: address('marks', name),
@@ -12,30 +12,25 @@ const editOf = (id, name, method, json) => ({
   send: url => ask(url, { method, json }),
 });
 
-/** In place of Edits for an evaluation, which has no dry runs. */
-const direct = {
-  dialog: (title, parts, verb, editFrom) =>
-    dialog(title, parts, verb, form => {
-      const { send, url } = editFrom(form);
-      return send(url);
-    }),
-  confirm: (title, text, verb, edit) => direct.dialog(title, make('p', {}, text), verb, () => edit),
-};
-
-const automatic = (nota, scale) =>
-  nota === null ? 'There is no automatic mark.' : `The automatic mark is ${mark(nota, scale)}.`;
+const automatic = ({ nota, criteria }, scale) =>
+  nota === null
+    ? 'There is no automatic mark.'
+    : `The ${criteria ? "tests'" : 'automatic'} mark is ${mark(nota, scale)}.`;
 
 /** The dialog for a project of an evaluation, or for a student of an assignment. Resolves to whether it was saved. */
-export const adjust = (edits, id, name, scale, { nota = null, mark: now = nota, adjustment: made } = {}) =>
-  edits.dialog(
+export const adjust = (edits, id, name, scale, own = { nota: null }) => {
+  const { nota, mark: now = nota, adjustment: made } = own;
+  return edits.dialog(
     'Adjust the mark',
     [
-      quiet(automatic(nota, scale)),
+      quiet(own.criteria && !made ? `With the criteria, the mark is ${shownMark(own, scale)}.` : automatic(own, scale)),
+      own.criteria && warning('An adjusted mark replaces the points of all criteria.'),
+      own.late_days > 0 && warning('This work is late. An adjusted mark replaces the deduction for lateness.'),
       input('mark', `Mark, out of ${scale}`, {
         type: 'number',
         required: true,
         min: 0,
-        max: Math.max(scale, +mark(nota ?? 0)),
+        max: Math.max(scale, +mark(nota ?? 0), +mark(now ?? 0)),
         step: 'any',
         value: now === null ? '' : +mark(now),
       }),
@@ -48,17 +43,21 @@ export const adjust = (edits, id, name, scale, { nota = null, mark: now = nota, 
     'Save',
     ({ values }) => editOf(id, name, 'PUT', { mark: +values.mark, comment: values.comment }),
   );
+};
 
 /** Returns the description of a project's adjustment, and the buttons that change it and then call `changed`. */
 export function adjustment(doc, name, changed) {
   const own = doc.projects[name];
-  const { nota, adjustment: made } = own;
+  const made = own.adjustment;
   const scale = doc._run_info.scale;
-  const edits = doc.assignment ? new Edits(doc.id) : direct;
+  const edits = editsOf(doc);
   const undo = () =>
     edits.confirm(
       'Remove the adjustment',
-      ['The adjusted mark and the comment are deleted. ', automatic(nota, scale)],
+      [
+        'The adjusted mark and the comment are deleted. ',
+        own.criteria ? 'The criteria count again.' : automatic(own, scale),
+      ],
       'Remove',
       editOf(doc.id, name, 'DELETE'),
     );
@@ -68,7 +67,7 @@ export function adjustment(doc, name, changed) {
       make(
         'div',
         { className: 'box adjusted' },
-        quiet('Adjusted', made.by && [' by ', isolated(made.by)], ` ${moment(made.at)}. `, automatic(nota, scale)),
+        quiet('Adjusted', made.by && [' by ', isolated(made.by)], ` ${moment(made.at)}. `, automatic(own, scale)),
         make('p', {}, isolated(made.comment)),
         made.outdated &&
           make(

@@ -6,6 +6,7 @@ import {
   choice,
   fill,
   folded,
+  isIncomplete,
   isolated,
   joined,
   link,
@@ -15,6 +16,7 @@ import {
   plural,
   quiet,
   setView,
+  shownMark,
   state,
   table,
   view,
@@ -24,6 +26,7 @@ import { ask, latest, repeat } from './data.js';
 import { may } from './account.js';
 import { gradebook } from './gradebook.js';
 import { finished } from './attention.js';
+import { criteriaCommands } from './criteria.js';
 import { writer } from './deadline.js';
 import { Edits, effects, notesOf } from './edit.js';
 import { due, openness, rules, standing } from './rules.js';
@@ -31,10 +34,13 @@ import { commands } from './staff.js';
 import { manageStudent } from './student.js';
 
 const ROWS_MAX = 200; // until the user asks for all
+// With criteria, `previous_mark` is a total, and an attempt's mark is not.
 const hasChanged = student =>
   student.counted?.status === 'marked' &&
   student.previous_mark !== null &&
-  student.previous_mark !== student.counted?.mark;
+  (student.criteria
+    ? !student.adjusted && student.previous_mark !== student.mark
+    : student.previous_mark !== student.counted.mark);
 const kinds = {
   '': ['All', () => true],
   attention: ['Needs attention', student => student.attention.length > 0],
@@ -69,8 +75,18 @@ function phaseOf(it) {
   ]);
 }
 
+/** The changes of an edit, with the marks of the assignment `it` in place of the pending ones. */
+const settled = (changes, it) =>
+  changes
+    .map(change =>
+      change.pending
+        ? { ...change, pending: false, new_mark: it.students.find(({ id }) => id === change.student)?.mark ?? null }
+        : change,
+    )
+    .filter(change => change.new_mark !== change.old_mark);
+
 /** The control runs of the tests. */
-function checked(check) {
+function checked(check, hasCriteria) {
   const summary = !finished(check)
     ? state('running', 'Your tests are being checked')
     : state(check.ok ? 'passed' : 'failed', check.ok ? 'Your tests have been checked' : 'Your tests have a problem');
@@ -84,6 +100,7 @@ function checked(check) {
           make(
             'span',
             { className: 'quiet' },
+            hasCriteria && "tests' mark: ",
             joined([
               `an empty project gets ${mark(check.empty?.nota)}`,
               check.solution?.nota !== undefined && `your solution gets ${mark(check.solution.nota)}`,
@@ -148,10 +165,21 @@ export function assignment(main, id) {
     );
   const newest = latest(show);
   const edits = new Edits(id, async response => {
-    tell(effects(response, 'changed'));
+    const told = effects(response, 'changed');
+    tell(told);
+    if (response.changes?.some(change => change.pending))
+      repeat(
+        base,
+        news =>
+          news.pending ||
+          told.replaceWith(effects({ ...response, changes: settled(response.changes, news) }, 'changed')),
+        1000,
+        () => told.isConnected,
+      );
     await newest(ask(base)).catch(() => {}); // the edit has succeeded, and the page asks again by itself
   });
   const [buttons, offerCommands] = commands(edits);
+  const [markByHand, criteriaItems, offerCriteria] = criteriaCommands(edits, id);
   fill(
     main,
     make('div', { className: 'head' }, title, actions),
@@ -188,7 +216,7 @@ export function assignment(main, id) {
           ? link(address('run', id, student.project), isolated(student.label))
           : isolated(student.label),
       ),
-      make('td', {}, mark(student.mark)),
+      make('td', {}, shownMark(student)),
       [String(student.attempts), student.counted && time(student.counted.received_at)].map(cell =>
         make('td', {}, cell),
       ),
@@ -247,7 +275,7 @@ export function assignment(main, id) {
   }
 
   const showCheck = latest(found => {
-    fill(check, checked(found));
+    fill(check, checked(found, Boolean(it.criteria)));
     warn({
       withheld: found.withheld,
       warnings: [
@@ -260,7 +288,12 @@ export function assignment(main, id) {
 
   function show(news) {
     if (it?.scale !== news.scale)
-      fill(actions, gradebook(address('evaluation', id), news.scale), may('evaluate') && buttons);
+      fill(
+        actions,
+        markByHand,
+        gradebook(address('evaluation', id), news.scale, ...criteriaItems),
+        may('evaluate') && buttons,
+      );
     // behind a reverse proxy, an older node may respond
     it = { ...news, students: news.students.map(student => ({ label: student.name, attention: [], ...student })) };
     document.title = `${it.name} · testmesh`;
@@ -269,6 +302,8 @@ export function assignment(main, id) {
     fill(about, joined([`Deadline: ${due(it)}`, rules(it), it.attempt_rules === 1 && 'earlier rules for attempts']));
     warnOfClass({ warnings: it.warnings?.map(why => ({ why })) });
     offerCommands(it);
+    offerCriteria(it);
+    const incomplete = it.students.filter(isIncomplete).length;
     const marks = it.students.map(student => student.mark).filter(value => value !== null);
     fill(
       summary,
@@ -276,6 +311,7 @@ export function assignment(main, id) {
         `${it.handed_in} of ${it.student_count} handed in`,
         it.pending && `${it.pending} being tested`,
         marks.length && `mean ${mark(marks.reduce((sum, value) => sum + value) / marks.length, it.scale)}`,
+        incomplete && `${incomplete} incomplete`,
         it.handed_in && link(address('run', id), 'Results of each test'),
       ]),
     );
@@ -288,7 +324,7 @@ export function assignment(main, id) {
           'Send each student a link from Manage › Personal links, for example by mail merge.',
         ),
       );
-    if (checkedId !== (checkedId = it.tests.evaluation + it.tests.status))
+    if (checkedId !== (checkedId = it.tests.evaluation + it.tests.status + Boolean(it.criteria)))
       showCheck(ask(address('evaluation', it.tests.evaluation, 'check')));
     draw();
   }

@@ -1,5 +1,5 @@
 // The section of a run's page that shows what changed since an earlier run.
-import { address, isolated, labels, link, make, mark, moment, plural, table } from './text.js';
+import { address, isolated, labels, link, make, mark, moment, plural, shownMark, table } from './text.js';
 import { ask } from './data.js';
 
 const SHOWN = 8; // tests in a cell
@@ -21,7 +21,9 @@ function changes(before, now) {
       if (kind(letters[at]) !== kind(old[place.get(test)])) tests[kind(letters[at])].push(test);
       else if (then !== earned) tests[3].push(`${test} ${then} → ${earned}`);
     });
-    const marks = [before, now].map(({ doc }) => doc.projects[name]?.nota ?? null);
+    const marks = [before, now]
+      .map(({ doc }) => doc.projects[name])
+      .map(project => (project?.criteria ? shownMark(project) : mark(project?.nota)));
     return marks[0] === marks[1] && !tests.flat().length ? [] : [{ name, marks, tests }];
   });
 }
@@ -70,7 +72,7 @@ export async function compared(now, earlier) {
               'tr',
               {},
               make('th', { scope: 'row' }, link(address('run', ids[0], name), isolated(label(name)))),
-              ...marks.map((value, at) => make('td', {}, link(address('run', ids[1 - at], name), mark(value)))),
+              ...marks.map((value, at) => make('td', {}, link(address('run', ids[1 - at], name), value))),
               ...shown.map(at => names(tests[at])),
             ),
           ),

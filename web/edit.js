@@ -39,8 +39,11 @@ export async function openRun({ id, notes }) {
   location.href = address('run', id);
 }
 
+const tableCounts = ({ rows, changed }, verb) =>
+  rows !== undefined && `${plural(rows, 'row')} read, ${plural(changed, 'entry', 'entries')} ${verb}`;
+
 /** The changes and the notes of an edit or its dry run. `verb`: "changed" or "will change". */
-export function effects({ changes = [], notes }, verb) {
+export function effects({ changes = [], notes, rows, changed }, verb) {
   const pending = changes.filter(change => change.pending).length;
   const known = changes.length - pending;
   return make(
@@ -50,6 +53,7 @@ export function effects({ changes = [], notes }, verb) {
       'b',
       {},
       joined([
+        tableCounts({ rows, changed }, verb),
         (known || !pending) && `${known ? plural(known, 'mark') : 'No mark'} ${verb}`,
         pending && `${plural(pending, 'mark')} may change when the tests have run`,
       ]),
@@ -116,3 +120,18 @@ export class Edits {
     });
   }
 }
+
+/** In place of Edits for an evaluation, which has no dry runs. The user reads the notes afterwards. */
+const direct = {
+  dialog: (title, parts, verb, editFrom) =>
+    dialog(title, parts, verb, async form => {
+      const { send, url } = await editFrom(form);
+      const response = await send(url);
+      const said = [tableCounts(response, 'changed'), ...(response.notes ?? [])].filter(Boolean);
+      if (said.length) await dialog('Saved', notesOf(said));
+    }),
+  confirm: (title, text, verb, edit) => direct.dialog(title, make('p', {}, text), verb, () => edit),
+};
+
+/** Sends the edits of the evaluation `doc`, which may be the class of an assignment. */
+export const editsOf = doc => (doc.assignment ? new Edits(doc.id) : direct);

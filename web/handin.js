@@ -6,12 +6,14 @@ import {
   counts,
   fill,
   folded,
+  isIncomplete,
   isolated,
   joined,
   make,
   mark,
   plural,
   quiet,
+  shownMark,
   size,
   state,
   table,
@@ -21,6 +23,7 @@ import { ask, latest, repeat, useToken } from './data.js';
 import { Form, input, sides } from './form.js';
 import { Drop, layouts } from './drop.js';
 import { finished } from './attention.js';
+import { pointsTable } from './criteria.js';
 import { knownZone, writer } from './deadline.js';
 import { due, lacksFiles, openness, rules, standing } from './rules.js';
 import { hasHidden, results } from './results.js';
@@ -109,18 +112,20 @@ function feedback(attempt, it) {
 /** The mark, and why it differs from the mark of the tests. The reasons include the staff's comment. */
 const verdict = it => [
   warningsOf(it),
-  it.mark !== null &&
+  (it.mark !== null || isIncomplete(it)) &&
     make(
       'p',
       { className: 'big' },
-      it.published ? 'Your mark: ' : 'Your mark so far: ',
-      make('b', {}, mark(it.mark, it.scale)),
+      it.tests_only ? "The tests' mark so far: " : it.published ? 'Your mark: ' : 'Your mark so far: ',
+      make('b', {}, shownMark(it, it.scale)),
     ),
+  it.tests_only && quiet('Your instructor also gives points by hand. They appear when the marks are published.'),
+  pointsTable(it),
   it.mark_reasons?.length > 0 &&
     make(
       'div',
       { className: 'reasons', tabIndex: 0 },
-      it.tests_mark !== null && `The tests give ${mark(it.tests_mark)}. `,
+      it.tests_mark !== null && !it.criteria && `The tests give ${mark(it.tests_mark)}. `,
       it.mark_reasons.join(' '),
     ),
   it.marks_hidden && quiet('Your mark and the hidden tests appear when the marks are published.'),
@@ -163,6 +168,11 @@ export function handin(main) {
     wantsForm = !wantsForm;
     show(it);
   });
+  const resend = make(
+    'p',
+    {},
+    'Send all your files again, not only those that you changed. Each attempt stands alone.',
+  );
   const attempts = make('section');
   const below = make('div');
   const drop = new Drop('file', 'Your work', 'Files, a folder or an archive.', layouts.projects);
@@ -172,6 +182,7 @@ export function handin(main) {
   const form = new Form(
     'Hand in',
     [
+      resend,
       drop.element,
       about,
       folded(
@@ -231,7 +242,7 @@ export function handin(main) {
     fill(limits, chances(it, isLate));
     const hasResults = it.history.some(one => !lacksFiles(one) && !one.discarded);
     form.element.hidden = !it.is_open || (hasResults && !wantsForm);
-    again.hidden = !it.is_open || !hasResults;
+    again.hidden = resend.hidden = !it.is_open || !hasResults;
     again.ariaExpanded = String(wantsForm);
     again.className = it.published || wantsForm ? '' : 'main';
     const time = writer(it.time_zone, 'medium');
@@ -241,7 +252,12 @@ export function handin(main) {
       it.history.length > 0 && [
         make('h2', {}, 'Your attempts'),
         table(
-          ['Attempt', 'Received', it.adjusted ? 'Before the adjustment' : 'Mark', 'State'],
+          [
+            'Attempt',
+            'Received',
+            it.history[0].tests_only ? "Tests' mark" : it.adjusted ? 'Before the adjustment' : 'Mark',
+            'State',
+          ],
           make(
             'tbody',
             {},

@@ -1,5 +1,5 @@
 // Shows the earlier runs of a project, and how a failed repository differs from its last pass.
-import { address, counted, folded, isolated, joined, link, make, mark, moment, quiet, table } from './text.js';
+import { address, folded, isolated, joined, link, make, moment, quiet, shownMark, table } from './text.js';
 import { ask, earlier } from './data.js';
 import { isSuite, verdict } from './overview.js';
 import { isSameRepository, shortCommit } from './repository.js';
@@ -13,11 +13,7 @@ async function earlierMarks(doc, name) {
   const marks = runs
     .filter(run => run.projects[name] && isSameRepository(run.projects[name].git, git))
     .map(run =>
-      make(
-        'a',
-        { href: address('run', run.id, name), title: moment(run.submitted_at) },
-        mark(counted(run.projects[name])),
-      ),
+      make('a', { href: address('run', run.id, name), title: moment(run.submitted_at) }, shownMark(run.projects[name])),
     );
   return (
     marks.length > 0 &&

@@ -1,7 +1,7 @@
 // The entry point of the web interface. Every page is served as page.html; this script chooses the page's module from
 // the URL, asks the user to log in if necessary, and calls the function that is named after the module. It also sets
 // the theme, and shows the errors that no page handles.
-import { byId, fill, link, make, quiet } from './text.js';
+import { byId, fill, link, make, quiet, view } from './text.js';
 import { loading, Refusal } from './data.js';
 import { logIn, readSession, session } from './account.js';
 
@@ -9,7 +9,7 @@ const [name, ...rest] = location.pathname.slice(1).split('/').map(decodeURICompo
 const page =
   {
     '': 'runs',
-    run: rest.length > 1 ? 'project' : 'run',
+    run: view.has('by-hand') ? 'marking' : rest.length > 1 ? 'project' : 'run',
     assignment: /^\d/.test(rest[0]) ? 'assignment' : 'assignments',
     'hand-in': 'handin',
     'stress-test': 'stress',

@@ -4,12 +4,13 @@ import { address, button, fill, isolated, link, make, quiet } from './text.js';
 import { ask, successor } from './data.js';
 import { may } from './account.js';
 import { dialog, explain, input, sides } from './form.js';
-import { deleteAndLeave, openRun } from './edit.js';
+import { criteriaCommands } from './criteria.js';
+import { deleteAndLeave, editsOf, openRun } from './edit.js';
 import { solutionDrop, submissionsDrop, testsDrop } from './drop.js';
 import { gradebook, menu } from './gradebook.js';
 import { finished } from './attention.js';
 import { trustField } from './submit.js';
-import { runName } from './overview.js';
+import { isSuite, runName } from './overview.js';
 
 function addLate(base) {
   const drop = submissionsDrop();
@@ -111,14 +112,19 @@ export function commands(id, changed, ...grading) {
   const again = command('Rerun the failed tests', () =>
     ask(base + '/rerun', { method: 'POST', json: { only: 'failed' } }).then(openRun),
   );
-  let doc;
+  let doc, markByHand, offerCriteria;
   return [
     element,
     news => {
-      if (!doc)
+      const { criteria, assignment = id } = news;
+      if (!doc) {
+        let items = [];
+        // An attempt has no criteria of its own.
+        if (assignment === id) [markByHand, items, offerCriteria] = criteriaCommands(editsOf(news), id, changed);
         fill(
           element,
-          gradebook(base, news._run_info.scale, ...grading),
+          (criteria || !isSuite(news)) && markByHand,
+          gradebook(base, news._run_info.scale, ...grading, ...items),
           may('evaluate', 'submit') &&
             !news.assignment && [
               news.options && button('Test again …', () => location.assign('/?like=' + id)),
@@ -133,7 +139,9 @@ export function commands(id, changed, ...grading) {
               wrong,
             ],
         );
+      }
       doc = news;
+      offerCriteria?.({ criteria, scale: doc._run_info.scale });
       stop.hidden = finished(doc);
       late.disabled = marking.disabled = !finished(doc);
       again.disabled =

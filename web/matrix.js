@@ -2,8 +2,8 @@
 import {
   address,
   button,
-  counted,
   fill,
+  isIncomplete,
   isolated,
   joined,
   link,
@@ -12,6 +12,7 @@ import {
   phrase,
   points,
   pre,
+  shownMark,
   state,
 } from './text.js';
 
@@ -70,9 +71,12 @@ export const markCell = project =>
   make(
     'td',
     project.adjustment
-      ? { className: 'mark by-hand', title: `adjusted; automatic: ${mark(project.nota)}` }
-      : { className: 'mark' },
-    project.status === 'done' ? mark(counted(project)) : '…',
+      ? {
+          className: 'mark by-hand',
+          title: `adjusted; ${project.criteria ? 'tests' : 'automatic'}: ${mark(project.nota)}`,
+        }
+      : { className: isIncomplete(project) ? 'mark incomplete' : 'mark' },
+    project.status === 'done' ? shownMark(project) : '…',
   );
 
 const position = cell => (cell?.matches?.('td.c') ? [cell.parentNode.sectionRowIndex, cell.cellIndex - BEFORE] : null);
@@ -190,7 +194,8 @@ export class Matrix {
       project.status,
       project.verdict,
       project.nota,
-      project.mark,
+      shownMark(project),
+      Boolean(project.adjustment),
       label,
       reason,
       this.letters.projects[name],

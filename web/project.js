@@ -4,7 +4,6 @@ import {
   ADVICE,
   button,
   byName,
-  counted,
   counts,
   fill,
   isolated,
@@ -12,11 +11,11 @@ import {
   labels,
   link,
   make,
-  mark,
   moment,
   plain,
   points,
   quiet,
+  shownMark,
   state,
   view,
   warningBox,
@@ -26,6 +25,7 @@ import { ask, latest, watch } from './data.js';
 import { may } from './account.js';
 import { doubted, finished, reasons } from './attention.js';
 import { adjustment } from './adjust.js';
+import { markingPage, pointsTable } from './criteria.js';
 import { earlyTests } from './early.js';
 import { history } from './history.js';
 import { commands } from './manage.js';
@@ -99,10 +99,25 @@ export function project(main, id, name) {
     const own = doc.projects[name];
     if (doc.assignment && doc.assignment !== id) {
       const more = own.adjustment && ' and the adjustment';
-      return void fill(adjusted, quiet('This is a single attempt. Its mark includes any late deduction', more, '.'));
+      return void fill(
+        adjusted,
+        quiet('This is a single attempt. Its mark includes any late deduction', more, '.'),
+        pointsTable(own),
+      );
     }
     const [description, buttons] = adjustment(doc, name, refresh);
-    fill(adjusted, description, !isSuite(doc) && make('p', { className: 'actions' }, buttons));
+    fill(
+      adjusted,
+      pointsTable(own),
+      !own.adjustment && own.mark_reasons?.length > 0 && quiet(own.mark_reasons.join(' ')),
+      description,
+      make(
+        'p',
+        { className: 'actions' },
+        own.criteria && may('evaluate') && button('Give points', () => location.assign(markingPage(id, name))),
+        !isSuite(doc) && buttons,
+      ),
+    );
     if (!isSuite(doc) || own.status !== 'done') return;
     const feedback = address('evaluation', id, 'feedback.txt') + '?' + new URLSearchParams({ project: name });
     fill(grading, buttons, link(feedback, 'Feedback for the student'));
@@ -115,7 +130,10 @@ export function project(main, id, name) {
     const label = labels(doc.projects);
     const { warnings: all = [], withheld } = doubted(doc);
     // not those about classmates
-    warn({ withheld, warnings: all.filter(({ path }) => path === name || !doc.projects[path]) });
+    warn({
+      withheld,
+      warnings: all.filter(({ path, kind }) => path === name || (!doc.projects[path] && kind !== 'marks-incomplete')),
+    });
     adjusted.hidden = body.hidden = why.hidden = !own;
     if (!own) return void fill(about, lookFor(doc, name, label));
     const names = Object.keys(doc.projects).sort((a, b) => byName(label(a), label(b)));
@@ -141,7 +159,7 @@ export function project(main, id, name) {
         ['› ', names[at + 1]],
       ].map(([sign, other]) => other && link(address('run', id, other), sign, isolated(label(other)))),
     );
-    const shownMark = mark(counted(own), doc._run_info.scale);
+    const markText = (own.tests_only ? "tests' mark " : '') + shownMark(own, doc._run_info.scale);
     fill(
       about,
       joined([
@@ -149,15 +167,15 @@ export function project(main, id, name) {
           ? [
               make('b', {}, verdict(isWholeRun ? doc : own)),
               counts(own),
-              own.status === 'done' && make('span', { className: 'quiet' }, 'mark ', shownMark),
+              own.status === 'done' && make('span', { className: 'quiet' }, !own.tests_only && 'mark ', markText),
             ]
           : [
               doc.attention && (isWholeRun || withheld) && verdict(doc),
-              make('b', {}, shownMark),
+              make('b', {}, markText),
               own.status !== 'done' && state(own.status),
               counts(own),
             ]),
-        'earned' in own && points(own),
+        'earned' in own && [own.criteria && 'tests: ', points(own)],
         own.late && 'late',
         own.group && ['group ', isolated(own.group)],
         own.coverage !== undefined && `coverage ${own.coverage} %`,

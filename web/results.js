@@ -248,9 +248,13 @@ export function results(id, name, { chosen, isStudent } = {}) {
         );
       passed.hidden = !own.passed && !mayHaveMore;
       feedback.hidden = own.status !== 'done' || isSuite(doc);
-      if (shown !== (shown = JSON.stringify([own.passed, own.status, own.mark, own.adjustment])))
+      if (shown !== (shown = JSON.stringify([own.passed, own.status, own.mark, own.adjustment, own.criteria])))
         [passed, feedback].forEach(part => part.ontoggle());
-      if (seen === (seen = [own.failed, own.errors, own.failed_skips, own.nota, own.status].join())) return;
+      if (
+        seen ===
+        (seen = [own.failed, own.errors, own.failed_skips, own.nota, own.status, JSON.stringify(doc.criteria)].join())
+      )
+        return;
       if (own.failed + own.errors > 0 && !failures.hasChildNodes()) fill(failures, awaitedFailures());
       const counted = { failed: own.failed, error: own.errors, skipped: own.failed_skips, xfailed: own.failed_skips };
       show(

@@ -49,7 +49,9 @@ export const standing = (attempt, needsAttention) =>
             'span',
             { className: 'error' },
             `${plural(attempt.late_days, 'day')} late` +
-              (attempt.mark < attempt.tests_mark ? `: ${mark(attempt.tests_mark)} before the deduction` : ''),
+              (attempt.mark < attempt.tests_mark
+                ? `: ${attempt.tests_only ? 'the tests give ' : ''}${mark(attempt.tests_mark)} before the deduction`
+                : ''),
           ),
         attempt.by_staff && 'added by the staff',
       ]);

@@ -11,6 +11,7 @@ import {
   duration,
   fill,
   folded,
+  isIncomplete,
   isolated,
   joined,
   labels,
@@ -102,10 +103,17 @@ function marks(doc, rows) {
   const steps = Array(20).fill(0);
   for (const value of known) steps[Math.min(19, Math.floor((value / scale) * 20))]++;
   const mean =
-    (finished(doc) && !rows.some(row => row.adjustment) ? doc._run_info.mean_nota : null) ??
+    (finished(doc) && !rows.some(row => 'mark' in row) ? doc._run_info.mean_nota : null) ??
     known.reduce((sum, value) => sum + Math.round(value * 1e5), 0) / known.length / 1e5;
+  const incomplete = rows.filter(isIncomplete).length;
+  const whose = rows.some(row => row.tests_only) ? "tests' " : '';
   return [
-    make('p', { className: 'quiet' }, known.length ? `mean ${mark(mean, scale)}` : doc.withheld ? 'none' : 'none yet'),
+    quiet(
+      joined([
+        known.length ? `${whose}mean ${mark(mean, scale)}` : doc.withheld ? 'none' : 'none yet',
+        incomplete && `${incomplete} incomplete`,
+      ]),
+    ),
     make(
       'div',
       {

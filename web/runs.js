@@ -126,7 +126,7 @@ export function runs(main) {
       make('label', {}, 'Show ', kind),
       make('label', { className: 'find' }, 'Find ', find),
     ),
-    table(['State', 'Name', 'Tests', 'Projects', 'Mean mark', 'Duration', 'Started by', 'Started'], body),
+    table(['State', 'Name', 'Tests', 'Projects', "Tests' mean", 'Duration', 'Started by', 'Started'], body),
     count,
   );
   return repeat('/evaluation?limit=200&all=1', list => {

@@ -51,7 +51,7 @@ export async function manageStudent(assignment, id, edits) {
     )) && showLink(edits.notes);
   const attempts = student.history.length
     ? table(
-        ['Attempt', 'Received', 'Mark', 'State'],
+        ['Attempt', 'Received', assignment.criteria ? "Tests' mark" : 'Mark', 'State'],
         make(
           'tbody',
           {},

@@ -90,8 +90,14 @@ const hundredths = value => Math.floor((Math.round(value * 1e5) + 500) / 1000);
 export const mark = (value, scale) =>
   (typeof value === 'number' ? (hundredths(value) / 100).toFixed(2) : '–') + (scale ? ' of ' + scale : '');
 
-/** The mark of a project that counts: the adjusted one, else the automatic one. */
-export const counted = project => project.mark ?? project.nota;
+/** The mark of a project or student that counts, or null: the adjusted one, the total of criteria, or the tests'. */
+export const counted = subject => ('mark' in subject ? subject.mark : subject.nota);
+
+/** Whether only an empty criterion keeps a project or student from having a mark. */
+export const isIncomplete = subject =>
+  subject.mark === null && Boolean(subject.criteria?.some(row => row.name === 'tests' && row.points !== null));
+
+export const shownMark = (subject, scale) => (isIncomplete(subject) ? 'incomplete' : mark(counted(subject), scale));
 
 // Returns a function from a project's name to its display name; namesakes keep their project names, as in cli/labels.c.
 export function labels(projects) {
