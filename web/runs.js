@@ -43,7 +43,7 @@ const row = item =>
     make('th', { scope: 'row' }, link(address('run', item.id), isolated(runName(item)))),
     make('td', { className: 'counts' }, item.message ? isolated(item.message) : counts(item)),
     make('td', {}, plural(item.projects, 'project')),
-    make('td', {}, item.status === 'done' ? mark(item.mean_nota, item.scale) : ''),
+    make('td', {}, item.status === 'done' ? [item.has_criteria && 'tests: ', mark(item.mean_nota, item.scale)] : ''),
     make('td', {}, duration(item.eval_time)),
     make('td', {}, isolated(sender(item))),
     make('td', { className: 'quiet' }, moment(item.submitted_at)),
@@ -126,7 +126,7 @@ export function runs(main) {
       make('label', {}, 'Show ', kind),
       make('label', { className: 'find' }, 'Find ', find),
     ),
-    table(['State', 'Name', 'Tests', 'Projects', "Tests' mean", 'Duration', 'Started by', 'Started'], body),
+    table(['State', 'Name', 'Tests', 'Projects', 'Mean mark', 'Duration', 'Started by', 'Started'], body),
     count,
   );
   return repeat('/evaluation?limit=200&all=1', list => {
