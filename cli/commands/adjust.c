@@ -19,7 +19,8 @@ struct adjust_options {
     struct verb_shared shared;
     struct opt_list points;
     char *from;
-    char *comment;
+    char *comment;    /* NULL if it is empty */
+    bool has_comment; /* even an empty one */
     bool undo;
     bool is_dry_run;
 };
@@ -43,8 +44,9 @@ static const struct opt_row rows[] = {
      .type = OPT_STRING,
      .metavar = "TEXT",
      .help = "Why the mark is adjusted, or a comment on the one criterion of --points; the student "
-             "reads it in the feedback",
-     .offset = offsetof(struct adjust_options, comment)},
+             "reads it in the feedback. '' removes a criterion's comment",
+     .offset = offsetof(struct adjust_options, comment),
+     .is_set_offset = offsetof(struct adjust_options, has_comment)},
     {.flag = "undo",
      .type = OPT_BOOL,
      .help = "Remove the adjustment, so that the automatic mark counts again; points stay",
@@ -111,12 +113,13 @@ static int add_points(const char *word, const char *comment, json_t *points, jso
 static int put_points_body(const struct adjust_options *self, struct buf *out, struct err *err)
 {
     owned_json *body = json_pack("{s:{},s:{}}", "points", "comments");
-    if (self->comment != NULL && self->points.count > 1)
+    const char *comment = self->has_comment && self->comment == NULL ? "" : self->comment;
+    if (comment != NULL && self->points.count > 1)
         return err_set(err, ERR_INVALID,
                        "a comment belongs to one criterion: give it with that --points alone, and "
                        "the other points in a second command");
     for (size_t i = 0; i < self->points.count; i++)
-        if (add_points(self->points.items[i], self->comment, json_object_get(body, "points"),
+        if (add_points(self->points.items[i], comment, json_object_get(body, "points"),
                        json_object_get(body, "comments"), err) != 0)
             return err->code;
     owned_mem char *text = json_dumps(body, 0);

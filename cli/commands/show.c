@@ -5,15 +5,16 @@
 #include "cli/points.h"
 #include "cli/recipes.h"
 #include "cli/report.h"
+#include "cli/student.h"
 #include "cli/terminal.h"
 #include "cli/tested.h"
 #include "cli/verb.h"
 #include "cli/warnings.h"
 #include "cli/resolve.h"
 #include "proto/base/mem.h"
+#include "proto/base/people.h"
 
 #include <string.h>
-#include <strings.h>
 
 struct show_options {
     struct verb_shared shared;
@@ -128,19 +129,53 @@ static int show_recipe(struct http_client *http, const struct result *result, co
     return 0;
 }
 
-/* Finds the project by its name, or by the name that the table shows. */
-static int show_points(const struct result *result, const char *name, struct err *err)
+/* Finds the project that the table shows under this label. Case and accents may differ if only one
+ * project fits. Returns NULL otherwise. */
+static const struct result_project *find_labelled(const struct result *result, const char *label)
+{
+    const struct result_project *alike = NULL;
+    size_t alike_count = 0;
+    for (size_t i = 0; i < result->project_count; i++) {
+        const struct result_project *project = &result->projects[i];
+        if (strcmp(project->label, label) == 0)
+            return project;
+        if (people_are_alike(project->label, label)) {
+            alike = project;
+            alike_count++;
+        }
+    }
+    return alike_count == 1 ? alike : NULL;
+}
+
+/* The class of an assignment lacks the students without an attempt, who may have points too.
+ * Returns false if `result` is no assignment, or has no such student. */
+static bool put_absent_student(struct http_client *http, const struct result *result,
+                               const char *name, struct buf *out)
+{
+    struct err ignored = ERR_INIT;
+    owned_mem char *path = mem_printf("/assignments/%s", result->id);
+    owned_json *assignment = client_get_json(http, path, &ignored);
+    const json_t *student = assignment_find_student(assignment, name, &ignored);
+    if (student != NULL)
+        points_put_student(student, student_label(student), result->scale, out);
+    return student != NULL;
+}
+
+static int show_points(struct http_client *http, const struct result *result, const char *name,
+                       struct err *err)
 {
     owned_buf out = BUF_INIT;
-    const struct result_project *project = result_find(result, name);
-    for (size_t i = 0; project == NULL && i < result->project_count; i++)
-        if (strcasecmp(result->projects[i].label, name) == 0)
-            project = &result->projects[i];
     if (!points_have_criteria(result->json))
         return err_set(err, ERR_INVALID, "--project needs --recipe, or an evaluation with criteria");
-    if (project == NULL)
-        return err_set(err, ERR_NOT_FOUND, "%.100s: no such project (`testmesh show` lists them)", name);
-    put_points(result, project, &out);
+    const struct result_project *project = result_find(result, name);
+    if (project == NULL && !put_absent_student(http, result, name, &out)) {
+        project = find_labelled(result, name);
+        if (project == NULL)
+            return err_set(err, ERR_NOT_FOUND,
+                           "%.100s: no such project (`testmesh show` lists them)", name);
+    }
+    if (project != NULL)
+        put_points(result, project, &out);
     verb_say(&out);
     return 0;
 }
@@ -180,7 +215,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
     if (self->shared.json || self->shared.csv || project != NULL)
         verb_warn(result.json);
     if (project != NULL)
-        return show_points(&result, project, &err) == 0 ? CLI_PASSED : verb_fail(&err);
+        return show_points(http, &result, project, &err) == 0 ? CLI_PASSED : verb_fail(&err);
     if (self->shared.json) {
         buf_putc(&answer.body, '\n');
         verb_print(&answer.body);

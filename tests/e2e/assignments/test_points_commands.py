@@ -104,6 +104,25 @@ def test_a_class_shows_the_total_or_incomplete(client: Client) -> None:
     assert " 20.00 " in line_of(client("show", "essay"), "Ana")
 
 
+def test_an_empty_comment_clears_the_comment(client: Client) -> None:
+    start_class(client, "poem")
+    client("criteria", "poem", "tests=10", "style=10")
+    for points in "style", "style=3":
+        client("adjust", "poem", "Ana", "--points", "style=3", "-m", "Meant for Rui.")
+        assert client("adjust", "poem", "Ana", "--points", points, "-m", "").endswith("style 3/10\n")
+
+
+def test_show_finds_every_student_who_can_get_points(client: Client) -> None:
+    course = start_course(client)
+    client.write("class/Zoé Müller/calc.py", HALF)
+    start_class(client, "story")
+    for id, student in (course.id, "Zoe"), ("story", "zoe muller"):
+        client("criteria", id, "tests=10", "style=10")
+        client("adjust", id, student, "--points", "style=8")
+        assert "style 8/10\n" in client("show", id, "-p", student)
+        assert "no such project" in client("show", id, "-p", "Eva", code=USAGE)
+
+
 def test_the_table_goes_out_and_comes_back(client: Client) -> None:
     start_class(client, "proof")
     client("criteria", "proof", "tests=10", "style=10")
