@@ -2,6 +2,7 @@
 #include "loadbalance/agent_inner.h"
 #include "proto/base/mem.h"
 #include "proto/base/places.h"
+#include "proto/base/u64.h"
 
 #include <string.h>
 
@@ -175,14 +176,27 @@ static bool has_more(const struct agent_eval *eval)
     return is_open(eval) && eval->claimed + eval->wanted < most;
 }
 
+/* A submitter has more than AGENT_CHORES_MAX when an environment arrives for many chores at once.
+ * The excess does not count for the node, because it would take the further place from others. */
+static void count_placed(struct agent *self, struct agent_party *party, uint32_t chores)
+{
+    if (party->placed < AGENT_CHORES_MAX)
+        self->placed += (uint32_t)u64_min(chores, AGENT_CHORES_MAX - party->placed);
+    party->placed += chores;
+}
+
 void agent_sum_up(struct agent *self)
 {
-    for (size_t i = 0; i < self->eval_count; i++)
-        self->evals[i]->party->here = self->evals[i]->party->chores = 0;
+    self->placed = 0;
+    for (size_t i = 0; i < self->eval_count; i++) {
+        struct agent_party *party = self->evals[i]->party;
+        party->here = party->chores = party->placed = 0;
+    }
     for (size_t i = 0; i < self->eval_count; i++) {
         const struct agent_eval *eval = self->evals[i];
         eval->party->here += eval->here;
         eval->party->chores += eval->chores;
+        count_placed(self, eval->party, eval->chores - eval->installing);
     }
 }
 
@@ -271,7 +285,7 @@ static bool has_room_for_chore(const struct agent *self, const struct agent_eval
 {
     const struct agent_party *party = eval->party;
     enum places_turn turn =
-        places_turn(AGENT_CHORES_MAX, used - self->installing, party->id, party->chores > 0);
+        places_turn(AGENT_CHORES_MAX, self->placed, party->id, party->chores > 0);
     return used < self->config.chores ||
            (turn != PLACES_WAIT && party->chores < AGENT_CHORES_EACH &&
             eval->chores + eval->wanted_chores == 0 &&
@@ -398,6 +412,7 @@ void agent_claim_more(struct agent *self, uint64_t now_ms, struct agent_out *out
             break;
         eval->wanted_chores++;
         eval->party->chores++;
+        count_placed(self, eval->party, 1);
         wants = true;
     }
     for (size_t i = 0; wants && i < self->eval_count; i++)

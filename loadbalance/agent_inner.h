@@ -65,6 +65,7 @@ struct agent_party {
     uint64_t served; /* predicted ms per weight, from the agent's `party_turn` when it came */
     uint32_t here;   /* slots that its modules have, claimed and wanted: while claims are made */
     uint32_t chores; /* likewise */
+    uint32_t placed; /* of these, those that do not wait for an environment */
     uint32_t yielded; /* sessions that wait to resume */
     uint64_t started_ms; /* when one of its sessions last started */
     bool is_link;
@@ -86,6 +87,7 @@ struct agent_eval {
     uint32_t claimed;  /* slots, of `here` */
     uint32_t yielded;  /* sessions that wait to resume */
     uint32_t chores;   /* in work or claimed */
+    uint32_t installing; /* of these, those that wait for an environment */
     uint64_t claim_ms; /* not before */
     uint64_t coming_ms; /* a project is being prepared here: a slot may be kept for it until then */
     uint64_t chore_ms; /* no claim for chores alone before */
@@ -139,7 +141,7 @@ struct agent {
     uint32_t busy;     /* with spares */
     uint32_t yielded; /* sessions that wait to resume */
     uint32_t chores;  /* in work */
-    uint32_t installing; /* of these, those that wait for an environment */
+    uint32_t placed;  /* chores that count towards AGENT_CHORES_MAX, from agent_sum_up() */
     uint32_t wanting; /* chores that wait for a slot */
     uint32_t unbegun; /* modules in slots */
     uint32_t session; /* the last that came */
@@ -242,7 +244,7 @@ void agent_send_claim(struct agent *self, struct agent_eval *eval, uint64_t now_
 /* Returns the oldest chore that wants a slot, of `eval` unless that is NULL; or NULL. */
 struct agent_entry *agent_find_wanting(const struct agent *self, const struct agent_eval *eval);
 
-/* Computes `here` and `chores` of each submitter. The next three functions need them. */
+/* Computes `here`, `chores` and `placed` of each submitter. The next three functions need them. */
 void agent_sum_up(struct agent *self);
 
 /* Whether a free slot should go to `a` rather than to `b`. */

@@ -146,8 +146,8 @@ static void count(struct agent *self, struct agent_entry *entry, int sign)
     uint32_t one = (uint32_t)sign;
     if (entry->phase == WORK_PREPARING) {
         self->chores += one;
-        self->installing += entry->installs ? one : 0;
         entry->eval->chores += one;
+        entry->eval->installing += entry->installs ? one : 0;
     }
 }
 

@@ -208,12 +208,13 @@ static void check_entries(const struct agent *self, const char **first)
         wanting += entry->wants_slot;
         in_slots += entry->slot != AGENT_NO_SLOT;
     }
+    for (size_t i = 0; i < self->eval_count; i++)
+        installing -= self->evals[i]->installing;
     /* Each attempt is in exactly one of the three lists. */
     require(first,
             self->waiting.count == waiting && self->ended.count == ended &&
                 waiting + self->active.count + ended == self->entry_count &&
-                self->chores == chores && self->installing == installing &&
-                self->wanting == wanting,
+                self->chores == chores && installing == 0 && self->wanting == wanting,
             "the agent miscounts its attempts");
 
     /* Sessions that have yielded their slot are parked behind the real slots. */

@@ -955,6 +955,12 @@ static void each_evaluation_gets_one_chore_up_to_the_limit(void **unused)
     assert_int_equal(claims(0)->eid, 52);
 }
 
+static void prepares(uint64_t eval, enum work_step reached)
+{
+    step((struct agent_event){
+        .kind = AGENT_PREPARES, .work = work_of(eval, WORK_CHORE), .step = reached});
+}
+
 static void chores_that_wait_for_an_environment_stop_only_their_submitter(void **unused)
 {
     (void)unused;
@@ -966,11 +972,35 @@ static void chores_that_wait_for_an_environment_stop_only_their_submitter(void *
         offer_as(eval <= AGENT_CHORES_EACH ? 1 : 2, eval);
         assert_int_equal(claims(0)->chores, 1);
         assign(eval, WORK_CHORE, 1);
-        step((struct agent_event){
-            .kind = AGENT_PREPARES, .work = work_of(eval, WORK_CHORE), .step = WORK_INSTALLING});
+        prepares(eval, WORK_INSTALLING);
         assert_false(claimed()); /* an evaluation still gets only one */
     }
     offer_as(1, 98);
+    assert_false(claimed());
+}
+
+/* The environment arrives for all of them at once, and then they may hang in their next step. */
+static void chores_that_got_their_environment_leave_the_further_place(void **unused)
+{
+    (void)unused;
+    slots(1);
+    offer_as(1, 99);
+    assign(99, 0, 1);
+    nowork(99, 0);
+    for (uint64_t eval = 1; eval <= AGENT_CHORES_EACH / 2; eval++) {
+        offer_as(1, eval);
+        assign(eval, WORK_CHORE, 1);
+        prepares(eval, WORK_INSTALLING);
+    }
+    for (uint64_t eval = 1; eval <= AGENT_CHORES_EACH / 2; eval++)
+        prepares(eval, WORK_AWAITING_CHORE);
+    offer_as(1, 50);
+    assert_false(claimed());
+    offer_as(2, 51);
+    assert_int_equal(count_claims(), 1);
+    assert_int_equal(claims(0)->eid, 51);
+    assign(51, WORK_CHORE, 1);
+    offer_as(3, 52);
     assert_false(claimed());
 }
 
@@ -1097,6 +1127,7 @@ int main(void)
         TOLD(chores_are_asked_for_while_the_slots_are_busy),
         TOLD(each_evaluation_gets_one_chore_up_to_the_limit),
         TOLD(chores_that_wait_for_an_environment_stop_only_their_submitter),
+        TOLD(chores_that_got_their_environment_leave_the_further_place),
         TOLD(what_could_not_start_is_given_back_and_not_ready),
         TOLD(a_session_has_one_slot_until_all_of_it_has_ended),
         TOLD(a_session_waits_for_a_slot_as_a_whole),
