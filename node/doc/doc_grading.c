@@ -7,7 +7,6 @@
  * of the test's name. */
 #include "node/doc/doc_grading.h"
 
-#include "node/doc/doc_tables.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/str.h"
@@ -118,9 +117,4 @@ const struct doc_hidden *doc_find_hiding_rule(const struct doc_grading *self, co
 uint32_t doc_scale(const struct doc_grading *self)
 {
     return self && self->scale ? self->scale : DOC_SCALE_DEFAULT;
-}
-
-struct doc_grading *doc_copy_grading(struct arena *arena, const struct doc_grading *from)
-{
-    return from ? fields_clone(&doc_grading_table, from, 1, arena) : NULL;
 }

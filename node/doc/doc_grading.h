@@ -161,7 +161,4 @@ static inline enum setting_own_tests doc_own_tests_setting(const struct doc_grad
     return self->counts_own ? OWN_TESTS_COUNT : self->keeps_own ? OWN_TESTS_KEEP : OWN_TESTS_SKIP;
 }
 
-/* Returns a deep copy in `arena`, or NULL if `from` is NULL. */
-struct doc_grading *doc_copy_grading(struct arena *arena, const struct doc_grading *from);
-
 #endif

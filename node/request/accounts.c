@@ -27,7 +27,6 @@ struct text_index {
 struct accounts {
     struct accounts_row **rows; /* sorted by id */
     size_t count, capacity;
-    size_t known;
     struct text_index names, emails;
 };
 
@@ -142,7 +141,6 @@ void accounts_learn(struct accounts *self, const struct doc *doc)
         remove_entry(&self->names, &name);
         remove_entry(&self->emails, &email);
     }
-    self->known += !row->is_known;
     account_fini(&row->account);
     row->account = account;
     row->is_known = true;
@@ -174,20 +172,12 @@ const struct accounts_row *accounts_by_email(const struct accounts *self, const 
     return row && is_effective(self, row) ? row : NULL;
 }
 
-const struct accounts_row *accounts_by_id(const struct accounts *self, uint64_t id)
-{
-    const struct accounts_row *row = byid_find(self->rows, self->count, id);
-    return row && row->is_known && is_effective(self, row) ? row : NULL;
-}
-
 void accounts_each(const struct accounts *self, accounts_fn *fn, void *arg)
 {
     for (size_t i = 0; i < self->count; i++)
         if (self->rows[i]->is_known && is_effective(self, self->rows[i]))
             fn(arg, self->rows[i]);
 }
-
-size_t accounts_count(const struct accounts *self) { return self->known; }
 
 /* If the account's document has not arrived yet, a validly signed ticket is accepted with the
  * permissions of a new account. */

@@ -34,15 +34,9 @@ void accounts_learn(struct accounts *self, const struct doc *doc);
 const struct accounts_row *accounts_by_name(const struct accounts *self, const char *name);
 const struct accounts_row *accounts_by_email(const struct accounts *self, const char *email);
 
-/* Returns the account, borrowed, or NULL if it is unknown here or not effective. */
-const struct accounts_row *accounts_by_id(const struct accounts *self, uint64_t id);
-
 /* Calls `fn` for each effective account, in the order of their ids. */
 typedef void accounts_fn(void *arg, const struct accounts_row *row);
 void accounts_each(const struct accounts *self, accounts_fn *fn, void *arg);
-
-/* Returns the number of known accounts, including deleted ones and duplicates. */
-size_t accounts_count(const struct accounts *self);
 
 enum accounts_verdict {
     ACCOUNTS_GOOD,

@@ -139,24 +139,6 @@ bool cursor_int(struct cursor *self, int64_t min, int64_t max, int64_t *out)
     return true;
 }
 
-bool cursor_real(struct cursor *self, double *out)
-{
-    struct head head = read_head(self);
-    *out = 0;
-    if (head.kind != CURSOR_REAL)
-        return spoil(self);
-    if (head.bytes == 5) {
-        uint32_t bits = (uint32_t)head.value;
-        float value;
-        memcpy(&value, &bits, sizeof(value));
-        *out = (double)value;
-    } else {
-        memcpy(out, &head.value, sizeof(*out));
-    }
-    self->at += head.bytes;
-    return true;
-}
-
 static bool take_text(struct cursor *self, enum cursor_kind kind, size_t max,
                       struct cursor_text *out)
 {
@@ -198,11 +180,6 @@ static bool take_count(struct cursor *self, enum cursor_kind kind, size_t max, s
 bool cursor_array(struct cursor *self, size_t max, size_t *out)
 {
     return take_count(self, CURSOR_ARRAY, max, out);
-}
-
-bool cursor_map(struct cursor *self, size_t max, size_t *out)
-{
-    return take_count(self, CURSOR_MAP, max, out);
 }
 
 /* Steps over one head, and its bytes where it is a text. Returns the values that are inside it. */
@@ -260,13 +237,6 @@ bool cursor_skip(struct cursor *self)
 }
 
 bool cursor_done(const struct cursor *self) { return !self->spoiled && self->at == self->end; }
-
-bool cursor_check(const void *bytes, size_t len)
-{
-    struct cursor cursor;
-    cursor_init(&cursor, bytes, len);
-    return cursor_skip(&cursor) && cursor_done(&cursor);
-}
 
 bool cursor_text_is(struct cursor_text text, const char *other)
 {

@@ -57,26 +57,20 @@ enum cursor_kind cursor_peek(const struct cursor *self);
 
 /* Each reads one value of its kind and returns true, or spoils the cursor, sets *out to zero and
  * returns false: on another kind, a value over `max` (or under `min`), a text longer than `max`, or
- * too few bytes. cursor_array() and cursor_map() read the header; items or pairs follow. */
+ * too few bytes. cursor_array() reads the header; the items follow. */
 bool cursor_nil(struct cursor *self);
 bool cursor_bool(struct cursor *self, bool *out);
 bool cursor_uint(struct cursor *self, uint64_t max, uint64_t *out);
 bool cursor_int(struct cursor *self, int64_t min, int64_t max, int64_t *out);
-bool cursor_real(struct cursor *self, double *out); /* float 32 and 64; integers are refused */
 bool cursor_str(struct cursor *self, size_t max, struct cursor_text *out);
 bool cursor_bin(struct cursor *self, size_t max, struct cursor_text *out);
 bool cursor_array(struct cursor *self, size_t max, size_t *out);
-bool cursor_map(struct cursor *self, size_t max, size_t *out);
 
 /* Steps over one whole value of any kind, CURSOR_DEPTH deep at most. */
 bool cursor_skip(struct cursor *self);
 
 /* True when every byte was read and nothing failed. */
 bool cursor_done(const struct cursor *self);
-
-/* True when the whole range is one well-formed value: counts, depth and lengths. To be asked before
- * bytes from outside are given to a reader that allocates. */
-bool cursor_check(const void *bytes, size_t len);
 
 static inline bool cursor_ok(const struct cursor *self) { return !self->spoiled; }
 

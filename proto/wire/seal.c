@@ -186,5 +186,3 @@ enum seal_verdict seal_open(struct seal *self, const void *bytes, size_t len,
         return SEAL_OWN;
     return admit(self, &head, key);
 }
-
-size_t seal_sender_count(const struct seal *self) { return self->senders.count; }

@@ -72,7 +72,4 @@ struct seal_opened {
 enum seal_verdict seal_open(struct seal *self, const void *bytes, size_t len,
                             struct seal_opened *out);
 
-/* Windows kept now. */
-size_t seal_sender_count(const struct seal *self);
-
 #endif

@@ -427,8 +427,6 @@ void child_drop(struct child *self)
     child_free(self);
 }
 
-pid_t child_pid(const struct child *self) { return self->process.pid; }
-
 const struct capture *child_output(const struct child *self) { return &self->out.kept; }
 
 const struct capture *child_errors(const struct child *self) { return &self->err.kept; }

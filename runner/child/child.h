@@ -112,8 +112,6 @@ void child_limit(struct child *self, enum supervise_limit limit, uint64_t used, 
 /* Kills it at once and forgets it; `done` is never called. For the node's own end. */
 void child_drop(struct child *self);
 
-pid_t child_pid(const struct child *self);
-
 /* Return the child's stdout and stderr so far, borrowed. The stream must be CHILD_COLLECT. */
 const struct capture *child_output(const struct child *self);
 const struct capture *child_errors(const struct child *self);

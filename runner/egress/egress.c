@@ -200,4 +200,3 @@ const struct egress_refusal *egress_client_refusals(const struct egress_client *
 
 unsigned egress_client_failures(const struct egress_client *self) { return self->failures; }
 bool egress_client_is_over(const struct egress_client *self) { return self->is_over; }
-uint64_t egress_client_bytes(const struct egress_client *self) { return self->bytes; }

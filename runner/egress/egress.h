@@ -88,6 +88,4 @@ unsigned egress_client_failures(const struct egress_client *self);
 /* Whether its bytes are used up. */
 bool egress_client_is_over(const struct egress_client *self);
 
-uint64_t egress_client_bytes(const struct egress_client *self);
-
 #endif

@@ -260,11 +260,6 @@ int jail_command_make(const struct jail_spec *spec, const struct jail_targets *t
     return 0;
 }
 
-int jail_command_build(const struct jail_spec *spec, struct jail_command *out, struct err *err)
-{
-    return jail_command_make(spec, &(struct jail_targets){-1, -1}, out, err);
-}
-
 void jail_command_fini(struct jail_command *self)
 {
     for (size_t i = 0; self->argv && self->argv[i]; i++)

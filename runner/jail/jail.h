@@ -60,24 +60,11 @@ struct jail_spec {
     const char *const *envp; /* whole; NULL: jail_default_env() */
 };
 
-/* What child_start() needs; owns its strings. */
-struct jail_command {
-    char **argv;
-    size_t argc;
-    char **envp;
-};
-
-/* Builds the command line of a child of this process, without the seccomp filter, for which a
- * descriptor is needed: jail_start() adds it. The environment is passed as it is, since a command
- * line is public; variables that steer the dynamic linker (LD_…, GLIBC_TUNABLES, GCONV_PATH) are
- * refused, because our helper runs with them as root. Errors: ERR_UNAVAILABLE without bubblewrap,
- * ERR_NOT_FOUND for an absent source, ERR_INVALID. */
-int jail_command_build(const struct jail_spec *spec, struct jail_command *out,
-                       struct err *err) ERR_CHECKED;
-void jail_command_fini(struct jail_command *self);
-
 /* child_start() in a jail: `child` says streams, descriptors, limits and cgroup; its argv, envp and
- * cwd are ignored, its oom_score_adj becomes 1000. Errors as of the two. */
+ * cwd are ignored, its oom_score_adj becomes 1000. The environment is passed as it is, since a
+ * command line is public; variables that steer the dynamic linker (LD_…, GLIBC_TUNABLES,
+ * GCONV_PATH) are refused, because our helper runs with them as root. Errors: ERR_UNAVAILABLE
+ * without bubblewrap, ERR_NOT_FOUND for an absent source, ERR_INVALID, and those of child_start(). */
 struct child *jail_start(struct event_base *base, const struct jail_spec *spec,
                          const struct child_spec *child, child_done_fn *done, void *arg,
                          struct err *err) ERR_CHECKED;

@@ -13,9 +13,17 @@ struct jail_targets {
 /* Folders below /etc that a jail has as the machine has them; NULL ends the list. */
 extern const char *const jail_etc_folders[];
 
-/* As jail_command_build(), with the descriptors that the command line names. */
+/* What child_start() needs; owns its strings. */
+struct jail_command {
+    char **argv;
+    size_t argc;
+    char **envp;
+};
+
+/* Builds the command line of a child of this process. Errors: see jail_start(). */
 int jail_command_make(const struct jail_spec *spec, const struct jail_targets *targets,
                       struct jail_command *out, struct err *err) ERR_CHECKED;
+void jail_command_fini(struct jail_command *self);
 
 /* From now on no jail of this process has a /proc, or each that does not say otherwise. */
 void jail_refuse_proc(bool is_refused);

@@ -24,28 +24,11 @@ static void compare_items(struct cursor *in, const msgpack_object *object)
         compare(in, &object->via.array.ptr[i]);
 }
 
-static void compare_pairs(struct cursor *in, const msgpack_object *object)
-{
-    size_t count;
-    expect(cursor_map(in, SIZE_MAX, &count) && count == object->via.map.size);
-    for (size_t i = 0; i < count; i++) {
-        compare(in, &object->via.map.ptr[i].key);
-        compare(in, &object->via.map.ptr[i].val);
-    }
-}
-
 static void compare_text(struct cursor *in, const char *data, size_t len, bool binary)
 {
     struct cursor_text text;
     expect(binary ? cursor_bin(in, len, &text) : cursor_str(in, len, &text));
     expect(text.len == len && (len == 0 || memcmp(text.data, data, len) == 0));
-}
-
-static void compare_real(struct cursor *in, double value)
-{
-    double real;
-    expect(cursor_real(in, &real));
-    expect(memcmp(&real, &value, sizeof(real)) == 0 || (real != real && value != value));
 }
 
 static void compare(struct cursor *in, const msgpack_object *object)
@@ -68,7 +51,7 @@ static void compare(struct cursor *in, const msgpack_object *object)
         break;
     case MSGPACK_OBJECT_FLOAT32:
     case MSGPACK_OBJECT_FLOAT64:
-        compare_real(in, object->via.f64);
+        expect(cursor_peek(in) == CURSOR_REAL && cursor_skip(in));
         break;
     case MSGPACK_OBJECT_STR:
         compare_text(in, object->via.str.ptr, object->via.str.size, false);
@@ -80,7 +63,7 @@ static void compare(struct cursor *in, const msgpack_object *object)
         compare_items(in, object);
         break;
     case MSGPACK_OBJECT_MAP:
-        compare_pairs(in, object);
+        expect(cursor_peek(in) == CURSOR_MAP && cursor_skip(in));
         break;
     case MSGPACK_OBJECT_EXT:
         abort();
@@ -89,14 +72,15 @@ static void compare(struct cursor *in, const msgpack_object *object)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    if (!cursor_check(data, size))
+    struct cursor in;
+    cursor_init(&in, data, size);
+    if (!cursor_skip(&in) || !cursor_done(&in))
         return 0;
     msgpack_unpacked out;
     msgpack_unpacked_init(&out);
     size_t offset = 0;
     expect(msgpack_unpack_next(&out, (const char *)data, size, &offset) == MSGPACK_UNPACK_SUCCESS);
     expect(offset == size);
-    struct cursor in;
     cursor_init(&in, data, size);
     compare(&in, &out.data);
     expect(cursor_done(&in));

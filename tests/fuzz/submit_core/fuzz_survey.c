@@ -1,5 +1,6 @@
 /* The rules that are taken from the report of a survey can be kept in a document. */
 #include "node/doc/arena.h"
+#include "node/doc/doc_tables.h"
 #include "node/submit/submit_grading.h"
 #include "proto/base/mem.h"
 
@@ -14,7 +15,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct err err = ERR_INIT;
     if (given_apply_survey(given, report, &err) == 0 &&
         submit_grading_read(&grading, given, &(struct submit_options){0}, &err) == 0)
-        (void)doc_copy_grading(arena, &grading.doc); /* it asserts the bounds */
+        (void)fields_clone(&doc_grading_table, &grading.doc, 1, arena); /* it asserts the bounds */
     arena_free(arena);
     submit_grading_fini(&grading);
     given_free(given);

@@ -36,7 +36,11 @@ static void forge(const uint8_t *data, size_t size)
         len = size;
         expect(seal_open(bob, packet, len, &opened) != SEAL_OK);
     }
-    expect(seal_sender_count(bob) == 0);
+    /* No forgery has used up the counter of that head. */
+    seal_free(alice);
+    alice = member(1);
+    len = seal_close(alice, "", 0, packet);
+    expect(seal_open(bob, packet, len, &opened) == SEAL_OK);
     seal_free(alice);
     seal_free(bob);
 }

@@ -2,6 +2,7 @@
 #include "proto/base/buf.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
+#include "runner/child/capture.h"
 #include "runner/child/child.h"
 #include "runner/child/orphans.h"
 #include "runner/child/pss.h"
@@ -265,12 +266,21 @@ static void a_limit_of_the_caller_is_named(void **unused)
     assert_string_equal(it.result.text, "disk limit: used 300 bytes of 256 bytes");
 }
 
+/* Returns the pid of a child whose script begins with `echo $$`. */
+static pid_t read_pid(const struct child *child)
+{
+    const struct buf *output = &child_output(child)->head;
+    while (output->len == 0)
+        event_base_loop(base, EVLOOP_ONCE);
+    return (pid_t)strtol(buf_str(output), NULL, 10);
+}
+
 static void a_dropped_child_is_gone_and_silent(void **unused)
 {
     (void)unused;
     owned_outcome it;
-    struct child *child = start("sleep 30", (struct child_spec){.out = keep}, &it);
-    pid_t pid = child_pid(child);
+    struct child *child = start("echo $$; sleep 30", (struct child_spec){.out = keep}, &it);
+    pid_t pid = read_pid(child);
     child_drop(child);
     assert_int_equal(kill(pid, 0), -1);
     event_base_loop(base, EVLOOP_NONBLOCK);
@@ -340,18 +350,18 @@ static void a_tree_is_measured_and_a_pidfd_named(void **unused)
     (void)unused;
     owned_outcome it;
     struct child *child =
-        start("sleep 30 & sleep 30 & wait", (struct child_spec){.out = keep}, &it);
+        start("echo $$; sleep 30 & sleep 30 & wait", (struct child_spec){.out = keep}, &it);
+    pid_t pid = read_pid(child);
     struct tree_usage usage;
-    for (int i = 0; i < 2000 && tree_measure(child_pid(child), &usage) < 3; i++)
+    for (int i = 0; i < 2000 && tree_measure(pid, &usage) < 3; i++)
         usleep(10000);
     assert_int_equal(usage.process_count, 3);
     assert_true(usage.rss_bytes > 1 << 20);
-    uint64_t shared_once = proportional_bytes(child_pid(child));
+    uint64_t shared_once = proportional_bytes(pid);
     assert_true(shared_once > 0 && shared_once < usage.rss_bytes);
-    struct pss *abandoned = pss_start(child_pid(child));
+    struct pss *abandoned = pss_start(pid);
     pss_drop(&abandoned);
     assert_null(abandoned);
-    pid_t pid = child_pid(child);
     owned_fd int pidfd = (int)syscall(SYS_pidfd_open, pid, 0);
     assert_int_equal(tree_pid_of(pidfd), pid);
     child_drop(child);
@@ -373,10 +383,10 @@ static void who_waits_for_a_processor_is_seen(void **unused)
     CPU_ZERO(&one);
     CPU_SET(first, &one);
     assert_int_equal(sched_setaffinity(0, sizeof one, &one), 0);
-    struct child *child = start("(while :; do :; done) & (while :; do :; done) & wait",
+    struct child *child = start("echo $$; (while :; do :; done) & (while :; do :; done) & wait",
                                 (struct child_spec){.out = keep}, &it);
     assert_int_equal(sched_setaffinity(0, sizeof all, &all), 0);
-    pid_t root = child_pid(child);
+    pid_t root = read_pid(child);
     uint64_t waited_us = 0;
     for (int i = 0; i < 6000 && waited_us < 100000; i++) {
         struct tree_usage usage;

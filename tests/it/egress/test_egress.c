@@ -3,7 +3,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
-#include "runner/egress/egress.h"
+#include "runner/egress/egress_inner.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -225,7 +225,7 @@ static void bytes_pass_in_both_directions_to_their_ends(void **unused)
     say(far, "and an answer");
     mem_close_at(&far);
     assert_string_equal(hear(near, NULL), "and an answer");
-    assert_int_equal(egress_client_bytes(client), 5 + 10 + 10 + 13);
+    assert_int_equal(client->bytes, 5 + 10 + 10 + 13);
 }
 
 static void a_request_is_sent_on_and_nothing_behind_it(void **unused)
@@ -417,8 +417,7 @@ static void who_does_not_read_is_not_read_for(void **unused)
         sent += got > 0 ? (size_t)got : 0;
         turn();
     }
-    assert_true(egress_client_bytes(client) < (size_t)32
-                                                  << 20); /* the kernel's buffers, and ours */
+    assert_true(client->bytes < (size_t)32 << 20); /* the kernel's buffers, and ours */
     mem_close_at(&far);
     size_t came = 0;
     ssize_t got;

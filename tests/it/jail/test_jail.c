@@ -2,6 +2,8 @@
 #include "fixture.h"
 #include "runner/jail/jail_inner.h"
 
+static const struct jail_targets no_targets = {.filter = -1, .gate = -1};
+
 /* Runs Python code as the only program of a plain jail. */
 static void run_plain(const char *code, struct child_limits limits, struct outcome *outcome)
 {
@@ -67,7 +69,7 @@ static void a_source_that_is_absent_is_named(void **unused)
         .argv = argv, .runtime_dir = runtime, .helper = self, .binds = &bind, .bind_count = 1};
     struct jail_command command;
     struct err err = ERR_INIT;
-    assert_int_equal(jail_command_build(&spec, &command, &err), ERR_NOT_FOUND);
+    assert_int_equal(jail_command_make(&spec, &no_targets, &command, &err), ERR_NOT_FOUND);
     assert_non_null(strstr(err.text, "/nonexistent/absent"));
 }
 
@@ -79,7 +81,7 @@ static void variables_for_the_linker_are_refused(void **unused)
     struct jail_spec spec = {.argv = argv, .runtime_dir = runtime, .helper = self, .envp = envp};
     struct jail_command command;
     struct err err = ERR_INIT;
-    assert_int_equal(jail_command_build(&spec, &command, &err), ERR_INVALID);
+    assert_int_equal(jail_command_make(&spec, &no_targets, &command, &err), ERR_INVALID);
 }
 
 /* True when some process has `mark` among its arguments. */
@@ -255,7 +257,7 @@ static void a_helper_of_another_parent_starts_nothing(void **unused)
     for (int is_other = 0; is_other < 2; is_other++) {
         struct jail_command command;
         owned_outcome outcome = {.is_over = false};
-        assert_int_equal(jail_command_build(&spec, &command, &err), 0);
+        assert_int_equal(jail_command_make(&spec, &no_targets, &command, &err), 0);
         if (is_other) {
             free(command.argv[4]);
             command.argv[4] = mem_printf("%d", (int)getppid());

@@ -49,6 +49,19 @@ static void learn(struct accounts *self, uint64_t id, struct said what)
 
 static uint64_t id_of(const struct accounts_row *row) { return row ? row->id : 0; }
 
+static void count_row(void *count, const struct accounts_row *row)
+{
+    (void)row;
+    ++*(size_t *)count;
+}
+
+static size_t count_effective(const struct accounts *self)
+{
+    size_t count = 0;
+    accounts_each(self, count_row, &count);
+    return count;
+}
+
 static enum accounts_verdict judge(struct accounts *self, uint64_t id, uint32_t epoch,
                                    uint64_t expires_s)
 {
@@ -72,12 +85,11 @@ static void the_earlier_of_two_counts(void **unused)
                 learn(self, 9, (struct said){"ana", "other@example.org", 1000, 0, false});
         }
         learn(self, 11, (struct said){"bob", "OTHER@example.org", 3000, 0, false});
-        assert_int_equal(accounts_count(self), 3);
+        assert_int_equal(count_effective(self), 1);
         assert_int_equal(id_of(accounts_by_name(self, "ana")), 9);
         assert_int_equal(id_of(accounts_by_email(self, "Other@Example.org")), 9);
         assert_null(accounts_by_email(self, "ana@example.org"));
         assert_null(accounts_by_name(self, "bob"));
-        assert_null(accounts_by_id(self, 7));
         assert_int_equal(judge(self, 7, 0, 0), ACCOUNTS_GONE);
         assert_int_equal(judge(self, 11, 0, 0), ACCOUNTS_GONE);
         assert_int_equal(judge(self, 9, 0, 0), ACCOUNTS_GOOD);
@@ -109,7 +121,7 @@ static void an_account_may_come_later(void **unused)
     (void)unused;
     struct accounts *self = accounts_new();
     assert_int_equal(judge(self, 7, 0, 0), ACCOUNTS_GOOD);
-    assert_null(accounts_by_id(self, 7));
+    assert_int_equal(count_effective(self), 0);
     for (int i = 0; i < ACCOUNT_CALLS; i++)
         assert_true(accounts_begin_call(self, 7));
     assert_false(accounts_begin_call(self, 7));
@@ -150,7 +162,8 @@ static void what_is_no_account_is_ignored(void **unused)
         accounts_learn(self, doc);
         doc_free(doc);
     }
-    assert_int_equal(accounts_count(self), 0);
+    assert_int_equal(count_effective(self), 0);
+    assert_int_equal(judge(self, 5, 0, 0), ACCOUNTS_GOOD); /* it is still unknown, not gone */
     accounts_free(self);
 }
 

@@ -10,7 +10,7 @@
 static struct cursor in;
 
 #define given(bytes) cursor_init(&in, bytes, sizeof(bytes) - 1)
-#define whole(bytes) cursor_check(bytes, sizeof(bytes) - 1)
+#define whole(bytes) (given(bytes), cursor_skip(&in) && cursor_done(&in))
 
 static void numbers_are_read_in_every_form(void **unused)
 {
@@ -67,9 +67,8 @@ static void a_count_never_exceeds_the_bytes_that_are_left(void **unused)
     assert_false(cursor_array(&in, SIZE_MAX, &count));
     given("\x93\x01\x02");
     assert_false(cursor_array(&in, SIZE_MAX, &count));
-    given("\x82\x01\x02\x03");
-    assert_false(cursor_map(&in, SIZE_MAX, &count));
     assert_int_equal(count, 0);
+    assert_false(whole("\x82\x01\x02\x03"));
 }
 
 static void a_whole_value_is_six_deep_at_most(void **unused)

@@ -115,7 +115,6 @@ static void no_bit_can_be_changed(void **unused)
                                             : SEAL_FORGED;
         assert_int_equal(verdict, want);
     }
-    assert_int_equal(seal_sender_count(bob), 0);
     assert_int_equal(open_packet(bob, &packet), SEAL_OK); /* none of that cost anything */
 }
 
@@ -206,19 +205,27 @@ static void a_leap_forgets_what_is_behind(void **unused)
     assert_int_equal(open_packet(bob, &last), SEAL_REPLAYED);
 }
 
+/* Gives Bob the first packet of a boot. A repeat is SEAL_OK only if he has dropped its window. */
+static enum seal_verdict open_first_of(uint64_t node, uint64_t boot)
+{
+    struct seal *seal = node_of(node, boot, OLD, "c");
+    struct packet packet = sealed(seal, "", 0);
+    seal_free(seal);
+    return open_packet(bob, &packet);
+}
+
 static void a_restart_has_a_window_of_its_own(void **unused)
 {
     (void)unused;
+    struct packet packet;
     for (int i = 0; i < 100; i++) {
-        struct packet packet = sealed(alice, "", 0);
+        packet = sealed(alice, "", 0);
         assert_int_equal(open_packet(bob, &packet), SEAL_OK);
     }
-    struct seal *again = node_of(0xa11ce, 9, OLD, "c");
-    struct packet packet = sealed(again, "", 0);
-    assert_int_equal(open_packet(bob, &packet), SEAL_OK);
+    assert_int_equal(open_first_of(0xa11ce, 9), SEAL_OK);
     assert_int_equal(opened.boot, 9);
-    assert_int_equal(seal_sender_count(bob), 2);
-    seal_free(again);
+    assert_int_equal(open_first_of(0xa11ce, 9), SEAL_REPLAYED);
+    assert_int_equal(open_packet(bob, &packet), SEAL_REPLAYED);
 }
 
 static void our_own_packets_are_known(void **unused)
@@ -226,7 +233,7 @@ static void our_own_packets_are_known(void **unused)
     (void)unused;
     struct packet packet = sealed(alice, "", 0);
     assert_int_equal(open_packet(alice, &packet), SEAL_OWN);
-    assert_int_equal(seal_sender_count(alice), 0);
+    assert_int_equal(open_packet(alice, &packet), SEAL_OWN); /* they have no window */
     struct seal *twin = node_of(0xa11ce, 9, OLD, "c"); /* a copied data folder */
     packet = sealed(twin, "", 0);
     assert_int_equal(open_packet(alice, &packet), SEAL_OK);
@@ -274,15 +281,12 @@ static void senders_are_bounded_and_the_one_longest_unheard_gives_way(void **unu
         assert_int_equal(open_packet(bob, &packet), SEAL_OK);
         seal_free(seal);
     }
-    assert_int_equal(seal_sender_count(bob), SEAL_SENDERS);
+    assert_int_equal(open_first_of(2, 1), SEAL_REPLAYED);
     struct packet one_more = sealed(alice, "", 0);
     assert_int_equal(open_packet(bob, &one_more), SEAL_OK);
-    assert_int_equal(seal_sender_count(bob), SEAL_SENDERS);
     assert_int_equal(open_packet(bob, &kept), SEAL_REPLAYED); /* node 2 went instead */
-    struct seal *second = node_of(2, 1, OLD, "c");
-    struct packet again = sealed(second, "", 0);
-    assert_int_equal(open_packet(bob, &again), SEAL_OK);
-    seal_free(second);
+    assert_int_equal(open_first_of(3, 1), SEAL_REPLAYED);
+    assert_int_equal(open_first_of(2, 1), SEAL_OK);
 }
 
 static void one_node_s_many_boots_drive_nobody_else_out(void **unused)
@@ -290,15 +294,12 @@ static void one_node_s_many_boots_drive_nobody_else_out(void **unused)
     (void)unused;
     struct packet first = sealed(alice, "", 0);
     assert_int_equal(open_packet(bob, &first), SEAL_OK);
-    struct packet newest;
-    for (uint64_t boot = 1; boot <= SEAL_SENDERS + 10; boot++) {
-        struct seal *seal = node_of(7, boot, OLD, "c");
-        newest = sealed(seal, "", 0);
-        assert_int_equal(open_packet(bob, &newest), SEAL_OK);
-        seal_free(seal);
-    }
-    assert_int_equal(seal_sender_count(bob), 1 + SEAL_BOOTS);
-    assert_int_equal(open_packet(bob, &newest), SEAL_REPLAYED);
+    const uint64_t newest = SEAL_SENDERS + 10;
+    for (uint64_t boot = 1; boot <= newest; boot++)
+        assert_int_equal(open_first_of(7, boot), SEAL_OK);
+    for (uint64_t age = 0; age < SEAL_BOOTS; age++)
+        assert_int_equal(open_first_of(7, newest - age), SEAL_REPLAYED);
+    assert_int_equal(open_first_of(7, newest - SEAL_BOOTS), SEAL_OK);
     assert_int_equal(open_packet(bob, &first), SEAL_REPLAYED);
 }
 
@@ -312,7 +313,6 @@ static void strangers_take_no_place(void **unused)
         memcpy(forged.bytes + 2, &i, sizeof i);
         assert_int_equal(open_packet(bob, &forged), SEAL_FORGED);
     }
-    assert_int_equal(seal_sender_count(bob), 1);
     assert_int_equal(open_packet(bob, &first), SEAL_REPLAYED);
 }
 
