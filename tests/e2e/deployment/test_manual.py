@@ -1,6 +1,6 @@
 """The commands of the README and the tutorials print what those pages show.
 
-test_boot.py has the README's start, and test_readme.py its curl commands.
+test_boot.py has the README's ./boot.sh, and test_readme.py its curl commands.
 """
 
 from __future__ import annotations
@@ -17,6 +17,7 @@ import transcript
 import warm
 from callers import Caller
 from node import PROGRAM, ROOT, UID_BASE, Node, build_environment, environment
+from readme import section
 
 pytestmark = pytest.mark.ci
 
@@ -52,9 +53,9 @@ def test_the_readme_installs_what_it_uses(node: Node, clone: Path) -> None:
         shutil.copy(Path(ROOT, name), clone)
     (clone / "build/release").mkdir(parents=True)
     (clone / "build/release/testmesh").symlink_to(os.path.abspath(PROGRAM))
-    text = Path(ROOT, "README.md").read_text("utf-8")
-    transcript.check(text[text.index("## Grade a class"):text.index("## How it works")], clone,
-                     {**environment(), "URL": f"http://{node.address}"})
+    text = "\n".join(section("README.md", heading) for heading in ("Start", "Grade a class", "Speed up a test suite"))
+    assert "TESTMESH_NODE=http://127.0.0.1:8080" in text, "the commands would not reach this test's node"
+    transcript.check(text.replace("127.0.0.1:8080", node.address), clone, environment())
 
 
 def test_the_tutorial_for_teams(node: Node, clone: Path, env: dict[str, str]) -> None:
