@@ -271,8 +271,8 @@ def fallbacks() -> Blocks:
     assert len(rows) == source.count("\nFALLBACK("), "cannot read a row of fallbacks.tbl"
     yield "# Fallbacks"
     yield ("If the [detected](detection.md) set-up of a project does not work, the first node tries the first row that "
-           "applies, and a note says what has changed. All other nodes follow its choice. The outcomes of tests never "
-           "count, and imports do not count in strict mode, in a rerun or with an instructor's tests.")
+           "applies, and a note says what has changed. All other nodes follow its choice. Failed tests never cause a "
+           "fallback. Failed imports cause none in strict mode, in a rerun or with an instructor's tests.")
     yield table("Trigger Change Kept [Rule](rules.md)",
                 ([unquote(trigger), unquote(change), keeps[keep], rule] for rule, keep, trigger, change in rows))
 
