@@ -181,13 +181,13 @@ static bool on_tick(void *arg, uint64_t sent, uint64_t to_send)
     return follow_interrupted() || is_over(self);
 }
 
-/* How a fetch ended, and each time that it has to begin anew. */
+/* Prints how each fetch ended. */
 static void show_fetches(struct follow *self)
 {
     for (size_t i = 0; i < self->result.project_count; i++) {
         const struct result_project *project = &self->result.projects[i];
         const struct result_fetch *fetch = &project->fetch;
-        if (fetch->phase == NULL || (result_is_fetching(fetch) && !fetch->has_next_try))
+        if (fetch->phase == NULL || result_is_fetching(fetch))
             continue;
         owned_mem char *what =
             mem_printf("fetch %s %llu", fetch->phase, (unsigned long long)fetch->tries);

@@ -91,20 +91,15 @@ void report_fetch(const struct result_project *project, bool colour, struct buf 
 {
     const struct result_fetch *fetch = &project->fetch;
     bool is_done = strcmp(fetch->phase, "done") == 0;
-    bool is_failed = strcmp(fetch->phase, "failed") == 0;
     owned_buf cell = BUF_INIT;
-    owned_buf phase = BUF_INIT;
-    text_safe(is_done ? "cloned" : is_failed ? "not cloned" : fetch->phase, 20, &phase);
-    text_cell(buf_str(&phase), 12, true, &cell);
-    text_styled(is_failed ? TEXT_BAD : is_done ? TEXT_GOOD : TEXT_ODD, buf_str(&cell), colour, out);
+    text_cell(is_done ? "cloned" : "not cloned", 12, true, &cell);
+    text_styled(is_done ? TEXT_GOOD : TEXT_BAD, buf_str(&cell), colour, out);
     buf_putc(out, ' ');
     text_safe(project->label, NAME_SHOWN, out);
     buf_puts(out, "  ");
     text_size(fetch->received_bytes, out);
     if (fetch->tries > 1)
         buf_printf(out, ", %llu tries", (unsigned long long)fetch->tries);
-    if (fetch->has_next_try)
-        buf_printf(out, ", next try in %.0f s", fetch->next_try_s);
     buf_putc(out, '\n');
 }
 

@@ -25,7 +25,7 @@ void report_losses(const struct result *result, struct buf *out);
 void report_module(const struct result *result, const struct result_module *module, bool colour,
                    struct buf *out);
 
-/* Appends one line about how the fetch of a project's repository goes. */
+/* Appends one line about a project's fetch, which must have ended. */
 void report_fetch(const struct result_project *project, bool colour, struct buf *out);
 
 /* Appends what an unfinished evaluation waits for, or else what its preparation is doing. Returns

@@ -147,7 +147,6 @@ static int read_fetch(struct result_fetch *out, const char *name, const json_t *
                       struct err *err)
 {
     struct json_path location = {"projects", name, "fetch"};
-    const json_t *next = json_object_get(object, "next_try_s");
     const char *phase = json_in_str(object, "phase", NULL);
     if (!json_is_object(object))
         return 0;
@@ -158,8 +157,6 @@ static int read_fetch(struct result_fetch *out, const char *name, const json_t *
         rc = get_count(object, "objects", &location, &out->objects, err);
     if (rc == 0)
         rc = get_count(object, "tries", &location, &out->tries, err);
-    out->has_next_try = json_is_number(next);
-    out->next_try_s = out->has_next_try ? json_number_value(next) : 0;
     if (rc == 0)
         out->phase = mem_strdup(phase);
     return rc;

@@ -33,8 +33,6 @@ struct result_module {
 struct result_fetch {
     char *phase; /* "waiting", "receiving", "done", …; NULL: nothing is known of a fetch */
     uint64_t received_bytes, objects, tries;
-    bool has_next_try;
-    double next_try_s;
 };
 
 struct result_project {

@@ -154,27 +154,26 @@ static void a_status_line_keeps_to_its_width(void **unused)
     }
 }
 
-#define FETCH(phase, more)                                                                         \
-    "0,\"fetch\":{\"phase\":\"" phase                                                              \
-    "\",\"received_bytes\":1572864,\"objects\":9,\"tries\":2" more "}"
+#define FETCH(phase)                                                                               \
+    "0,\"fetch\":{\"phase\":\"" phase "\",\"received_bytes\":1572864,\"objects\":9,\"tries\":2}"
 
 static void a_fetch_is_told(void **unused)
 {
     (void)unused;
     owned_buf status = BUF_INIT;
-    owned_buf waits = BUF_INIT;
+    owned_buf failed = BUF_INIT;
     owned_buf done = BUF_INIT;
-    assert_int_equal(given("preparing", FETCH("receiving", ""), "[]"), ERR_CORRUPT);
-    assert_int_equal(
-        given("preparing", FETCH("waiting", ",\"next_try_s\":3.6"), MODULE("failed", 1, 2, 0)), 0);
+    assert_int_equal(given("preparing", FETCH("receiving"), "[]"), ERR_CORRUPT);
+    assert_int_equal(given("preparing", FETCH("waiting"), MODULE("failed", 1, 2, 0)), 0);
     assert_true(result_is_fetching(&result.projects[1].fetch));
     assert_false(result_is_fetching(&result.projects[0].fetch));
     report_status(&result, 61, -1, 0, 300, &status);
     assert_non_null(
         strstr(buf_str(&status), "] cloning 1 of 2 repositories, 1.5 MiB: b waiting, 2/2 mod"));
-    report_fetch(&result.projects[1], false, &waits);
-    assert_string_equal(buf_str(&waits), "waiting      b  1.5 MiB, 2 tries, next try in 4 s\n");
-    assert_int_equal(given("running", FETCH("done", ""), MODULE("failed", 1, 2, 0)), 0);
+    assert_int_equal(given("running", FETCH("failed"), MODULE("failed", 1, 2, 0)), 0);
+    report_fetch(&result.projects[1], false, &failed);
+    assert_string_equal(buf_str(&failed), "not cloned   b  1.5 MiB, 2 tries\n");
+    assert_int_equal(given("running", FETCH("done"), MODULE("failed", 1, 2, 0)), 0);
     assert_false(result_is_fetching(&result.projects[1].fetch));
     report_fetch(&result.projects[1], false, &done);
     assert_string_equal(buf_str(&done), "cloned       b  1.5 MiB, 2 tries\n");
