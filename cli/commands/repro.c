@@ -14,6 +14,7 @@
 #include "proto/base/folders.h"
 #include "proto/base/ini.h"
 #include "proto/base/mem.h"
+#include "proto/base/shell.h"
 #include "proto/base/str.h"
 
 #include <errno.h>
@@ -204,18 +205,6 @@ static int write_packages(struct repro *self, struct err *err)
     return write_file(self, "packages.txt", &list, 0644, err);
 }
 
-static void put_quoted(const char *text, struct buf *out)
-{
-    buf_putc(out, '\'');
-    for (; *text != '\0'; text++) {
-        if (*text == '\'')
-            buf_puts(out, "'\\''");
-        else
-            buf_putc(out, *text);
-    }
-    buf_putc(out, '\'');
-}
-
 static int take_recipe_row(void *arg, const struct ini_row *row, struct err *err)
 {
     (void)err;
@@ -224,7 +213,7 @@ static int take_recipe_row(void *arg, const struct ini_row *row, struct err *err
     if (row->setting != SETTING_ENV)
         return 0;
     owned_mem char *assignment = mem_printf("%s=%s", row->key, row->value);
-    put_quoted(assignment, arg);
+    shell_put_word(assignment, arg);
     /* As on a node, the project's folders follow its own PYTHONPATH. */
     buf_puts(arg, strcmp(row->key, "PYTHONPATH") == 0 ? ":\"" PROJECT_PATH "\" " : " ");
     return 0;
@@ -306,7 +295,7 @@ static int write_script(const struct repro *self, bool is_instructors, struct er
     buf_puts(&up, "../");
     if (self->start != NULL) {
         buf_puts(&text, "cd ./");
-        put_quoted(self->start, &text);
+        shell_put_word(self->start, &text);
         buf_putc(&text, '\n');
         for (const char *at = self->start; at != NULL; at = strchr(at + 1, '/'))
             buf_puts(&up, "../");
@@ -317,7 +306,7 @@ static int write_script(const struct repro *self, bool is_instructors, struct er
                has_format_runner ? "formats.zip/testmesh_formats" : "-m pytest");
     if (has_format_runner && self->own_plugins != NULL)
         buf_printf(&text, "--own-plugins=%s ", self->own_plugins);
-    put_quoted(self->module, &text);
+    shell_put_word(self->module, &text);
     buf_puts(&text, " \"$@\"\n");
     if (has_format_runner && write_formats(self, err) != 0)
         return err->code;
@@ -368,7 +357,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
         return verb_fail(&err);
     owned_buf line = BUF_INIT;
     buf_puts(&line, "to run it: ");
-    put_quoted(folder, &line);
+    shell_put_word(folder, &line);
     buf_puts(&line, "/run.sh\n");
     verb_print(&line);
     return CLI_PASSED;
