@@ -59,18 +59,11 @@ size_t captured_count_lines(const json_t *test)
     return total;
 }
 
-static bool put_without_colours(const char *line, struct buf *out)
+static bool put_line(const char *line, struct buf *out)
 {
-    owned_buf plain = BUF_INIT;
-    buf_puts(&plain, "  ");
-    for (const char *at = line; *at && *at != '\n'; at++) {
-        size_t len = str_starts_with(at, "\x1b[") ? 2 + strspn(at + 2, "0123456789;") : 0;
-        if (len > 0 && at[len] == 'm')
-            at += len;
-        else
-            buf_putc(&plain, *at);
-    }
-    return failure_text_put_line(buf_str(&plain), out);
+    owned_mem char *plain = str_strip_escapes(line, strcspn(line, "\n"));
+    owned_mem char *indented = mem_printf("  %s", plain);
+    return failure_text_put_line(indented, out);
 }
 
 /* Appends the last `shown` of the `count` lines of one text, under a title. */
@@ -84,7 +77,7 @@ static bool put_end(const json_t *test, const char *key, size_t count, size_t sh
                    key);
     for (const char *line; (line = next_line(&lines)); count--)
         if (count <= shown)
-            is_whole &= put_without_colours(line, out);
+            is_whole &= put_line(line, out);
     return is_whole && !lines.has_skipped;
 }
 

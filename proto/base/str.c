@@ -26,6 +26,39 @@ bool str_has_line(const char *text, const char *line)
 
 char *str_dup_or_null(const char *text) { return text ? mem_strdup(text) : NULL; }
 
+static const char *skip_range(const char *at, char low, char high)
+{
+    while (*at >= low && *at <= high)
+        at++;
+    return at;
+}
+
+/* Returns the end of the escape sequence at `at`. A string such as a window title ends with its
+ * line at the latest; its terminator is a control character or a sequence of its own. */
+static const char *skip_escape(const char *at)
+{
+    at++;
+    if (*at && strchr("]PX^_", *at))
+        return at + strcspn(at, "\a\x1b\n");
+    at = *at == '[' ? skip_range(at + 1, 0x20, 0x3f) : skip_range(at, 0x20, 0x2f);
+    return at + (*at >= 0x30 && *at <= 0x7e);
+}
+
+char *str_strip_escapes(const char *bytes, size_t len)
+{
+    char *copy = memcpy(mem_new(len + 1), bytes, len), *to = copy;
+    for (const char *at = copy; at < copy + len;) {
+        if (*at == '\x1b') {
+            at = skip_escape(at);
+        } else {
+            *to++ = *at != '\0' ? *at : ' ';
+            at++;
+        }
+    }
+    *to = '\0';
+    return copy;
+}
+
 int str_compare_items(const void *a, const void *b)
 {
     return strcmp(*(const char *const *)a, *(const char *const *)b);

@@ -1,6 +1,7 @@
 #include "runner/child/capture.h"
 
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -74,16 +75,12 @@ void capture_text(const struct capture *self, struct buf *out)
 static void put_plain(const char *at, const char *end, struct buf *out)
 {
     size_t before = out->len;
-    for (; at < end; at++) {
-        if (at[0] == '\033' && at + 1 < end && at[1] == '[') {
-            at += 2;
-            while (at < end - 1 && (unsigned char)*at < '@')
-                at++;
-        } else if ((unsigned char)*at > ' ') {
-            buf_putc(out, *at);
-        } else if (out->len > before) {
+    owned_mem char *line = str_strip_escapes(at, (size_t)(end - at));
+    for (const char *c = line; *c; c++) {
+        if ((unsigned char)*c > ' ')
+            buf_putc(out, *c);
+        else if (out->len > before)
             buf_putc(out, ' ');
-        }
     }
 }
 
