@@ -112,11 +112,23 @@ static void put_choice(const struct recipe *recipe, enum setting setting, const 
             out);
 }
 
+/* Copies the keys of the project's file that put_keys() does not derive from the run, so that a
+ * newly added setting appears automatically. */
+static void put_copied_keys(const json_t *project_ini, struct buf *out)
+{
+    static const bool is_derived[SETTING_COUNT] = {
+        [SETTING_PYTHON] = true,   [SETTING_TOX] = true,        [SETTING_SETUP] = true,
+        [SETTING_SERVICES] = true, [SETTING_DIST] = true,       [SETTING_INDEPENDENT] = true,
+        [SETTING_AS_OF] = true,    [SETTING_CONSTRAINTS] = true};
+    for (enum setting setting = 0; setting < SETTING_COUNT; setting++)
+        if (!is_derived[setting] && setting_has_source(setting, FROM_PROJECT) &&
+            setting_type(setting) != TYPE_SECTION)
+            put_key(setting_key(setting), json_in_str(project_ini, setting_key(setting), NULL),
+                    out);
+}
+
 static void put_keys(const struct recipe_text *self, const json_t *project_ini, struct buf *out)
 {
-    static const char *const copied[] = {"requirements",   "dependencies", "install",
-                                         "preload",        "migrate",      "migrate_inputs",
-                                         "migrate_outputs"};
     const struct doc_choices *choices = &self->plan->recipe.choices;
     owned_mem char *services = service_name_set(self->plan->services);
     owned_mem char *versions = mem_printf("\n%s", self->versions);
@@ -128,8 +140,7 @@ static void put_keys(const struct recipe_text *self, const json_t *project_ini, 
             out);
     put_choice(self->recipe, SETTING_DIST, project_ini, out);
     put_choice(self->recipe, SETTING_INDEPENDENT, project_ini, out);
-    for (size_t i = 0; i < countof(copied); i++)
-        put_key(copied[i], json_in_str(project_ini, copied[i], NULL), out);
+    put_copied_keys(project_ini, out);
     put_key("as_of", choices->as_of ? choices->as_of : "none", out);
     put_key("constraints",
             *self->versions ? versions : json_in_str(project_ini, "constraints", NULL), out);
