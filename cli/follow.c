@@ -97,7 +97,7 @@ static void log_long_step(struct follow *self)
     if ((import == NULL && (self->terminal.live || !is_due)) || !report_step(result, &words))
         return;
     owned_mem char *key = result->wait != NULL
-                              ? mem_strndup(result->wait, strcspn(result->wait, ":"))
+                              ? mem_strdup(result->wait_code ? result->wait_code : "wait")
                               : mem_printf("%s: %s", result->step ? result->step : "",
                                            import ? import : json_in_str(slow, "line", ""));
     if (!seen_add(&self->seen, "/step", key))

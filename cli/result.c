@@ -324,7 +324,9 @@ static int read_root(struct result *self, const json_t *root, struct err *err)
     self->json = json_incref((json_t *)(uintptr_t)root);
     self->withheld = warnings_withheld(root);
     self->step = json_in_str(root, "step", NULL);
-    self->wait = json_in_str(json_object_get(root, "wait"), "message", NULL);
+    const json_t *wait = json_object_get(root, "wait");
+    self->wait = json_in_str(wait, "message", NULL);
+    self->wait_code = json_in_str(wait, "code", message_code(message_identify(NULL, self->wait)));
     self->preparation = json_in_str(json_object_get(root, "preparation"), "message", NULL);
     self->is_slow =
         self->preparation && json_object_get(json_object_get(root, "preparation"), "node");

@@ -2,6 +2,7 @@
 #include "node/report/steps.h"
 
 #include "proto/base/mem.h"
+#include "proto/base/message.h"
 
 static const char *const step_names[WORK_STEPS] = {
     [WORK_CLONING] = "cloning",
@@ -11,6 +12,13 @@ static const char *const step_names[WORK_STEPS] = {
     [WORK_AWAITING_MAJORITY] = "waiting for replicas",
     [WORK_AWAITING_SLOT] = "waiting for a slot",
     [WORK_AWAITING_INSTALLER] = "installing",
+};
+
+static const enum message waits[WORK_STEPS] = {
+    [WORK_AWAITING_MAJORITY] = MESSAGE_AWAITS_REPLICAS,
+    [WORK_AWAITING_CHORE] = MESSAGE_AWAITS_PREPARATION,
+    [WORK_AWAITING_INSTALLER] = MESSAGE_AWAITS_INSTALLER,
+    [WORK_AWAITING_SLOT] = MESSAGE_AWAITS_SLOT,
 };
 
 /* Returns owned, or NULL if the evaluation does not wait. */
@@ -36,6 +44,7 @@ static void put_wait(struct json_out *out, const struct host_live *live)
     if (!message)
         return;
     json_out_key_object(out, "wait");
+    json_out_key_str(out, "code", message_code(waits[live->step]));
     if (live->step == WORK_AWAITING_SLOT) {
         json_out_key_uint(out, "busy", live->slots.busy);
         json_out_key_uint(out, "slots", live->slots.total);

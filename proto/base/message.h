@@ -21,7 +21,7 @@ const char *message_code(enum message message);
 bool message_is_caveat(enum message message);
 
 /* Returns the message of `code`, or MESSAGE_NONE for an unknown one. If `code` is NULL or empty,
- * returns the message for which a release before 0.4.0 wrote `text`, which may be NULL too. */
+ * returns the message for which an earlier release wrote `text`, which may be NULL too. */
 enum message message_identify(const char *code, const char *text);
 
 /* Returns the owned argument of `message` ("" if it has none), or NULL if it is absent. `lines` has

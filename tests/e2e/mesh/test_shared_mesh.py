@@ -75,7 +75,7 @@ def test_a_fixed_slot_changes_hands_after_one_limit(tmp_path: Path, is_other: bo
         user = bob if is_other else ana
         id = submit(user, "quick", QUICK)
         wait = user.wait_until(lambda: user.evaluation(id).get("wait"), "the reason", 30)
-        assert wait == {"busy": 1, "slots": 1, "message": "waiting for a slot: 1 of 1 is busy"}
+        assert wait == {"code": "awaits-slot", "busy": 1, "slots": 1, "message": "waiting for a slot: 1 of 1 is busy"}
         assert user.wait_done(id)["verdict"] == "passed"
         assert ana.evaluation(stuck)["executed"] == 0 and staff.get_json("/stats")["load"]["running"] <= 1
 
@@ -105,7 +105,7 @@ def test_a_mesh_without_slots_says_so(tmp_path: Path) -> None:
     with Mesh(tmp_path, 1, ["--no-tests"]) as mesh:
         id = submit(mesh[0], "quick", QUICK)
         assert mesh.wait(lambda: mesh[0].evaluation(id).get("wait"), "the reason", 60) == {
-            "busy": 0, "slots": 0, "message": "waiting for a slot: no node of the mesh has any"}
+            "code": "awaits-slot", "busy": 0, "slots": 0, "message": "waiting for a slot: no node of the mesh has any"}
 
 
 def test_scripts_take_turns(tmp_path: Path) -> None:

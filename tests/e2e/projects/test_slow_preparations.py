@@ -114,7 +114,7 @@ def test_others_run_beside_a_slow_installation(tmp_path: Path, index: Index, nod
         for _ in range(PREPARATIONS_MAX):
             last = submit(ana, "more", needing("granite9>=1"))
         assert wait_for_field(ana, last, "wait", "message", "installer") == {
-            "message": "waiting for an installer: all are busy with other projects"}
+            "code": "awaits-installer", "message": "waiting for an installer: all are busy with other projects"}
         assert ana.evaluation(last)["step"] == "installing"
         for user in bob, ana:
             assert user.wait_done(submit(user, "pebble", QUICK), 120)["verdict"] == "passed"
@@ -157,7 +157,7 @@ def test_one_user_fills_every_shared_limit(tmp_path: Path, index: Index, node_co
         descriptions = [submit(ana, "depot", depot(f"{HANGS}# {number}")) for number in range(count)]
         clones = [clone(ana, odd.url(f"silent/{number}")) for number in range(count)]
         wait_for_field(ana, descriptions[0], "preparation", "line", "asking a tool")
-        wait_for_field(ana, descriptions[-2], "wait", "message", "waiting to be prepared")
+        wait_for_field(ana, descriptions[-2], "wait", "code", "awaits-preparation")
 
         assert bob.wait_done(clone(bob, server.url("bob/new")), 100)["verdict"] == "passed"
         states = {ana.evaluation(id)["status"] for id in [*downloads, *descriptions, *clones]}

@@ -109,6 +109,7 @@ def test_restored_runs_without_their_secret_end(tmp_path):
     with Node(tmp_path / "new", "--allow-single") as node:
         node.wait_until(lambda: node.evaluation(left).get("step") == "waiting for replicas", "the reason")
         node.request("DELETE", f"/evaluation/{cancelled}")
-        assert node.wait_done(cancelled)["status"] == "cancelled" and "wait" in node.evaluation(left)
+        assert node.wait_done(cancelled)["status"] == "cancelled"
+        assert node.evaluation(left)["wait"]["code"] == "awaits-replicas"
         document = node.wait_done(left, 700)
         assert document["projects"]["vault"]["nota"] is None and "not saved in a backup" in str(document)

@@ -117,7 +117,8 @@ static void of_a_long_message_the_first_lines_are_shown(void **unused)
     assert_string_equal(buf_str(&out), "         a\n           b\n         c\n");
     assert_true(failure_text_put("a\n\nb\nc\n", "", 3, &out));
     buf_clear(&out);
-    assert_false(failure_text_put("late", "late\n\nMain:\na.py:1: in f\nb.py:2: in g\n/q.py:3: in h\n", 2, &out));
+    assert_false(failure_text_put(
+        "late", "late\n\nMain:\na.py:1: in f\nb.py:2: in g\n/q.py:3: in h\n", 2, &out));
     assert_string_equal(buf_str(&out), "         late\n         b.py:2: in g\n");
 }
 
@@ -128,7 +129,8 @@ static void the_first_and_last_frames_of_the_project_are_shown(void **unused)
         {"    def test_a(x):\n>       x.take(3)\n\ntests/t.py:24: \n_ _ _\n>   raise E\nE   "
          "E\n\nx.py:7: E",
          "         tests/t.py:24: x.take(3)\n         x.py:7: raise E\n"},
-        {"my t.py:1: in a\n    f()\nx.py:2: in f\n    g()\nx.py:3: in g\n    h()\n/env/y.py:4: in h\n    i()\n",
+        {"my t.py:1: in a\n    f()\nx.py:2: in f\n    g()\nx.py:3: in g\n    h()\n/env/y.py:4: in "
+         "h\n    i()\n",
          "         my t.py:1: f()\n         x.py:3: h()\n"},
         {">   assert 1 == 2\nE   assert 1 == 2\nE   a:1\n\nt.py:2: AssertionError",
          "         t.py:2: assert 1 == 2\n"},
@@ -182,11 +184,29 @@ static void a_fetch_is_told(void **unused)
     assert_non_null(strstr(err.text, "projects.b.fetch.phase is not a text"));
 }
 
+static const char *read_wait_code(const char *wait)
+{
+    owned_mem char *status = mem_printf("submitted\",\"wait\":{%s},\"name\":\"x", wait);
+    assert_int_equal(given(status, "0", MODULE("failed", 1, 2, 0)), 0);
+    return result.wait_code;
+}
+
+static void a_wait_is_known_by_its_code_or_an_older_node_s_text(void **unused)
+{
+    (void)unused;
+    assert_string_equal(read_wait_code("\"code\":\"new\",\"message\":\"waiting for a slot: x\""),
+                        "new");
+    assert_string_equal(read_wait_code("\"message\":\"waiting for a slot: 1 of 1 is busy\""),
+                        "awaits-slot");
+    assert_null(read_wait_code("\"message\":\"other words\""));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(a_document_is_read_by_project, forget),
         cmocka_unit_test_teardown(how_a_program_ends, forget),
+        cmocka_unit_test_teardown(a_wait_is_known_by_its_code_or_an_older_node_s_text, forget),
         cmocka_unit_test_teardown(what_makes_no_sense_names_its_place, forget),
         cmocka_unit_test_teardown(the_table_tells_marks_and_reasons, forget),
         cmocka_unit_test(of_a_long_message_the_first_lines_are_shown),
