@@ -126,7 +126,7 @@ static int delete_one(struct http_client *http, const char *kind, const char *id
 void client_put_bottleneck(struct http_client *http, const struct result *result, struct buf *out)
 {
     enum { SHORT_S = 10, SHOWN_BYTES = 1024 };
-    if (!result->final || result->eval_time_s < SHORT_S)
+    if (!result->final || result->eval_time_s < (double)SHORT_S)
         return;
     struct err err = ERR_INIT;
     owned_mem char *path = mem_printf("/evaluation/%s/bottleneck", result->id);
