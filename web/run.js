@@ -8,7 +8,6 @@ import {
   choice,
   counted,
   counts,
-  duration,
   fill,
   folded,
   isIncomplete,
@@ -79,7 +78,6 @@ function progress(doc, rows) {
     `${done} of ${plural(rows.length, 'project')} done` +
     (unusual.size ? `, ${unusual.size} need${unusual.size === 1 ? 's' : ''} attention` : '');
   const full = rows.filter(row => finished(row) && counted(row) >= scale).length;
-  const isOver = finished(doc);
   const failed = rows.filter(row => row.verdict === 'failed').length;
   const marked = doc.withheld ? 0 : done - unusual.size;
   const passed = isSuite(doc) ? rows.filter(row => row.verdict === 'passed').length : marked;
@@ -91,7 +89,6 @@ function progress(doc, rows) {
         activity(doc),
         `${full} with full marks`,
         elapsed(doc),
-        !isOver && doc.left_s && `about ${duration(doc.left_s)} left`,
         doc.pending && `${plural(doc.pending, 'module')} waiting`,
       ]),
     ),
