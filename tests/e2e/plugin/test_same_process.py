@@ -40,8 +40,9 @@ def run(mode: str, caller: Caller, node: Node, folder: Path) -> tuple[int, str]:
     elif mode == "mirror":
         done = caller.run(folder, f"--mesh={node.address}", "--mesh-mode=mirror", "--mesh-no-local")
     else:
-        done = subprocess.run([caller.python, "-m", "pytest"], cwd=folder, env={"LANG": "C.UTF-8", "RECORD": "1"},
-                              capture_output=True, text=True, timeout=120, check=False)
+        # Under nohup or in the background, pytest would inherit ignored signals.
+        done = subprocess.run(["env", "--default-signal", caller.python, "-m", "pytest"], cwd=folder, check=False,
+                              env={"LANG": "C.UTF-8", "RECORD": "1"}, capture_output=True, text=True, timeout=120)
     return done.returncode, done.stdout + done.stderr
 
 
