@@ -97,6 +97,8 @@ static void compare_rows(struct comparison *self, const struct ledger_row *old_r
     if (self->before.review != self->after.review)
         buf_puts(&reason, was.criteria.at_ms == now.criteria.at_ms ? " The points change."
                                                                    : " The criteria change.");
+    if (now.is_incomplete)
+        buf_puts(&reason, " The mark is incomplete until every criterion has points.");
     add_change(self->changes, row->student, name, final_mark(&was), final_mark(&now),
                was.is_adjusted || now.is_adjusted ? why_adjusted(&was, &now) : buf_str(&reason));
 }

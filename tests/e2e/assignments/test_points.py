@@ -79,7 +79,8 @@ def test_the_total_in_every_output(school: Node) -> None:
     course.hand_in("Rui", WRONG)
     assert course.wait_marked() == {"Ana": 0, "Rui": 0, "Zoe": None}
     assert give(school, course.id, "Ana", style=1).json()["code"] == "no-criteria"
-    accepted(set_criteria(school, course.id, tests=10, style=4, report="6"), "CriteriaSet")
+    changes = accepted(set_criteria(school, course.id, tests=10, style=4, report="6"), "CriteriaSet")["changes"]
+    assert [(change["new_mark"], "is incomplete" in change["reason"]) for change in changes] == [(None, True)] * 2
     first = accepted(give(school, course.id, "Ana", {"style": "Name your variables."}, Style="3,5"), "PointsGiven")
     assert first["mark"] is None and marks_everywhere(course, "Ana") == {None}
     (warning,) = [text for text in course.read()["warnings"] if "incomplete" in text]
