@@ -1,6 +1,6 @@
 // The criteria of a class or an assignment, for which the staff gives points beside the tests: the commands that set
 // them and exchange the table of points, and the view of one student's points. The page for marking is marking.js.
-import { address, button, isolated, make, moment, quiet, table } from './text.js';
+import { address, button, isolated, make, mark, moment, quiet, table } from './text.js';
 import { ask } from './data.js';
 import { may } from './account.js';
 import { input } from './form.js';
@@ -27,7 +27,7 @@ export const pointsTable = ({ criteria }) =>
             'tr',
             {},
             make('th', { scope: 'row' }, isolated(name)),
-            make('td', {}, `${points === null ? '–' : +points.toFixed(2)} of ${max}`),
+            make('td', {}, `${points === null ? '–' : +mark(points)} of ${max}`),
             make('td', { className: 'comment' }, isolated(comment), at && quiet(author({ by, at }))),
           ),
         ),

@@ -10,6 +10,7 @@ import {
   labels,
   link,
   make,
+  mark,
   plural,
   quiet,
   setView,
@@ -21,6 +22,7 @@ import { ask, latest, repeat } from './data.js';
 import { explain, field, Form } from './form.js';
 import { finished } from './attention.js';
 import { author, byHand } from './criteria.js';
+import { pointToLatest } from './manage.js';
 import { runName } from './overview.js';
 import { results } from './results.js';
 
@@ -129,6 +131,8 @@ export async function marking(main, id) {
   };
   const desk = make('div', { className: 'marking' }, form.element, pane);
   const nothing = make('p', { className: 'result' });
+  const newer = make('p', { className: 'box actions', hidden: true });
+  pointToLatest(newer, run).catch(console.warn);
   document.title = `Mark by hand · ${runName(run)} · testmesh`;
   fill(
     main,
@@ -143,12 +147,13 @@ export async function marking(main, id) {
       ),
       make('div', { className: 'tools' }, progress, make('label', {}, 'Student ', picker)),
     ),
+    newer,
     nothing,
     desk,
   );
 
   let students = [];
-  let student; // who is open
+  let student; // who is open; not among `students` if the work has vanished since
   let shown; // the `project`, `evaluation` and `attempt` of the work in the pane
   let fields = []; // { kind, name, control, note }
   let drawnCriteria;
@@ -208,7 +213,22 @@ export async function marking(main, id) {
     discard.hidden = !unsaved.has(student.project);
   }
 
+  /** Discards the input that can no longer be saved, and says so. That of the open student stays visible. */
+  function dropOrphans() {
+    const owner = ({ project }) => [student, ...students].find(one => one.project === project);
+    const orphans = drafts.entries.filter(entry => !owner(entry) || !fields.some(({ name }) => name === entry.name));
+    if (!orphans.length) return;
+    drafts.replace(orphans);
+    const names = new Set(orphans.map(entry => `${owner(entry)?.label ?? entry.project} (${entry.name})`));
+    fill(
+      status,
+      'Unsaved input was discarded, because its criterion or work is gone: ',
+      isolated([...names].join(', ')),
+    );
+  }
+
   function drawStudent() {
+    dropOrphans();
     // The work on which unsaved input is based stays, even if another attempt counts by now.
     const { project, evaluation, attempt } = drafts.of(student).find(one => one.attempt !== student.attempt) ?? student;
     if (JSON.stringify(shown) !== JSON.stringify((shown = { project, evaluation, attempt }))) fill(pane, work(shown));
@@ -219,11 +239,12 @@ export async function marking(main, id) {
       quiet(
         joined([
           attempt && `Attempt ${attempt}`,
-          tests.points === null ? 'no automatic mark' : `tests ${+tests.points.toFixed(2)} of ${tests.max}`,
+          tests.points === null ? 'no automatic mark' : `tests ${+mark(tests.points)} of ${tests.max}`,
           (student.late || student.counted?.late_days > 0) && 'late',
           `mark ${shownMark(student, run._run_info.scale)}`,
         ]),
       ),
+      !students.includes(student) && warning('This student has no work to mark any more.'),
       student.adjusted && warning('The adjusted mark replaces these points.'),
       attempt !== student.attempt && warning(`Attempt ${student.attempt} counts now.`),
       student.warnings.map(({ why }) => warning(isolated(why))),
@@ -274,10 +295,11 @@ export async function marking(main, id) {
     }
     const isFirst = !student;
     const wanted = view.get('by-hand');
-    student = students.find(({ project }) => project === wanted);
+    // Another student never opens by itself, because that student would get the keys that the user is typing.
+    student = students.find(({ project }) => project === wanted) ?? student;
     if (wanted && !student) fill(status, isolated(wanted), ' has no work to mark.');
-    if (student && !isFirst) drawStudent();
-    else open(student ?? next() ?? students[0], true);
+    if (isFirst) open(student ?? next() ?? students[0], true);
+    else drawStudent();
   }
 
   /** Throws if a colleague has changed a field since the user began to edit it. A second save replaces the value. */
@@ -295,21 +317,21 @@ export async function marking(main, id) {
   async function send() {
     const { project, attempt } = shown;
     await newest(ask(source));
-    if (student?.project !== project) throw new Error('Not saved: the student has no work to mark any more.');
+    if (!students.includes(student)) throw new Error('Not saved: the student has no work to mark any more.');
     const entries = drafts.of(student);
     if (!entries.length) return;
     checkConflicts(entries);
     const json = { attempt };
     for (const { kind, name, text } of entries) json[kind] = { ...json[kind], [name]: text.trim() };
-    const { mark, criteria, notes } = await ask(address('evaluation', id, 'points', project), { method: 'PUT', json });
+    const stored = await ask(address('evaluation', id, 'points', project), { method: 'PUT', json });
     drafts.replace(entries);
     lastGiven = entries.map(({ name }) => name);
-    const saved = Object.assign(student, { mark, criteria });
+    const saved = Object.assign(student, { mark: stored.mark, criteria: stored.criteria });
     const back = () => form.button.disabled || open(students.find(one => one.project === project) ?? student, true);
     fill(
       status,
       make('p', {}, 'Saved ', button(isolated(saved.label), back), ` ${shownMark(saved, run._run_info.scale)}`),
-      notes.map(note => make('p', {}, isolated(note))),
+      stored.notes.map(note => make('p', {}, isolated(note))),
     );
   }
 

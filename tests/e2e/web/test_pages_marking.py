@@ -166,6 +166,35 @@ def test_two_markers_and_a_failed_request(chromium: Browser, guarded: Node) -> N
     assert chromium.complaints == ["error: Failed to load resource: net::ERR_FAILED", "dialog: "]
 
 
+def test_a_criterion_or_the_work_vanishes_while_one_types(chromium: Browser, guarded: Node) -> None:
+    course = new_course(guarded, {"Ana": GOOD, "Ivo": HALF, "Rui": HALF})
+    page = staff_page(chromium, course, f"/run/{course.id}?by-hand")
+    wait_open(page, "Ana")
+    type_keys(page, "3\t\t1.005\tKept")
+    renamed = [{**row, "name": row["name"].replace("style", "layout")} for row in CRITERIA["criteria"]]
+    assert course.ask("PUT", f"/evaluation/{course.id}/criteria", {"criteria": renamed}).status == 200
+    page.get_by_text("Unsaved input was discarded, because its criterion or work is gone: Ana (style)").wait_for()
+    page.get_by_label("layout, out of 4").fill("2")
+    page.keyboard.press("Enter")
+    wait_open(page, "Ivo")
+    assert given(course, "Ana") == [(2, None), (1.005, "Kept")]
+
+    type_keys(page, "1")
+    ivo = course.students()["Ivo"]["id"]
+    assert course.ask("PUT", f"/assignments/{course.id}/students/{ivo}", {"discard": 1}).status == 200
+    page.get_by_text("This student has no work to mark any more.").wait_for()
+    type_keys(page, "\n")
+    page.get_by_text("Not saved: the student has no work").wait_for()
+    page.locator(".tools select").select_option(label="Rui")
+    page.get_by_text("is gone: Ivo (layout)").wait_for()
+    assert "not saved" not in page.locator(".tools").inner_text() and given(course, "Rui") == [(None, None)] * 2
+
+    page.goto(f"http://{guarded.address}/assignment/{course.id}")
+    page.get_by_role("link", name="Ana").click()
+    page.get_by_text("1.01 of 6").wait_for()
+    chromium.check_quiet(401)
+
+
 def test_the_student_reads_points_after_publishing(chromium: Browser, guarded: Node) -> None:
     name, criterion, comment = f"Ana {HOSTILE} Li", "<img>style", f"{HOSTILE} comment"
     course = new_course(guarded, {name: HALF, "Zoe": GOOD},
