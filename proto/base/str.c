@@ -33,13 +33,15 @@ static const char *skip_range(const char *at, char low, char high)
     return at;
 }
 
-/* Returns the end of the escape sequence at `at`. A string such as a window title ends with its
- * line at the latest; its terminator is a control character or a sequence of its own. */
+/* Returns the end of the escape sequence at `at`. A string such as a window title ends with a bell,
+ * or before the next sequence or line. */
 static const char *skip_escape(const char *at)
 {
     at++;
-    if (*at && strchr("]PX^_", *at))
-        return at + strcspn(at, "\a\x1b\n");
+    if (*at && strchr("]PX^_", *at)) {
+        at += strcspn(at, "\a\x1b\n");
+        return at + (*at == '\a');
+    }
     at = *at == '[' ? skip_range(at + 1, 0x20, 0x3f) : skip_range(at, 0x20, 0x2f);
     return at + (*at >= 0x30 && *at <= 0x7e);
 }

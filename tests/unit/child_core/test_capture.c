@@ -143,6 +143,7 @@ static void the_last_line_is_whole_and_plain(void **unused)
         {"1%\r2%\r3", "2%"},
         {" \033[1;3ma\tb\033[0m\n", "a b"},
         {"a\033[\n", "a"},
+        {"a\033]0;title\ab\n", "ab"},
         {"\033[1ma\033(B\033[m\n", "a"}, /* the reset of `tput sgr0` */
         {"head is kept\nthe middle is not\nend\n", "end"},
         {"head is kept\nthis line is cut at its start\n", ""},
