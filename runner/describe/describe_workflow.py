@@ -241,7 +241,7 @@ def read_variables(levels: Sequence[object], step: Step, before: Sequence[Step],
 
 def is_side_job(workflow: Dict[str, Any], job: Dict[str, Any]) -> bool:
     events = list(table(workflow, "on")) or strings(workflow.get("on"))
-    return text_of(job, "runs-on").lower().startswith(("windows", "macos")) or \
+    return any(label.lower().startswith(("windows", "macos")) for label in strings(job.get("runs-on"))) or \
         bool(events) and set(events).isdisjoint(ON_CHANGES)
 
 

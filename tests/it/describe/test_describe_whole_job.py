@@ -43,6 +43,7 @@ def variables(found: Any) -> dict[str, str]:
     (job("pip install six==1", "pytest tests/old"), False), (job("pip install six==1", "pytest -m e2e"), False),
     (job("pip install six==1", "pytest -m 'not e2e'"), True),
     (job("pip install six==1", "pytest", **{"runs-on": "windows-latest"}), False),
+    (job("pip install six==1", "pytest", **{"runs-on": ["self-hosted", "Windows"]}), False),
     (job("pip install six==1", "pytest", services={"db": {"image": "mysql:8"}}), False)])
 def test_the_main_job_gives_the_packages(tmp_path: Path, first: Any, is_main: bool) -> None:
     second = job("pip install six==2", "pytest")
