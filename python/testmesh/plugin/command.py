@@ -28,9 +28,15 @@ INTERACTIVE = {"usepdb": "--pdb", "trace": "--trace", "stepwise": "--stepwise", 
                "stepwise_reset": "--stepwise-reset", "looponfail": "--looponfail", "setuponly": "--setup-only",
                "setupplan": "--setup-plan"}
 UPDATE_PREFIXES = ("--snapshot-update", "--force-regen", "--regen-all", "--regen-from")  # these rewrite the checkout
-# The options of pytest-cov and pytest-xdist, which need not be installed here.
-TOLERATED = re.compile("|".join(("--(no-)?cov(-.+)?|-d|--(tx|maxschedchunk|(no-)?loadscope-reorder)", *XDIST_OPTIONS)))
+# The options of the plugins that need not be installed here.
+TOLERATED = {"pytest-cov": "--(no-)?cov(-.+)?",
+             "pytest-xdist": "|".join(("-d|--(tx|maxschedchunk|(no-)?loadscope-reorder)", *XDIST_OPTIONS))}
 OWN_NAMES = ("testmesh", "testmesh.plugin")
+
+
+def find_owner(option: str) -> str | None:
+    """Returns the tolerated plugin that declares an option."""
+    return next((plugin for plugin, options in TOLERATED.items() if re.fullmatch(options, option)), None)
 
 
 class Argument(NamedTuple):

@@ -206,7 +206,7 @@ class Remote:
         """The notes that depend on the finished report, whose `outcomes` are given by test."""
         notes = self.early.list_retractions(self.results.tests, outcomes) + self.journals.note_written_files()
         if self.reported and self.journals.can_replay:
-            condition = "" if self.command.is_mirror else " once plain pytest can import the tests"
+            condition = "" if self.command.is_mirror else " once this command works without --mesh"
             notes.append(f"to run the process of a failed test here, add --mesh-replay {self.evaluation.id}{condition}")
         return notes
 

@@ -21,7 +21,7 @@ import pytest
 from testmesh.plugin import checks, environ, groups, mode, namesakes, notices, request, verdict, write_line, xdist
 from testmesh.plugin.client import Node, NoNode, Refused
 from testmesh.plugin.collection_watch import CollectionWatch, withdraw_collection
-from testmesh.plugin.command import TOLERATED, Command
+from testmesh.plugin.command import Command, find_owner
 from testmesh.plugin.detect import Detect
 from testmesh.plugin.evaluation import SERVER_ERROR, MeshFault
 from testmesh.plugin.layout import find_top
@@ -118,9 +118,10 @@ class MeshRun:
         """Falls back if options are unknown here, and notes those that seem mistyped. After an earlier fallback it does
         nothing, since the plugin or conftest.py that declares them may not be loaded."""
         if names and self.collection_watch and not self.reason:
-            self.mistyped = [] if self.collection_watch.absent else [
-                name for name in names if not TOLERATED.fullmatch(name)]
-            self._fall_back(f"the option {names[0]} is unknown here")
+            self.mistyped = [] if self.collection_watch.absent else [name for name in names if not find_owner(name)]
+            owner = find_owner(names[0])
+            self._fall_back(f"{names[0]} needs {owner}, which is not loaded here" if owner else
+                            f"the option {names[0]} is unknown here")
 
     def _make_remote(self, ordering: Ordering) -> Remote:
         remote = Remote(self.config, self.node, self.command, ordering, self.summary)

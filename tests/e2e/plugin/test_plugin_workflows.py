@@ -76,7 +76,7 @@ def test_a_replay_has_the_same_tests_order_and_seeds(node: Node, caller: Caller,
     words = [f"--mesh={node.address}", f"--mesh-mode={mode}", "--mesh-dist=no", f"--mesh-env=KEY={SECRET}", *more]
     first = caller.run(tmp_path, *words)
     id = find(r"--mesh-replay (\S+)", first)
-    assert ("once plain pytest can import the tests" in first.stdout) == (mode == "detect")
+    assert ("once this command works without --mesh" in first.stdout) == (mode == "detect")
     write(tmp_path, {"test_0.py": "raise ImportError\n", "test_b.py": POLLUTED + "def test_new(): pass\n"})
     again = caller.run(tmp_path, *words, "--mesh-replay", id)
     assert find(r"E +ValueError: (.*)", again) == find(r"E +ValueError: (.*)", first)
