@@ -67,7 +67,7 @@ void namesakes_report(struct http_client *http, const json_t *document, bool is_
         buf_puts(&text, "warning: ");
         put_evaluation(with_criteria, &text);
         buf_puts(&text,
-                 " has the same name and criteria, which this one lacks; only `testmesh rerun` "
+                 " has the same name, and has criteria that this one lacks; only `testmesh rerun` "
                  "keeps criteria and points\n");
     }
     fputs(buf_str(&text), stderr);

@@ -145,7 +145,7 @@ def test_the_table_goes_out_and_comes_back(client: Client) -> None:
     assert "kept: Ana: 3; the total is 12.50" in client("export", "proof", "--into", "grades.csv", "--keep-marks")
 
     start_class(client, "proof")
-    assert "has the same name and criteria, which this one lacks" in client("export", "proof")
+    assert "has the same name, and has criteria that this one lacks" in client("export", "proof")
 
 
 def test_an_assignment_and_its_dry_runs(client: Client) -> None:
