@@ -1,6 +1,7 @@
 #include "node/prepare/command_job.h"
 
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 #include "runner/cache/cache_manifest.h"
 
 #include <string.h>
@@ -27,7 +28,22 @@ enum stage_result command_job_start(struct prepare_work *work, const struct comm
     return stage_start_job(work, &spec);
 }
 
-/* Returns `reason` followed by the last lines of the output; owned. */
+/* Returns the line that follows the last frame of a Python traceback in `text`, or NULL. */
+static const char *find_exception(const char *text)
+{
+    const char *found = NULL;
+    bool is_in_frame = false;
+    for (const char *line = text; *line; line += *line == '\n') {
+        if (is_in_frame && *line != ' ' && *line != '\n')
+            found = line;
+        is_in_frame = str_starts_with(line, "  File \"") || (is_in_frame && *line == ' ');
+        line += strcspn(line, "\n");
+    }
+    return found;
+}
+
+/* Returns `reason` followed by the last lines of the output; owned. An exception comes before its
+ * traceback, because tables show only the first line of a message. */
 static char *append_output_tail(const char *reason, const struct buf *output)
 {
     const char *text = buf_str(output), *end = text + output->len;
@@ -37,6 +53,10 @@ static char *append_output_tail(const char *reason, const struct buf *output)
         const char *line = memchr(end - TAIL_BYTES, '\n', TAIL_BYTES);
         text = line ? line + 1 : end - TAIL_BYTES;
     }
+    const char *exception = find_exception(text);
+    if (exception)
+        return mem_printf("%s: %.*s\n%.*s", reason, (int)(end - exception), exception,
+                          (int)(exception - 1 - text), text);
     return mem_printf("%s%s%.*s", reason, end > text ? ": " : "", (int)(end - text), text);
 }
 

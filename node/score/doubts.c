@@ -165,9 +165,12 @@ static const char *why_no_worth(const struct doubts *self, bool has_tests)
         return "no test is worth any points, apart from extra credit";
     if (self->weights->function_count > 0)
         return "every test of the instructor's is skipped";
-    return is_nothing_set_up(self->summary)
+    if (!is_nothing_set_up(self->summary))
+        return "the instructor's files have no test that pytest can run";
+    return self->summary->project_count > 0 || self->summary->control_count > DOC_CONTROL_SOLUTION
                ? "the tests could not be set up for any project"
-               : "the instructor's files have no test that pytest can run";
+               : "the tests could not be set up for an empty project. If the set-up needs a "
+                 "student's files, name a solution";
 }
 
 static void check_worth(struct doubts *self)

@@ -50,7 +50,8 @@ static void put_verdict(struct json_out *out, const struct weights *weights)
     } else if (summary->withheld) {
         problems[count++] = summary->withheld;
     } else {
-        if (empty->outcome == OUTCOME_SETUP_FAILED)
+        /* A set-up may need a student's files. If the solution's had failed, it would withhold. */
+        if (empty->outcome == OUTCOME_SETUP_FAILED && !solution)
             problems[count++] = "The tests cannot be set up.";
         if (summary_has_full_marks(empty))
             problems[count++] =

@@ -3,14 +3,16 @@ from __future__ import annotations
 
 import json
 import shutil
+import subprocess
 from pathlib import Path
 from typing import Any
 
 import pytest
 import zips
+from formats import write
 from gate import Gate
 from mesh import Mesh
-from node import Node
+from node import PROGRAM, Node
 
 PASSES = "def test_a():\n    pass\n"
 SECRET = "correct-horse-battery"
@@ -65,6 +67,34 @@ def test_a_failure_is_an_error_with_the_output_and_without_secrets(node: Node) -
     assert counts(row) == (0, 0), row
     assert "ended with status 3" in row["message"] and row["message"].endswith("1000\n*** unset")
     assert row["log"].startswith("1\n2\n") and SECRET not in str(row)
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize("depth", [0, 30])
+def test_the_message_of_a_traceback_begins_with_its_exception(node: Node, depth: int) -> None:
+    calls = "".join(f"def f{number}():\n    f{number + 1}()\n" for number in range(depth))
+    script = calls + f"def f{depth}():\n    raise ValueError('bad\\nmodels')\nf0()\n"
+    message = run(node, {"test_a.py": PASSES, "build.py": script}, setup="python build.py")["message"]
+    assert message.startswith("the set-up command `python build.py` ended with status 1: ValueError: bad\nmodels\n")
+    assert f'build.py", line {2 * depth + 2}' in message
+
+
+@pytest.mark.ci
+def test_a_solution_checks_a_command_that_needs_the_students_files(node: Node, tmp_path: Path) -> None:
+    write(tmp_path, {"tests/testmesh.ini": "setup = python build.py", "tests/test_a.py": "import made\n" + PASSES,
+                     "good/build.py": "open('made.py', 'w')", "broken/build.py": "exit(1)"})
+
+    def check(*words: str) -> tuple[int, str]:
+        done = subprocess.run([PROGRAM, "check", "--node", node.address, "tests", *words], cwd=tmp_path, text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=300, check=False)
+        return done.returncode, " ".join(done.stdout.split())
+
+    code, said = check("--solution", "good")
+    assert code == 0 and "could not be checked on an empty project" in said, said
+    code, said = check("--solution", "broken")
+    assert code != 0 and "name a solution" not in said, said
+    code, said = check()
+    assert code != 0 and "If the set-up needs a student's files, name a solution." in said, said
 
 
 @pytest.mark.ci
