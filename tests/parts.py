@@ -9,7 +9,8 @@ WHOLE = {"layers": "c", "unit": "c", "it": "c", "fuzz": "fuzz", "sim": "sim", "p
          "e2e-tsan": "threads"}
 # Files that build a program of their own or start a whole system, by the name between `test_` and `.py`.
 SYSTEMS = {"docker": "docker", "kubernetes": "kubernetes", "slurm": "servers", "server": "servers",
-           "other_debian": "debian", "built_packages": "packages", "new_libraries": "libraries", "wine": "windows"}
+           "other_debian": "debian", "plain_container": "debian", "built_packages": "packages",
+           "new_libraries": "libraries", "wine": "windows"}
 # Each folder of the end-to-end tests is a part.
 E2E = Path(__file__).parent / "e2e"
 FOLDERS = sorted({path.parent.name for path in E2E.glob("*/test_*.py")})

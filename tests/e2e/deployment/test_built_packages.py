@@ -1,5 +1,6 @@
 """What `./boot.sh package` builds. Only with --full: it compiles the program twice."""
 
+import json
 import os
 import pathlib
 import re
@@ -9,6 +10,7 @@ import sys
 import tarfile
 import zipfile
 
+import container
 import pytest
 from node import PROGRAM, ROOT, SANITIZED, UID_BASE, environment
 
@@ -37,6 +39,33 @@ def test_lintian_finds_no_error(built: dict[str, pathlib.Path]) -> None:
     if not shutil.which("lintian"):
         pytest.skip("lintian is not installed")
     run("lintian", "--fail-on", "error", built["deb"])
+
+
+def test_the_installed_deb_grades_the_examples(built: dict[str, pathlib.Path],
+                                               tmp_path_factory: pytest.TempPathFactory) -> None:
+    """With only its declared dependencies, so with pip. The container has no systemd: we run the unit's command."""
+    if "VERSION_CODENAME=bookworm" not in pathlib.Path("/etc/os-release").read_text():
+        pytest.skip("the package is for this machine's release, and the container has Debian 12")
+    sandbox = (f"seccomp={ROOT}/deploy/seccomp/testmesh.json", "apparmor=unconfined", "systempaths=unconfined")
+    with container.fresh(tmp_path_factory, *(f"--security-opt={option}" for option in sandbox)) as debian:
+        debian.put(built["deb"], "/tmp/testmesh.deb")
+        debian.put(pathlib.Path(ROOT, "examples"), "/srv/examples")
+        debian.run("apt-get update; apt-get install -y --no-install-recommends /tmp/testmesh.deb curl;"
+                   "install -d -m 0700 -o testmesh -g testmesh /var/lib/testmesh")
+        (command,) = re.findall(r"^ExecStart=(.*)", debian.run("cat $(dpkg -L testmesh | grep '[.]service$')"), re.M)
+        debian.start(f"cd /var/lib/testmesh; echo $$ >/tmp/pid; exec {command}", user="testmesh")
+        debian.run("curl --fail --retry 8 --retry-connrefused http://127.0.0.1:5001/readyz")
+
+        expected = json.loads(pathlib.Path(ROOT, "examples/expected.json").read_text())["projects"]
+        said = debian.run(f"cd /srv/examples; testmesh run --node 127.0.0.1:5001 {' '.join(expected)} || test $? = 1",
+                          user="nobody")
+        assert "no sandbox" not in said, said
+        for name, row in expected.items():
+            assert re.search(rf"^{name} .* {row['mark']:.2f} ", said, re.M), said
+
+        debian.run("kill $(cat /tmp/pid); timeout 90 tail --pid $(cat /tmp/pid) -f /dev/null")
+        debian.run("apt-get purge -y testmesh")
+        assert debian.run("ls -d /etc/testmesh /var/lib/testmesh /usr/bin/testmesh 2>/dev/null || true") == ""
 
 
 def test_zsh_looks_where_the_completion_is(built: dict[str, pathlib.Path]) -> None:
