@@ -256,7 +256,7 @@ export async function marking(main, id) {
       if (text !== undefined || !isStored(student, { ...one, text: one.control.value }))
         one.control.value = text ?? storedText(student, one);
       const row = student.criteria.find(({ name }) => name === one.name);
-      fill(one.note, row.at && author(row));
+      fill(one.note, row?.at && author(row));
     }
     drawProgress();
   }

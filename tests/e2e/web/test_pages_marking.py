@@ -183,11 +183,13 @@ def test_a_criterion_or_the_work_vanishes_while_one_types(chromium: Browser, gua
     ivo = course.students()["Ivo"]["id"]
     assert course.ask("PUT", f"/assignments/{course.id}/students/{ivo}", {"discard": 1}).status == 200
     page.get_by_text("This student has no work to mark any more.").wait_for()
-    type_keys(page, "\n")
+    more = [*renamed, {"name": "proof", "max": 2}]
+    assert course.ask("PUT", f"/evaluation/{course.id}/criteria", {"criteria": more}).status == 200
+    page.get_by_label("proof, out of 2").press("Enter")
     page.get_by_text("Not saved: the student has no work").wait_for()
     page.locator(".tools select").select_option(label="Rui")
     page.get_by_text("is gone: Ivo (layout)").wait_for()
-    assert "not saved" not in page.locator(".tools").inner_text() and given(course, "Rui") == [(None, None)] * 2
+    assert "not saved" not in page.locator(".tools").inner_text() and given(course, "Rui") == [(None, None)] * 3
 
     page.goto(f"http://{guarded.address}/assignment/{course.id}")
     page.get_by_role("link", name="Ana").click()
