@@ -28,22 +28,20 @@ enum stage_result command_job_start(struct prepare_work *work, const struct comm
     return stage_start_job(work, &spec);
 }
 
-/* Returns the line that follows the last frame of a Python traceback in `text`, or NULL. */
-static const char *find_exception(const char *text)
+/* Returns the last line of the text if it is the exception of a Python traceback, or else NULL. */
+static const char *find_exception(const char *text, const char *end)
 {
-    const char *found = NULL;
-    bool is_in_frame = false;
-    for (const char *line = text; *line; line += *line == '\n') {
-        if (is_in_frame && *line != ' ' && *line != '\n')
-            found = line;
-        is_in_frame = str_starts_with(line, "  File \"") || (is_in_frame && *line == ' ');
-        line += strcspn(line, "\n");
+    bool is_after_frame = false;
+    for (const char *line = text; line < end; line += strcspn(line, "\n") + 1) {
+        if (is_after_frame && *line != ' ' && line + strcspn(line, "\n") == end)
+            return line;
+        is_after_frame = str_starts_with(line, "  File \"") || (is_after_frame && *line == ' ');
     }
-    return found;
+    return NULL;
 }
 
-/* Returns `reason` followed by the last lines of the output; owned. An exception comes before its
- * traceback, because tables show only the first line of a message. */
+/* Returns `reason` followed by the last lines of the output; owned. A final exception comes before
+ * its traceback, because tables show only the first line of a message. */
 static char *append_output_tail(const char *reason, const struct buf *output)
 {
     const char *text = buf_str(output), *end = text + output->len;
@@ -53,7 +51,7 @@ static char *append_output_tail(const char *reason, const struct buf *output)
         const char *line = memchr(end - TAIL_BYTES, '\n', TAIL_BYTES);
         text = line ? line + 1 : end - TAIL_BYTES;
     }
-    const char *exception = find_exception(text);
+    const char *exception = find_exception(text, end);
     if (exception)
         return mem_printf("%s: %.*s\n%.*s", reason, (int)(end - exception), exception,
                           (int)(exception - 1 - text), text);

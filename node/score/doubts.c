@@ -167,10 +167,12 @@ static const char *why_no_worth(const struct doubts *self, bool has_tests)
         return "every test of the instructor's is skipped";
     if (!is_nothing_set_up(self->summary))
         return "the instructor's files have no test that pytest can run";
-    return self->summary->project_count > 0 || self->summary->control_count > DOC_CONTROL_SOLUTION
-               ? "the tests could not be set up for any project"
-               : "the tests could not be set up for an empty project. If the set-up needs a "
-                 "student's files, name a solution";
+    bool is_empty_alone = self->summary->project_count + self->summary->control_count == 1;
+    if (is_empty_alone &&
+        summary_lacks_setup_file(summary_control(self->summary, DOC_CONTROL_EMPTY)))
+        return "the tests could not be set up for an empty project. If the set-up needs a "
+               "student's files, name a solution";
+    return "the tests could not be set up for any project";
 }
 
 static void check_worth(struct doubts *self)

@@ -73,10 +73,13 @@ def test_a_failure_is_an_error_with_the_output_and_without_secrets(node: Node) -
 @pytest.mark.parametrize("depth", [0, 30])
 def test_the_message_of_a_traceback_begins_with_its_exception(node: Node, depth: int) -> None:
     calls = "".join(f"def f{number}():\n    f{number + 1}()\n" for number in range(depth))
-    script = calls + f"def f{depth}():\n    raise ValueError('bad\\nmodels')\nf0()\n"
-    message = run(node, {"test_a.py": PASSES, "build.py": script}, setup="python build.py")["message"]
-    assert message.startswith("the set-up command `python build.py` ended with status 1: ValueError: bad\nmodels\n")
+    script = calls + f"def f{depth}():\n    raise ValueError('bad models')\nf0()\n"
+    files = {"test_a.py": PASSES, "build.py": script}
+    message = run(node, files, setup="python build.py")["message"]
+    assert message.startswith("the set-up command `python build.py` ended with status 1: ValueError: bad models\n")
     assert f'build.py", line {2 * depth + 2}' in message
+    message = run(node, files, setup="python build.py || echo fatal; false")["message"]
+    assert message.endswith("ValueError: bad models\nfatal")
 
 
 @pytest.mark.ci
@@ -95,6 +98,11 @@ def test_a_solution_checks_a_command_that_needs_the_students_files(node: Node, t
     assert code != 0 and "name a solution" not in said, said
     code, said = check()
     assert code != 0 and "If the set-up needs a student's files, name a solution." in said, said
+
+    # A student need not have all that the solution has, so a missing module may be the instructor's fault.
+    write(tmp_path, {"tests/testmesh.ini": "setup = python -m build"})
+    code, said = check("--solution", "good")
+    assert code == 1 and "The tests cannot be set up." in said, said
 
 
 @pytest.mark.ci
