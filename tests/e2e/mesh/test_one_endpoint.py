@@ -138,8 +138,9 @@ def test_a_stopping_node_ends_waits_and_finishes_uploads(mesh: Mesh) -> None:
     events = node.connection(HANG_S)
     events.request("GET", f"/evaluation/{held}/events", headers={"Authorization": f"Bearer {STAFF}"})
     stream = events.getresponse()
+    assert stream.readline() == b"event: state\n"  # it follows the headers, and a stop does not wait for it
     node.process.send_signal(signal.SIGTERM)
-    assert b'"status":"running"' in waiting.getresponse().read() and b"event: " in stream.read()
+    assert b'"status":"running"' in waiting.getresponse().read() and b"data: " in stream.read()
 
     def is_closed() -> bool:
         try:
