@@ -158,6 +158,22 @@ static bool takes_no_lead(const struct own *self, const struct doc *doc)
     return self->is_leaving && !relist_may_lead(self, doc);
 }
 
+/* A node that has run a module shows its result once the leader has confirmed it, which may be
+ * before any other replica has it. If that leader is gone, the module would run again and get
+ * another result. Half of the reads stay free for the replicas of other evaluations. */
+static void read_from_others(struct own *self, struct eval *eval, const struct doc *doc)
+{
+    uint64_t owner = eval_top(eval, doc).owner;
+    if (owner == self->self || peers_reachable(self, owner))
+        return;
+    for (size_t i = 0; i < self->peer_count && self->read_count < READS_MAX / 2; i++) {
+        uint64_t peer = self->peers[i]->id;
+        if (peers_reachable(self, peer) && fence_index(doc->fence, peer) < 0)
+            eval->reads += reads_begin(
+                self, &(struct read){.purpose = READ_CLAIM, .id = eval->id, .peer = peer});
+    }
+}
+
 static void begin(struct own *self, struct eval *eval, const struct doc *doc)
 {
     self->stats.claims++;
@@ -171,6 +187,8 @@ static void begin(struct own *self, struct eval *eval, const struct doc *doc)
         eval->reads +=
             reads_begin(self, &(struct read){.purpose = READ_CLAIM, .id = eval->id, .peer = rep});
     }
+    if (!OWN_BREAKS(self, OWN_NO_PREREAD_NO_GRACE))
+        read_from_others(self, eval, doc);
     if (eval->reads == 0)
         mint(self, eval, doc);
 }

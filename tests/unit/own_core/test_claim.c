@@ -35,6 +35,25 @@ static void claiming_without_asking_is_noticed(void **unused)
     assert_true(claims_over_the_living(OWN_NO_PREREAD_NO_GRACE));
 }
 
+/* D is no replica. It may have shown a result that only A had confirmed. */
+static void who_follows_the_dead_asks_the_other_nodes_too(void **unused)
+{
+    (void)unused;
+    on_disk(one, 1, A, 1);
+    start_with_peers(B, OWN_SOUND);
+    member(one, D, 1, OWN_ALIVE);
+    synced(one, C);
+    pass(one, 4000);
+    member(one, A, 1, OWN_DEAD);
+    pass(one, 300);
+    says_doc(one, C, &(struct delta){.id = ID});
+    assert_int_equal(one->append_count, 0);
+    assert_non_null(sent_to(one, D, WIRE_READ));
+    pass(one, 1000); /* its silence only delays the claim */
+    all_durable(one);
+    assert_int_equal(the_doc(one)->fence->ballot.epoch, 2);
+}
+
 static bool claims_right_after_boot(enum own_mutation mutation)
 {
     on_disk(one, 1, A, 1);
@@ -329,6 +348,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         STORY(who_would_claim_asks_the_replicas_first),
         STORY(claiming_without_asking_is_noticed),
+        STORY(who_follows_the_dead_asks_the_other_nodes_too),
         STORY(who_just_came_learns_before_he_claims),
         STORY(claiming_right_after_boot_is_noticed),
         STORY(a_claim_is_sent_until_it_is_answered),
