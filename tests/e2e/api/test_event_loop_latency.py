@@ -50,6 +50,8 @@ def test_no_answer_about_a_large_run_holds_the_loop(own_node: Node) -> None:
     id = own_node.submit(large_run())
     own_node.wait_done(id)
     start = f"/evaluation/{id}"
+    criteria = b'{"criteria": [{"name": "tests", "max": 10}, {"name": "style", "max": 4}]}'  # points.csv needs them
+    assert own_node.request("PUT", start + "/criteria", criteria, {"Content-Type": "application/json"}).status == 200
     described = own_node.get_json("/openapi.json")["paths"]
     paths = [path.format(id=id) + "?project=p07&failures=1" for path, methods in described.items()
              if path.startswith("/evaluation/{id}") and path.count("{") == 1 and "get" in methods]
