@@ -14,8 +14,8 @@ pytestmark = [pytest.mark.soak, pytest.mark.skipif(SANITIZED, reason="builds its
 def test_both_commands_work_without_a_sandbox(tmp_path: Path, tmp_path_factory: pytest.TempPathFactory) -> None:
     shutil.copytree(ROOT, tmp_path / "clone", symlinks=True,
                     ignore=shutil.ignore_patterns("build", ".testmesh", "__pycache__"))
-    with container.fresh(tmp_path_factory, "--workdir=/root", "--env=TESTMESH_PYTHON_VERSIONS=none") as debian:
-        debian.put(tmp_path / "clone", "/root/testmesh")
+    with container.fresh(tmp_path_factory, "--workdir=/srv", "--env=TESTMESH_PYTHON_VERSIONS=none") as debian:
+        debian.put(tmp_path / "clone", "/srv/testmesh")
         said = debian.run("cd testmesh; ./boot.sh")
         print(said)
         assert "warning: there is no sandbox" in said
