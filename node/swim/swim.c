@@ -198,8 +198,12 @@ static void on_self(struct swim *self, const struct wire_member *member)
     struct wire_member record = *member;
     if (!wire_addr_is_set(&record.addr))
         record.addr = self->me->record.addr;
-    if (!swim_leaving(self) && table_set_attributes(self->me, &record))
-        merge_bump(self);
+    bool begins_to_drain = record.flags & ~self->me->record.flags & WIRE_FLAG_DRAINING;
+    if (swim_leaving(self) || !table_set_attributes(self->me, &record))
+        return;
+    merge_bump(self);
+    if (begins_to_drain) /* Peers that stop together with us may leave before the next round. */
+        self->gossip_ms = self->now_ms;
 }
 
 static void on_news(struct swim *self, const struct wire_msg *msg)

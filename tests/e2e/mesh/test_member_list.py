@@ -6,6 +6,7 @@ import re
 import shutil
 import subprocess
 import sys
+from http.client import HTTPConnection
 from pathlib import Path
 
 import pytest
@@ -72,12 +73,24 @@ def test_the_node_that_stops_last_remembers_its_mesh(tmp_path: Path) -> None:
         wait_without_warnings(mesh)
 
 
+def begin_upload(node: Node) -> HTTPConnection:
+    """A stopping node does not leave its mesh before this connection is closed."""
+    connection = node.connection(HANG_S)
+    connection.request("POST", "/evaluation", headers={"Authorization": f"Bearer {STAFF}", "Expect": "100-continue",
+                                                       "Content-Type": "application/zip", "Content-Length": "1000"})
+    assert connection.sock.recv(100).startswith(b"HTTP/1.1 100 ")
+    return connection
+
+
 def test_a_mesh_that_stops_at_once_can_start_smaller(tmp_path: Path) -> None:
+    """All nodes are stopping before the first one leaves. Those that start again left first, and saw no other leave."""
     with mesh_with_tokens(tmp_path, 4) as mesh:
-        mesh.start()
+        uploads = [begin_upload(node) for node in mesh.start().nodes]
         for node in mesh.nodes:
             node.process.terminate()
-        for node in mesh.nodes:
+        mesh.wait(lambda: all("node_drained" in node.tail() for node in mesh.nodes), "all nodes are stopping", HANG_S)
+        for node, connection in zip(mesh.nodes, uploads, strict=True):
+            connection.close()
             node.process.wait(HANG_S)
         wait_without_warnings(mesh.start(mesh[0], mesh[1]))
 

@@ -543,6 +543,19 @@ static void a_change_of_ourselves_is_a_new_version(void **unused)
     assert_int_equal(find_said(WIRE_ALIVE, 1)->ver, 1);
 }
 
+static void draining_does_not_wait_for_the_next_round(void **unused)
+{
+    (void)unused;
+    given_members(3);
+    struct wire_member self = record_of(0, 0, 0);
+    self.flags = WIRE_FLAG_SICK;
+    step((struct swim_event){.kind = SWIM_SELF, .member = &self}); /* begins a round */
+    forget();
+    self.flags |= WIRE_FLAG_DRAINING;
+    step((struct swim_event){.kind = SWIM_SELF, .member = &self});
+    assert_true(count_said(WIRE_ALIVE, 0) > 0);
+}
+
 static void other_versions_are_shown_as_such(void **unused)
 {
     (void)unused;
@@ -676,6 +689,7 @@ int main(void)
         row(of_two_equal_copies_one_ends),
         row(generations_have_an_end),
         row(a_change_of_ourselves_is_a_new_version),
+        row(draining_does_not_wait_for_the_next_round),
         row(other_versions_are_shown_as_such),
         row(other_versions_hear_no_news_and_tell_none),
         row(members_are_in_the_order_of_their_ids),
