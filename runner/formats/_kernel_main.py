@@ -12,7 +12,7 @@ import signal
 import sys
 import traceback
 from importlib.machinery import SourceFileLoader
-from types import SimpleNamespace
+from types import CoroutineType, SimpleNamespace
 from typing import Any, Iterator
 
 from . import _cells, _generators
@@ -37,6 +37,7 @@ class Hooks:
         self.stdout = sys.stdout
         self.request: Any = None
         self.place = ""
+        self.refused: list[Any] = []  # coroutines that are kept alive
         self.running = contextlib.ExitStack()
         self.scopes = _generators.Scopes(seed)
         # A seed in any cell counts as the instructor's: exercises often tell students to set it.
@@ -110,7 +111,15 @@ class Hooks:
     def _show_error(self, kind: type, error: Any, lines: list[str]) -> None:
         if isinstance(error, BaseException):
             lines = [_cells.format_error(error, self.root, self.place)]
+            self._keep_refused_coroutines(error)
         self.show(kind, error, lines)
+
+    def _keep_refused_coroutines(self, error: BaseException) -> None:
+        """`asyncio.run(main())` fails in a kernel. If its coroutine became garbage, Python would warn in whichever cell
+        the collector runs next, and a test cell that warns earns nothing."""
+        for frame, _ in traceback.walk_tb(error.__traceback__):
+            if frame.f_globals.get("__package__") == "asyncio":
+                self.refused += [value for value in frame.f_locals.values() if type(value) is CoroutineType]
 
 
 def main(root: str, seed: int, seeds_faker: bool) -> None:

@@ -132,7 +132,8 @@ def for_gradescope(seed: int) -> GeneratedClass:
 CELL_HABITS = {
     "clear": ("%clear", ""),
     "input": ("try:\n    input()\nexcept NotImplementedError:\n    pass", ""),
-    "second-loop": ("import asyncio\nasyncio.run(asyncio.sleep(0))", ""),
+    # An open coroutine would warn when it is collected, so nbgrader's points would be random.
+    "second-loop": ("import asyncio\nstep = asyncio.sleep(0)\ntry: asyncio.run(step)\nfinally: step.close()", ""),
     "task": ("import asyncio\ntask = asyncio.create_task(asyncio.sleep(0))", ""),
     "await": ("import asyncio\nawait asyncio.sleep(0)", ""),
     "kernel": ("get_ipython().kernel", ""),

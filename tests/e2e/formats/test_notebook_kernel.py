@@ -80,6 +80,15 @@ def test_a_cell_with_await_is_interrupted(node: Node) -> None:
     assert document["projects"]["ana"]["nota"] == 10
 
 
+@pytest.mark.parametrize("run", ["asyncio.run", "asyncio.get_event_loop().run_until_complete"])
+def test_a_refused_coroutine_costs_no_later_cell_its_points(node: Node, run: str) -> None:
+    """The second error frees the first. Python may then collect garbage in any cell."""
+    files = {"hw.ipynb": notebook(code(f"import asyncio, gc\n{run}(asyncio.sleep(0))"), graded("wrong", "assert 0", 1),
+                                  graded("right", "freed = gc.collect()", 1))}
+    failed = messages(node, evaluate(node, {"ana": files}, files)["id"], "ana")
+    assert list(failed) == ["wrong"], failed
+
+
 def test_each_case_of_otter_has_the_time_limit(node: Node) -> None:
     test = ipynb.ok_test("q1", {"code": ">>> time.sleep(99)"}, *[{"code": ">>> time.sleep(0.4)"}] * 3, points=4)
     student = notebook(code("import otter, time\notter.Notebook().check('q1')"))
