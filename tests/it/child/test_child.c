@@ -20,6 +20,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -410,6 +411,15 @@ static void a_tree_is_measured_without_lists_of_children(void **unused)
     tree_has_lists = true;
 }
 
+/* The thread of pss_start() outlives its result. If it holds a lock of AddressSanitizer's allocator
+ * during fork(), the child can never allocate. */
+static void await_other_threads(void)
+{
+    struct stat tasks; /* A folder has two links, and one for each subfolder. */
+    while (stat("/proc/self/task", &tasks) == 0 && tasks.st_nlink > 3)
+        usleep(1000);
+}
+
 static void *have_a_child(void *gate)
 {
     pid_t pid = fork();
@@ -430,6 +440,7 @@ static void a_child_of_any_thread_counts(void **unused)
     pid_t pid;
     pthread_t thread;
     assert_int_equal(pipe(gate), 0);
+    await_other_threads();
     pid_t parent = fork();
     if (parent == 0) {
         pthread_create(&thread, NULL, have_a_child, gate);
