@@ -20,7 +20,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
-#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -415,8 +414,8 @@ static void a_tree_is_measured_without_lists_of_children(void **unused)
  * during fork(), the child can never allocate. */
 static void await_other_threads(void)
 {
-    struct stat tasks; /* A folder has two links, and one for each subfolder. */
-    while (stat("/proc/self/task", &tasks) == 0 && tasks.st_nlink > 3)
+    struct tree_usage usage;
+    while (tree_measure(getpid(), &usage) > 0 && usage.thread_count > usage.process_count)
         usleep(1000);
 }
 
