@@ -82,7 +82,7 @@ def test_a_cell_with_await_is_interrupted(node: Node) -> None:
 
 @pytest.mark.parametrize("run", ["asyncio.run", "asyncio.get_event_loop().run_until_complete"])
 def test_a_refused_coroutine_costs_no_later_cell_its_points(node: Node, run: str) -> None:
-    """The second error frees the first. Python may then collect garbage in any cell."""
+    """The failed assertion releases the traceback with the coroutine. gc.collect() stands for the automatic one."""
     files = {"hw.ipynb": notebook(code(f"import asyncio, gc\n{run}(asyncio.sleep(0))"), graded("wrong", "assert 0", 1),
                                   graded("right", "freed = gc.collect()", 1))}
     failed = messages(node, evaluate(node, {"ana": files}, files)["id"], "ana")

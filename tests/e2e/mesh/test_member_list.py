@@ -74,7 +74,7 @@ def test_the_node_that_stops_last_remembers_its_mesh(tmp_path: Path) -> None:
 
 
 def begin_upload(node: Node) -> HTTPConnection:
-    """A stopping node does not leave its mesh before this connection is closed."""
+    """Returns the connection of an unfinished upload, which keeps a stopping node in its mesh until it is closed."""
     connection = node.connection(HANG_S)
     connection.request("POST", "/evaluation", headers={"Authorization": f"Bearer {STAFF}", "Expect": "100-continue",
                                                        "Content-Type": "application/zip", "Content-Length": "1000"})
@@ -83,7 +83,7 @@ def begin_upload(node: Node) -> HTTPConnection:
 
 
 def test_a_mesh_that_stops_at_once_can_start_smaller(tmp_path: Path) -> None:
-    """All nodes are stopping before the first one leaves. Those that start again left first, and saw no other leave."""
+    """Nodes 0 and 1 leave while nodes 2 and 3 are still draining, and must remember both as stopped, not dead."""
     with mesh_with_tokens(tmp_path, 4) as mesh:
         uploads = [begin_upload(node) for node in mesh.start().nodes]
         for node in mesh.nodes:
