@@ -3,7 +3,7 @@
 #define NODE_RELEASE_H
 
 /* Returns static lines: the version, the data format, the protocol versions and, if the build knows
- * it, the commit. Scripts read the first line, "testmesh 0.8.0". */
+ * it, the commit. Scripts read the first line, "testmesh 0.9.0". */
 const char *release_describe(void);
 
 #endif

@@ -17,9 +17,10 @@ V0_4 = "8458bf612c4f212807411268d1d3d22f9c54ab9f"
 V0_5 = "18eea87a59ab79d28971dff21e162d1cfe1c4a2d"
 V0_6 = "08d29051de5541a83ae9114fc9d5d24f9c823ca6"
 V0_7 = "a80c1d1f6d9f09056702a1c7e6e508a77eea2a84"
+V0_8 = "a741bab5b16d653461b901041ed26730d9ecc430"
 ALL = [COMMIT, PREVIOUS, ASSIGNMENTS, RECIPES, LATEST, V0_4, V0_5, V0_6, V0_7]  # of the data formats 1, 2, …
 IN_CI = ALL[-1]  # the older programs run only with --full, apart from one test of the first
-BUILT_IN_CI = [COMMIT, IN_CI]
+BUILT_IN_CI = [COMMIT, IN_CI, V0_8]
 FOLDER = os.path.join(ROOT, "build", "released")
 BUILD_S = 600
 
