@@ -701,8 +701,8 @@ static inline bool doc_own_tests_have(const struct doc_req *req, enum rule rule)
  * for an instructor's tests nor for `pytest --mesh`. */
 static inline bool doc_installs_as_author(const struct doc_req *req)
 {
-    return rules_apply(req, RULE_AS_AUTHOR) && !req->options.has_own_command &&
-           !req->options.is_mirror && !doc_has_given_tests(req);
+    return !req->search && !req->options.has_own_command && !req->options.is_mirror &&
+           !doc_has_given_tests(req);
 }
 
 /* The first version of the protocol that knows all keys of a document with this request. */

@@ -183,22 +183,20 @@ struct rules rules_choose(enum rules_occasion occasion, struct rules offered, st
     return self;
 }
 
-void rules_store(struct rules self, struct doc_req *req)
+void rules_store(struct doc_req *req)
 {
-    req->switches = (struct request_switches){.rules = self.switches[SWITCH_RULES],
-                                              .version = self.switches[SWITCH_VERSION],
-                                              .is_lasting = self.switches[SWITCH_LASTING]};
+    req->switches =
+        (struct request_switches){.rules = req->search ? 0 : 8, .version = 11, .is_lasting = true};
 }
 
-void rules_store_in_tests(struct rules self, uint64_t seed, struct doc_grading *grading)
+void rules_store_in_tests(uint64_t seed, struct doc_grading *grading)
 {
-    if (grading->module_count == 0)
-        self = RULES_NONE;
-    grading->switches =
-        (struct grading_switches){.seed = seed,
-                                  .rules = self.switches[SWITCH_MARKING],
-                                  .has_evidence = self.switches[SWITCH_EVIDENCE],
-                                  .solution_decides = self.switches[SWITCH_SOLUTION],
-                                  .has_file_rules = self.switches[SWITCH_FILES],
-                                  .generation = self.switches[SWITCH_TESTS]};
+    grading->switches = (struct grading_switches){.seed = seed};
+    if (grading->module_count > 0)
+        grading->switches = (struct grading_switches){.seed = seed,
+                                                      .rules = RULES_MARKING,
+                                                      .has_evidence = true,
+                                                      .solution_decides = true,
+                                                      .has_file_rules = true,
+                                                      .generation = 3};
 }

@@ -56,14 +56,7 @@ struct grading_switches {
     uint32_t generation;
 };
 
-/* The highest value of SWITCH_MARKING, as a constant: a union has the size of its largest member.
- */
-union rules_markings {
-#define RULE(name, release, which, value, ...)                                                     \
-    char of_##name[SWITCH_##which == SWITCH_MARKING ? (value) : 1];
-#include "node/doc/rules.tbl"
-};
-#define RULES_MARKING_MAX sizeof(union rules_markings)
+#define RULES_MARKING 1 /* the highest value of SWITCH_MARKING */
 
 /* A set of rules, passed by value. */
 struct rules {
@@ -131,10 +124,9 @@ enum rules_occasion {
 struct rules rules_choose(enum rules_occasion occasion, struct rules offered, struct rules earlier);
 
 /* Sets the switches of a new request, except those of its tests. */
-void rules_store(struct rules self, struct doc_req *req);
+void rules_store(struct doc_req *req);
 
-/* Sets the switches of new tests. The rules of SWITCH_SEED apply unless `seed` is 0, and the others
- * only if `grading` has modules. */
-void rules_store_in_tests(struct rules self, uint64_t seed, struct doc_grading *grading);
+/* Sets the switches of new tests. Without modules, they get only the seed. */
+void rules_store_in_tests(uint64_t seed, struct doc_grading *grading);
 
 #endif

@@ -78,20 +78,6 @@ static void check_grading(void *self, struct take *in)
             take_refuse(in, "modules", "is out of order");
 }
 
-/* A request without a seed may reach nodes of earlier releases. They would drop the keys that point
- * into testmesh.ini and compute another digest, so the copy must not have these keys. */
-static void finish_grading(void *self)
-{
-    struct doc_grading *grading = self;
-    if (rules_apply_to_tests(grading, RULE_CONTROL_RUNS))
-        return;
-    grading->settings_path = NULL;
-    for (size_t i = 0; i < grading->point_count; i++)
-        ((struct doc_points *)grading->points)[i].line = 0;
-    for (size_t i = 0; i < grading->hidden_count; i++)
-        ((struct doc_hidden *)grading->hidden)[i].line = 0;
-}
-
 #define FIELD_STRUCT struct doc_grading
 static const struct field doc_grading_rows[] = {
     {"modules", FIELD_TEXTS(modules, module_count, DOC_GIVEN_MAX), .flags = FIELD_ASSERTED},
@@ -113,7 +99,7 @@ static const struct field doc_grading_rows[] = {
     {FIELD_CUSTOM(.write = write_runs, .read = read_runs, .copy = copy_runs)},
     {"formats", FIELD_TEXTS(formats, format_count, DOC_FORMATS_MAX)},
     {"placement", FIELD_TEXT(placement, DOC_PLACEMENT_MAX)},
-    {"rules", FIELD_UINT(switches.rules, RULES_MARKING_MAX)},
+    {"rules", FIELD_UINT(switches.rules, RULES_MARKING)},
     {"own_plugins", FIELD_BOOL(loads_own_plugins)},
     {"trusts_tests", FIELD_BOOL(trusts_tests)},
     {"evidence", FIELD_BOOL(switches.has_evidence)},
@@ -125,5 +111,5 @@ static const struct field doc_grading_rows[] = {
     {"generation", FIELD_UINT(switches.generation, UINT32_MAX)},
     {"timeout_chosen", FIELD_BOOL(is_timeout_chosen)},
 };
-FIELD_TABLE(doc_grading, .after_read = check_grading, .after_copy = finish_grading);
+FIELD_TABLE(doc_grading, .after_read = check_grading);
 #undef FIELD_STRUCT

@@ -140,21 +140,11 @@ static void check_request(void *self, struct take *in)
         take_refuse(in, "controls", "exceeds the number of projects");
 }
 
-/* Clears the fields of projects that are newer than the request's rules. Nodes of earlier
- * releases may receive such a request. They would drop these keys and compute another digest. */
 static void finish_request(void *self)
 {
     struct doc_req *req = self;
     for (size_t i = 0; i < req->project_count; i++) {
         struct doc_project *project = (struct doc_project *)&req->projects[i];
-        if (!rules_apply(req, RULE_STUDENT_FACTS))
-            project->student = (struct student_facts){0};
-        if (!rules_apply(req, RULE_PACKAGE_DATES))
-            project->committed_s = 0;
-        if (!rules_apply(req, RULE_FIRST_UPLOAD))
-            project->test_files = 0;
-        if (!rules_apply(req, RULE_GIT_TAGS))
-            project->tags = NULL;
         if (project->kept > req->kept_count) /* the project is from another request */
             project->kept = 0;
     }

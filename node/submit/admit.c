@@ -47,11 +47,7 @@ static struct admission_state gather_state(const struct backend *backend,
         swim_at(swim, i, &view);
         add_member(&state, &view);
     }
-    /* A draining node hands a submission on with a key, which older nodes could count twice. */
-    struct swim_view older;
-    state.is_draining =
-        backend->is_draining && (state.replicas < state.replicas_wanted ||
-                                 host_find_older(backend->config.host, DOC_VERSION_KEYS, &older));
+    state.is_draining = backend->is_draining && state.replicas < state.replicas_wanted;
     return state;
 }
 

@@ -145,7 +145,7 @@ static void compute_digest(struct git_request *self)
     const char *const rest[] = {self->statuses ? "statuses" : "", self->name, self->options};
     for (size_t i = 0; i < countof(rest); i++)
         hash_update(&state, rest[i] ? rest[i] : "", rest[i] ? strlen(rest[i]) + 1 : 1);
-    if (self->by) /* without `by`, the digest must equal that of earlier releases */
+    if (self->by)
         hash_update(&state, self->by, strlen(self->by));
     hash_final(&state, &self->digest);
 }

@@ -15,7 +15,6 @@
 #include "node/submit/rerun_match.h"
 #include "node/submit/rerun_request.h"
 #include "node/submit/submit_options.h"
-#include "node/submit/submit_run.h"
 #include "proto/base/mem.h"
 #include "proto/base/message.h"
 #include "runner/intake/layout/layout.h"
@@ -113,8 +112,7 @@ static void retry_clone(const struct rerun *self, struct entry *entry)
         !(source->is_clusters || is_wanted(self, entry)))
         return;
     entry->project = req->projects[p];
-    entry->project.lacks.access |=
-        source->is_clusters && rules_apply(req, RULE_CLONE_GAPS) && doc_hash_is_set(&req->secret);
+    entry->project.lacks.access |= source->is_clusters && doc_hash_is_set(&req->secret);
 }
 
 /* Applies an upload to an existing project. The project keeps its name, and the student's data from
@@ -281,7 +279,7 @@ static void keep_results(const struct rerun *self, uint32_t p, const struct doc_
             to->p = p;
             to->ballot = NO_LEADER_BALLOT;
             to->cached = true;
-            to->follows_loss = false; /* older nodes may get the rerun */
+            to->follows_loss = false; /* the loss was in the earlier evaluation */
             to->lost_on = NULL;
         }
     }
@@ -451,7 +449,7 @@ static void remark_on_ignored_options(const struct rerun *self, struct rows *to)
     const char *code = message_code(MESSAGE_NO_EFFECT);
     if (!options || self->request->has_tests)
         return;
-    if (self->request->trusts_tests && !rules_apply_to_tests(kept, RULE_CLASS_SYMPTOMS))
+    if (self->request->trusts_tests && kept->module_count == 0)
         add_row(to, (struct doc_ignored){"", "trust_tests" NO_EFFECT, code});
     if (options->scale && options->scale != (kept->scale ? kept->scale : DOC_SCALE_DEFAULT))
         add_row(to, (struct doc_ignored){"", "the option scale" NO_EFFECT, code});
@@ -483,31 +481,6 @@ static uint32_t keep_recipe(const struct rerun *self, const struct entry *entry,
     return row;
 }
 
-/* A rerun normally sets up its projects by the earlier evaluation's rules. If those have no
- * recipes, new options replace them when the options need recipes, or come with changed files. */
-static bool has_new_setup(const struct rerun *self)
-{
-    if (is_run_of_checkout(self) || self->request->has_tests)
-        return true;
-    if (!self->request->options || !rules_apply(self->sent, RULE_RECIPES))
-        return false;
-    return !rules_apply(self->earlier->req, RULE_RECIPES) &&
-           (self->request->has_changes || submit_run_find_recipe_key(self->sent));
-}
-
-/* `req` must have its projects. */
-static void set_rules(const struct rerun *self, bool keeps_results, struct doc_req *req)
-{
-    enum rules_occasion occasion = has_new_setup(self) ? RULES_FOR_NEW_SETUP
-                                   : keeps_results     ? RULES_FOR_PARTIAL_RERUN
-                                                       : RULES_FOR_RERUN;
-    struct rules offered = rules_with_projects(rules_of_request(self->sent), req);
-    rules_store(rules_choose(occasion, offered, rules_of_request(self->earlier->req)), req);
-    if (occasion == RULES_FOR_NEW_SETUP)
-        req->pythons = self->sent->pythons;
-    req->origin = rules_apply(req, RULE_RERUN_ORIGIN) ? doc_origin(self->earlier) : 0;
-}
-
 /* Returns the earlier request with the sender and the options of the new one. */
 static struct doc_req renew_request(const struct rerun *self)
 {
@@ -522,6 +495,10 @@ static struct doc_req renew_request(const struct rerun *self)
         req.given_setup = self->sent->given_setup;
         req.given_as_of = self->sent->given_as_of;
     }
+    if (is_run_of_checkout(self) || self->request->has_tests || req.pythons.count == 0)
+        req.pythons = self->sent->pythons;
+    rules_store(&req);
+    req.origin = doc_origin(self->earlier);
     req.created_ms = self->sent->created_ms;
     req.body = self->sent->body;
     req.key = self->sent->key;
@@ -561,7 +538,7 @@ static const struct doc_grading *choose_grading(const struct rerun *self, bool k
     if (self->request->has_tests)
         weights->grading = *self->sent->grading;
     if ((self->request->trusts_tests || (options && options->trusts_tests)) &&
-        rules_apply_to_tests(grading, RULE_CLASS_SYMPTOMS))
+        doc_has_given_tests(self->earlier->req))
         weights->grading.trusts_tests = true;
     return grading;
 }
@@ -605,13 +582,8 @@ static void build_delta(const struct rerun *self, struct delta *out)
     struct doc_req req = renew_request(self);
     req.projects = projects;
     req.project_count = total;
-    set_rules(self, delta.plan_count > 0, &req);
-    for (size_t p = 0; p < total && !rules_apply(&req, RULE_INNER_FOLDERS); p++)
-        projects[p].inner = NULL;
-    for (size_t p = 0; p < total && !rules_apply(&req, RULE_LEFT_OUT_FILES); p++)
-        projects[p].left_out = NULL;
     owned_mem struct doc_set *sets = doc_bequeath_sets(self->earlier, &req.sets);
-    if (is_run_of_checkout(self) || !rules_apply(&req, RULE_VERSION_SETS))
+    if (is_run_of_checkout(self))
         req.sets.count = 0;
     req.kept = kept.rows;
     req.kept_count = kept.count;

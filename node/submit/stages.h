@@ -74,8 +74,7 @@ bool submit_needs_previous(const struct submit *self);
 int submit_refuse_inheriting(const struct submit *self, struct err *err) ERR_CHECKED;
 
 /* submit_request.c: builds the request with which the new document begins. `out` needs delta_fini()
- * even after an error. Errors: ERR_UNAVAILABLE "mesh-upgrading", ERR_UNPROCESSABLE
- * "python-missing". */
+ * even after an error. Errors: ERR_UNPROCESSABLE "python-missing". */
 extern const struct submit_stage submit_stage_build_request;
 int submit_request_build(const struct submit *self, const struct submit_facts *facts,
                          struct delta *out, struct err *err) ERR_CHECKED;

@@ -15,15 +15,8 @@ static int admit_submission(struct submit *self, const struct submit_facts *fact
                             struct submit_effect *out, struct err *err)
 {
     const struct submit_input *input = &self->input;
+    (void)facts;
     (void)out;
-    if (input->kind == SUBMIT_SEARCH && facts->version < DOC_VERSION_SEARCH)
-        return err_refuse(err, ERR_UNAVAILABLE, "mesh-upgrading",
-                          "%s runs an earlier release, which does not support stress tests",
-                          facts->oldest);
-    if (input->assignment && facts->version < DOC_VERSION_HAND_IN)
-        return err_refuse(err, ERR_UNAVAILABLE, "mesh-upgrading",
-                          "%s runs an earlier release, which does not support assignments",
-                          facts->oldest);
     if (input->options.doc.priority > 0 &&
         access_decide(&input->viewer, ACCESS_PRIORITIZE, NULL, err))
         return err->code;
@@ -38,9 +31,9 @@ const struct submit_stage submit_stage_admit = {.begin = admit_submission};
 
 /* ---- the Idempotency-Key --------------------------------------------------------------------- */
 
-/* Hashes the user and the key, with the same result on every node. Before DOC_VERSION_KEYS, the
- * hash was the evaluation's id. Such an evaluation has used the hash up if it was refused, deleted,
- * or cancelled before anything ran; `draws` then selects the key's next hash. */
+/* Hashes the user and the key, with the same result on every node. A stored evaluation without
+ * `key_hash` has this hash as its id. It has used the hash up if it was refused, deleted, or
+ * cancelled before anything ran; `draws` then selects the key's next hash. */
 static uint64_t hash_key(const struct submit *self)
 {
     owned_mem char *name =
@@ -174,22 +167,24 @@ const struct submit_stage submit_stage_store = {store_blobs, on_stored};
 
 /* ---- the mesh -------------------------------------------------------------------------------- */
 
-#define OLD_ORDER " runs a release before 0.3.0, so a network partition may change this result"
+static bool runs_own_tests(const struct doc_req *req)
+{
+    return !doc_has_given_tests(req) && !req->search;
+}
 
 /* Returns the requested limit of one of the projects' own tests, or 0. An instructor's tests have
  * their limit in `grading`. */
 static uint32_t find_own_test_timeout_s(const struct submit *self)
 {
-    const struct doc_req *req = &self->announced_req;
-    return doc_has_given_tests(req) || req->search ? 0 : self->input.options.test_timeout_s;
+    return runs_own_tests(&self->announced_req) ? self->input.options.test_timeout_s : 0;
 }
 
-/* Adapts the remarks, which a rerun has inherited, to the request's rules. */
-static void renew_remarks(struct submit *self, const struct submit_facts *facts)
+/* Drops the remarks that a rerun has inherited and that do not concern it. */
+static void renew_remarks(struct submit *self)
 {
     struct doc_req *req = &self->announced_req;
     size_t count = 0;
-    self->remarks = mem_resize(self->remarks, req->remark_count + 3, sizeof *self->remarks);
+    self->remarks = mem_resize(self->remarks, req->remark_count + 1, sizeof *self->remarks);
     if (self->series.warning)
         self->remarks[count++] =
             (struct doc_ignored){"", self->series.warning, message_code(MESSAGE_NEWER_EVALUATION)};
@@ -198,21 +193,6 @@ static void renew_remarks(struct submit *self, const struct submit_facts *facts)
         if (message != MESSAGE_OLD_ORDER && message != MESSAGE_NEWER_EVALUATION)
             self->remarks[count++] = req->remarks[i];
     }
-    if (find_own_test_timeout_s(self) > 0 && req->options.test_timeout_s == 0) {
-        count -= count == DOC_IGNORED_MAX;
-        self->remarks[count++] = (struct doc_ignored){"",
-                                                      "--test-timeout (test_timeout_s) is ignored, "
-                                                      "because a node runs a release before 0.6.0",
-                                                      message_code(MESSAGE_NO_EFFECT)};
-    }
-    if (!rules_apply(req, RULE_LASTING_RESULTS)) {
-        free(self->old_order);
-        self->old_order = mem_printf("%s" OLD_ORDER, facts->oldest ? facts->oldest : "a node");
-        count -= count == DOC_IGNORED_MAX;
-        self->remarks[count++] = (struct doc_ignored){.path = "", .why = self->old_order};
-    }
-    for (size_t i = 0; i < count && !rules_apply(req, RULE_MESSAGE_CODES); i++)
-        self->remarks[i].code = NULL;
     req->remarks = self->remarks;
     req->remark_count = count;
 }
@@ -221,8 +201,7 @@ static void renew_remarks(struct submit *self, const struct submit_facts *facts)
  * assignment appear in no list, and have their order in `hand_in`. */
 static uint64_t place_in_lists(const struct doc_req *req, const struct submit_facts *facts)
 {
-    bool is_ordered =
-        rules_apply(req, RULE_LIST_ORDER) && !req->hand_in.assignment && facts->find_order;
+    bool is_ordered = !req->hand_in.assignment && facts->find_order;
     return is_ordered ? facts->find_order(facts->order_arg, req) : 0;
 }
 
@@ -237,17 +216,15 @@ static int announce_evaluation(struct submit *self, const struct submit_facts *f
     self->outcome.id = self->input.key ? hash_key(self) : facts->free_id;
     self->announced_req = *self->delta.req;
     self->announced_req.secret = self->sealed;
-    if (facts->version >= DOC_VERSION_KEYS && facts->is_draining && !self->input.key)
+    if (facts->is_draining && !self->input.key)
         /* The mesh hands only a submission with a key on to another node. */
         self->announced_req.key = id_eval_format(self->outcome.id, self->drawn_key);
     bool has_key = self->input.key || facts->is_draining;
-    self->announced_req.key_hash =
-        has_key && facts->version >= DOC_VERSION_KEYS ? self->outcome.id : 0;
-    if (find_own_test_timeout_s(self) > 0 && facts->version >= DOC_VERSION_TEST_TIMEOUT)
+    self->announced_req.key_hash = has_key ? self->outcome.id : 0;
+    if (find_own_test_timeout_s(self) > 0)
         self->announced_req.options.test_timeout_s = find_own_test_timeout_s(self);
-    self->announced_req.node_count =
-        doc_own_tests_have(&self->announced_req, RULE_TIMED_REPEATS) ? facts->node_count : 0;
-    renew_remarks(self, facts);
+    self->announced_req.node_count = runs_own_tests(&self->announced_req) ? facts->node_count : 0;
+    renew_remarks(self);
     self->announced_req.order_ms = place_in_lists(&self->announced_req, facts);
     self->announced = self->delta;
     self->announced.req = &self->announced_req;

@@ -8,9 +8,9 @@
 
 #include <string.h>
 
-/* The instructor's tests; NULL if there are none. */
 #define SUBMIT_RESULTS_MAX 200000 /* as many as a final result can carry to the other nodes */
 
+/* The instructor's tests; NULL if there are none. */
 static const struct intake_project *tests_of(const struct submit *self)
 {
     const struct intake_result *tests = &self->unpacked[SUBMIT_TESTS];
@@ -61,24 +61,20 @@ static int check_settings(struct submit *self, const struct submit_facts *facts,
         return err->code;
     uint64_t seed = input->seed ? input->seed : facts->random % ID_EVAL_MAX + 1;
     if (tests)
-        rules_store_in_tests(self->rules, seed, &grading->doc);
-    grading->doc.trusts_tests =
-        input->options.trusts_tests && rules_apply_to_tests(&grading->doc, RULE_CLASS_SYMPTOMS);
-    grading->doc.loads_own_plugins &= rules_apply_to_tests(&grading->doc, RULE_NO_STUDENT_PLUGINS);
-    grading->doc.is_timeout_chosen &= rules_apply_to_tests(&grading->doc, RULE_CHOSEN_TIMEOUT);
-    if (facts->version >= DOC_VERSION_LISTED) {
-        grading->doc.listed = doc_words_of(&grading->listed).items;
-        grading->doc.listed_count = grading->doc.hidden_count > 0 ? grading->listed.count : 0;
-    }
-    if (rules_apply_to_tests(&grading->doc, RULE_STARTER_FILES) && !input->assignment) {
+        rules_store_in_tests(seed, &grading->doc);
+    bool has_modules = grading->doc.module_count > 0;
+    grading->doc.trusts_tests = input->options.trusts_tests && has_modules;
+    grading->doc.loads_own_plugins &= has_modules;
+    grading->doc.is_timeout_chosen &= has_modules;
+    grading->doc.listed = doc_words_of(&grading->listed).items;
+    grading->doc.listed_count = grading->doc.hidden_count > 0 ? grading->listed.count : 0;
+    if (has_modules && !input->assignment) {
         grading->doc.uses = doc_words_of(&grading->uses).items;
         grading->doc.use_count = grading->uses.count;
     }
-    if (grading->doc.folder && !rules_apply_to_tests(&grading->doc, RULE_TESTS_FOLDER))
+    if (grading->doc.folder && !has_modules)
         return err_refuse(err, ERR_UNPROCESSABLE, "bad-settings",
-                          "%.200s: folder needs test modules, the current rules of marking, and "
-                          "release 0.4.0 on all nodes",
-                          grading->path);
+                          "%.200s: folder needs test modules", grading->path);
     size_t projects = self->unpacked[SUBMIT_PROJECTS].project_count +
                       input->options.earlier.student_count + DOC_CONTROLS;
     if (projects * grading->doc.module_count > SUBMIT_RESULTS_MAX)
@@ -87,13 +83,12 @@ static int check_settings(struct submit *self, const struct submit_facts *facts,
             "%zu projects and %zu test modules give more than %d results, which is the "
             "limit of an evaluation; send the class in parts",
             projects - DOC_CONTROLS, grading->doc.module_count, SUBMIT_RESULTS_MAX);
-    submit_grading_note_rules(grading, input->seed != 0 && input->assignment);
     if (submit_run_check(&(struct doc_req){.options = input->options.doc, .grading = &grading->doc},
                          err))
         return err->code;
     submit_grading_note_fields(grading, &input->unknown_fields);
     submit_grading_note_limit(grading, input->options.doc.timeout_s, facts->module_timeout_ms);
-    if (input->env.len > 0 && grading->doc.module_count > 0)
+    if (input->env.len > 0 && has_modules)
         submit_grading_note_env(grading);
     return check_paths(self, err);
 }

@@ -126,13 +126,10 @@ const struct submit_stage submit_stage_read_earlier = {look_up_earlier, read_ear
 static int look_up_marking(struct submit *self, const struct submit_facts *facts,
                            struct submit_effect *out, struct err *err)
 {
-    if (!self->input.rerun.has_tests && !self->input.rerun.has_solution)
-        return 0;
-    if (facts->version < DOC_VERSION_RECIPES)
-        return err_refuse(err, ERR_UNAVAILABLE, "mesh-upgrading",
-                          "%s runs an earlier release, which cannot mark a class again",
-                          facts->oldest);
-    *out = (struct submit_effect){.kind = SUBMIT_ASK, .id = self->input.rerun_of};
+    (void)facts;
+    (void)err;
+    if (self->input.rerun.has_tests || self->input.rerun.has_solution)
+        *out = (struct submit_effect){.kind = SUBMIT_ASK, .id = self->input.rerun_of};
     return 0;
 }
 
@@ -145,7 +142,7 @@ static const char *why_not_marked_again(const struct rerun_request *rerun,
         return "the earlier evaluation had no instructor's tests, so its upload has kept other "
                "files: send the class again";
     return !rerun->has_tests && earlier->grading->control_count == 0
-               ? "the rules of the earlier evaluation have no solution: send the tests too"
+               ? "the earlier evaluation has no control runs: send the tests too"
                : NULL;
 }
 
@@ -161,19 +158,18 @@ static int read_marking(struct submit *self, const struct submit_event *event,
     if (why || !input->rerun.has_tests)
         return why ? err_refuse(err, ERR_UNPROCESSABLE, "unprocessable", "%s", why) : 0;
     const struct doc_grading *grading = req->grading;
-    bool knows_choice = rules_apply_to_tests(grading, RULE_CHOSEN_TIMEOUT);
     input->seed = rules_seed(grading);
     input->rules = rules_of_mesh(facts->version);
     input->options.trusts_tests |= grading->trusts_tests;
-    input->options.earlier =
-        (struct submit_earlier){.is_set = true,
-                                .has_solution = grading->control_count > DOC_CONTROL_SOLUTION,
-                                .own_tests = doc_own_tests_setting(grading),
-                                .is_timeout_chosen = grading->is_timeout_chosen,
-                                .is_timeout_default = !grading->is_timeout_chosen && knows_choice,
-                                .test_timeout_ms = grading->test_timeout_ms,
-                                .scale = doc_scale(grading),
-                                .student_count = doc_student_count(req)};
+    input->options.earlier = (struct submit_earlier){
+        .is_set = true,
+        .has_solution = grading->control_count > DOC_CONTROL_SOLUTION,
+        .own_tests = doc_own_tests_setting(grading),
+        .is_timeout_chosen = grading->is_timeout_chosen,
+        .may_be_of_format = !grading->is_timeout_chosen && doc_has_format(grading),
+        .test_timeout_ms = grading->test_timeout_ms,
+        .scale = doc_scale(grading),
+        .student_count = doc_student_count(req)};
     self->base_id = input->rerun_of;
     submit_replace_tests(self, event->doc);
     return 0;

@@ -123,5 +123,4 @@ void submit_fini(struct submit *self)
     free(self->top_name);
     free(self->bundles);
     free(self->remarks);
-    free(self->old_order);
 }

@@ -22,7 +22,6 @@ struct submit_facts {
     uint64_t random;
     uint64_t free_id;         /* a random id that no document has */
     unsigned version;         /* the newest document version that all members support */
-    const char *oldest;       /* the address of a member that limits `version`; or NULL */
     struct doc_words pythons; /* the Python versions that the mesh offers */
     uint32_t services;        /* the set of services for tests that the mesh offers */
     uint32_t node_count;      /* of the members that run tests */
@@ -156,7 +155,6 @@ struct submit {
     struct secret secret; /* borrows from the input */
     struct hash sealed;
     struct doc_ignored *remarks;  /* of `announced_req`; owns only the list */
-    char *old_order;              /* owned: the remark about an outdated node; or NULL */
     char drawn_key[ID_EVAL_TEXT]; /* of `announced_req`, if the client has sent none */
     struct doc_req announced_req;
     struct delta announced;

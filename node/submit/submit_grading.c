@@ -459,8 +459,8 @@ static uint32_t default_timeout_ms(void)
     return setting_resolve(&(struct setting_sources){0}, SETTING_TEST_TIMEOUT).number;
 }
 
-/* Offers the limit of the tests' format. Without one, the limit of an earlier release's evaluation
- * stays, although that has not stored whether the instructor chose it. */
+/* Offers the limit of the tests' format. Without one, the earlier limit stays unless it was a
+ * format's: stored tests do not always say that the instructor chose it. */
 static void offer_unchosen_timeout(struct setting_sources *sources, const json_t *survey,
                                    const struct submit_earlier *earlier)
 {
@@ -468,7 +468,7 @@ static void offer_unchosen_timeout(struct setting_sources *sources, const json_t
     if (format_ms > 0)
         setting_offer_number(sources, SETTING_TEST_TIMEOUT, FROM_FORMAT,
                              (uint32_t)u64_min((uint64_t)format_ms, SETTING_DURATION_MAX_MS));
-    else if (earlier->is_set && !earlier->is_timeout_default &&
+    else if (earlier->is_set && !earlier->may_be_of_format &&
              earlier->test_timeout_ms != default_timeout_ms())
         setting_offer_number(sources, SETTING_TEST_TIMEOUT, FROM_EARLIER, earlier->test_timeout_ms);
 }
@@ -574,17 +574,6 @@ void submit_grading_note_limit(struct submit_grading *self, uint32_t timeout_s, 
                                 "--module-timeout)",
                                 requested[i].name, (double)requested[i].ms / 1e3,
                                 (double)limit_ms / 1e3));
-}
-
-void submit_grading_note_rules(struct submit_grading *self, bool is_inherited)
-{
-    if (self->doc.module_count > 0 && !rules_apply_to_tests(&self->doc, RULE_REAL_RUNNERS))
-        add_note(self, SUBMIT_TESTS_PATH,
-                 mem_printf("the earlier rules of marking apply, because %s: the runners of other "
-                            "graders are imitated, and a student's conftest.py is loaded",
-                            is_inherited
-                                ? "the assignment was created with them"
-                                : "a node ran an earlier release when the tests were sent"));
 }
 
 void submit_grading_note_env(struct submit_grading *self)

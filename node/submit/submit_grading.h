@@ -70,10 +70,6 @@ void submit_grading_note_fields(struct submit_grading *self, const struct opt_li
 /* Notes the time limits of the request that exceed `limit_ms`, the node's limit of a module. */
 void submit_grading_note_limit(struct submit_grading *self, uint32_t timeout_s, uint64_t limit_ms);
 
-/* Notes that the instructor's tests do not get the newest rules of marking, if that is so. The
- * cause is an older node, unless the rules are inherited from the tests that these replace. */
-void submit_grading_note_rules(struct submit_grading *self, bool is_inherited);
-
 /* Adds the warning that the projects' code can read the secret variables. */
 void submit_grading_note_env(struct submit_grading *self);
 

@@ -425,11 +425,10 @@ static struct submit_effect next_effect(struct submit_job *self, const struct su
 {
     const struct backend_config *config = &self->backend->config;
     __attribute__((cleanup(opt_list_fini))) struct opt_list pythons = {0};
-    struct swim_view older;
     host_list_pythons(config->host, &pythons);
     struct submit_facts facts = {.now_ms = clock_wall_ms(),
                                  .free_id = backend_draw_id(self->backend),
-                                 .version = 1,
+                                 .version = DOC_VERSION,
                                  .is_draining = self->backend->is_draining,
                                  .pythons = doc_words_of(&pythons),
                                  .services = host_find_services(config->host),
@@ -440,10 +439,6 @@ static struct submit_effect next_effect(struct submit_job *self, const struct su
                                  .list_series = order_list_series,
                                  .order_arg = self->backend};
     rand_system(&facts.random, sizeof facts.random);
-    while (facts.version < DOC_VERSION && !host_find_older(config->host, facts.version + 1, &older))
-        facts.version++;
-    if (facts.version < DOC_VERSION)
-        facts.oldest = older.member.address;
     return submit_step(&self->submit, event, &facts);
 }
 

@@ -18,9 +18,8 @@ struct submit_earlier {
     bool is_set;
     bool has_solution;
     enum setting_own_tests own_tests;
-    /* Whether the instructor set `test_timeout_ms`, or left it to the format or the default.
-     * Neither is known without RULE_CHOSEN_TIMEOUT. */
-    bool is_timeout_chosen, is_timeout_default;
+    bool is_timeout_chosen; /* the instructor set `test_timeout_ms` */
+    bool may_be_of_format;  /* otherwise, a format may have set it */
     uint32_t test_timeout_ms, scale;
     size_t student_count;
 };

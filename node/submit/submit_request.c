@@ -1,10 +1,9 @@
 /* submit_request: builds the `struct doc_req` with which a new evaluation's document begins: its
- * projects, options, marking and remarks. Its rules depend on the oldest release in the mesh. */
+ * projects, options, marking and remarks. */
 #include "node/submit/stages.h"
 
 #include "node/doc/doc_copy.h"
 #include "node/store/store.h"
-#include "node/submit/submit_run.h"
 #include "proto/base/mem.h"
 
 #include <string.h>
@@ -19,13 +18,11 @@ struct draft {
     struct doc_ignored *remarks;
     char *more_ignored;
     char *more_remarks;
-    char *older; /* the remark about a node of an earlier release; or NULL */
 };
 
 /* Returns an owned array of the projects, followed by the controls (the empty project and the
  * solution). */
-static struct doc_project *make_projects(const struct submit *self,
-                                         const struct submit_facts *facts)
+static struct doc_project *make_projects(const struct submit *self)
 {
     const struct intake_result *result = &self->unpacked[SUBMIT_PROJECTS];
     const char *archive = self->input.filename ? self->input.filename : "upload.zip";
@@ -45,9 +42,8 @@ static struct doc_project *make_projects(const struct submit *self,
                                            .failure = from->failure,
                                            .is_clusters = from->is_clusters,
                                            .student = from->student,
-                                           .is_listed = from->is_listed};
-        projects[i].lacks.room = facts->version >= rules_first_version(RULE_UNMARKED_LIMITS) &&
-                                 intake_reason_is_limit(from->reason);
+                                           .is_listed = from->is_listed,
+                                           .lacks.room = intake_reason_is_limit(from->reason)};
         if (from->is_patch)
             projects[i].base = self->changed.base;
     }
@@ -90,83 +86,6 @@ static void add_notes(struct draft *self, const struct submit_grading *grading)
     self->req.remark_count = count + kept;
 }
 
-/* Returns whether the marking uses a feature that the oldest rules, which have no seed, would
- * ignore. */
-static bool needs_seed(const struct doc_grading *grading)
-{
-    for (size_t i = 0; i < grading->point_count; i++)
-        if (grading->points[i].milli == 0 || grading->points[i].is_extra)
-            return true;
-    return grading->control_count > DOC_CONTROL_SOLUTION || grading->keeps_own ||
-           doc_has_format(grading) || grading->placement ||
-           rules_apply_to_tests(grading, RULE_REAL_RUNNERS);
-}
-
-/* Returns the newest rules that all nodes understand, so that both releases can work during an
- * upgrade. A request that older nodes would misread is offered newer rules anyway. For example,
- * they would show a limited user's evaluation as the staff's. */
-static struct rules offer_rules(const struct draft *self, const struct submit *submit,
-                                unsigned version)
-{
-    const struct submit_input *input = &submit->input;
-    struct rules rules = rules_of_mesh(version);
-    if (access_user_of(&input->viewer).is_limited)
-        rules = rules_with(rules, RULE_OWNERS);
-    if (submit_run_needs_rules(&self->req) || input->kind == SUBMIT_CHECK ||
-        needs_seed(&self->grading))
-        rules = rules_with(rules, RULE_RUN_OPTIONS);
-    /* An older node may have joined since the unpacking. It must not get a bundle with a file
-     * listing. */
-    bool inherits_listing = input->kind == SUBMIT_RERUN && submit->changed.is_listed;
-    if (self->projects[0].is_listed && !inherits_listing)
-        rules = rules_with(rules, RULE_FILE_LISTINGS);
-    return rules;
-}
-
-/* Sets the fields that only some rules have, and explains what an older node prevents. */
-static void follow_rules(struct draft *self, const struct submit *submit,
-                         const struct submit_facts *facts)
-{
-    struct doc_req *req = &self->req;
-    if (rules_apply(req, RULE_OWNERS))
-        req->user = access_user_of(&submit->input.viewer);
-    if (rules_apply(req, RULE_SERVICES))
-        req->services = facts->services;
-    if (rules_apply(req, RULE_ONE_PYTHON)) {
-        req->pythons = facts->pythons;
-        req->given_python = submit->grading.python;
-    }
-    if (rules_apply(req, RULE_PROJECT_TOOLS)) {
-        /* Every release of `pytest --mesh` sends this layout, but not always `pytest_args`. */
-        req->options.has_own_command = submit->input.options.layout == INTAKE_LAYOUT_WHOLE;
-        return;
-    }
-    if (rules_apply(req, RULE_RUN_OPTIONS)) {
-        self->older = mem_printf("%s runs an earlier release: tox and build backends are not "
-                                 "asked in this evaluation, and no recipe is stored",
-                                 facts->oldest);
-        return;
-    }
-    self->older = mem_printf("%s runs an earlier release: there a skip may replace a failure, and "
-                             "errors that belong to no test do not count in this evaluation%s",
-                             facts->oldest,
-                             self->grading.module_count > 0
-                                 ? "; its marks follow the rules of that release, and the "
-                                   "instructor's tests are not checked"
-                                 : "");
-    self->req.project_count -= self->grading.control_count;
-    self->grading.control_count = 0;
-    rules_store_in_tests(RULES_NONE, 0, &self->grading);
-}
-
-static void remark_on_older(struct draft *self)
-{
-    size_t at = self->req.remark_count - (self->req.remark_count == DOC_IGNORED_MAX);
-    self->req.remarks = self->remarks = mem_resize(self->remarks, at + 1, sizeof *self->remarks);
-    self->remarks[at] = (struct doc_ignored){.path = "", .why = self->older};
-    self->req.remark_count = at + 1;
-}
-
 static const char *name_of(const struct submit_input *input)
 {
     static const char *const defaults[SUBMIT_KINDS] = {[SUBMIT_REPOSITORIES] = STORE_UNNAMED_URLS,
@@ -183,8 +102,7 @@ static void draft_init(struct draft *self, const struct submit *submit,
     const struct submit_input *input = &submit->input;
     const struct intake_result *result = &submit->unpacked[SUBMIT_PROJECTS];
     const struct intake_result *tests = &submit->unpacked[SUBMIT_TESTS];
-    *self =
-        (struct draft){.projects = make_projects(submit, facts), .grading = submit->grading.doc};
+    *self = (struct draft){.projects = make_projects(submit), .grading = submit->grading.doc};
     self->req =
         (struct doc_req){.created_ms = facts->now_ms,
                          .kind = input->kind == SUBMIT_REPOSITORIES ? DOC_GIT : DOC_ZIP,
@@ -193,7 +111,7 @@ static void draft_init(struct draft *self, const struct submit *submit,
                          .body = input->digest,
                          .key = input->key,
                          .by = input->by,
-                         .who = facts->version >= DOC_VERSION_WHO ? input->who : 0,
+                         .who = input->who,
                          .env = doc_words_of(&submit->env_names),
                          .given_variables = doc_words_of(&submit->grading.variables),
                          .given_services = submit->grading.services,
@@ -215,18 +133,16 @@ static void draft_init(struct draft *self, const struct submit *submit,
         add_notes(self, &submit->grading);
     if (tests->project_count > 0)
         self->req.overlay = tests->projects[0].bundle;
-    struct rules offered = offer_rules(self, submit, facts->version);
-    enum rules_occasion occasion = self->req.search ? RULES_FOR_SEARCH : RULES_FOR_UPLOAD;
-    rules_store(rules_choose(occasion, offered, RULES_NONE), &self->req);
-    if (rules_apply(&self->req, RULE_VERSION_SETS))
-        self->req.sets = submit->inherited.sets;
-    if (!rules_apply(&self->req, RULE_LEFT_OUT_FILES))
-        for (size_t p = 0; p < self->req.project_count; p++)
-            self->projects[p].left_out = NULL;
-    if (!self->req.search)
-        follow_rules(self, submit, facts);
-    if (self->older)
-        remark_on_older(self);
+    rules_store(&self->req);
+    if (self->req.search)
+        return;
+    self->req.user = access_user_of(&input->viewer);
+    self->req.services = facts->services;
+    self->req.pythons = facts->pythons;
+    self->req.given_python = submit->grading.python;
+    self->req.sets = submit->inherited.sets;
+    /* `pytest --mesh` always sends this layout, but not always `pytest_args`. */
+    self->req.options.has_own_command = input->options.layout == INTAKE_LAYOUT_WHOLE;
 }
 
 static void draft_fini(struct draft *self)
@@ -236,7 +152,6 @@ static void draft_fini(struct draft *self)
     free(self->remarks);
     free(self->more_ignored);
     free(self->more_remarks);
-    free(self->older);
 }
 
 /* The option `mirror` needs the caller's minor version of Python. Refusing it here lets the caller
@@ -259,15 +174,6 @@ int submit_request_build(const struct submit *self, const struct submit_facts *f
     draft_init(&draft, self, facts);
     delta_copy(&(struct delta){.id = facts->free_id, .req = &draft.req}, out);
     draft_fini(&draft);
-    const char *key = submit_run_find_recipe_key(out->req);
-    if (facts->version >= DOC_VERSION_RECIPES)
-        key = NULL;
-    if (out->req->options.together.count > 0 && facts->version < DOC_VERSION_TOGETHER)
-        key = "together";
-    if (key)
-        return err_refuse(err, ERR_UNAVAILABLE, "mesh-upgrading",
-                          "%s runs an earlier release, which does not support \"%s\"",
-                          facts->oldest, key);
     return check_mirror(out->req, err);
 }
 

@@ -12,8 +12,6 @@
 #include <assert.h>
 #include <string.h>
 
-#define EARLIER_ARGS_MAX 32 /* the most pytest arguments that earlier releases pass on */
-
 static int refuse_option(struct err *err, const char *name, const char *why)
 {
     assert(why);
@@ -178,23 +176,6 @@ void submit_run_put_names(struct buf *out)
         if (row->form != DOC_FORM_RESERVED && row->form != DOC_FORM_DERIVED)
             buf_printf(out, "%s ", row->field.key);
     }
-}
-
-bool submit_run_needs_rules(const struct doc_req *req)
-{
-    const struct doc_options *options = &req->options;
-    return doc_options_version(options) >= DOC_VERSION_RULES || req->env.count > 0 ||
-           req->given_variables.count > 0 || req->given_services ||
-           options->pytest_arg_count > EARLIER_ARGS_MAX || job_options_is_command(options);
-}
-
-const char *submit_run_find_recipe_key(const struct doc_req *req)
-{
-    if (req->given_setup)
-        return "setup";
-    if (req->given_as_of)
-        return "as_of";
-    return doc_options_find_newer(&req->options, DOC_VERSION_RECIPES - 1);
 }
 
 int submit_run_check(const struct doc_req *req, struct err *err)

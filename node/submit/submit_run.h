@@ -15,13 +15,6 @@ int submit_run_read(struct doc_options *out, struct arena *arena, const char *na
 /* Appends the names of the options that a submission can set, each followed by a space. */
 void submit_run_put_names(struct buf *out);
 
-/* Says whether a node of an earlier release would misread the request. */
-bool submit_run_needs_rules(const struct doc_req *req);
-
-/* Returns the name of an option or testmesh.ini key in `req` that nodes before DOC_VERSION_RECIPES
- * do not support, or NULL. */
-const char *submit_run_find_recipe_key(const struct doc_req *req);
-
 /* Checks the options against the instructor's tests, if the request has any. Errors:
  * ERR_UNPROCESSABLE "bad-option". */
 int submit_run_check(const struct doc_req *req, struct err *err) ERR_CHECKED;

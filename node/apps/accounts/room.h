@@ -34,7 +34,7 @@ bool room_read(struct room *self, const struct doc *doc, const char *name);
 int room_check_name(const struct doc *doc, const char *name, struct err *err) ERR_CHECKED;
 
 /* room_change() applies the fields in `changes`; null resets a field. Unknown keys are ignored,
- * because older clients send back the whole response. It fills `facts` with the facts to store at
+ * because a client may send back the whole response. It fills `facts` with the facts to store at
  * revision `rev`; free them with room_facts_fini(). Errors, without facts: ERR_UNPROCESSABLE
  * bad-room, ERR_TOO_LARGE field-too-large. */
 struct room_facts {

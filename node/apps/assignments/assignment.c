@@ -91,16 +91,16 @@ static void read_settings(struct assignment *self, const struct doc *doc)
 static void read_tests(struct assignment *self, const struct doc_fact *fact)
 {
     const json_t *value = parse_fact(self, fact);
-    self->tests =
-        (struct assignment_tests){.id = read_number(value, "id", ID_EVAL_MAX),
-                                  .previous = read_number(value, "previous", ID_EVAL_MAX),
-                                  .changed_ms = fact ? fact->rev : 0,
-                                  .seed = read_number(value, "seed", ID_EVAL_MAX),
-                                  .scale = (uint32_t)read_number(value, "scale", DOC_SCALE_MAX),
-                                  .warnings = json_object_get(value, "warnings"),
-                                  .takes_documents = json_in_bool(value, "documents", false),
-                                  .has_solution = json_in_bool(value, "solution", false)};
-    self->tests.rules = rules_of_marking((unsigned)read_number(value, "rules", RULES_MARKING_MAX));
+    self->tests = (struct assignment_tests){
+        .id = read_number(value, "id", ID_EVAL_MAX),
+        .previous = read_number(value, "previous", ID_EVAL_MAX),
+        .changed_ms = fact ? fact->rev : 0,
+        .seed = read_number(value, "seed", ID_EVAL_MAX),
+        .scale = (uint32_t)read_number(value, "scale", DOC_SCALE_MAX),
+        .marking_rules = (uint32_t)read_number(value, "rules", RULES_MARKING),
+        .warnings = json_object_get(value, "warnings"),
+        .takes_documents = json_in_bool(value, "documents", false),
+        .has_solution = json_in_bool(value, "solution", false)};
 }
 
 static bool read_student(struct assignment *self, const struct doc *doc,
@@ -303,14 +303,6 @@ enum discard assignment_discard(const struct assignment *self, const struct doc_
     if (!value)
         return DISCARD_NEVER;
     return json_is_true(value) ? DISCARD_IN_FORCE : DISCARD_UNDONE;
-}
-
-unsigned assignment_version(const struct assignment *self)
-{
-    return self->settings.has_new_rules || self->settings.closes.text ||
-                   json_object_size(self->discards) > 0
-               ? DOC_VERSION_ATTEMPTS
-               : DOC_VERSION_HAND_IN;
 }
 
 struct doc_project assignee_project(const struct assignee *self)

@@ -6,8 +6,7 @@
  *   assignment     the creator and the time of creation
  *   setting/KEY    one setting, so that concurrent changes of two settings both survive
  *   setting/discard/ID/AT_MS
- *                  true: that attempt of that student is discarded; false: it was restored. A
- *                  setting, because earlier releases warn about the settings that they ignore
+ *                  true: that attempt of that student is discarded; false: it was restored
  *   student/ID     a student or a group of the roster
  *   extension/ID   that student's deadline, or null
  *   link/ID        empty: the student's links with an epoch below this revision are revoked
@@ -35,7 +34,7 @@
 #define ASSIGNMENT_RETRY     "retry"
 #define ASSIGNMENT_DELETED   "deleted"
 
-/* The value of ASSIGNMENT_RETRY if provisional results are to run again too; before 0.4.0, "". */
+/* The value of ASSIGNMENT_RETRY if provisional results are to run again too. It may also be "". */
 #define ASSIGNMENT_RETRY_CONFIRMS "provisional"
 
 #define ASSIGNMENT_STUDENTS_MAX 4000
@@ -60,7 +59,7 @@ struct assignment_tests {
     uint64_t previous; /* the check before the last change; 0: none */
     uint64_t changed_ms;
     uint64_t seed;          /* secret; stays when the tests change */
-    struct rules rules;     /* only rules_of_marking(), which also stay */
+    uint32_t marking_rules; /* rules_marking() */
     const json_t *warnings; /* borrowed: texts on what they lost of the previous tests; or NULL */
     uint32_t scale;
     bool has_solution;
@@ -124,9 +123,6 @@ size_t assignment_open_extensions(const struct assignment *self, uint64_t now_ms
 
 enum discard { DISCARD_NEVER, DISCARD_IN_FORCE, DISCARD_UNDONE };
 enum discard assignment_discard(const struct assignment *self, const struct doc_hand_in *attempt);
-
-/* The protocol version that a node needs to apply all settings and discards. */
-unsigned assignment_version(const struct assignment *self);
 
 /* Whether a hand-in that has only documents is refused. */
 static inline bool assignment_needs_code(const struct assignment *self)

@@ -231,9 +231,8 @@ static void draft_attempts(struct assignment_request *self)
         self->downloaded[hand_ins_count(&self->batch)] = (struct downloaded){
             project->name, row->student->id, first_note, self->edits.notes.count};
         derived_doc_draft(paired.ledger->assignment, row->student,
-                          ledger_next_place(paired.ledger, row, first_ms + at->project,
-                                            self->edits.older != NULL),
-                          project, NULL, &draft);
+                          ledger_next_place(paired.ledger, row, first_ms + at->project), project,
+                          NULL, &draft);
         hand_ins_add(&self->batch, &draft, 0, bundle_path(self->download, &project->bundle));
     }
 }

@@ -109,7 +109,7 @@ void assignment_json_head(const struct assignment_shown *self, struct json_out *
     document_put_time(out, "changed_at", assignment->tests.changed_ms);
     put_id(out, "previous", assignment->tests.previous);
     json_out_key_bool(out, "solution", assignment->tests.has_solution);
-    json_out_key_uint(out, "marking_rules", rules_marking(assignment->tests.rules));
+    json_out_key_uint(out, "marking_rules", assignment->tests.marking_rules);
     json_out_close_object(out);
     json_out_key_uint(out, "student_count", assignment->student_count);
     json_out_key_uint(out, "handed_in", self->ledger->handed_in);
@@ -186,7 +186,6 @@ void assignment_json_students(const struct assignment_shown *self, const struct 
     const struct ledger *ledger = self->ledger;
     struct opt_list warnings = {0};
     no_mark_text_of_node(ledger, self->causes, &warnings);
-    no_mark_text_of_release(ledger, self->older, &warnings);
     no_mark_text_of_class(ledger, &warnings);
     warn_of_incomplete(self, &warnings);
     json_out_key_array(out, "warnings");

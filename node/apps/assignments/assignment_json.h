@@ -12,8 +12,7 @@ struct assignment_shown {
     const struct doc *review; /* the document with the adjusted marks; or NULL */
     enum summary_status tests_status;
     struct gap_causes causes;
-    uint64_t now_ms;   /* wall clock */
-    const char *older; /* the address of a node that is too old for attempt rules 2; or NULL */
+    uint64_t now_ms; /* wall clock */
 };
 
 /* Each function writes fields into an open object. */

@@ -55,16 +55,6 @@ const struct ledger *assignment_in_path(const struct request *request, struct er
     return NULL;
 }
 
-/* Returns the address of a node that is too old for attempt rules 2, or NULL. The address is valid
- * until the membership changes. */
-static const char *find_older_node(const struct backend *backend)
-{
-    struct swim_view older;
-    return host_find_older(backend->config.host, DOC_VERSION_ATTEMPTS, &older)
-               ? older.member.address
-               : NULL;
-}
-
 struct assignment_shown assignment_shown_of(const struct backend *backend,
                                             const struct ledger *ledger)
 {
@@ -74,8 +64,7 @@ struct assignment_shown assignment_shown_of(const struct backend *backend,
                                      .review = reviews_find(backend, ledger->assignment->id),
                                      .tests_status = has_check ? check.status : SUMMARY_SUBMITTED,
                                      .causes = backend_gap_causes(backend),
-                                     .now_ms = clock_wall_ms(),
-                                     .older = find_older_node(backend)};
+                                     .now_ms = clock_wall_ms()};
 }
 
 /* ---- life ------------------------------------------------------------------------------------ */
@@ -121,10 +110,8 @@ struct assignment_request *assignment_request_new(const struct request *request,
 {
     static const struct pending_kind kind = {.fini = fini, .on_gone = on_gone};
     struct assignment_request *self = pending_new(request, &kind, sizeof *self);
-    const char *older = find_older_node(request->backend);
     self->id = id;
     self->is_dry_run = request_is_dry_run(request);
-    self->edits.older = str_dup_or_null(older);
     self->edits.now_ms = account_next_rev(request->backend, NULL, "");
     return self;
 }

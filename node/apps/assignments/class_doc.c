@@ -57,7 +57,6 @@ void class_draft_init(struct class_draft *out, const struct ledger *ledger,
                 .hand_in.assignment = assignment->id},
         .projects = arena_take_array(arena, capacity, sizeof *out->projects),
         .has_results = arena_take_array(arena, capacity, sizeof *out->has_results)};
-    rules_store(rules_with(RULES_NONE, RULE_STUDENT_FACTS), &out->req);
     for (size_t i = 0; i < assignment->student_count; i++) {
         const struct ledger_attempt *attempt = ledger->rows[i].counted;
         owned_adjustment adjustment = {0};

@@ -13,11 +13,6 @@
 
 #include <inttypes.h>
 
-static int check_releases(const struct review_request *self, struct err *err)
-{
-    return review_request_check_releases(self, CRITERIA_VERSION, "criteria and points", err);
-}
-
 static void finish(struct review_request *self, const char *what)
 {
     if (!request_is_dry_run(self->request))
@@ -63,14 +58,12 @@ static void put_criteria(const struct request *request, const struct view *view)
     struct criteria criteria;
     owned_review_request self;
     review_request_init(&self, request, view->doc, &view->summary);
-    if (review_request_check_exists(&self, &err) || read_criteria(&self, &criteria, &err) ||
-        check_releases(&self, &err))
+    if (review_request_check_exists(&self, &err) || read_criteria(&self, &criteria, &err))
         http_reply_problem(request->x, &err);
     else
         store_criteria(&self, &criteria);
 }
 
-/* Older nodes ignore criteria anyway, so they do not prevent the removal. */
 static void delete_criteria(const struct request *request, const struct view *view)
 {
     struct err err = ERR_INIT;
@@ -113,8 +106,7 @@ static int points_request_init(struct points_request *out, const struct request 
                                      .criteria = &out->criteria,
                                      .by = out->base.by,
                                      .now_ms = clock_wall_ms()};
-    return review_request_check_exists(&out->base, err) || check_releases(&out->base, err) ||
-                   criteria_require(&out->criteria, err)
+    return review_request_check_exists(&out->base, err) || criteria_require(&out->criteria, err)
                ? err->code
                : 0;
 }

@@ -79,7 +79,6 @@ void derived_doc_draft(const struct assignment *assignment, const struct assigne
                           .project_count = 1,
                           .ignored = earlier ? earlier->ignored : NULL,
                           .ignored_count = earlier ? earlier->ignored_count : 0};
-    rules_store(rules_with(RULES_NONE, RULE_STUDENT_FACTS), &req);
     delta_copy(&(struct delta){.req = &req}, out);
 }
 
@@ -105,8 +104,7 @@ static bool has_usable_controls(const struct doc *check)
     return doc_is_complete(check);
 }
 
-void derived_doc_attempt(const struct doc *check, const struct doc_req *sent, unsigned version,
-                         struct delta *out)
+void derived_doc_attempt(const struct doc *check, const struct doc_req *sent, struct delta *out)
 {
     assert(derived_doc_is_check(check, sent->hand_in.assignment) && sent->project_count == 1);
     const struct doc_req *tests = check->req;
@@ -128,10 +126,7 @@ void derived_doc_attempt(const struct doc *check, const struct doc_req *sent, un
     req.given_services = tests->given_services;
     req.given_setup = tests->given_setup;
     req.given_as_of = tests->given_as_of;
-    struct rules offered = rules_with_projects(rules_of_mesh(version), &req);
-    rules_store(rules_choose(RULES_FOR_ATTEMPT, offered, rules_of_request(tests)), &req);
-    for (size_t p = 0; p < req.project_count && !rules_apply(&req, RULE_LEFT_OUT_FILES); p++)
-        projects[p].left_out = NULL;
+    rules_store(&req);
     owned_mem struct doc_set *sets = doc_bequeath_sets(check, &req.sets);
     derived_doc_work(check, 0, has_usable_controls(check) ? controls : 0, 1, true, &work);
     work.req = &req;

@@ -27,10 +27,8 @@ struct doc_project derived_doc_files(const struct doc_project *student,
 
 /* Fills `out` (delta_fini) with the submission of one run of an attempt. The tests, the options,
  * the seed and the controls with their results are those of `check`. `sent` has exactly one
- * project, and says who sent it and when. The caller gives the delta its id. `version` is the
- * mesh's protocol version. */
-void derived_doc_attempt(const struct doc *check, const struct doc_req *sent, unsigned version,
-                         struct delta *out);
+ * project, and says who sent it and when. The caller gives the delta its id. */
+void derived_doc_attempt(const struct doc *check, const struct doc_req *sent, struct delta *out);
 
 /* Says whether `doc`, which may be NULL, is a check of this assignment's tests. */
 bool derived_doc_is_check(const struct doc *doc, uint64_t assignment);

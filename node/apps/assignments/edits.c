@@ -25,7 +25,6 @@ void edits_fini(struct edits *self)
         free((void *)(uintptr_t)self->facts[i].value);
     }
     free(self->facts);
-    free(self->older);
     json_decref(self->now);
     opt_list_fini(&self->notes);
     json_decref(self->warnings);
@@ -85,14 +84,6 @@ static int check_object(const json_t *changes, struct err *err)
                                                 "the settings must be a JSON object");
 }
 
-static int check_nodes_upgraded(const struct edits *self, const char *what, struct err *err)
-{
-    return self->older ? err_refuse(err, ERR_UNAVAILABLE, "mesh-upgrading",
-                                    "%s runs an earlier release, which does not support %s",
-                                    self->older, what)
-                       : 0;
-}
-
 /* Replaces "now" with the last whole second that has passed. Returns borrowed. */
 static const json_t *resolve_now(struct edits *self, const json_t *value)
 {
@@ -104,39 +95,16 @@ static const json_t *resolve_now(struct edits *self, const json_t *value)
     return self->now;
 }
 
-/* A node of an older release warns about each setting that it does not know. While there is such a
- * node, an unchanged "closes" or "attempt_rules" is not stored, and a changed one is refused. */
 static int store_setting(struct edits *self, const struct doc *doc, const char *key,
                          const json_t *value, struct settings *settings, struct err *err)
 {
-    const struct settings before = *settings;
     owned_mem char *fact = mem_printf(ASSIGNMENT_SETTING "%s", key);
     if (strcmp(key, "closes") == 0)
         value = resolve_now(self, value);
     if (settings_set(settings, key, value, err))
         return err->code;
-    if (strcmp(key, "closes") == 0 || strcmp(key, "attempt_rules") == 0) {
-        if (self->older && settings->closes.ms == before.closes.ms &&
-            settings->has_new_rules == before.has_new_rules)
-            return 0;
-        owned_mem char *what = mem_printf("the setting \"%s\"", key);
-        if (check_nodes_upgraded(self, what, err))
-            return err->code;
-    }
     change_json(self, doc, fact, value);
     return 0;
-}
-
-static void choose_rules(struct edits *self, struct settings *settings)
-{
-    settings->has_new_rules = !self->older;
-    if (settings->has_new_rules)
-        change_fact(self, NULL, ASSIGNMENT_SETTING "attempt_rules", "2");
-    else
-        edits_note(self,
-                   mem_printf("The assignment has attempt rules 1, because %s runs an earlier "
-                              "release. Switch to 2 after the upgrade.",
-                              self->older));
 }
 
 int edits_set(struct edits *self, const struct doc *doc, const json_t *changes,
@@ -151,8 +119,10 @@ int edits_set(struct edits *self, const struct doc *doc, const json_t *changes,
         if (store_setting(self, doc, key, value, settings, err))
             return err->code;
     }
-    if (!doc && !json_object_get(changes, "attempt_rules"))
-        choose_rules(self, settings);
+    if (!doc && !json_object_get(changes, "attempt_rules")) {
+        settings->has_new_rules = true;
+        change_fact(self, NULL, ASSIGNMENT_SETTING "attempt_rules", "2");
+    }
     if ((json_object_get(changes, "deadline") || json_object_get(changes, "closes")) &&
         settings->closes.text && settings->closes.ms < settings->deadline.ms)
         edits_note(self, mem_strdup("Hand-ins close before the deadline."));
@@ -289,8 +259,6 @@ static int set_discarded(struct edits *self, const struct doc *doc, const struct
                           "%s needs the number of an attempt, and %s has %zu",
                           is_discarded ? "discard" : "restore", row->student->label,
                           row->attempt_count);
-    if (check_nodes_upgraded(self, "discarding attempts", err))
-        return err->code;
     const struct ledger_attempt *attempt = &row->attempts[wanted - 1];
     if (attempt->is_discarded == is_discarded)
         edits_note(self, mem_printf("Attempt %u of %s was %s discarded.", attempt->number,

@@ -11,7 +11,6 @@
  * but must not store them after an error. */
 struct edits {
     uint64_t now_ms; /* wall clock */
-    char *older;     /* owned: the address of a node too old for attempt rules 2; or NULL */
     struct doc_fact *facts;
     size_t count, capacity;
     struct opt_list notes; /* for the instructor */
@@ -24,7 +23,7 @@ void edits_fini(struct edits *self);
 #define owned_edits __attribute__((cleanup(edits_fini))) struct edits
 
 /* Each function takes the assignment's document, or NULL for a new one. Errors are
- * ERR_UNPROCESSABLE, or ERR_UNAVAILABLE mesh-upgrading for a change that `older` would ignore. */
+ * ERR_UNPROCESSABLE. */
 
 void edits_create(struct edits *self, const char *owner);
 

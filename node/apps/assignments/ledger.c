@@ -378,14 +378,12 @@ int ledger_admit_request(const struct ledger *self, const struct ledger_row *row
 /* The time identifies an attempt, so it must be unique. It moves backwards, which cannot make a
  * student late. */
 struct ledger_place ledger_next_place(const struct ledger *self, const struct ledger_row *row,
-                                      uint64_t now_ms, bool has_older_member)
+                                      uint64_t now_ms)
 {
     struct ledger_place place = {.at_ms = now_ms};
     while (ledger_find_attempt(
         self, &(struct doc_hand_in){.student = row->student->id, .at_ms = place.at_ms}))
         place.at_ms--;
-    if (has_older_member && !self->assignment->settings.has_new_rules)
-        return place;
     for (size_t a = 0; a < row->attempt_count; a++) {
         uint64_t known_ms = get_order_ms(row->attempts[a].files);
         if (known_ms >= place.at_ms && known_ms >= place.order_ms)

@@ -125,10 +125,9 @@ struct ledger_place {
     uint64_t at_ms, order_ms;
 };
 
-/* Places a new attempt after all attempts of `row`. Attempt rules 1 ignore `order_ms`, so under
- * them it is omitted if it would hide the attempt from a node of an older release. */
+/* Places a new attempt after all attempts of `row`. Attempt rules 1 ignore `order_ms`. */
 struct ledger_place ledger_next_place(const struct ledger *self, const struct ledger_row *row,
-                                      uint64_t now_ms, bool has_older_member);
+                                      uint64_t now_ms);
 
 /* Says whether attempt rules 2 would give the attempts of `row` another order. */
 bool ledger_is_misordered(const struct ledger_row *row);

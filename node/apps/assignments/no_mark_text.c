@@ -149,17 +149,6 @@ static void add_old_rules(const struct ledger *ledger, struct opt_list *out)
     opt_list_fini(&names);
 }
 
-void no_mark_text_of_release(const struct ledger *ledger, const char *older, struct opt_list *out)
-{
-    if (!older || assignment_version(ledger->assignment) < DOC_VERSION_ATTEMPTS)
-        return;
-    owned_mem char *text = mem_printf(
-        "%s runs an earlier release, which ignores `closes`, discarded attempts and attempt rules "
-        "2. That node may accept hand-ins after the end and show other marks; upgrade or stop it",
-        older);
-    opt_list_add(out, text);
-}
-
 void no_mark_text_of_class(const struct ledger *ledger, struct opt_list *out)
 {
     if (ledger->withheld) {

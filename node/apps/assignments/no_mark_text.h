@@ -20,7 +20,4 @@ void no_mark_text_of_class(const struct ledger *ledger, struct opt_list *out);
 void no_mark_text_of_node(const struct ledger *ledger, struct gap_causes causes,
                           struct opt_list *out);
 
-/* Warns if the node at the address `older` is too old for the assignment's rules. Accepts NULL. */
-void no_mark_text_of_release(const struct ledger *ledger, const char *older, struct opt_list *out);
-
 #endif

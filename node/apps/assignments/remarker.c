@@ -32,10 +32,9 @@ struct remarker {
     uint64_t resume_ms; /* monotonic */
 };
 
-/* Chooses one node for each assignment by rendezvous hashing. Workers, draining nodes and nodes
- * below the protocol `version` do not compete. */
-static bool is_responsible_node(const struct backend *backend, uint64_t assignment,
-                                unsigned version)
+/* Chooses one node for each assignment by rendezvous hashing. Workers and draining nodes do not
+ * compete. */
+static bool is_responsible_node(const struct backend *backend, uint64_t assignment)
 {
     const struct swim *swim = host_members(backend->config.host);
     uint64_t self = host_self(backend->config.host);
@@ -43,7 +42,7 @@ static bool is_responsible_node(const struct backend *backend, uint64_t assignme
     const uint64_t *alive = swim_alive(swim, &count);
     for (size_t i = 0; i < count; i++) {
         struct swim_view view;
-        if (swim_member(swim, alive[i], &view) && view.version >= version &&
+        if (swim_member(swim, alive[i], &view) &&
             !(view.member.flags & (WIRE_FLAG_DRAINING | WIRE_FLAG_WORKER)) &&
             hash_weight(assignment, alive[i]) > hash_weight(assignment, self))
             return false;
@@ -77,12 +76,10 @@ static void add_run(struct remarker *self, const struct ledger *ledger,
     hand_ins_add(&self->batch, &draft, earlier->id, NULL);
 }
 
-/* A new run needs a second replica, and replaces a provisional one only if no node is older. */
+/* A new run needs a second replica. */
 static bool can_confirm(const struct host *host)
 {
-    struct swim_view older;
-    return (host_count_full(host) > 1 || !host_may_be_stale(host)) &&
-           !host_find_older(host, rules_first_version(RULE_CONFIRMED_ATTEMPTS), &older);
+    return host_count_full(host) > 1 || !host_may_be_stale(host);
 }
 
 /* Attempts that count go first. A random start keeps runs that are always refused from blocking
@@ -171,14 +168,9 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
         return;
     owned_mem uint64_t *ids = classes_list(backend, &count);
     for (size_t i = 0; i < count; i++) {
-        if (!is_responsible_node(backend, ids[i],
-                                 DOC_VERSION_ATTEMPTS)) /* without computing a ledger */
+        if (!is_responsible_node(backend, ids[i]))
             continue;
         const struct ledger *ledger = classes_find(backend, ids[i]);
-        if (!is_responsible_node(backend, ids[i],
-                                 ledger ? assignment_version(ledger->assignment)
-                                        : DOC_VERSION_HAND_IN))
-            continue;
         if (ledger && ledger->pending + ledger->provisional > 0)
             add_due_runs(self, ledger);
         else if (assignment_is_deleted(store_find(backend->config.store, ids[i], NULL)))

@@ -56,8 +56,7 @@ static void put_mark(const struct request *request, const struct view *view)
     size_t student;
     review_request_init(&self, request, view->doc, &view->summary);
     if (review_request_student(&self, &student, &err) ||
-        read_adjustment(&self, student, &adjustment, &err) ||
-        review_request_check_releases(&self, REVIEW_VERSION, "adjusted marks", &err))
+        read_adjustment(&self, student, &adjustment, &err))
         http_reply_problem(request->x, &err);
     else
         adjust_mark(&self, student, &adjustment);
@@ -115,8 +114,7 @@ void review_put_name(const struct request *request, const struct doc *doc)
     review_request_init(&self, request, doc, NULL);
     owned_json *body = review_request_body(&self, &err);
     const char *name = json_in_str(body, "name", "");
-    if (!body || check_name(name, &err) ||
-        review_request_check_releases(&self, REVIEW_VERSION, "renaming", &err)) {
+    if (!body || check_name(name, &err)) {
         http_reply_problem(request->x, &err);
         return;
     }

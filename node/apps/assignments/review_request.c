@@ -60,17 +60,6 @@ int review_request_check_exists(const struct review_request *self, struct err *e
                       "evaluation %" PRIu64 " does not exist", self->doc->id);
 }
 
-int review_request_check_releases(const struct review_request *self, uint32_t version,
-                                  const char *what, struct err *err)
-{
-    struct swim_view older;
-    if (!host_find_older(self->request->backend->config.host, version, &older))
-        return 0;
-    return err_refuse(err, ERR_UNAVAILABLE, "mesh-upgrading",
-                      "%s runs an earlier release, which does not support %s", older.member.address,
-                      what);
-}
-
 int review_request_student(struct review_request *self, size_t *out, struct err *err)
 {
     if (review_request_check_exists(self, err))

@@ -37,11 +37,6 @@ json_t *review_request_body(const struct review_request *self, struct err *err);
  * Errors: ERR_NOT_FOUND evaluation-not-found. */
 int review_request_check_exists(const struct review_request *self, struct err *err) ERR_CHECKED;
 
-/* Refuses while a node older than `version` is in the mesh: it would replicate the change, but
- * serve results without it. Errors: ERR_UNAVAILABLE mesh-upgrading, whose text names `what`. */
-int review_request_check_releases(const struct review_request *self, uint32_t version,
-                                  const char *what, struct err *err) ERR_CHECKED;
-
 /* Finds the student that the URL names. Errors: those of review_request_check_exists() and
  * names_find(). */
 int review_request_student(struct review_request *self, size_t *out, struct err *err) ERR_CHECKED;

@@ -81,7 +81,7 @@ static int join_tests(struct submit *self, const struct submit_event *event,
     req.body = input->digest;
     req.key = input->key;
     req.who = input->who;
-    derived_doc_attempt(event->doc, &req, facts->version, &self->delta);
+    derived_doc_attempt(event->doc, &req, &self->delta);
     return 0;
 }
 

@@ -197,8 +197,7 @@ void student_page_hand_in(struct http_exchange *x, void *arg)
     input->rerun_of = ledger->assignment->tests.id;
     (void)!ledger_admit_request(ledger, row, marking_request(input->key, &input->digest), now_ms,
                                 &input->refusal);
-    derived_doc_draft(ledger->assignment, row->student,
-                      ledger_next_place(ledger, row, now_ms, self->edits.older != NULL), NULL, NULL,
-                      &input->draft);
+    derived_doc_draft(ledger->assignment, row->student, ledger_next_place(ledger, row, now_ms),
+                      NULL, NULL, &input->draft);
     assignment_request_submit(self, on_accepted);
 }

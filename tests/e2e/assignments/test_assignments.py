@@ -14,7 +14,6 @@ from typing import Any, Iterator
 import downloads
 import gitserver
 import pytest
-import released
 import worksheets
 import zips
 from course import STAFF, Course, ask, mesh_with_tokens, token_options
@@ -367,21 +366,6 @@ def test_retention_leaves_hand_ins_and_a_backup_has_them(tmp_path: Path) -> None
         assert course.read() == before
         assert len(course.get(f"/evaluation/{id}/tests")["items"]) == 5
         assert course.get(f"/evaluation/{id}/code/Ana/calc.py")["text"] == HALF["calc.py"]
-
-
-@pytest.mark.soak
-def test_a_node_of_the_previous_release_is_named(tmp_path: Path) -> None:
-    with mesh_with_tokens(tmp_path, 2) as mesh:
-        old, new = mesh.nodes
-        try:
-            old.program = released.program(released.PREVIOUS)
-        except released.NoHistory as why:
-            pytest.skip(str(why))
-        mesh.start()
-        fields = [("settings", '{"name": "Week 1"}'), ("tests", "t.zip", zips.of_files(TESTS))]
-        problem = ask(new, STAFF, "POST", "/assignments", fields).json()
-        assert problem["code"] == "mesh-upgrading" and old.home in problem["detail"]
-        assert ask(new, STAFF, "GET", "/assignments").json()["items"] == []
 
 
 @pytest.mark.soak

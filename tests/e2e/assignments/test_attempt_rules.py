@@ -7,7 +7,7 @@ from typing import Iterator
 
 import gitserver
 import pytest
-from course import STAFF, Course, ask, mesh_with_tokens, token_options
+from course import STAFF, Course, token_options
 from gate import Gate
 from node import PROGRAM, Node, environment
 
@@ -73,22 +73,6 @@ def test_a_discard_stops_the_run_and_a_restored_attempt_runs_again(school: Node)
     client(course, "restore", "Ana", "2")
     assert course.wait_marked() == {"Ana": 10}
     assert course.students()["Ana"]["counted"]["received_at"] == receipt["received_at"]
-
-
-@pytest.mark.soak
-def test_both_sides_warn_when_an_older_node_joins_later(old_program: str, tmp_path: Path) -> None:
-    with mesh_with_tokens(tmp_path, 2) as mesh:
-        new, old = mesh.nodes
-        old.program = old_program
-        mesh.start(new)
-        course = Course.create(new, STAFF, TESTS, "Ana\n")
-        course.hand_in("Ana", FULL)
-        client(course, "discard", "Ana", "1")
-        mesh.start()
-        mesh.wait(lambda: b"setting/discard" in ask(old, STAFF, "GET", course.path).body, "a warning there", 60)
-        mesh.wait(lambda: "runs an earlier release" in str(course.read()["warnings"]), "a warning here", 60)
-        assert "does not support discarding" in client(course, "restore", "Ana", "1", fails=True)
-        assert "too old" in client(Course(old, STAFF, course.id), "publish", "--close", fails=True)
 
 
 @pytest.mark.soak

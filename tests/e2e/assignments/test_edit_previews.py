@@ -118,17 +118,3 @@ def test_the_client_prints_the_changes(course: Course, tmp_path: Path) -> None:
     assert "Attempt 1 is discarded" in client(course, "assignment", "discard", course.id, "Ana", "1").stdout
     said = client(course, "assignment", "set", course.id, "--late", "refuse").stdout
     assert "Owls 80.00 - " in " ".join(said.split()) and '"closes"' in said
-
-
-@pytest.mark.soak
-def test_an_older_node_applies_no_dry_run(old_program: str, tmp_path: Path) -> None:
-    with Node(tmp_path, *token_options(tmp_path), program=old_program) as node:
-        course = Course.create(node, STAFF, TESTS, "Ana\n")
-        before = course.read()
-        for words, _ in commands(course, tmp_path):
-            done = client(course, *words, "--dry-run")
-            assert done.returncode == 4 and "too old for" in done.stderr, done
-        assert course.read() == before
-        done = client(course, "assignment", "set", course.id, "--attempts", "1")
-        assert done.returncode == 0 and "no mark changes" not in done.stdout, done
-        assert "does not report" in done.stderr

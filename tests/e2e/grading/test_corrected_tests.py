@@ -5,7 +5,6 @@ from pathlib import Path
 from typing import Iterator
 
 import pytest
-import released
 from desk import FIXED, GOOD, HALF, WRONG, Desk
 from front import Front, find_nginx
 from node import Node
@@ -105,19 +104,6 @@ def test_a_script_is_executable(desk: Desk) -> None:
                 "fixed/test_plot.py": "import os\ndef test_it(): assert not os.system('./hello.py')\n"})
     assert "piet: hello.py has Windows line ends" in desk.type("run class --tests fixed")
     assert desk.marks == [20, 0]
-
-
-@pytest.mark.soak
-def test_only_new_tests_bring_new_rules_to_a_class_of_an_earlier_release(tmp_path: Path) -> None:
-    with Node(tmp_path / "node", program=released.program(released.V0_4)) as old:
-        desk = Desk(old, tmp_path)
-        desk.write({"class/sven/a/plot.py": GOOD, "class/sven/b/plot.py": GOOD})
-        desk.type("run class --tests first")
-    with Node(tmp_path / "node") as desk.node:
-        desk.type("rerun ID")
-        assert desk.marks == [10, 10, 0]
-        desk.type("rerun ID --tests fixed")
-        assert desk.marks == [20, 10, 20]
 
 
 def test_unread_points_are_named(desk: Desk) -> None:

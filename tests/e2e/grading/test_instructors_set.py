@@ -9,7 +9,6 @@ from pathlib import Path
 from typing import Any, Iterator
 
 import pytest
-import released
 from course import STAFF, Course, token_options
 from desk import Desk
 from gate import Gate
@@ -153,20 +152,6 @@ def test_a_pin_counts_if_the_students_code_needs_it(tmp_path: Path, index: Index
                 assert re.findall("are ignored: (.*)", text) == [ignored] * bool(ignored), name
                 assert ("cannot import name 'Mapping'" in text) == (name == "too-old")
             publish(index, "nail", 4, [])
-
-
-def test_a_class_of_0_7_ignores_pins_until_it_gets_new_tests(tmp_path: Path, index: Index) -> None:
-    variables = node_variables(index, "uv")
-    with Node(tmp_path / "node", program=released.program(released.V0_7), env=variables) as old:
-        desk = Desk(old, tmp_path)
-        desk.write({f"given/{path}": text for path, text in RACK.items()})
-        desk.write({"all/ana/work.py": "import bolt\n", "all/ana/requirements.txt": "bolt==1.0\n",
-                    "all/rui/work.py": ""})
-        desk.type("run all --tests given")
-    with Node(tmp_path / "node", env=variables) as desk.node:
-        for command, changed in ("rerun ID", {}), ("rerun ID --tests given", {"bolt": 1}):
-            desk.type(command)
-            assert seen(desk) == {"ana": list_versions(changed), "rui": list_versions({})}
 
 
 @pytest.mark.parametrize("name", ["needed-by-added", "absent", "too-old"])

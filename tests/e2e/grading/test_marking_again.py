@@ -303,23 +303,6 @@ def test_any_sequence_ends_as_one_fresh_run(school: Node, tmp_path: Path, kind: 
 
 
 @pytest.mark.soak
-def test_a_class_of_0_5_keeps_its_marks_until_it_gets_new_tests(tmp_path: Path) -> None:
-    with Node(tmp_path / "node", program=released.program(released.V0_5)) as old:
-        desk = Desk(old, tmp_path)
-        desk.write({"class/nora/tests/b.txt": "0", "class/piet/tests/b.txt": "0", "tests/notes.txt": ""})
-        for folder in "tests", "fixed":
-            desk.write({f"{folder}/test_plot.py": READS % "tests/b.txt" + "def test_hard(): assert False\n",
-                        f"{folder}/b.txt": "2"})
-        desk.type("run class --tests tests")
-        assert desk.marks == [None, None]
-    with Node(tmp_path / "node") as desk.node:
-        desk.type("rerun ID")
-        assert desk.marks == [None, None]
-        assert "are gone: tests/notes.txt" in desk.type("rerun ID --tests fixed")
-        assert desk.marks == [10, 0]
-
-
-@pytest.mark.soak
 def test_a_time_limit_of_0_5_outlasts_several_reruns(tmp_path: Path) -> None:
     with Node(tmp_path / "node", program=released.program(released.V0_5)) as old:
         desk = Desk(old, tmp_path)

@@ -9,7 +9,6 @@ import subprocess
 from collections.abc import Iterator
 
 import pytest
-import released
 import zips
 from mesh import Mesh
 from node import FULL, PROGRAM, Answer, Node
@@ -214,23 +213,3 @@ def test_a_killed_leader_changes_nothing(mesh: Mesh) -> None:
     first.restart()
     assert said["status"] == "done" and said["counterexample"]["first_seed"] == EVERY, said
     assert said["rounds"] == EVERY
-
-
-@pytest.mark.soak
-def test_a_mesh_with_an_earlier_release_takes_none(tmp_path: str) -> None:
-    """Its node would take a search for something else, and is never told of one."""
-    try:
-        program = released.program()
-    except released.NoHistory as why:
-        pytest.skip(str(why))
-    with Mesh(tmp_path, 2, ["--slots", "1"], start=False) as mixed:
-        old, new = mixed.nodes
-        old.program = program
-        mixed.start()
-        answer = post(new, GOOD)
-        assert (answer.status, answer.json()["code"]) == (503, "mesh-upgrading"), answer
-        old.stop()
-        old.program = new.program
-        old.restart()
-        mixed.wait_agree()
-        assert new.stress(GOOD)["verdict"] == "same"

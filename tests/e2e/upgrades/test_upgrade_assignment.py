@@ -7,11 +7,8 @@ from typing import Any
 
 import calculators
 import pytest
-import released
 import zips
-from course import STAFF, Course, ask, mesh_with_tokens, token_options
-from gate import Gate
-from mesh import Mesh
+from course import STAFF, Course, token_options
 from node import PROGRAM, Node
 
 pytestmark = pytest.mark.ci
@@ -41,14 +38,6 @@ def read_results(course: Course) -> dict[str, Any]:
     assert table.status == 200, table
     return {"marks": {name: [row.get(key) for key in ("nota", "mark", "adjustment")] for name, row in projects.items()},
             "table": table.body, "code": course.get(path + "/code/Rui/calc.py")["text"]}
-
-
-def wait_for_marks(mesh: Mesh, id: str, marks: dict[str, float | None]) -> None:
-    def marks_at(node: Node) -> dict[str, float | None] | None:
-        found = ask(node, STAFF, "GET", f"/assignments/{id}").json()
-        return {row["name"]: row["mark"] for row in found["students"]} if found.get("pending") == 0 else None
-
-    mesh.wait(lambda: all(marks_at(node) == marks for node in mesh.nodes), f"the marks {marks} on all nodes", 180)
 
 
 def hours_ago(hours: int) -> str:
@@ -95,100 +84,3 @@ def test_a_data_folder_opens_with_the_same_marks(old_program: str, tmp_path: Pat
         newer.hand_in("Zoé", {"calc.py": calculators.SUM})
         newer.wait_marked()
         assert "recipe" in newer.get(f"/evaluation/{newer.id}")["projects"]["Zoé"]
-
-
-def check_new_edits_are_refused(course: Course, old: Node) -> None:
-    student = f"{course.path}/students/{course.students()['Ana']['id']}"
-    for path, body in (course.path, {"closes": "now"}), (course.path, {"attempt_rules": 2}), (student, {"discard": 1}):
-        refusal = course.ask("PUT", path, body).json()
-        assert refusal["code"] == "mesh-upgrading" and old.home in refusal["detail"]
-    assert ask(old, STAFF, "PUT", course.path + "/preview", {"attempts": 1}).status == 404
-    assert [course.read()[key] for key in ("attempt_rules", "closes", "attempts")] == [1, None, 0]
-
-
-@pytest.fixture(name="last_program")
-def fixture_last_program() -> str:
-    try:
-        return released.program(released.V0_7)
-    except released.NoHistory as why:
-        pytest.skip(str(why))
-
-
-def test_criteria_are_refused_beside_the_last_release(last_program: str, tmp_path: Path) -> None:
-    with mesh_with_tokens(tmp_path, 2) as mesh:
-        old, new = mesh.nodes
-        old.program = last_program
-        mesh.start()
-        course = start_course(new)
-        body = {"criteria": [{"name": "tests", "max": 1}, {"name": "style", "max": 1}]}
-        refusal = course.ask("PUT", f"/evaluation/{course.id}/criteria", body).json()
-        assert refusal["code"] == "mesh-upgrading" and old.home in refusal["detail"]
-        assert "criteria" not in course.read()
-
-
-def check_both_run_modules(mesh: Mesh, receiver: Node) -> None:
-    """Each node has one slot, so two modules that run at the same time run on both."""
-    gate = Gate()
-    files = {f"{name}/test_{name}.py": gate.module for name in ("a", "b")}
-    path = "/evaluation/" + receiver.submit(zips.of_files(files), headers={"Authorization": f"Bearer {STAFF}"})
-    mesh.wait(lambda: ask(receiver, STAFF, "GET", path).json()["executing"] == 2, "a module on each node", 180)
-    gate.open(*mesh.nodes)
-    for node in mesh.nodes:
-        document = ask(node, STAFF, "GET", path + "?wait=180").json()
-        rows = [row for modules in document["module_results"].values() for row in modules.values()]
-        assert {row["node"]: row["passed"] for row in rows} == {member.home: 1 for member in mesh.nodes}
-
-
-@pytest.mark.soak
-def test_both_releases_work_in_one_mesh(old_program: str, tmp_path: Path) -> None:
-    with mesh_with_tokens(tmp_path, 2, "--slots", "1") as mesh:
-        old, new = mesh.nodes
-        old.program = old_program
-        mesh.start()
-        for first, second in ((old, new), (new, old)):
-            check_both_run_modules(mesh, first)
-            here = start_course(first)
-            wait_for_marks(mesh, here.id, {"Ana": 50, "Rui": 87.5, "Zoé": None})
-            there = Course(second, STAFF, here.id)
-            there.hand_in("Zoé", {"calc.py": calculators.GOOD})
-            adjust(there, "Ana", 55)
-            wait_for_marks(mesh, here.id, {"Ana": 55, "Rui": 87.5, "Zoé": 100})
-            assert read_results(here) == read_results(there)
-
-        check_new_edits_are_refused(here, old)
-        assert here.ask("DELETE", f"/evaluation/{here.id}/marks/Ana").status == 200
-        overtake_extension(here)
-        wait_for_marks(mesh, here.id, {"Ana": 30, "Rui": 87.5, "Zoé": 100})
-        old.stop()
-        old.program = PROGRAM
-        old.start()
-        mesh.wait(lambda: here.ask("PUT", here.path + "/preview", {"closes": "now"}).status == 200, "the upgrade", 60)
-        check_switching(here)
-        wait_for_marks(mesh, here.id, {"Ana": 50, "Rui": 87.5, "Zoé": 100})
-
-
-@pytest.mark.parametrize("release", released.cases(released.LATEST, released.V0_4, released.V0_5, released.V0_6))
-def test_an_assignment_of_the_latest_release_goes_on_during_the_upgrade(tmp_path: Path, release: str) -> None:
-    try:
-        program = released.program(release)
-    except released.NoHistory as why:
-        pytest.skip(str(why))
-    with mesh_with_tokens(tmp_path, 2, "--slots", "1") as mesh:
-        first, second = mesh.nodes
-        first.program = second.program = program
-        mesh.start()
-        here = start_course(first)
-        marks = {"Ana": 50, "Rui": 87.5, "Zoé": None}
-        for node, code, mark in (first, calculators.SUM, 80), (second, calculators.GOOD, 100):
-            wait_for_marks(mesh, here.id, marks)
-            course = Course(node, STAFF, here.id)
-            before = read_results(course)
-            node.stop()
-            node.program = PROGRAM
-            node.start()
-            wait_for_marks(mesh, here.id, marks)
-            assert read_results(course) == before
-            course.hand_in("Zoé", {"calc.py": code})
-            marks["Zoé"] = mark
-        wait_for_marks(mesh, here.id, marks)
-        assert read_results(here) == read_results(course)

@@ -3,10 +3,8 @@
 from __future__ import annotations
 
 import csv
-import functools
 import io
 import json
-import pathlib
 import re
 import zipfile
 from typing import Any, Iterator, NamedTuple
@@ -14,7 +12,6 @@ from typing import Any, Iterator, NamedTuple
 import pytest
 import released
 import zips
-from mesh import Mesh
 from node import PROGRAM, Node, form
 
 pytestmark = pytest.mark.soak
@@ -141,22 +138,3 @@ def test_the_classes_meet_the_rules_that_have_changed(past: Past) -> None:
 
 def test_stored_marks_stay(past: Past) -> None:
     assert {name: read_marks(past.node, id) for name, id in past.ids.items()} == past.marks
-
-
-def test_a_rerun_that_keeps_results_keeps_the_rules(past: Past) -> None:
-    ids = {name + " again": rerun(past.node, past.ids[name], late) for name, late in RERUNS.items()}
-    assert {name: read_marks(past.node, id) for name, id in ids.items()} == {name: past.marks[name] for name in ids}
-
-
-def test_a_mesh_with_an_old_node_grades_by_the_old_rules(old_program: str, past: Past, tmp_path: pathlib.Path) -> None:
-    with Mesh(tmp_path, 2, ["--slots", "1"], start=False) as mesh:
-        old, new = mesh.nodes
-        old.program = old_program
-        mesh.take_environments(past.node).start()
-        for name in ("skips", "weights"):
-            id = grade(new, name)
-            assert read_marks(new, id) == past.marks[name]
-            mesh.wait(functools.partial(old.try_json, f"/evaluation/{id}"), "the old node knows the evaluation", 60)
-            assert read_marks(old, id) == past.marks[name]
-            assert any("its marks follow the rules of that release" in remark["why"]
-                       for remark in new.evaluation(id)["remarks"])

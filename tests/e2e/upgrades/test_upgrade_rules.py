@@ -9,7 +9,7 @@ import gradescope_course
 import ipynb
 import pytest
 import zips
-from course import STAFF, Course, ask, mesh_with_tokens, token_options
+from course import STAFF, Course, ask, token_options
 from node import PROGRAM, Node
 
 Files = dict[str, str]
@@ -97,14 +97,3 @@ def test_only_new_tests_get_the_new_rules(old_node: Node, name: str) -> None:
     replaced = course.ask("POST", course.path + "/tests", [("tests", "tests.zip", zips.of_files(lesson.tests))]).json()
     assert replaced["tests"]["marking_rules"] == 0 and "the assignment was created with them" in str(replaced["notes"])
     assert course.wait_marked() == in_course
-
-
-def test_a_mesh_with_an_older_node_uses_its_rules(old_program: str, tmp_path: Path) -> None:
-    with mesh_with_tokens(tmp_path, 2, "--slots", "1") as mesh:
-        old, new = mesh.nodes
-        old.program = old_program
-        mesh.start()
-        document = grade(new, LESSONS["package"])
-        assert (marks(document), document["marking_rules"]) == ({"Ana": 0, "Rui": 0}, 0)
-        assert "the earlier rules of marking apply, because a node" in str(document["remarks"])
-        assert marks(ask(old, STAFF, "GET", f"/evaluation/{document['id']}?wait=180").json()) == marks(document)

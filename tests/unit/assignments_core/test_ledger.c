@@ -337,19 +337,17 @@ static void a_slow_clock_decides_lateness_but_not_the_order(void **unused)
     struct marking first = run(&course, DEADLINE_MS + 50, MARKING_MARKED, 10),
                    second = run(&course, DEADLINE_MS, MARKING_MARKED, 20);
     LEDGER(before, course, first);
-    assert_int_equal(
-        ledger_next_place(&before, before.rows, first.hand_in.at_ms + 1, false).order_ms, 0);
-    assert_true(ledger_next_place(&before, before.rows, first.hand_in.at_ms, false).at_ms <
+    assert_int_equal(ledger_next_place(&before, before.rows, first.hand_in.at_ms + 1).order_ms, 0);
+    assert_true(ledger_next_place(&before, before.rows, first.hand_in.at_ms).at_ms <
                 first.hand_in.at_ms);
-    second.hand_in.order_ms = ledger_next_place(&before, before.rows, DEADLINE_MS, true).order_ms;
+    second.hand_in.order_ms = ledger_next_place(&before, before.rows, DEADLINE_MS).order_ms;
     LEDGER(after, course, second, first);
     assert_int_equal(after.rows[0].counted->mark_e5, 20 * POINT);
-    assert_true(ledger_next_place(&after, after.rows, 1, false).order_ms > second.hand_in.order_ms);
+    assert_true(ledger_next_place(&after, after.rows, 1).order_ms > second.hand_in.order_ms);
     set(&course, "{\"attempt_rules\": 1}");
     LEDGER(old, course, second, first);
     assert_int_equal(old.rows[0].counted->mark_e5, 8 * POINT);
     expect_warning(&old, "Ana (the nodes' clocks");
-    assert_int_equal(ledger_next_place(&old, old.rows, 1, true).order_ms, 0);
 }
 
 /* A letter stands for files: a capital in a download, a small one in the student's own hand-in. */
@@ -391,22 +389,6 @@ static void a_repeated_download_displaces_only_another_download(void **unused)
         course.assignment.settings.has_new_rules = false;
         if (count > 1)
             assert_non_null(repeats_why_skipped(&ledger, ledger.rows, sent, sent, 2));
-    }
-}
-
-static void an_older_member_gets_no_fact_that_it_would_ignore(void **unused)
-{
-    (void)unused;
-    struct err err = ERR_INIT;
-    owned_edits edits = {.now_ms = DEADLINE_MS, .older = mem_strdup("old:1")};
-    static const char *const texts[] = {"{}", "{\"closes\": null, \"attempt_rules\": 1}",
-                                        "{\"closes\": \"now\"}", "{\"attempt_rules\": 2}"};
-    for (size_t i = 0; i < countof(texts); i++) {
-        struct settings settings = SETTINGS_DEFAULT;
-        owned_json *changes = json_in_parse(texts[i], strlen(texts[i]), &err);
-        assert_int_equal(edits_set(&edits, NULL, changes, &settings, &err),
-                         i < 2 ? 0 : ERR_UNAVAILABLE);
-        assert_int_equal(edits.count, 0);
     }
 }
 
@@ -526,7 +508,6 @@ int main(void)
         cmocka_unit_test(a_discard_stays_with_its_attempt_and_can_be_undone),
         cmocka_unit_test(a_slow_clock_decides_lateness_but_not_the_order),
         cmocka_unit_test(a_repeated_download_displaces_only_another_download),
-        cmocka_unit_test(an_older_member_gets_no_fact_that_it_would_ignore),
         cmocka_unit_test(copies_of_a_hand_in_are_the_earliest_that_has_files),
         cmocka_unit_test(a_discard_holds_for_a_copy_that_arrives_later),
         cmocka_unit_test(a_late_retry_waits_while_its_first_copy_may_be_refused),

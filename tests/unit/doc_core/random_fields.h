@@ -116,7 +116,6 @@ static inline void complete_request(struct filler *self, struct doc_req *req)
 {
     static const char *const sorted[] = {"test_a.py", "test_b.py"};
     req->kind = draw_flag(self) ? DOC_GIT : DOC_ZIP;
-    req->switches.rules %= DOC_RULES_BUILDS + 1;
     for (size_t i = 0; i < doc_options_row_count; i++)
         fill_field(self, &doc_options_rows[i].field, &req->options);
     fill_struct(self, &doc_hand_in_table, &req->hand_in);

@@ -73,32 +73,12 @@ static void every_key_keeps_its_name_and_place(void **unused)
     assert_delta_keeps_bytes(text);
 }
 
-static void copying_clears_fields_that_earlier_rules_lack(void **unused)
-{
-    (void)unused;
-    const struct doc_project project = {.student.id = "7", .committed_s = 1, .tags = "v1"};
-    const struct doc_points points = {.what = "test_a.py", .line = 3};
-    struct arena *arena = arena_new(4096);
-    for (uint32_t rules = 0; rules <= DOC_RULES_BUILDS; rules++) {
-        struct doc_grading grading = {.points = &points, .point_count = 1, .switches.seed = rules};
-        struct doc_req req = {
-            .switches.rules = rules, .grading = &grading, .projects = &project, .project_count = 1};
-        const struct doc_req *copy = doc_copy_req(arena, &req);
-        assert_int_equal(copy->grading->points->line != 0, grading.switches.seed != 0);
-        assert_int_equal(copy->projects->student.id != NULL, rules >= DOC_RULES);
-        assert_int_equal(copy->projects->committed_s != 0, rules >= DOC_RULES_RECIPES);
-        assert_int_equal(copy->projects->tags != NULL, rules >= DOC_RULES_BUILDS);
-    }
-    arena_free(arena);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(random_values_of_every_field_survive),
         cmocka_unit_test(documents_of_all_releases_keep_their_bytes),
         cmocka_unit_test(every_key_keeps_its_name_and_place),
-        cmocka_unit_test(copying_clears_fields_that_earlier_rules_lack),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

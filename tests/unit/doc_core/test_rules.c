@@ -67,23 +67,6 @@ static void each_occasion_chooses_as_released(void **unused)
     }
 }
 
-static void a_stored_request_has_the_rules_of_its_mesh(void **unused)
-{
-    (void)unused;
-    for (unsigned version = DOC_VERSION_RULES; version <= DOC_VERSION; version++) {
-        struct doc_grading grading = {.module_count = 1};
-        struct doc_req req = {.grading = &grading};
-        rules_store(rules_of_mesh(version), &req);
-        rules_store_in_tests(rules_of_mesh(version), 99, &grading);
-        assert_true(doc_req_version(&req) <= version);
-        for (enum rule rule = 0; rule < RULE_COUNT; rule++) {
-            assert_int_equal(rules_apply(&req, rule), rules_first_version(rule) <= version);
-            assert_int_equal(rules_apply(&req, rule),
-                             rules_first_version(rule) <= doc_req_version(&req));
-        }
-    }
-}
-
 static void a_current_mesh_has_all_names(void **unused)
 {
     (void)unused;
@@ -99,7 +82,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(rows_with_one_stored_fact_agree),
         cmocka_unit_test(each_occasion_chooses_as_released),
-        cmocka_unit_test(a_stored_request_has_the_rules_of_its_mesh),
         cmocka_unit_test(a_current_mesh_has_all_names),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -2,7 +2,6 @@
 #include "node/submit/rerun_request.h"
 #include "node/submit/submit_options.h"
 #include "proto/base/mem.h"
-#include "tests/lib/switches.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -161,8 +160,7 @@ static void secret_variables_must_be_given_again(void **unused)
 /* Everybody has one list of versions. The arguments apply only to Max. */
 static void set_up_with_recipes(const char *missing, const char *as_of)
 {
-    const struct doc_req req = {
-        .switches.rules = DOC_RULES_RECIPES, .projects = class, .project_count = 3};
+    const struct doc_req req = {.projects = class, .project_count = 3};
     doc_free(earlier);
     earlier = doc_new(1);
     join(&(struct delta){.id = 1, .req = &req});
@@ -216,54 +214,26 @@ static void unchanged_projects_share_their_versions(void **unused)
     assert_int_equal(again.req->remark_count, 2);
 }
 
-static void earlier_rules_stay(void **unused)
-{
-    (void)unused;
-    static const struct {
-        const char *body, *setup;
-        uint32_t rules;
-    } cases[] = {
-        {"", NULL, DOC_RULES},
-        {"{\"options\": {}}", NULL, DOC_RULES},
-        {"{\"options\": {}}", "make", DOC_RULES_RECIPES},
-        {"{\"options\": {}, \"changes\": {}}", NULL, DOC_RULES_RECIPES},
-    };
-    for (size_t i = 0; i < countof(cases); i++) {
-        const struct doc_req sent = {.switches.rules = DOC_RULES_RECIPES,
-                                     .options.setup = cases[i].setup};
-        rerun_request_fini(&request);
-        delta_fini(&again);
-        assert_int_equal(rerun_request_read(&request, cases[i].body, strlen(cases[i].body), &err),
-                         0);
-        assert_int_equal(rerun_delta(earlier, &request, &sent, &again, &err), 0);
-        assert_int_equal(again.req->switches.rules, cases[i].rules);
-    }
-}
-
 static void a_run_of_the_plugin_is_set_up_as_a_new_upload(void **unused)
 {
     (void)unused;
     static const char *const pythons[] = {"3.11", "3.13"}, body[] = "{\"options\": {}}";
-    const struct doc_ignored remark = {"", "a node runs an earlier release", NULL};
+    const struct doc_ignored remark = {"", "about the whole upload", NULL};
     assert_int_equal(rerun_request_read(&request, body, strlen(body), &err), 0);
     for (unsigned kind = 0; kind < 4; kind++) {
         bool is_plugin = kind & 1, has_tests = kind & 2, is_new = is_plugin && !has_tests;
-        const struct doc_req req = {.switches.rules = DOC_RULES_BUILDS,
-                                    .overlay = {{has_tests}},
+        const struct doc_req req = {.overlay = {{has_tests}},
                                     .pythons = {pythons, 1},
                                     .projects = class,
                                     .project_count = 1,
                                     .remarks = &remark,
                                     .remark_count = 1};
-        const struct doc_req sent = {.switches.rules = DOC_RULES_FITTING,
-                                     .pythons = {pythons, 2},
-                                     .options.has_own_command = is_plugin};
+        const struct doc_req sent = {.pythons = {pythons, 2}, .options.has_own_command = is_plugin};
         doc_free(earlier);
         earlier = doc_new(1);
         join(&(struct delta){.id = 1, .req = &req});
         delta_fini(&again);
         assert_int_equal(rerun_delta(earlier, &request, &sent, &again, &err), 0);
-        assert_int_equal(rules_apply(again.req, RULE_LOCAL_METADATA), is_new);
         assert_int_equal(again.req->pythons.count, is_new ? 2 : 1);
         assert_int_equal(again.req->remark_count, is_new ? 0 : 1);
     }
@@ -408,7 +378,6 @@ int main(void)
         STORY(options_of_its_own_leave_no_earlier_result),
         STORY(only_some_projects),
         STORY(unchanged_projects_share_their_versions),
-        STORY(earlier_rules_stay),
         STORY(a_run_of_the_plugin_is_set_up_as_a_new_upload),
         STORY(secret_variables_must_be_given_again),
         STORY(what_was_sent_takes_its_place),

@@ -75,7 +75,6 @@ struct world {
     size_t leave_at; /* the effect during which the client leaves */
     enum err_code failure;
     unsigned conflicts; /* announcements whose id is taken */
-    unsigned version;
     const char *report; /* of the survey */
     char effects[32];
     size_t count;
@@ -132,8 +131,7 @@ static void world_init(struct world *self, const struct scenario *scenario)
         req.hand_in.assignment = COURSE;
         req.grading = &check;
     }
-    *self = (struct world){
-        .earlier = doc_new(EARLIER), .fail_at = NEVER, .leave_at = NEVER, .version = DOC_VERSION};
+    *self = (struct world){.earlier = doc_new(EARLIER), .fail_at = NEVER, .leave_at = NEVER};
     assert_int_equal(
         doc_apply(self->earlier, &(struct delta){.id = EARLIER, .req = &req}, &changed, &err), 0);
     self->report = scenario->kind == SUBMIT_CHECK ? notebook : "{}";
@@ -151,8 +149,7 @@ static struct submit_effect step(struct world *self, const struct submit_event *
     static const char *const hosts[] = {"github.com"};
     const struct submit_facts facts = {.now_ms = 1,
                                        .free_id = FREE_ID,
-                                       .version = self->version,
-                                       .oldest = "old:5001",
+                                       .version = DOC_VERSION,
                                        .module_timeout_ms = 60000,
                                        .git_hosts = {hosts, 1}};
     return submit_step(&self->submit, event, &facts);
@@ -352,7 +349,6 @@ static enum err_code run_limited(const struct scenario *scenario, uint64_t user)
 {
     struct world world;
     world_init(&world, scenario);
-    world.version = DOC_VERSION_USER - 1;
     world.submit.input.viewer =
         (struct viewer){.kind = VIEWER_TOKEN, .scopes = SCOPE_SUBMIT, .id = user};
     enum err_code code = run(&world)->err.code;
@@ -362,25 +358,6 @@ static enum err_code run_limited(const struct scenario *scenario, uint64_t user)
     return code;
 }
 
-/* Such a node knows neither the concealed answers nor the placement. */
-static void a_format_keeps_an_evaluation_from_earlier_releases(void **unused)
-{
-    const struct scenario scenario = {.kind = SUBMIT_ARCHIVE,
-                                      .fields = {{"file", "1"}, {"tests", "2"}}};
-    const char *const reports[] = {"{}", "{\"submission\": \"src\"}", with_format};
-    (void)unused;
-    for (size_t i = 0; i < countof(reports); i++) {
-        struct world world;
-        world_init(&world, &scenario);
-        world.version = DOC_VERSION_RULES - 1;
-        world.report = reports[i];
-        assert_int_equal(run(&world)->kind, SUBMIT_ACCEPTED);
-        assert_int_equal(doc_req_version(world.submit.delta.req) > world.version, i > 0);
-        world_fini(&world);
-    }
-}
-
-/* Also while a node of an earlier release is a member. */
 static void a_limited_user_owns_what_they_submit_and_nothing_else(void **unused)
 {
     (void)unused;
@@ -420,7 +397,6 @@ int main(void)
         cmocka_unit_test(a_repeated_hand_in_is_not_refused_while_the_first_is_unconfirmed),
         cmocka_unit_test(a_refusal_by_a_check_stores_nothing),
         cmocka_unit_test(a_taken_id_is_drawn_again_a_few_times),
-        cmocka_unit_test(a_format_keeps_an_evaluation_from_earlier_releases),
         cmocka_unit_test(a_limited_user_owns_what_they_submit_and_nothing_else),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -106,25 +106,6 @@ static void a_long_argument_is_refused_and_not_cut(void **unused)
     assert_int_equal(read_members(members), ERR_UNPROCESSABLE);
 }
 
-static void earlier_releases_get_only_what_they_understand(void **unused)
-{
-    (void)unused;
-    static const char *const rows[] = {
-        "'strict': true",         "'dist': 'no'",           "'directory': 'a'",
-        "'python': '3.9'",        "'prefer_python': '3.9'", "'extras': ['a']",
-        "'groups': ['a']",        "'coverage': 'report'",   "'fetch': ['*']",
-        "'variables': {'A': ''}", "'services': ['Valkey']", "'pytest_args': ['-Werror']"};
-    for (size_t i = 0; i < countof(rows); i++)
-        if (read_members(rows[i]) != 0 || !submit_run_needs_rules(&req))
-            fail_msg("%s", rows[i]);
-    assert_int_equal(read_members("'dist': 'load'"), 0);
-    assert_true(req.options.dist == DOC_DIST_LOAD && submit_run_needs_rules(&req));
-    assert_int_equal(read_members("'strict': false, 'pytest_args': ['-x']"), 0);
-    assert_false(submit_run_needs_rules(&req));
-    req.env = (struct doc_words){rows, 1};
-    assert_true(submit_run_needs_rules(&req));
-}
-
 static void an_instructors_tests_keep_their_restrictions(void **unused)
 {
     (void)unused;
@@ -147,7 +128,6 @@ int main(void)
         cmocka_unit_test_teardown(all_options_are_read, clean),
         cmocka_unit_test_teardown(a_wrong_value_is_refused_by_name, clean),
         cmocka_unit_test_teardown(a_long_argument_is_refused_and_not_cut, clean),
-        cmocka_unit_test_teardown(earlier_releases_get_only_what_they_understand, clean),
         cmocka_unit_test_teardown(an_instructors_tests_keep_their_restrictions, clean),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
